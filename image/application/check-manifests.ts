@@ -20,7 +20,7 @@ const maxMessageLength = 400;
 
 export async function checkManifests(
   manifests: readonly ParsedManifest[],
-  context: ApplicationContext,
+  context: Pick<ApplicationContext, 'warn' | 'fault'>,
 ): Promise<void> {
   const api = await openApi(context);
   if (api === null) return;
@@ -41,7 +41,7 @@ export async function checkManifests(
   }
 }
 
-async function openApi({ fault }: ApplicationContext): Promise<DryApi | null> {
+async function openApi({ fault }: Pick<ApplicationContext, 'fault'>): Promise<DryApi | null> {
   try {
     return new DryApi(
       await readFile(

@@ -194,7 +194,12 @@ export const builderCommands: readonly Command[] = [
       'verify DIR': 'Check the signature of a batch, and that all files match the signed list',
     },
     options: [
-      ['--count <n>', 'Number of devices (batch)'],
+      ['--count <n>', 'Number of devices; with --sites, of each site (default: 3) (batch)'],
+      [
+        '--sites <file>',
+        'Prepare many clusters for a fleet. The file is a CSV table with the column site, and optionally labels, machines, access key, secret key (batch)',
+      ],
+      ['--fleet <dir>', 'The directory of the fleet, for --sites (default: fleet) (batch)'],
       ['--out <dir>', 'Directory for the batch; must not exist yet (batch)'],
       ['--prefix <name>', 'Name the devices NAME-0001, NAME-0002, … (batch)'],
       ['--first <n>', 'The number in the first name (default: 1) (batch)'],
@@ -215,6 +220,7 @@ export const builderCommands: readonly Command[] = [
     examples: [
       'trivet factory batch site.yaml --count 100 --out batch-1 --prefix pos',
       'trivet factory batch site.yaml --machines shops.csv --out batch-2',
+      'trivet factory batch site.yaml --sites sites.csv --out batch-3',
     ],
     place: 'workstation',
     run: async (input) => {
@@ -228,6 +234,8 @@ export const builderCommands: readonly Command[] = [
         key: input.text('key'),
         prefix: input.text('prefix'),
         first: input.text('first'),
+        sites: input.text('sites'),
+        fleet: input.text('fleet'),
         serials: input.text('serials'),
         machines: input.text('machines'),
       });

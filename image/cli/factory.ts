@@ -3,15 +3,17 @@
  * entitles it to enrol. `trivet factory verify` checks the files of such a batch.
  */
 import { fingerprintOfKey } from '../../runtime/cluster/vouchers/format/batch-key.ts';
-import type { Manifest } from '../../runtime/cluster/vouchers/format/manifest.ts';
+import { type Manifest, maxDevices } from '../../runtime/cluster/vouchers/format/manifest.ts';
 import { BuildError } from '../build-error.ts';
 import type { ClusterSection } from '../factory/batch-files.ts';
 import { type BatchKey, defaultKeyFile, provideBatchKey, readBatchPublicKey } from '../factory/key-file.ts';
 import { planDevices } from '../factory/plan-batch.ts';
 import { verifyBatch } from '../factory/verify-batch.ts';
-import { writeBatch } from '../factory/write-batch.ts';
+import { type BatchOptions, writeBatch } from '../factory/write-batch.ts';
 import { readRecipe } from '../recipe/parse.ts';
 import { readInput } from '../recipe/read-input.ts';
+import { readSites } from '../sites/read-sites.ts';
+import { writeSiteBatches } from '../sites/site-batches.ts';
 
 export interface FactoryCommandOptions {
   readonly action: string;
@@ -23,6 +25,8 @@ export interface FactoryCommandOptions {
   readonly first: string | undefined;
   readonly serials: string | undefined;
   readonly machines: string | undefined;
+  readonly sites: string | undefined;
+  readonly fleet: string | undefined;
   readonly key: string | undefined;
   readonly json: boolean;
 }
@@ -59,6 +63,9 @@ async function makeBatch(recipeFile: string, options: FactoryCommandOptions): Pr
       'usage',
       'trivet factory batch needs --out DIR, a directory that does not exist yet.',
     );
+  if (options.sites !== undefined)
+    return await makeSites(recipeFile, { ...options, out, sites: options.sites });
+  if (options.fleet !== undefined) throw new BuildError('usage', '--fleet needs --sites FILE.');
   const { name: clusterName, section: cluster } = await readCluster(recipeFile);
   const devices = planDevices({
     count: wholeNumber('--count', options.count),
@@ -68,23 +75,68 @@ async function makeBatch(recipeFile: string, options: FactoryCommandOptions): Pr
     machines: await readList(options.machines, 'The table of machines'),
   });
   const key = await provideBatchKey(options.key ?? defaultKeyFile);
+  const manifest = await withProgress('devices written', (run) =>
+    writeBatch({ ...run, directory: out, clusterName, cluster, devices, key, now: new Date() }),
+  );
+  process.stdout.write(json ? formatJson(out, manifest, key) : formatMade(out, manifest, key));
+}
+
+async function makeSites(
+  recipeFile: string,
+  options: FactoryCommandOptions & { sites: string; out: string },
+) {
+  const { out: directory, sites: file, fleet = 'fleet' } = options;
+  const other = (['prefix', 'first', 'serials', 'machines'] as const).find(
+    (name) => options[name] !== undefined,
+  );
+  if (other)
+    throw new BuildError('usage', `--${other} is for the devices of one cluster: leave it out with --sites.`);
+  const count = wholeNumber('--count', options.count) ?? 3;
+  const { sites, ignored } = readSites(
+    await readInput(file, { what: 'The table of sites', code: 'factory', from: '.' }),
+    file,
+  );
+  if (sites.reduce((sum, { machines }) => sum + (machines ?? count), 0) > maxDevices)
+    throw new BuildError(
+      'usage',
+      `The sites of ${file} have more than ${maxDevices} devices: make several batches.`,
+    );
+  for (const heading of ignored)
+    process.stderr.write(
+      `warning: the column ${JSON.stringify(heading)} is not used. For a label, begin its heading with "label".\n`,
+    );
+  const cluster = ((await readRecipe(recipeFile)).written.cluster ?? {}) as ClusterSection;
+  const key = await provideBatchKey(options.key ?? defaultKeyFile);
+  const files = await withProgress('sites written', (run) =>
+    writeSiteBatches(sites, { ...run, directory, fleet, count, cluster, key, now: new Date() }),
+  );
+  const lines = [
+    `The fleet has ${sites.length} more sites. Their files are in ${directory}:`,
+    '',
+    '  SITE/bundles/ID          the configuration of one device: trivet flash IMAGE DEVICE --config FOLDER. Secret.',
+    ...files,
+    '',
+    `The batches are signed with ${key.file}. Back it up: whoever has it can make devices for your clusters.`,
+  ];
+  const facts = {
+    directory,
+    keyFile: { file: key.file, isNew: key.isNew },
+    sites: sites.map(({ name }) => name),
+  };
+  process.stdout.write(`${options.json ? JSON.stringify(facts, null, 2) : lines.join('\n')}\n`);
+}
+
+/** Shows the progress of `write`, and lets it clean up if the user interrupts it. */
+async function withProgress<Result>(
+  what: string,
+  write: (run: Pick<BatchOptions, 'signal' | 'onProgress'>) => Promise<Result>,
+): Promise<Result> {
   const stop = new AbortController();
   const onSignal = (): void => stop.abort();
   process.once('SIGINT', onSignal).once('SIGTERM', onSignal);
-  const progress = showProgress('devices written');
+  const progress = showProgress(what);
   try {
-    const manifest = await writeBatch({
-      directory: out,
-      clusterName,
-      cluster,
-      devices,
-      key,
-      now: new Date(),
-      signal: stop.signal,
-      onProgress: progress.show,
-    });
-    progress.end();
-    process.stdout.write(json ? formatJson(out, manifest, key) : formatMade(out, manifest, key));
+    return await write({ signal: stop.signal, onProgress: progress.show });
   } finally {
     progress.end();
     process.removeListener('SIGINT', onSignal).removeListener('SIGTERM', onSignal);

@@ -2,8 +2,9 @@
 import type { Command } from '../../runtime/cli/words/command.ts';
 import { type FleetOperation, mergeOptions, runOperation } from './fleet-operation.ts';
 import { reportOperations } from './report-operations.ts';
+import { siteOperations } from './site-operations.ts';
 
-const operations: readonly FleetOperation[] = [...reportOperations];
+const operations: readonly FleetOperation[] = [...siteOperations, ...reportOperations];
 
 export const fleetCommand: Command = {
   name: 'fleet',

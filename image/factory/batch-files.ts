@@ -46,6 +46,7 @@ export function bundleText(
           },
         },
         ...(device.name === null ? {} : { node: { name: device.name } }),
+        ...(cluster.siteKey === undefined ? {} : { addons: { fleet: { enabled: true } } }),
       },
       { lineWidth: 0 },
     )
@@ -76,7 +77,7 @@ export function csvText(devices: readonly BatchDevice[]): string {
 }
 
 /** Quotes a cell as RFC 4180 requires. */
-function csvCell(text: string): string {
+export function csvCell(text: string): string {
   return /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }
 

@@ -39,7 +39,15 @@ const devicesAtOnce = 32;
 const secretMode = 0o600;
 
 /** @throws BuildError `factory`, or `interrupted` if the signal aborts. In both cases, no files are left. */
-export async function writeBatch(options: BatchOptions): Promise<Manifest> {
+export function writeBatch(options: BatchOptions): Promise<Manifest> {
+  return writeWhole(options, (unfinished) => fill(unfinished, options));
+}
+
+/** Makes a new directory that appears only when `write` has filled it. Throws like `writeBatch`. */
+export async function writeWhole<Result>(
+  options: { readonly directory: string; readonly signal: AbortSignal | undefined },
+  write: (unfinished: string) => Promise<Result>,
+): Promise<Result> {
   const { directory } = options;
   if (await exists(directory))
     throw new BuildError(
@@ -50,12 +58,13 @@ export async function writeBatch(options: BatchOptions): Promise<Manifest> {
   const unfinished = `${path.resolve(directory)}.${process.pid}`;
   try {
     await mkdir(unfinished, { recursive: true, mode: 0o700 });
-    const manifest = await fill(unfinished, options);
+    const result = await write(unfinished);
     await rename(unfinished, directory);
-    return manifest;
+    return result;
   } catch (cause) {
     await rm(unfinished, { recursive: true, force: true });
-    if (options.signal.aborted) throw new BuildError('interrupted', 'Stopped. No batch was made.', { cause });
+    if (options.signal?.aborted)
+      throw new BuildError('interrupted', 'Stopped. No batch was made.', { cause });
     if (cause instanceof BuildError) throw cause;
     throw new BuildError(
       'factory',

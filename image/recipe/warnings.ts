@@ -21,6 +21,11 @@ export function warnAbout(recipe: Recipe): string[] {
       'cluster.voucher admits one machine, but every machine with this image would have it: leave it out here, and put it onto the boot partition of that one machine (trivet flash --config)',
     );
   }
+  if (recipe.cluster?.siteKey !== undefined) {
+    warnings.push(
+      'cluster.siteKey belongs to one site, but everybody with this image could speak for that site: leave it out here, and put it onto the boot partitions of the site (trivet flash --config)',
+    );
+  }
   if (recipe.files.some(({ path }) => path.startsWith('/etc/cni/net.d/'))) {
     warnings.push(
       'files: the pod network does not read the files in /etc/cni/net.d, and they make this directory read-only: move them elsewhere if a service mesh must add its CNI plugin',

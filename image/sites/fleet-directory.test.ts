@@ -5,7 +5,7 @@ import { openReport, sealReport } from '../../runtime/components/fleet/format/re
 import { servePuts } from '../../runtime/components/fleet/testing/put-server.ts';
 import { healthyReport, makeSite } from '../../runtime/components/fleet/testing/reports.ts';
 import { publicKeyOf } from '../../runtime/machine/updates/source/signed-document.ts';
-import { openBucket, readFleet, readReportsKey, type Site } from './fleet-directory.ts';
+import { openBucket, readFleet, readReportsKey } from './fleet-directory.ts';
 
 t.test('fleet.json and reports.key are enough to read a report', async (t) => {
   const { address, files } = await servePuts(t);
@@ -25,7 +25,7 @@ t.test('fleet.json and reports.key are enough to read a report', async (t) => {
   const report = healthyReport('oslo');
   files.set('reports/oslo.report', sealReport(report, signer, list.readers));
   const file = await openBucket(await readFleet(directory), {}).get(pathOf('report', 'oslo'), 4096);
-  t.strictSame(openReport(file!, entry satisfies Site, await readReportsKey(directory)), report);
+  t.strictSame(openReport(file!, entry, await readReportsKey(directory)), report);
   await t.rejects(readFleet(`${directory}/twice`), /lists the site oslo twice/);
   await t.rejects(readReportsKey(`${directory}/twice`), /is not a P-256 key/);
 });

@@ -31,8 +31,8 @@ const siteSchema = z.strictObject({
     .refine((all) => Object.keys(all).length <= maxLabels, `must be at most ${maxLabels}`),
   signingKey: publicKeySchema,
   readerKey: readerSchema,
-  /** The last revision that `trivet fleet apply` has published for this site. `digest` tells changes. */
-  published: z.strictObject({ revision: z.int(), digest: z.string() }).optional(),
+  /** The last revision that `trivet fleet apply` has published for this site. */
+  published: z.strictObject({ revision: z.int() }).optional(),
 });
 export type Site = z.infer<typeof siteSchema>;
 

@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import net from 'node:net';
 import type { AdminArguments, AdminEvent, AdminMethod, AdminResult, UncheckedParams } from './methods.ts';
-import { type AdminAnswer, LineSplitter } from './protocol.ts';
+import { type AdminAnswer, LineSplitter, operatorMethod } from './protocol.ts';
 
 export type AdminErrorCode = 'unreachable' | 'timeout' | 'closed' | 'refused';
 
@@ -90,6 +90,13 @@ export class AdminClient {
       if (this.#socket.destroyed) this.#fail(id, new AdminError('closed', 'The connection is closed.'));
       else this.#socket.write(`${JSON.stringify({ id, method, params })}\n`);
     });
+  }
+
+  /** Makes the agent log all further requests under this name. */
+  nameOperator(name: string): void {
+    this.#socket.write(
+      `${JSON.stringify({ id: operatorMethod, method: operatorMethod, params: { name } })}\n`,
+    );
   }
 
   close(): void {

@@ -117,7 +117,7 @@ t.test(
   async (t) => {
     const boot = `node: { name: &s ${secret} }\ncluster: { name: edge, secret: *s }\n`;
     const { at, lines, load, log } = makeMachine(t, { boot });
-    forgetSecrets({ home: at('data'), keptFiles: load().keptFiles }, at('efi/trivet.yaml'), log);
+    forgetSecrets(load(), at('efi/trivet.yaml'), log);
     t.equal(read(at('efi/trivet.yaml')), boot);
     t.notOk(existsSync(at('data/trivet.yaml')));
     t.match(
@@ -135,7 +135,7 @@ t.test('forgetSecrets asks a service to remove the secret if the boot partition 
   const program = `
     const { forgetSecrets } = await import(${JSON.stringify(source)});
     const { createLog } = await import(${JSON.stringify(script)});
-    const loaded = ${JSON.stringify({ home: loaded.home, keptFiles: loaded.keptFiles })};
+    const loaded = ${JSON.stringify({ home: loaded.home, config: {}, keptFiles: loaded.keptFiles })};
     forgetSecrets(loaded, ${JSON.stringify(at('efi/trivet.yaml'))}, createLog((line) => console.error(line)));`;
   const mounted =
     'mount --bind "$1" "$1" && mount -o remount,bind,ro "$1" && exec "$2" --input-type=module -e "$3"';
@@ -152,4 +152,15 @@ t.test('forgetSecrets asks a service to remove the secret if the boot partition 
   t.equal(forgetIn(at('efi/trivet.yaml')), 'nothing');
   mkdirSync(at('none'));
   t.equal(forgetIn(at('none/trivet.yaml')), 'nothing');
+});
+
+t.test('forgetSecrets removes the site key only after it is saved in the data directory', async (t) => {
+  const { at, load, log } = makeMachine(t, { boot: `${over}  siteKey: s1.sesame\n` });
+  mkdirSync(at('data/site-key'));
+  forgetSecrets(load(), at('efi/trivet.yaml'), log);
+  t.match(read(at('efi/trivet.yaml')), 'sesame');
+  rmSync(at('data/site-key'), { recursive: true });
+  forgetSecrets(load(), at('efi/trivet.yaml'), log);
+  t.notMatch(read(at('efi/trivet.yaml')), 'sesame');
+  t.equal(read(at('data/site-key')), 's1.sesame');
 });

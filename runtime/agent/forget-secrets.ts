@@ -9,7 +9,7 @@ import path from 'node:path';
 import { overwriteFile, wipeFile, writeFileDurably } from '../base/files/durable.ts';
 import type { Log } from '../base/logging/log.ts';
 import type { LoadedConfig } from '../config/load.ts';
-import { memberFile } from '../config/member-file.ts';
+import { memberFile, siteKeyFile } from '../config/member-file.ts';
 import { withoutSecrets } from '../config/without-secrets.ts';
 
 type Home = Pick<LoadedConfig, 'home' | 'keptFiles'>;
@@ -18,13 +18,30 @@ type Home = Pick<LoadedConfig, 'home' | 'keptFiles'>;
  * Removes the secrets from all files. Does nothing on a machine that is not a member.
  * @param bootPartition the file on the boot partition; null if none is used
  */
-export function forgetSecrets(loaded: Home, bootPartition: string | null, log: Log): void {
-  if (!existsSync(memberFile(loaded.home))) return;
+export function forgetSecrets(
+  loaded: Home & Pick<LoadedConfig, 'config'>,
+  bootPartition: string | null,
+  log: Log,
+): void {
+  if (!existsSync(memberFile(loaded.home)) || !keepSiteKey(loaded, log)) return;
   forgetKeptSecrets(loaded, log);
   // The file `forget-secret` is created if the boot partition is read-only. `trivet-forget.path` then starts
   // a service that removes the secret there.
   const request = path.join(loaded.home, 'forget-secret');
   if (bootPartition !== null) forgetOnBootPartition(bootPartition, request, log);
+}
+
+/** Returns false if the site key must stay in the configuration until the next start. */
+function keepSiteKey({ config }: Pick<LoadedConfig, 'config'>, log: Log): boolean {
+  try {
+    if (config.cluster?.siteKey) writeFileDurably(siteKeyFile(config.dataDirectory), config.cluster.siteKey);
+    return true;
+  } catch (error) {
+    log.warn(
+      `The secrets stay in the configuration, because the site key cannot be saved: ${(error as Error).message}`,
+    );
+    return false;
+  }
 }
 
 /**

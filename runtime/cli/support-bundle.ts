@@ -1,12 +1,7 @@
-/**
- * `trivet support-bundle`: collects the information for troubleshooting in one archive. Credentials of
- * machines and people are removed from all texts.
- */
+/** `trivet support-bundle`: writes the archive for troubleshooting to a file. */
 import { existsSync, writeFileSync } from 'node:fs';
-import { gzipSync } from 'node:zlib';
-import { type AdminClient, type AgentAddress, connectAdmin } from '../admin/client.ts';
-import { encodeEntry } from '../base/formats/tar/entry.ts';
-import { paddingBytes } from '../base/formats/tar/tar.ts';
+import { type AgentAddress, connectAdmin } from '../admin/client.ts';
+import { collectParts, packBundle } from '../admin/support-bundle.ts';
 import { messageOf } from '../base/message-of.ts';
 import { CommandError, usageError } from './words/command-error.ts';
 
@@ -14,36 +9,6 @@ export interface SupportBundleOptions {
   readonly agent: AgentAddress;
   readonly force: boolean;
 }
-
-interface Part {
-  readonly name: string;
-  readonly text: string;
-}
-
-const logLines = 20_000;
-/** The requests whose answers are saved as JSON, by the names of their files. */
-const requests = {
-  'status.json': 'status',
-  'machine.json': 'node.info',
-  'configuration.json': 'config.show',
-  'system.json': 'update.status',
-  'services.json': 'system.services',
-} as const;
-const logs = {
-  'agent.log': { unit: 'agent', lines: logLines },
-  'containerd.log': { unit: 'containerd', lines: logLines },
-  'system.log': { unit: 'system', lines: logLines },
-  'before-last-start.log': { previous: true, lines: logLines },
-} as const;
-
-/** The parts of `support.report`, by the names of their files. */
-const reports = {
-  'pods.jsonl': 'pods',
-  'nodes.jsonl': 'nodes',
-  'events.jsonl': 'events',
-  'disk.txt': 'disk',
-  'memory.txt': 'memory',
-} as const;
 
 /** @param file default: `support-NAME-TIME.tar.gz` in the working directory */
 export async function supportBundleCommand(
@@ -58,7 +23,7 @@ export async function supportBundleCommand(
     const target = file ?? `${name}.tar.gz`;
     if (existsSync(target) && !force)
       throw usageError(`${target} exists: name another file, or replace it with --force.`);
-    writeBundle(target, packBundle(name, await collect(client), Date.now() / 1_000));
+    writeBundle(target, packBundle(name, await collectParts(client), Date.now() / 1_000));
     process.stdout.write(
       `${target} has the status, configuration, logs and resource use of ${self.name}, and the cluster's pods and events. Secrets were removed; names and addresses were not.\n`,
     );
@@ -73,52 +38,4 @@ function writeBundle(file: string, content: Uint8Array): void {
   } catch (error) {
     throw new CommandError(`${file} cannot be written: ${messageOf(error)}.`);
   }
-}
-
-/** Collects the parts of the archive. If a part is not available, its text says why. */
-async function collect(client: AdminClient): Promise<readonly Part[]> {
-  const parts: Part[] = [];
-  const add = async (name: string, ask: () => Promise<string>): Promise<void> => {
-    const text = await ask().catch((error: unknown) => `not available: ${messageOf(error)}\n`);
-    parts.push({ name, text: withoutSecretValues(text) });
-  };
-  for (const [name, method] of Object.entries(requests))
-    await add(name, async () => `${JSON.stringify(await client.request(method), null, 2)}\n`);
-  for (const [name, params] of Object.entries(logs))
-    await add(name, async () => (await client.request('logs', params)).text);
-  // Ask at the same time, because each report waits for its time limit if the cluster has no quorum.
-  await Promise.all(
-    Object.entries(reports).map(([name, part]) =>
-      add(name, async () => String(await client.request('support.report', { part }))),
-    ),
-  );
-  return parts;
-}
-
-/** Tokens, vouchers, private keys and tokens of service accounts. */
-const secretValues =
-  /\bt1-[0-9a-f]{8}-[0-9a-f]{32}-[0-9a-f]{32}\b|\bv1\.[\w-]+\.[\w-]{86}\.[\w-]{43}|\beyJ[\w-]+\.[\w-]+\.[\w-]+|-----BEGIN [A-Z ]*PRIVATE KEY-----[\s\S]*?-----END [A-Z ]*PRIVATE KEY-----/g;
-
-export function withoutSecretValues(text: string): string {
-  return text.replaceAll(secretValues, '(removed)');
-}
-
-/** @param madeAt in seconds since 1970 */
-export function packBundle(directory: string, parts: readonly Part[], madeAt: number): Uint8Array {
-  const pieces = parts.flatMap(({ name, text }) => {
-    const content = Buffer.from(text);
-    const entry = {
-      name: `${directory}/${name}`,
-      kind: 'file' as const,
-      mode: 0o600,
-      userId: 0,
-      groupId: 0,
-      sizeBytes: content.length,
-      target: '',
-      attributes: new Map<string, Uint8Array>(),
-    };
-    return [encodeEntry(entry, Math.floor(madeAt)), content, Buffer.alloc(paddingBytes(content.length))];
-  });
-  // An archive ends with two empty blocks.
-  return gzipSync(Buffer.concat([...pieces, Buffer.alloc(1024)]));
 }

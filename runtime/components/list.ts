@@ -116,4 +116,9 @@ export const components: readonly Component[] = [
     methods: ['certificates.ca'],
     load: () => import('./registry/start.ts'),
   },
+  {
+    name: 'fleet',
+    isEnabled: ({ addons }) => addons.fleet?.enabled === true,
+    load: () => import('./fleet/start.ts'),
+  },
 ];

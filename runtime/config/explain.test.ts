@@ -80,7 +80,7 @@ t.test('explainConfig shows no secret of any source', async (t) => {
 
 t.test('secretFields contains every field whose name suggests a secret', async (t) => {
   const schema = JSON.stringify(z.toJSONSchema(configSchema, { io: 'input', unrepresentable: 'any' }));
-  const named = [...schema.matchAll(/"(\w*(?:secret|password|token|voucher(?!s))\w*)":\{/gi)].map(
+  const named = [...schema.matchAll(/"(\w*(?:secret|password|token|siteKey|voucher(?!s))\w*)":\{/gi)].map(
     ([, name]) => name,
   );
   const namesOfSecrets = new Set(['remoteWriteSecret', 'tlsSecret']);

@@ -4,6 +4,7 @@
  * files.
  */
 import type * as z from 'zod';
+import { expandNames } from './addons/schema.ts';
 import { hasOnlyComments, parseCheckedYaml } from './checked-yaml.ts';
 import { overlaySettings, type Settings, validateSettings } from './cluster-settings.ts';
 import { type Tags, tagNames } from './collect/tags.ts';
@@ -325,7 +326,9 @@ function tryPut(
     return { put: { ...below, own: {}, ignored: [], isWithdrawn, lineOf: () => 1 }, fault: null };
   try {
     const { schema } = below;
-    const parsed = parseCheckedYaml(text, place, schema, noMap, below.written, 'ignored');
+    // Only maps are merged, so a source that adds an addon would replace a list of names.
+    const earlier = { ...below.written, addons: expandNames(below.written.addons) };
+    const parsed = parseCheckedYaml(text, place, schema, noMap, earlier, 'ignored');
     const { value: config, written, own, ignored, lineOf } = parsed;
     return { put: { schema, config, written, own, ignored, isWithdrawn, lineOf }, fault: null };
   } catch (error) {

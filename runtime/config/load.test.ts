@@ -446,3 +446,17 @@ t.test('loadConfig never gives a member the secret of another cluster', async (t
   platformSays({ kind: 'text', text: 'cluster: { secret: fedcba9876543210 }' });
   t.equal(secretAfter('cluster: { name: edge }\n'), 'fedcba9876543210');
 });
+
+t.test('loadConfig adds an addon of the boot partition to the image’s list of names', async (t) => {
+  const directory = t.testdir({
+    image: `addons: [ingress]\ndataDirectory: ${JSON.stringify(t.testdirName)}`,
+    boot: 'addons: { fleet: true }',
+  });
+  const paths = {
+    image: `${directory}/image`,
+    bootPartition: `${directory}/boot`,
+    collected: null,
+    credentials: null,
+  };
+  t.has(loadConfig(paths).config.addons, { ingress: { enabled: true }, fleet: { enabled: true } });
+});

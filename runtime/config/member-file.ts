@@ -32,3 +32,8 @@ export function settingsFile(dataDirectory: string, part = 'settings'): string {
 export function tagsFile(dataDirectory: string): string {
   return path.join(dataDirectory, 'platform-tags.json');
 }
+
+/** Holds `cluster.siteKey` from its removal from the configuration until the cluster has stored it. */
+export function siteKeyFile(dataDirectory: string): string {
+  return path.join(dataDirectory, 'site-key');
+}

@@ -84,6 +84,13 @@ export const clusterFields = z.strictObject({
     .describe(
       'A voucher, used in addition to the secret. It admits this machine once (`trivet factory batch`).',
     ),
+  siteKey: z
+    .string()
+    .regex(/^s1\.[\w-]+$/, 'must be a site key as "trivet factory batch --sites" writes it')
+    .optional()
+    .describe(
+      'The secret with which the addon `fleet` speaks for this site (`trivet factory batch --sites`).',
+    ),
   expect: z
     .int()
     .min(1)
@@ -445,4 +452,9 @@ export type Config = z.infer<typeof configSchema>;
 export const partialConfigSchema = configSchema.extend({ cluster: clusterFields.partial() }).partial();
 
 /** Fields whose values are never shown. */
-export const secretFields: readonly string[] = ['cluster.secret', 'cluster.token', 'cluster.voucher'];
+export const secretFields: readonly string[] = [
+  'cluster.secret',
+  'cluster.token',
+  'cluster.voucher',
+  'cluster.siteKey',
+];

@@ -1,6 +1,7 @@
 /**
- * Removes the enrolment secret and the token from a configuration's text. All other bytes keep their
- * position, so that the file can be overwritten in place and nothing of the secret stays on the disk. Pure.
+ * Removes the enrolment secret, the token and the site key from a configuration's text. All other bytes keep
+ * their position, so that the file can be overwritten in place and nothing of the secret stays on the disk.
+ * Pure.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { isMap, isScalar, type Pair, parseDocument, type YAMLMap } from 'yaml';
@@ -14,7 +15,7 @@ export type Withdrawal =
   | { readonly kind: 'unable' };
 
 const section = 'cluster';
-const secretKeys = ['secret', 'token'];
+const secretKeys = ['secret', 'token', 'siteKey'];
 /**
  * This comment replaces the secret where YAML allows a comment. The comment is shorter than any field with a
  * valid secret, so that the file keeps its size.
@@ -22,7 +23,7 @@ const secretKeys = ['secret', 'token'];
 export const withdrawalMark = '# taken out by trivet';
 
 /** Finds a secret in a text that cannot be parsed. */
-const secretField = /(?:^|[\s{,"'])(?:secret|token)["']?[ \t]*:/m;
+const secretField = /(?:^|[\s{,"'])(?:secret|token|siteKey)["']?[ \t]*:/m;
 
 interface Range {
   readonly start: number;

@@ -29,7 +29,7 @@ t.test('a bad report affects only its own site', async (t) => {
   ] as const;
   for (const [index, [file]] of cases.entries()) server.files.set(`reports/shop-${index + 1}.report`, file);
   server.files.delete('reports/shop-12.report');
-  fleet.list.sites[12]!.published = { revision: 7, digest: '' };
+  fleet.list.sites[12]!.published = { revision: 7 };
   const { sites, counts } = await status();
   for (const [index, [, state, reason]] of cases.entries()) {
     const site = sites.find(({ name }) => name === `shop-${index + 1}`)!;

@@ -81,7 +81,12 @@ export class SimulatedSite {
     const disk = { sizeBytes: 32e9, freeBytes: 24e9 };
     return healthyReport(this.name, {
       labels: this.keys.entry.labels,
-      machines: this.#machines.map((machine) => ({ ...machine, version: machine.system.version, disk })),
+      machines: this.#machines.map((machine) => ({
+        ...machine,
+        id: machine.name,
+        version: machine.system.version,
+        disk,
+      })),
       updates: { channel: 'stable', text: '', failures, skipped, pin, paused },
     });
   }

@@ -20,6 +20,7 @@ export async function startSeaweed(
   t: Pick<Test, 'teardown'>,
   address = '127.0.0.1',
   start = here,
+  identities: readonly object[] = [],
 ): Promise<number> {
   const directory = mkdtempSync(path.join(tmpdir(), 'seaweed-'));
   const at = (name: string) => path.join(directory, name);
@@ -28,7 +29,7 @@ export async function startSeaweed(
   ];
   writeFileSync(
     at('s3.json'),
-    JSON.stringify({ identities: [{ name: 'test', credentials, actions: ['Admin'] }] }),
+    JSON.stringify({ identities: [{ name: 'test', credentials, actions: ['Admin'] }, ...identities] }),
   );
   const names = ['s3', 'master', 'volume', 'filer'].flatMap((part) => [`${part}.port`, `${part}.port.grpc`]);
   const ports = await freePorts(names.length);

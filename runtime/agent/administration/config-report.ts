@@ -32,12 +32,12 @@ function isSame(now: OpenConfig, inForce: OpenConfig): boolean {
 }
 
 function hasNoSecret({ cluster }: OpenConfig): boolean {
-  return cluster?.secret === undefined && cluster?.token === undefined;
+  return cluster?.secret === undefined && cluster?.token === undefined && cluster?.siteKey === undefined;
 }
 
 function withoutSecret(config: OpenConfig): OpenConfig {
   if (config.cluster === undefined) return config;
-  const { secret: _, token: __, ...cluster } = config.cluster;
+  const { secret: _, token: __, siteKey: ___, ...cluster } = config.cluster;
   return { ...config, cluster };
 }
 

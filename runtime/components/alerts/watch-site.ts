@@ -4,7 +4,7 @@ import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
-import type { Workloads } from '../problems/application-problems.ts';
+import { followWorkloads } from '../problems/follow-workloads.ts';
 import type { Statuses } from '../problems/read-statuses.ts';
 import { type Alert, parseAlerts } from './alert.ts';
 import { Notifier, type NotifierOptions, roundMilliseconds } from './notifier.ts';
@@ -61,26 +61,4 @@ export async function watchSite(context: ControllerContext, options: WatchOption
     }
     await pause(clock, roundMilliseconds(options.settings()), signal);
   }
-}
-
-function followWorkloads({ informers }: ControllerContext): () => Workloads | null {
-  const all = {
-    deployments: informers.of(resources.deployments),
-    statefulSets: informers.of(resources.statefulSets),
-    daemonSets: informers.of(resources.daemonSets),
-    cronJobs: informers.of(resources.cronJobs),
-    jobs: informers.of(resources.jobs),
-    pods: informers.of(resources.pods),
-  };
-  return () =>
-    Object.values(all).every((informer) => informer.hasSynced())
-      ? {
-          deployments: all.deployments.lister.all(),
-          statefulSets: all.statefulSets.lister.all(),
-          daemonSets: all.daemonSets.lister.all(),
-          cronJobs: all.cronJobs.lister.all(),
-          jobs: all.jobs.lister.all(),
-          pods: all.pods.lister.all(),
-        }
-      : null;
 }

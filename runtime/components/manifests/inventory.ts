@@ -19,6 +19,9 @@ export const namespace = 'kube-system';
 /** The inventory of the objects from the image. */
 export const imageInventory = 'trivet-manifests';
 
+/** The inventory of the objects from `trivet fleet apply`. */
+export const fleetInventory = 'trivet-fleet-manifests';
+
 export function inventoryOf(sourceName: string): string {
   return `${imageInventory}-${sourceName}`;
 }
@@ -131,4 +134,8 @@ export function releasesIn(inventory: ApiObject | null): InventoryContent['relea
 /** Returns a line for each object that is not applied. */
 export function problemsIn(inventory: ApiObject | null): readonly string[] {
   return stringAt(inventory, 'data', 'status').split('\n').slice(1);
+}
+
+export function isAllApplied(inventory: ApiObject | null): boolean {
+  return stringAt(inventory, 'data', 'status').startsWith('All ');
 }

@@ -13,6 +13,8 @@ export interface ManifestList {
   /** Tells users where the objects come from, such as `kitchen 1.2`. */
   readonly origin: string;
   readonly objects: readonly ApiObject[];
+  /** Whether a list without objects deletes the earlier ones. By default, it counts as a mistake. */
+  readonly mayBeEmpty?: boolean;
 }
 
 /** The path of the list in the image. */

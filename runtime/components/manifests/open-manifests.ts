@@ -11,7 +11,7 @@ import { type ClientOptions, clientAs, masterUser } from '../../kubernetes/clien
 import type { FetchSource } from './fetch/fetched.ts';
 import { followSource } from './follow-source.ts';
 import { imageManifestsReader, type OwnManifests, shareImageManifests } from './image-manifests.ts';
-import { imageInventory, inventoryOf } from './inventory.ts';
+import { fleetInventory, imageInventory, inventoryOf } from './inventory.ts';
 import { hashOfManifests, manifestsFile } from './manifest-list.ts';
 import { runManifests } from './run-manifests.ts';
 import { runSources } from './run-sources.ts';
@@ -75,6 +75,7 @@ function lead(
   const inventories = async (): Promise<readonly string[]> => [
     ...((await list())?.objects.length ? [imageInventory] : []),
     ...((await sources()) ?? []).map(({ name }) => inventoryOf(name)),
+    fleetInventory,
   ];
   void runManifests(context, { inventory: imageInventory, inventories, client, list });
   void runSources(context, {

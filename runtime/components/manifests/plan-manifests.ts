@@ -78,6 +78,7 @@ export function planManifests(
   shared: ReadonlySet<string> = new Set(),
   jobRuns: JobRuns = { origin: '', started: new Map() },
   held: ReadonlySet<string> = new Set(),
+  mayBeEmpty = false,
 ): ManifestsPlan {
   const due = wanted.filter(({ key }) => !held.has(key));
   const ownJobs = due.filter(
@@ -91,7 +92,7 @@ export function planManifests(
     .map(([key, { run }]) => [key, run] as const);
   const verdict = left.map((object) => ({
     object,
-    fate: wanted.length === 0 ? 'keep' : fateOf(object, setId, shared),
+    fate: wanted.length === 0 && !mayBeEmpty ? 'keep' : fateOf(object, setId, shared),
   }));
   const removals = verdict.flatMap(({ object: { key, place, live }, fate }) =>
     fate === 'remove' && place !== null ? [{ key, place, uid: live?.metadata.uid ?? '' }] : [],

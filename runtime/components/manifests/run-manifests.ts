@@ -101,7 +101,7 @@ class ManifestsKeeper {
     const list = await this.#options.list();
     // Ask again soon: after a start, the machine has not published its version yet.
     if (list === null) return false;
-    if (list.objects.length === 0) return true;
+    if (list.objects.length === 0 && !list.mayBeEmpty) return true;
     try {
       const isDone = await this.#keep(list);
       this.#faults = 0;
@@ -126,7 +126,7 @@ class ManifestsKeeper {
     });
   }
 
-  async #keep({ origin, objects }: ManifestList): Promise<boolean> {
+  async #keep({ origin, objects, mayBeEmpty }: ManifestList): Promise<boolean> {
     const { client, inventory } = this.#options;
     const { clock, signal } = this.#context;
     const setId = setIdOf(inventory);
@@ -136,7 +136,7 @@ class ManifestsKeeper {
     const releases = planReleases(wanted, origin, releasesIn(before));
     const held = new Set(releases.flatMap((release) => release.held));
     const jobRuns = { origin, started: runsIn(before) };
-    const plan = planManifests(setId, wanted, left, await this.#sharedKeys(), jobRuns, held);
+    const plan = planManifests(setId, wanted, left, await this.#sharedKeys(), jobRuns, held, mayBeEmpty);
     const runs = new Map(plan.runs);
     const reached = new Map(releases.map(({ name, progress }) => [name, progress]));
     const content = { origin, keys: plan.keys, runs, releases: reached, count: objects.length };

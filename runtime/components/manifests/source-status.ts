@@ -50,7 +50,7 @@ async function write(
   await client.patch(ref, { kind: 'merge', body });
 }
 
-async function reportedSources(client: ApiClient): Promise<readonly string[]> {
+export async function reportedSources(client: ApiClient): Promise<readonly string[]> {
   const { items } = await client.list({ ...resources.configMaps, namespace, metadataOnly: true });
   return items.flatMap(({ metadata }) => metadata.labels?.[sourceLabel] ?? []);
 }
@@ -74,7 +74,7 @@ export function describeSource(name: string, problem: string): string {
   return `The manifests "${name}" stay as they are: ${first}${rest}`;
 }
 
-function describeObjects(title: string, problems: readonly string[]): readonly string[] {
+export function describeObjects(title: string, problems: readonly string[]): readonly string[] {
   const more = problems.length - maxWarnings;
   return [
     ...problems.slice(0, maxWarnings).map((problem) => `Not applied from ${title}: ${problem}`),

@@ -5,19 +5,23 @@ import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
 import type { NodeServices } from '../component.ts';
 
-export interface Statuses {
-  readonly own: ClusterStatus;
+export interface Statuses<Status = ClusterStatus> {
+  readonly own: Status;
   /** The statuses of the other nodes that have answered. Empty without a quorum. */
-  readonly others: readonly ClusterStatus[];
+  readonly others: readonly Status[];
 }
 
 const limitMilliseconds = 5_000;
 
 /** @param page the path below `nodes/NAME/proxy/` at which the calling component serves `status()` as JSON */
-export async function readStatuses(
-  { server, serving, status }: Pick<NodeServices, 'server' | 'serving' | 'status'>,
+export async function readStatuses<Status extends ClusterStatus>(
+  {
+    server,
+    serving,
+    status,
+  }: Pick<NodeServices, 'server' | 'serving'> & { readonly status: () => Promise<Status> },
   page: string,
-): Promise<Statuses> {
+): Promise<Statuses<Status>> {
   const own = await status();
   if (own.leader === null || serving.obstacle !== null) return { own, others: [] };
   const client = clientAs({ server }, masterUser);
@@ -28,7 +32,7 @@ export async function readStatuses(
       const answer = await within(limitMilliseconds, client.document(path, 'application/json')).catch(
         () => null,
       );
-      return stringAt(answer, 'self', 'id') === id ? [answer as ClusterStatus] : [];
+      return stringAt(answer, 'self', 'id') === id ? [answer as Status] : [];
     });
   return { own, others: (await Promise.all(asked)).flat() };
 }

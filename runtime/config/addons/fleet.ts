@@ -51,7 +51,7 @@ export function formatLabels(labels: Labels): string[] {
 
 /** Returns null unless the cluster is a site of a fleet. */
 export function fleetSiteOf(config: {
-  readonly addons: object & { readonly fleet?: SettingsOf<typeof fleet> };
+  readonly addons: { readonly fleet?: SettingsOf<typeof fleet> };
 }): { readonly name: string; readonly labels: Labels } | null {
   const own = config.addons.fleet;
   return own?.enabled && own.site !== '' ? { name: own.site, labels: parseLabels(own.labels) } : null;

@@ -5,6 +5,7 @@ import { backup } from './backup.ts';
 import { certificates } from './certificates.ts';
 import { dashboard } from './dashboard.ts';
 import type { AddonDescription, SettingsOf } from './description.ts';
+import { fleet } from './fleet.ts';
 import { ingress } from './ingress.ts';
 import { loadBalancer } from './load-balancer.ts';
 import { monitoring } from './monitoring.ts';
@@ -21,6 +22,7 @@ const all = {
   storage,
   backup,
   registry,
+  fleet,
 };
 
 export type AddonName = keyof typeof all;

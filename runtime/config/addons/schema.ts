@@ -12,16 +12,18 @@ const byName = z.strictObject(
 
 /** A list of names is a short form. `meta` tells editors about the short forms. */
 export const addonsSchema = z
-  .preprocess(
-    (value) => (isNames(value) ? Object.fromEntries(value.map((name) => [name, {}])) : value),
-    byName,
-  )
+  .preprocess(expandNames, byName)
   .prefault({})
   .meta({
     type: ['object', 'array'],
     items: { enum: addonNames },
     description: 'The addons to enable, with their settings. `trivet enable` and `disable` override them.',
   }) as z.ZodType<AddonsConfig>;
+
+/** Turns a list of names into a map, and leaves other values as they are. */
+export function expandNames(value: unknown): unknown {
+  return isNames(value) ? Object.fromEntries(value.map((name) => [name, {}])) : value;
+}
 
 function isNames(value: unknown): value is readonly string[] {
   return Array.isArray(value) && value.every((name) => typeof name === 'string');

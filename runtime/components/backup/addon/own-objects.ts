@@ -61,7 +61,7 @@ function fieldOf(secret: ApiObject | null, key: string): string {
 }
 
 /** Returns null if the record is missing or damaged. */
-export async function readRecord({ client }: Site): Promise<RunRecord | null> {
+export async function readRecord({ client }: Pick<Site, 'client'>): Promise<RunRecord | null> {
   const text = stringAt(await client.find(recordRef), 'data', 'record');
   try {
     return recordSchema.parse(JSON.parse(text));

@@ -10,6 +10,7 @@ export const timeSchema = z.int().min(0).max(253_402_300_799_999);
 const failures = z.array(z.object({ version: text, node: text, reason: text }));
 
 const machineSchema = z.object({
+  id: text,
   name: text,
   role: text,
   isOnline: z.boolean(),
@@ -29,6 +30,7 @@ export const outcomeSchema = z.object({
   state: z.enum(['running', 'done', 'failed']),
   text,
 });
+export type Outcome = z.infer<typeof outcomeSchema>;
 
 const reportSchema = z.object({
   site: text,

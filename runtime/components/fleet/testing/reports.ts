@@ -29,6 +29,7 @@ export function healthyReport(site: string, fields: Partial<Report> = {}): Repor
     twin: null,
     kubernetes: '1.36',
     machines: ['node-1', 'node-2', 'node-3'].map((name) => ({
+      id: `id-of-${name}`,
       name,
       role: 'voter',
       isOnline: true,

@@ -1,0 +1,158 @@
+/** Runs the operations of `site-operations.ts`. Each returns the lines to print. */
+import { existsSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { timeOf } from '../../runtime/base/clock.ts';
+import type { Input } from '../../runtime/cli/words/command.ts';
+import { DownloadError } from '../../runtime/components/downloads/download-error.ts';
+import { locationSchema } from '../../runtime/components/fleet/bucket/bucket.ts';
+import { actions } from '../../runtime/components/fleet/format/orders.ts';
+import { validateCa } from '../../runtime/config/addons/validate-ca.ts';
+import { YamlFaultsError } from '../../runtime/config/yaml-faults.ts';
+import { FleetError } from '../../runtime/machine/updates/source/fleet-error.ts';
+import { BuildError } from '../build-error.ts';
+import { printable } from '../fleet/status/printable.ts';
+import { readInput } from '../recipe/read-input.ts';
+import { addSites } from '../sites/add-sites.ts';
+import { createFleet, findSite, lockFleet, writeFleet } from '../sites/change-fleet.ts';
+import { readFleet } from '../sites/fleet-directory.ts';
+import { openAccess } from '../sites/order-files.ts';
+import { publishConfiguration } from '../sites/publish-configuration.ts';
+import { checkSite } from '../sites/read-sites.ts';
+import { fetchBundle, sendRequest } from '../sites/send-request.ts';
+import { fleetDirectoryOf } from './fleet-operation.ts';
+
+type Words = readonly string[];
+
+const operations = { create, add, remove, apply, request, bundle };
+export type SiteOperation = keyof typeof operations;
+
+const maxHours = 24 * 90;
+/** Further sites with the same changes are only counted. */
+const maxNamedSites = 8;
+
+export async function runSiteOperation(name: SiteOperation, input: Input, args: Words): Promise<void> {
+  const lines = await operations[name](fleetDirectoryOf(input), input, args).catch((error: Error) => {
+    const isExpected =
+      'syscall' in error ||
+      [DownloadError, FleetError, YamlFaultsError].some((kind) => error instanceof kind);
+    throw isExpected ? new BuildError('publish', error.message) : error;
+  });
+  process.stdout.write(`${lines.join('\n')}\n`);
+}
+
+async function create(directory: string, input: Input, [address]: Words): Promise<Words> {
+  const ca = (await readOption(input, 'ca')) ?? '';
+  const { data, error } = locationSchema.safeParse({ address, region: input.text('region'), ca });
+  if (error)
+    throw new BuildError('usage', `The ${error.issues[0]?.path.join()} ${error.issues[0]?.message}.`);
+  if (validateCa('ca')(ca) !== null)
+    throw new BuildError('usage', '--ca must name a file with only certificates, in PEM.');
+  await createFleet(directory, data);
+  return [
+    `A new fleet is in ${directory}:`,
+    '',
+    '  fleet.json     the bucket and the list of sites',
+    '  fleet.key      signs settings, manifests and requests. Secret: it controls all sites. Keep a copy.',
+    '  reports.key    reads reports. Secret.',
+    '  all/           settings.yaml and manifests for all sites',
+    '',
+    'Add sites with trivet factory batch --sites, or with trivet fleet add.',
+  ];
+}
+
+async function add(directory: string, input: Input, [name = '']: Words): Promise<Words> {
+  const credential = await readOption(input, 'credential');
+  const [, id = '', secret = ''] = /^([^:\s]+)[:\s]+(.+)$/.exec(credential?.trim() ?? '') ?? [];
+  if (credential !== null && id === '')
+    throw new BuildError('usage', 'The file of --credential must have one line: ACCESS-KEY:SECRET-KEY');
+  const site = checkSite(
+    { name, id, secret, machines: '', labels: input.texts('label') },
+    (why) => new BuildError('usage', `trivet fleet add: ${why}.`),
+  );
+  const out = input.text('out') ?? `site-${name}`;
+  return [
+    `The fleet now has the site ${name}. Its files are in ${out}:`,
+    '',
+    ...(await addSites([site], { directory, out })),
+    '',
+    'Give the credential to the bucket’s server. Then run these commands for the cluster:',
+    `  kubectl apply -f ${path.join(out, name, 'site-key.yaml')}`,
+    '  trivet enable fleet',
+  ];
+}
+
+async function remove(directory: string, _input: Input, [name = '']: Words): Promise<Words> {
+  using locked = await lockFleet(directory);
+  const { fleet } = locked;
+  const site = findSite(fleet, name);
+  writeFleet(directory, { ...fleet, sites: fleet.sites.filter((other) => other !== site) });
+  return [`${name} is no longer in the fleet. Delete its credential and its files on the bucket’s server.`];
+}
+
+async function apply(directory: string, input: Input): Promise<Words> {
+  const isDryRun = input.flag('dryRun');
+  const warn = (text: string) => void process.stderr.write(`warning: ${text}\n`);
+  const { revision, changed, unchanged } = await publishConfiguration(directory, {
+    isDryRun,
+    force: input.flag('force'),
+    warn,
+  });
+  if (changed.length === 0) return ['No site has changes.'];
+  const groups = [...Map.groupBy(changed, ({ changes }) => changes.join()).values()].flatMap((same) => {
+    const more = same.length > maxNamedSites ? ` and ${same.length - maxNamedSites} more` : '';
+    const names = same.slice(0, maxNamedSites).map(({ site }) => site);
+    return [names.join(', ') + more, ...same[0]!.changes.map((change) => `  ${printable(change)}`)];
+  });
+  const share = `${changed.length} of ${changed.length + unchanged} sites`;
+  return [
+    ...groups,
+    isDryRun
+      ? `This would change ${share}. Nothing was published.`
+      : `Published revision ${revision} for ${share}.`,
+  ];
+}
+
+async function request(directory: string, input: Input, [name = '', action = '']: Words): Promise<Words> {
+  if (!actions.some((one) => one === action))
+    throw new BuildError('usage', `There is no request "${action}": use ${actions.join(' or ')}.`);
+  const [hours, force] = [Number(input.text('hours') ?? 24), input.flag('force')];
+  if (!Number.isInteger(hours) || hours < 1 || hours > maxHours)
+    throw new BuildError('usage', `--hours must be a whole number from 1 to ${maxHours}.`);
+  if (force && action !== 'restart') throw new BuildError('usage', '--force is only for a restart.');
+  using locked = await lockFleet(directory);
+  const site = findSite(locked.fleet, name);
+  const operator = (process.env.USER || 'operator').slice(0, 63);
+  const options = {
+    action,
+    hours,
+    force,
+    operator,
+    machine: input.text('machine'),
+    replace: input.flag('replace'),
+  };
+  const sent = await sendRequest(await openAccess(directory, locked.fleet), site, options);
+  return [
+    `Request ${sent.number} asks ${printable(sent.machine)} for a ${action}. It is valid until ${sent.expiresAt}.`,
+    `The machine looks for it within ${sent.intervalSeconds} seconds. Then run: trivet fleet ${action === 'restart' ? 'show' : 'bundle'} ${name}`,
+  ];
+}
+
+async function bundle(directory: string, input: Input, [name = '']: Words): Promise<Words> {
+  const fleet = await readFleet(directory);
+  const { number, time, archive } = await fetchBundle(
+    await openAccess(directory, fleet),
+    findSite(fleet, name),
+  );
+  const file = input.text('out') ?? `support-${name}-${number}.tar.gz`;
+  if (existsSync(file)) throw new BuildError('usage', `${file} exists: name another file with --out.`);
+  writeFileSync(file, Buffer.from(archive, 'base64'), { mode: 0o600, flag: 'wx' });
+  return [`${file} has the support bundle that ${name} made at ${timeOf(time)}.`];
+}
+
+async function readOption(input: Input, name: string): Promise<string | null> {
+  const file = input.text(name);
+  // The message must not quote a secret that was typed in place of a file's name.
+  if (file !== undefined && !existsSync(file))
+    throw new BuildError('usage', `--${name} must name a file that exists.`);
+  return file === undefined ? null : await readInput(file, { what: `--${name}`, code: 'usage', from: '.' });
+}

@@ -1,0 +1,62 @@
+/** Merges the folders that apply to one site, and describes the changes. Pure. */
+import { isDeepStrictEqual } from 'node:util';
+import type { Configuration } from '../../runtime/components/fleet/format/orders.ts';
+import { formatList, mergeManifests } from '../../runtime/components/manifests/parse/list-manifests.ts';
+import type { Manifest } from '../../runtime/components/manifests/parse/parse-manifests.ts';
+import { formatLabels } from '../../runtime/config/addons/fleet.ts';
+import type { Site } from './fleet-directory.ts';
+import type { Folder } from './read-folders.ts';
+
+export type Content = Omit<Configuration, 'revision'>;
+
+/** Later folders override earlier ones. */
+export function foldersOf({ name, labels }: Site): readonly string[] {
+  return [
+    'all',
+    ...formatLabels(labels)
+      .map((label) => `labels/${label.normalize()}`)
+      .sort(),
+    `sites/${name}`,
+  ];
+}
+
+export function planConfiguration(
+  site: Site,
+  folders: ReadonlyMap<string, Folder>,
+  readers: string[],
+): Content {
+  const own = foldersOf(site).flatMap((name) => folders.get(name) ?? []);
+  const settings: Record<string, unknown> = {};
+  for (const [key, value] of own.flatMap((folder) => Object.entries(folder.settings)))
+    settings[key] = key.startsWith('addons.') ? { ...(settings[key] ?? {}), ...(value as object) } : value;
+  const objects = mergeManifests(
+    own.flatMap(({ manifests }) => manifests),
+    () => {},
+  ).map(({ object }) => object);
+  return { labels: site.labels, readers, settings, manifests: formatList(objects) };
+}
+
+/** Names each added (+), changed (~) and removed (-) part, without its value. */
+export function describeChanges(before: Content | null, after: Content): readonly string[] {
+  const [old, next] = [
+    partsOf(before ?? { ...after, settings: {}, manifests: formatList([]) }),
+    partsOf(after),
+  ];
+  return [...new Map([...old, ...next]).keys()]
+    .filter((name) => !isDeepStrictEqual(old.get(name), next.get(name)))
+    .map((name) => `${old.has(name) ? (next.has(name) ? '~' : '-') : '+'} ${name}`);
+}
+
+export function objectsOf({ manifests }: Content): readonly Manifest[] {
+  return JSON.parse(manifests).items;
+}
+
+function partsOf(content: Content): ReadonlyMap<string, unknown> {
+  const { labels, readers, settings } = content;
+  const nameOf = ({ kind, metadata: { namespace, name } }: Manifest) =>
+    `${kind} ${namespace ? `${namespace}/` : ''}${name}`;
+  return new Map<string, unknown>([
+    ...Object.entries({ labels, readers, ...settings }),
+    ...Map.groupBy(objectsOf(content), nameOf),
+  ]);
+}

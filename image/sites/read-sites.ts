@@ -1,0 +1,106 @@
+/** Reads new sites from a table (CSV). Messages quote no cell, because a column may hold secrets. Pure. */
+import { isLabel, type Labels, labelRule, parseLabels } from '../../runtime/config/addons/fleet.ts';
+import { dnsLabelSchema } from '../../runtime/config/schema.ts';
+import { BuildError } from '../build-error.ts';
+import { parseCsv } from '../factory/csv.ts';
+import { maxLabels } from './fleet-directory.ts';
+
+export interface NewSite {
+  readonly name: string;
+  readonly labels: Labels;
+  /** Null if the site gets a random one. */
+  readonly credential: { readonly id: string; readonly secret: string } | null;
+  /** Null if the table does not say. */
+  readonly machines: number | null;
+}
+
+/** The headings of each column, in lower case and without spaces and punctuation. */
+const headings = {
+  name: ['site', 'name', 'sitename', 'cluster'],
+  machines: ['machines', 'devices', 'nodes', 'count'],
+  labels: ['labels'],
+  id: ['accesskey', 'accesskeyid', 'awsaccesskeyid', 'user'],
+  secret: ['secretkey', 'secretaccesskey', 'awssecretaccesskey', 'password'],
+};
+type Column = keyof typeof headings;
+type SiteTexts = Readonly<Record<Exclude<Column, 'labels'>, string>> & { readonly labels: readonly string[] };
+
+const maxSites = 10_000;
+
+/** `ignored` has the headings of the other columns. @throws BuildError */
+export function readSites(
+  text: string,
+  file: string,
+): { sites: readonly NewSite[]; ignored: readonly string[] } {
+  const at = (line: number) => (why: string) => new BuildError('factory', `${file}, line ${line}: ${why}.`);
+  const { rows, unclosedQuote } = parseCsv(text);
+  if (unclosedQuote !== null) throw at(unclosedQuote)('a quotation mark (") is not closed');
+  const first = rows.findIndex(({ cells }) => cells.map(columnOf).includes('name'));
+  const [heading, listed] = [rows[first], rows.slice(first + 1)];
+  if (heading === undefined || listed.length === 0 || listed.length > maxSites)
+    throw new BuildError(
+      'factory',
+      `${file} must have a column with the heading "site", and 1 to ${maxSites} rows below it.`,
+    );
+  const columns = heading.cells.map(columnOf);
+  const twice = heading.cells.find((_, index) => columns[index] && columns.indexOf(columns[index]) !== index);
+  if (twice)
+    throw at(heading.line)(`the column "${twice}" means the same as an earlier one: rename one of them`);
+  const labelKeys = heading.cells.map((cell) => /^label[\s:]+(.+)/i.exec(cell)?.[1]);
+  const lines = new Map<string, number>();
+  const sites = listed.map(({ line, cells }) => {
+    if (cells.slice(columns.length).some(Boolean))
+      throw at(line)('the row has more cells than headings: put lists in quotation marks');
+    const cell = (column: Column) => cells[columns.indexOf(column)] ?? '';
+    const labels = [
+      cell('labels'),
+      ...labelKeys.flatMap((key, index) => (key && cells[index] ? `${key}=${cells[index]}` : [])),
+    ];
+    const site = checkSite(
+      { name: cell('name'), machines: cell('machines'), id: cell('id'), secret: cell('secret'), labels },
+      at(line),
+    );
+    for (const [what, value] of [
+      ['name', site.name],
+      ['access key', site.credential?.id],
+    ]) {
+      const before = lines.get(`${what} ${value}`);
+      if (value && before) throw at(line)(`line ${before} has the same ${what}, but each site needs its own`);
+      lines.set(`${what} ${value}`, line);
+    }
+    return site;
+  });
+  return {
+    sites,
+    ignored: heading.cells.filter((cell, index) => cell && !columns[index] && !labelKeys[index]),
+  };
+}
+
+export function checkSite(texts: SiteTexts, refuse: (why: string) => BuildError): NewSite {
+  const { name, machines, id, secret } = texts;
+  const issue = dnsLabelSchema.safeParse(name).error?.issues[0];
+  if (issue) throw refuse(`the site’s name ${issue.message}`);
+  if (!/^([1-9]\d{0,2})?$/.test(machines)) throw refuse('the number of machines must be from 1 to 999');
+  if (id + secret !== '' && ![id, secret].every((part) => /^[ -~]{1,256}$/.test(part)))
+    throw refuse('a credential needs an access key and a secret key, each of up to 256 ASCII characters');
+  const pairs = texts.labels
+    .flatMap((list) => list.normalize().split(/[,;\n]/))
+    .flatMap(
+      (pair) =>
+        pair
+          .split('=')
+          .map((part) => part.trim())
+          .join('=') || [],
+    );
+  if (!pairs.every(isLabel))
+    throw refuse(`labels must be KEY=VALUE, separated by commas. Keys and values have ${labelRule}`);
+  const labels = parseLabels(pairs);
+  if (Object.keys(labels).length < pairs.length || pairs.length > maxLabels)
+    throw refuse(`a site can have ${maxLabels} labels, each with another key`);
+  return { name, labels, machines: Number(machines) || null, credential: id === '' ? null : { id, secret } };
+}
+
+function columnOf(cell: string): Column | undefined {
+  const word = cell.toLowerCase().replace(/[^a-z0-9]/g, '');
+  return (Object.keys(headings) as Column[]).find((column) => headings[column].includes(word));
+}

@@ -1,0 +1,99 @@
+/**
+ * Polls the site's configuration, and keeps the last accepted one applied. It is stored in the cluster first,
+ * so that the next leader can go on without the bucket, and can refuse an older one.
+ */
+import { gzipSync } from 'node:zlib';
+import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
+import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
+import { FleetError } from '../../../machine/updates/source/fleet-error.ts';
+import { fleetInventory, imageInventory, inventoryOf } from '../../manifests/inventory.ts';
+import { runManifests } from '../../manifests/run-manifests.ts';
+import { reportedSources } from '../../manifests/source-status.ts';
+import { startTask, type Task } from '../../manifests/start-task.ts';
+import type { Stored, StoredList } from '../../manifests/stored-list.ts';
+import { Pace } from '../bucket/pace.ts';
+import { configurationSchema } from '../format/orders.ts';
+import { type Accepted, openAccepted, readAccepted } from '../own-objects.ts';
+import type { Site } from '../site-identity.ts';
+import { applySettings } from './apply-settings.ts';
+import { fetchOrder } from './fetch-order.ts';
+
+interface FollowOptions {
+  readonly client: ApiClient;
+  readonly socket: string;
+  readonly intervalSeconds: () => number;
+}
+
+export function originOf(revision: number): string {
+  return `fleet revision ${revision}`;
+}
+
+export class ConfigurationFollower {
+  readonly #context: ControllerContext;
+  readonly #options: FollowOptions;
+  readonly #store: StoredList<Accepted>;
+  readonly #polls: Pace;
+  readonly #writes: Pace;
+  /** The ETag of the accepted file. */
+  #tag = '';
+  #kept: {
+    readonly site: Site;
+    readonly stored: Stored<Accepted> | null;
+    readonly task: Task | null;
+  } | null = null;
+
+  constructor(context: ControllerContext, options: FollowOptions) {
+    this.#context = context;
+    this.#options = options;
+    this.#store = openAccepted(options.client);
+    this.#polls = new Pace(context.clock, options.intervalSeconds);
+    this.#writes = new Pace(context.clock, options.intervalSeconds);
+  }
+
+  get problem(): string | null {
+    return this.#polls.problem ?? this.#writes.problem;
+  }
+
+  /** Rejects with `ApiError`. */
+  async step(site: Site): Promise<void> {
+    const { client, socket } = this.#options;
+    await this.#polls.run(site, () => this.#poll(site));
+    const found = await this.#store.read();
+    if (this.#context.signal.aborted) return;
+    const stored = found?.about.signingKey === site.key.signingKey ? found : null;
+    if (stored !== this.#kept?.stored || site !== this.#kept.site) {
+      await this.#kept?.task?.stop();
+      this.#kept = { site, stored, task: stored && this.#keepApplied(stored) };
+    }
+    await this.#writes.run(this.#kept, () => applySettings(client, socket, site.key, stored?.about ?? null));
+  }
+
+  async #poll(site: Site): Promise<void> {
+    const known = (await readAccepted(this.#options.client, site.key))?.revision ?? 0;
+    const fetched = await fetchOrder(
+      site,
+      'configuration',
+      configurationSchema,
+      known === 0 ? '' : this.#tag,
+    );
+    if (fetched === null || this.#context.signal.aborted) return;
+    const { manifests, ...about } = fetched.content;
+    if (about.revision < known)
+      throw new FleetError(
+        `The bucket has revision ${about.revision}, which is older than ${known}: trivet fleet apply --force`,
+      );
+    if (about.revision > known) {
+      await this.#store.write({ ...about, signingKey: site.key.signingKey }, gzipSync(manifests));
+      this.#context.log.info(`accepted ${originOf(about.revision)}`);
+    }
+    this.#tag = fetched.tag;
+  }
+
+  #keepApplied({ about, objects }: Stored<Accepted>): Task {
+    const { client } = this.#options;
+    const list = { origin: originOf(about.revision), objects, mayBeEmpty: true };
+    const inventories = async () => [imageInventory, ...(await reportedSources(client)).map(inventoryOf)];
+    const options = { client, inventories, inventory: fleetInventory, list: async () => list };
+    return startTask(this.#context, (context) => runManifests(context, options));
+  }
+}

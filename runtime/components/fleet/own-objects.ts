@@ -1,0 +1,51 @@
+/** The addon's objects in `kube-system`. */
+import * as z from 'zod';
+import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
+import { fleetInventory } from '../manifests/inventory.ts';
+import { openStoredList, type StoredList } from '../manifests/stored-list.ts';
+import { configurationSchema } from './format/orders.ts';
+import { keySecretName, type SiteKey } from './format/site-key.ts';
+
+export const keyRef = refIn(resources.secrets, keySecretName);
+export const acceptedRef = { ...keyRef, name: fleetInventory };
+export const recordRef = refIn(resources.configMaps, keySecretName);
+
+const acceptedSchema = configurationSchema.omit({ manifests: true }).extend({ signingKey: z.string() });
+/** The last accepted configuration. It counts only while the site has the same `signingKey`. */
+export type Accepted = z.infer<typeof acceptedSchema>;
+
+export function openAccepted(client: ApiClient): StoredList<Accepted> {
+  return openStoredList(client, acceptedRef.name, acceptedSchema);
+}
+
+export async function readAccepted(client: ApiClient, key: SiteKey | null): Promise<Accepted | null> {
+  const accepted = await openAccepted(client).about();
+  return accepted?.signingKey === key?.signingKey ? accepted : null;
+}
+
+const recordSchema = z.object({
+  /** The last revision whose settings were written. */
+  revision: z.int(),
+  /** The settings that the addon has set, and must unset when they are no longer published. */
+  owned: z.array(z.string()),
+  /** A sentence for each setting that the cluster has refused. */
+  problems: z.array(z.string()),
+});
+export type SettingsRecord = z.infer<typeof recordSchema>;
+
+export async function readRecord(client: ApiClient): Promise<SettingsRecord> {
+  const text = stringAt(await client.find(recordRef), 'data', 'record');
+  try {
+    return recordSchema.parse(JSON.parse(text));
+  } catch {
+    return { revision: 0, owned: [], problems: [] };
+  }
+}
+
+export async function writeRecord(client: ApiClient, record: SettingsRecord): Promise<void> {
+  const data = { record: JSON.stringify(record) };
+  const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata: keySecretName, data };
+  await client.patch(recordRef, { kind: 'apply', force: true, body });
+}

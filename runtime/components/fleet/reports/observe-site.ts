@@ -1,0 +1,126 @@
+/** Collects the state of the site for its report. */
+import type { ClusterStatus } from '../../../admin/protocol.ts';
+import { servedRelease } from '../../../base/kubernetes-release.ts';
+import { parseLabels } from '../../../config/addons/fleet.ts';
+import { addonSettings } from '../../../config/addons/list.ts';
+import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
+import { resources } from '../../../kubernetes/client/object-ref.ts';
+import { readRecord as readBackupRecord } from '../../backup/addon/own-objects.ts';
+import type { NodeServices } from '../../component.ts';
+import {
+  fleetInventory,
+  imageInventory,
+  inventoryOf,
+  inventoryRef,
+  isAllApplied,
+} from '../../manifests/inventory.ts';
+import { reportedSources } from '../../manifests/source-status.ts';
+import { applicationProblems, type Workloads } from '../../problems/application-problems.ts';
+import { bySeverity } from '../../problems/problem.ts';
+import type { Statuses } from '../../problems/read-statuses.ts';
+import { statusProblems } from '../../problems/status-problems.ts';
+import { readStored } from '../../rollout/stored-state.ts';
+import { factsIn } from '../../rollout/system-facts.ts';
+import type { Outcome, Report } from '../format/report.ts';
+import { originOf } from '../orders/follow-configuration.ts';
+import { readRecord } from '../own-objects.ts';
+import { latestOutcome, type SiteState } from './plan-report.ts';
+
+type Machine = Report['machines'][number];
+
+/** Each node gives this to the node that reports. */
+export interface MachineStatus extends ClusterStatus {
+  readonly disk: Machine['disk'];
+  readonly request: Outcome | null;
+}
+
+/** Needs no quorum. */
+export async function observeMachines(
+  { config, credentials, addons }: NodeServices,
+  { own, others }: Statuses<MachineStatus>,
+  workloads: Workloads | null = null,
+): Promise<SiteState> {
+  const { labels, intervalSeconds } = addonSettings(config(), 'fleet');
+  const statuses = [own, ...others];
+  return {
+    labels: parseLabels(labels),
+    intervalSeconds,
+    clusterId: credentials().clusterId,
+    reporter: own.self.name,
+    hasQuorum: false,
+    isHighlyAvailable: own.highAvailability,
+    kubernetes: servedRelease(),
+    machines: own.nodes.map(({ id, name, role, online, version }) => {
+      const status = statuses.find(({ self }) => self.id === id);
+      return {
+        id,
+        name,
+        role,
+        isOnline: online,
+        version,
+        system: systemOf(status?.system),
+        disk: status?.disk ?? null,
+      };
+    }),
+    problems: [...statusProblems(own, others), ...(workloads ? applicationProblems(workloads) : [])].sort(
+      bySeverity,
+    ),
+    addons: (await addons()).addons.flatMap(({ name, state }) =>
+      state === 'disabled' ? [] : { name, state },
+    ),
+    request: latestOutcome(statuses.map(({ request }) => request)),
+    updates: null,
+    manifests: [],
+    backup: null,
+    configuration: null,
+  };
+}
+
+/** Adds the facts that only the API has. Rejects with `ApiError`. */
+export async function observeCluster(client: ApiClient, state: SiteState): Promise<SiteState> {
+  const { items } = await client.list({ ...resources.nodes, namespace: '', metadataOnly: true });
+  const facts = new Map(items.map((node) => [node.metadata.name, factsIn(node)]));
+  const channel = [...facts.values()].find((one) => one?.source)?.source?.channel ?? null;
+  const manifests = await readManifests(client);
+  const { revision, problems } = await readRecord(client);
+  const hasObjects = manifests.some(({ origin, isApplied }) => isApplied && origin === originOf(revision));
+  const hasBackups = state.addons.some(({ name }) => name === 'backup');
+  return {
+    ...state,
+    hasQuorum: true,
+    machines: state.machines.map((one) => ({ ...one, system: one.system ?? systemOf(facts.get(one.name)) })),
+    updates: await readUpdates(client, channel),
+    manifests,
+    backup: hasBackups ? { completeAt: await readBackupTime(client) } : null,
+    configuration: revision === 0 ? null : { revision, isApplied: hasObjects && problems.length === 0 },
+  };
+}
+
+function systemOf(facts: Machine['system'] | undefined): Machine['system'] {
+  if (!facts) return null;
+  const { name, architecture, target, version, state } = facts;
+  return { name, architecture, target, version, state };
+}
+
+async function readBackupTime(client: ApiClient): Promise<number | null> {
+  const time = (await readBackupRecord({ client }))?.completeAt;
+  return time ? Math.round(time) : null;
+}
+
+async function readUpdates(client: ApiClient, channel: string | null): Promise<Report['updates']> {
+  const stored = await readStored(client);
+  if (stored === null) return null;
+  const { paused, pin, failures, skipped } = stored.state;
+  return { channel, paused, pin, failures, skipped, text: stored.text };
+}
+
+async function readManifests(client: ApiClient): Promise<Report['manifests']> {
+  const sources = (await reportedSources(client)).map((name) => [name, inventoryOf(name)] as const);
+  const all = [['image', imageInventory], ['fleet', fleetInventory], ...sources] as const;
+  const reads = all.map(async ([name, inventory]) => {
+    const found = await client.find(inventoryRef(inventory));
+    return found ? [{ name, origin: stringAt(found, 'data', 'origin'), isApplied: isAllApplied(found) }] : [];
+  });
+  return (await Promise.all(reads)).flat();
+}

@@ -1,0 +1,66 @@
+/**
+ * Writes the site's report. It first reads the report in the bucket, which tells it the time, and who else
+ * reports for this site. Nothing is queued, because only the latest state counts.
+ */
+import type { Clock } from '../../../base/clock.ts';
+import { Pace } from '../bucket/pace.ts';
+import { maxFileBytes, pathOf } from '../format/layout.ts';
+import { openReport, type Report, sealReport } from '../format/report.ts';
+import type { Site } from '../site-identity.ts';
+import { completeReport, isCoveredBy, type SiteState, stateDigest } from './plan-report.ts';
+
+/** A twin is reported until it has not written for this number of intervals. */
+const twinIntervals = 3;
+
+export class Reporter {
+  /** The time of the last report that this node has sent. */
+  sentAt: number | null = null;
+  readonly #clock: Clock;
+  readonly #pace: Pace;
+  #digest = '';
+  #twin: { readonly id: string; readonly until: number } | null = null;
+
+  constructor(clock: Clock, intervalSeconds: () => number) {
+    this.#clock = clock;
+    this.#pace = new Pace(clock, intervalSeconds);
+  }
+
+  get problem(): string | null {
+    return this.#pace.problem;
+  }
+
+  /** Sends the state if a report is due, or if the state has changed. */
+  async offer(site: Site, state: SiteState, readers: readonly string[]): Promise<void> {
+    const digest = stateDigest(state);
+    const send = async () => {
+      await this.#send(site, state, readers);
+      this.#digest = digest;
+    };
+    await this.#pace.run(site, send, { isUrgent: digest !== this.#digest });
+  }
+
+  async #send({ key, bucket }: Site, state: SiteState, readers: readonly string[]): Promise<void> {
+    const path = pathOf('report', key.name);
+    // A server may allow only PUT, and a damaged report must be replaced.
+    const previous = await bucket
+      .get(path, maxFileBytes.report)
+      .then((file) => file && openReport(file, key, key.reader))
+      .catch(() => null);
+    const time = bucket.now();
+    if (previous !== null && isCoveredBy(state, previous, time)) return;
+    const facts = { site: key.name, time, twin: this.#findTwin(state, previous) };
+    const report = completeReport({ ...state, ...facts }, previous, this.#clock.wallNow());
+    await bucket.put(path, sealReport(report, key.signer, [...readers, key.reader.publicKey]));
+    this.sentAt = time;
+  }
+
+  /** After a restore, the other cluster's report is older than ours. A twin keeps writing newer ones. */
+  #findTwin({ clusterId, intervalSeconds }: SiteState, previous: Report | null): string | null {
+    const now = this.#clock.now();
+    if (previous !== null && previous.clusterId !== clusterId && previous.time >= (this.sentAt ?? Infinity)) {
+      const seconds = twinIntervals * Math.max(intervalSeconds, previous.intervalSeconds);
+      this.#twin = { id: previous.clusterId, until: now + seconds * 1_000 };
+    }
+    return this.#twin !== null && now < this.#twin.until ? this.#twin.id : null;
+  }
+}

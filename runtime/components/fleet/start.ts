@@ -1,0 +1,176 @@
+/**
+ * Starts the addon `fleet`. One node reports for the site, and applies its configuration. Every node runs its
+ * own requests, and reports by itself while it reaches no quorum.
+ */
+import path from 'node:path';
+import { readBootId } from '../../base/boot-id.ts';
+import { pause, timeOf } from '../../base/clock.ts';
+import { readDiskSpace } from '../../base/files/disk-space.ts';
+import { messageOf } from '../../base/message-of.ts';
+import { addonSettings } from '../../config/addons/list.ts';
+import { jsonAnswer } from '../../kubernetes/apiserver/http/plain-answers.ts';
+import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
+import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
+import { perform } from '../../kubernetes/client/writes.ts';
+import type { ComponentContext, NodeServices, RunningComponent, Server } from '../component.ts';
+import { fleetInventory, inventoryRef, problemsIn } from '../manifests/inventory.ts';
+import { describeObjects } from '../manifests/source-status.ts';
+import { followWorkloads } from '../problems/follow-workloads.ts';
+import { readStatuses } from '../problems/read-statuses.ts';
+import { Pace } from './bucket/pace.ts';
+import { ConfigurationFollower } from './orders/follow-configuration.ts';
+import { RequestRunner } from './orders/request-runner.ts';
+import { acceptedRef, keyRef, readRecord, recordRef } from './own-objects.ts';
+import { type MachineStatus, observeCluster, observeMachines } from './reports/observe-site.ts';
+import { cannotReport } from './reports/plan-report.ts';
+import { Reporter } from './reports/reporter.ts';
+import { type Site, SiteIdentity } from './site-identity.ts';
+
+/** How often a node looks for changes in the site. */
+const roundSeconds = 20;
+/** A node without a quorum waits this number of rounds, so that an election or a start is not reported. */
+const patientRounds = 3;
+
+export async function start(context: ComponentContext): Promise<RunningComponent> {
+  const client = clientOf(context.server);
+  const identity = new SiteIdentity(context, client);
+  await identity.refresh();
+  const node = new FleetNode(context, identity);
+  return {
+    lead: (term, tracked) => node.lead(term, clientOf(tracked)),
+    pages: { fleet: async () => jsonAnswer(200, await node.status()) },
+    waitsFor: () => identity.waitsFor(),
+    details: () => node.details(),
+    warnings: () => node.warnings(),
+    clusterWarnings: async () => [
+      ...(await readRecord(client)).problems,
+      ...describeObjects(
+        'the fleet’s manifests',
+        problemsIn(await client.find(inventoryRef(fleetInventory))),
+      ),
+    ],
+    stop: (reason) => (reason === 'disabled' ? identity.erase() : undefined),
+  };
+}
+
+export async function cleanUp({ server }: NodeServices, { deleteData }: { readonly deleteData: boolean }) {
+  for (const ref of deleteData ? [keyRef, acceptedRef, recordRef, inventoryRef(fleetInventory)] : [])
+    await perform(clientOf(server), { kind: 'remove', ref });
+}
+
+class FleetNode {
+  readonly #context: ComponentContext;
+  readonly #identity: SiteIdentity;
+  readonly #reporter: Reporter;
+  readonly #requests: RequestRunner;
+  readonly #polls: Pace;
+  readonly #intervalSeconds = () => addonSettings(this.#context.config(), 'fleet').intervalSeconds;
+  #term: { readonly signal: AbortSignal; readonly follower: ConfigurationFollower } | null = null;
+  #roundsAlone = 0;
+
+  constructor(context: ComponentContext, identity: SiteIdentity) {
+    const { clock, log, signal } = context;
+    const { dataDirectory, admin } = context.config();
+    const { clusterId, nodeId: machineId } = context.credentials();
+    const file = path.join(dataDirectory, 'fleet-request.json');
+    this.#context = context;
+    this.#identity = identity;
+    this.#reporter = new Reporter(clock, this.#intervalSeconds);
+    this.#polls = new Pace(clock, this.#intervalSeconds);
+    this.#requests = new RequestRunner({
+      file,
+      socket: admin.socket,
+      bootId: readBootId(),
+      clusterId,
+      machineId,
+      clock,
+      log,
+    });
+    void this.#repeat(signal, () => identity.refresh());
+    this.#repeatAsSite(signal, (site) => this.#polls.run(site, () => this.#requests.poll(site)));
+    this.#repeatAsSite(signal, (site) => this.#reportAlone(site));
+  }
+
+  lead(term: ControllerContext, client: ApiClient): void {
+    const { signal } = term;
+    const { socket } = this.#context.config().admin;
+    const follower = new ConfigurationFollower(term, {
+      client,
+      socket,
+      intervalSeconds: this.#intervalSeconds,
+    });
+    const workloads = followWorkloads(term);
+    this.#term = { signal, follower };
+    this.#repeatAsSite(signal, (site) => follower.step(site));
+    this.#repeatAsSite(signal, async (site) => {
+      const statuses = await readStatuses({ ...this.#context, status: () => this.status() }, 'fleet/status');
+      // Only the leader of the datastore knows which machines are offline. Before the workloads are listed, a
+      // broken site would look healthy.
+      if (statuses.own.time === null || workloads() === null) return;
+      const state = await observeCluster(client, await observeMachines(this.#context, statuses, workloads()));
+      if (!signal.aborted) await this.#reporter.offer(site, state, this.#identity.readers);
+    });
+  }
+
+  async status(): Promise<MachineStatus> {
+    const { sizeBytes, freeBytes } = readDiskSpace(this.#context.config().dataDirectory);
+    return {
+      ...(await this.#context.status()),
+      disk: { sizeBytes, freeBytes },
+      request: this.#requests.outcome,
+    };
+  }
+
+  details(): readonly string[] {
+    const { sentAt } = this.#reporter;
+    if (this.#term?.signal.aborted !== false || sentAt === null) return [];
+    return [`${this.#context.nodeName()} sent the last report at ${timeOf(sentAt)}`];
+  }
+
+  /** Returns only the first problem, because a bucket that is down causes all of them. */
+  warnings(): readonly string[] {
+    const follower = this.#term?.signal.aborted === false ? this.#term.follower : null;
+    const { problem } = this.#reporter;
+    if (problem !== null && (follower !== null || this.#roundsAlone > 0))
+      return [`${cannotReport} Reason: ${problem}`];
+    if (follower?.problem)
+      return [`The fleet’s settings and manifests stay as they are. ${follower.problem}`];
+    return this.#polls.problem === null
+      ? []
+      : [`The fleet’s requests cannot be read. ${this.#polls.problem}`];
+  }
+
+  async #reportAlone(site: Site): Promise<void> {
+    this.#roundsAlone = this.#context.members.known() === null ? this.#roundsAlone + 1 : 0;
+    if (this.#roundsAlone <= patientRounds) return;
+    const state = await observeMachines(this.#context, { own: await this.status(), others: [] });
+    await this.#reporter.offer(site, state, this.#identity.readers);
+  }
+
+  #repeatAsSite(signal: AbortSignal, round: (site: Site) => Promise<void>): void {
+    void this.#repeat(signal, async () => {
+      if (this.#identity.site !== null) await round(this.#identity.site);
+    });
+  }
+
+  async #repeat(signal: AbortSignal, round: () => Promise<void>): Promise<void> {
+    const { clock, log } = this.#context;
+    for (let hasFailed = false; !signal.aborted; ) {
+      try {
+        await round();
+        hasFailed = false;
+      } catch (error) {
+        if (!hasFailed && !signal.aborted)
+          log.warn({ error: messageOf(error) }, 'the addon fleet will try again');
+        hasFailed = true;
+      }
+      await pause(clock, Math.min(roundSeconds, this.#intervalSeconds() / 3) * 1_000, signal);
+    }
+  }
+}
+
+/** The inventory's name becomes the field manager of the applied objects. */
+function clientOf(server: Server): ApiClient {
+  return clientAs({ server, userAgent: `${fleetInventory}/1` }, masterUser);
+}
