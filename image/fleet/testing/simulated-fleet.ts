@@ -59,12 +59,14 @@ export class SimulatedFleet {
     );
   }
 
-  /** Lets every site upload its report. */
+  /** Lets every site upload its report. Sites try again, because a new SeaweedFS sometimes answers 500. */
   async report(fieldsOf: (number: number) => Partial<Report> | undefined = () => ({})): Promise<void> {
     const [bucket, queue] = [openBucket(this.list, environment), this.sites.entries()];
     const work = async (): Promise<void> => {
-      for (const [index, { name }] of queue)
-        await bucket.put(pathOf('report', name), this.seal(index + 1, fieldsOf(index + 1)));
+      for (const [index, { name }] of queue) {
+        const file = this.seal(index + 1, fieldsOf(index + 1));
+        await until(`${name} has reported`, () => bucket.put(pathOf('report', name), file).then(() => true));
+      }
     };
     await Promise.all(Array.from({ length: 8 }, work));
   }
