@@ -1,5 +1,5 @@
 /** Signs a request to S3 with AWS Signature Version 4. Pure. */
-import { createHmac, hash } from 'node:crypto';
+import { createHmac, createSecretKey, hash } from 'node:crypto';
 
 export interface Credential {
   /** The access key's ID, or a user's name. */
@@ -41,8 +41,12 @@ export function signRequest(
   const canonical = [method, url.pathname, url.search.slice(1), ...lines, '', names.join(';'), digest];
   const scope = [date.slice(0, 8), region, 's3', 'aws4_request'];
   const signed = ['AWS4-HMAC-SHA256', date, scope.join('/'), hash('sha256', canonical.join('\n'))].join('\n');
+  // Node.js takes several times longer with a Buffer as the key, which matters for thousands of reports.
   const signature = [...scope, signed]
-    .reduce((key, part) => createHmac('sha256', key).update(part).digest(), Buffer.from(`AWS4${secret}`))
+    .reduce(
+      (key, part) => createHmac('sha256', createSecretKey(key)).update(part).digest(),
+      Buffer.from(`AWS4${secret}`),
+    )
     .toString('hex');
   const authorization = `AWS4-HMAC-SHA256 Credential=${id}/${scope.join('/')}, SignedHeaders=${names.join(';')}, Signature=${signature}`;
   return { ...headers, authorization };

@@ -6,6 +6,7 @@
 import {
   createCipheriv,
   createDecipheriv,
+  createSecretKey,
   hash,
   type KeyObject,
   randomBytes,
@@ -104,7 +105,7 @@ function encrypt(plain: Buffer, key: Buffer, { kind, site }: Subject): Buffer {
 }
 
 function decrypt(sealed: Buffer, key: Buffer, { kind, site }: Subject): Buffer {
-  const decipher = createDecipheriv('aes-256-gcm', key, nonce, { authTagLength: tagBytes })
+  const decipher = createDecipheriv('aes-256-gcm', createSecretKey(key), nonce, { authTagLength: tagBytes })
     .setAAD(Buffer.from(`${kind} ${site}`))
     .setAuthTag(sealed.subarray(-tagBytes));
   return Buffer.concat([decipher.update(sealed.subarray(0, -tagBytes)), decipher.final()]);

@@ -6,6 +6,7 @@ import {
   createECDH,
   createPrivateKey,
   createPublicKey,
+  createSecretKey,
   type ECDH,
   hkdfSync,
   type KeyObject,
@@ -55,5 +56,5 @@ export function verifyingKey(publicKey: string): KeyObject {
 }
 
 function derive(secret: Uint8Array, purpose: string): Buffer {
-  return Buffer.from(hkdfSync('sha256', secret, '', `trivet fleet 1 ${purpose}`, 32));
+  return Buffer.from(hkdfSync('sha256', createSecretKey(secret), '', `trivet fleet 1 ${purpose}`, 32));
 }
