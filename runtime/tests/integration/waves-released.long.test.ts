@@ -91,4 +91,13 @@ t.test('agents read an index with rollouts', slow, async (t) => {
     const program = unpackReleasedProgram(t, secondRelease, w.at('.'));
     if (program !== null) t.equal(await choiceOf(t, source, { program }), '1.1');
   });
+  for (const [site, label, version] of [
+    ['shop-1', 'region=north', '1.2'],
+    ['shop-2', 'region=south', '1.3'],
+  ]) {
+    t.test(`${site} with ${label} takes ${version}`, slow, async (t) => {
+      const more = { addons: { fleet: { enabled: true, site, labels: [label] } } };
+      t.equal(await choiceOf(t, source, { more }), version);
+    });
+  }
 });
