@@ -2,16 +2,20 @@
  * `trivet factory batch` prepares many devices for a cluster. Each device gets a separate voucher, which
  * entitles it to enrol. `trivet factory verify` checks the files of such a batch.
  */
+
+import { existsSync, readdirSync } from 'node:fs';
+import path from 'node:path';
 import { fingerprintOfKey } from '../../runtime/cluster/vouchers/format/batch-key.ts';
 import { type Manifest, maxDevices } from '../../runtime/cluster/vouchers/format/manifest.ts';
 import { BuildError } from '../build-error.ts';
-import type { ClusterSection } from '../factory/batch-files.ts';
+import { type ClusterSection, names } from '../factory/batch-files.ts';
 import { type BatchKey, defaultKeyFile, provideBatchKey, readBatchPublicKey } from '../factory/key-file.ts';
 import { planDevices } from '../factory/plan-batch.ts';
 import { verifyBatch } from '../factory/verify-batch.ts';
 import { type BatchOptions, writeBatch } from '../factory/write-batch.ts';
 import { readRecipe } from '../recipe/parse.ts';
 import { readInput } from '../recipe/read-input.ts';
+import { credentialsFile } from '../sites/add-sites.ts';
 import { readSites } from '../sites/read-sites.ts';
 import { writeSiteBatches } from '../sites/site-batches.ts';
 
@@ -53,7 +57,7 @@ export async function factoryCommand(options: FactoryCommandOptions): Promise<vo
         ? 'trivet factory batch needs a recipe.'
         : 'trivet factory verify needs a directory.',
     );
-  await (action === 'batch' ? makeBatch(target, options) : checkBatch(target, options));
+  await (action === 'batch' ? makeBatch(target, options) : checkBatches(target, options));
 }
 
 async function makeBatch(recipeFile: string, options: FactoryCommandOptions): Promise<void> {
@@ -164,6 +168,17 @@ async function readList(
 ): Promise<{ file: string; text: string } | null> {
   if (file === undefined) return null;
   return { file, text: await readInput(file, { what, code: 'factory', from: '.' }) };
+}
+
+/** The output of `--sites` has a batch in each folder. */
+async function checkBatches(directory: string, options: FactoryCommandOptions): Promise<void> {
+  const hasSites =
+    existsSync(path.join(directory, credentialsFile)) && !existsSync(path.join(directory, names.manifest));
+  const sites = hasSites
+    ? readdirSync(directory, { withFileTypes: true }).filter((one) => one.isDirectory())
+    : [];
+  if (sites.length === 0) return await checkBatch(directory, options);
+  for (const { name } of sites) await checkBatch(path.join(directory, name), options);
 }
 
 async function checkBatch(directory: string, { key, json }: FactoryCommandOptions): Promise<void> {

@@ -4,7 +4,6 @@ import { parse } from 'yaml';
 import { sealReport } from '../../runtime/components/fleet/format/report.ts';
 import { servePuts } from '../../runtime/components/fleet/testing/put-server.ts';
 import { healthyReport } from '../../runtime/components/fleet/testing/reports.ts';
-import { verifyBatch } from '../factory/verify-batch.ts';
 import { openDesk } from '../sites/testing/desk.ts';
 
 t.setTimeout(300_000);
@@ -26,7 +25,7 @@ t.test('trivet factory batch --sites gives each site its own secrets', async (t)
   t.has(rome, [{ name: 'rome', expect: 1 }]);
   t.not(oslo![0].secret, rome![0].secret);
   t.not(keyIn('batch/oslo').credential.secret, keyIn('batch/rome').credential.secret);
-  t.strictSame((await verifyBatch(at('batch/oslo'), null, () => {})).problems, []);
+  t.match(await trivet('factory verify batch'), /^0 .*oslo is in order.*rome is in order/s);
   for (const file of ['credentials.csv', 'seaweedfs.json', 'oslo/site-key.yaml'])
     t.equal(statSync(at(`batch/${file}`)).mode & 0o077, 0);
   t.match(await trivet('fleet add rome'), /^1 .*has a site rome already/);

@@ -67,7 +67,7 @@ async function add(directory: string, input: Input, [name = '']: Words): Promise
     throw new BuildError('usage', 'The file of --credential must have one line: ACCESS-KEY:SECRET-KEY');
   const site = checkSite(
     { name, id, secret, machines: '', labels: input.texts('label') },
-    (why) => new BuildError('usage', `trivet fleet add: ${why}.`),
+    (why) => new BuildError('usage', `No site was added: ${why}.`),
   );
   const out = input.text('out') ?? `site-${name}`;
   return [

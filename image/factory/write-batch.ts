@@ -62,7 +62,7 @@ export async function writeWhole<Result>(
     await rename(unfinished, directory);
     return result;
   } catch (cause) {
-    await rm(unfinished, { recursive: true, force: true });
+    await rm(unfinished, { recursive: true, force: true }).catch(() => {});
     if (options.signal?.aborted)
       throw new BuildError('interrupted', 'Stopped. No batch was made.', { cause });
     if (cause instanceof BuildError) throw cause;

@@ -23,6 +23,7 @@ export interface AddOptions {
   readonly writeDevices?: (folder: string, key: SiteKey, site: NewSite) => Promise<unknown>;
 }
 
+export const credentialsFile = 'credentials.csv';
 const secret = { mode: 0o600, flush: true };
 
 /** Adds all sites or none. Returns lines that describe the files. @throws BuildError */
@@ -86,7 +87,7 @@ async function writeCredentials(directory: string, bucket: Bucket, keys: readonl
     ({ name, credential }) => `${[name, credential.id, credential.secret].map(csvCell).join()}\n`,
   );
   await writeFile(
-    path.join(directory, 'credentials.csv'),
+    path.join(directory, credentialsFile),
     `site,access key,secret key\n${rows.join('')}`,
     secret,
   );
