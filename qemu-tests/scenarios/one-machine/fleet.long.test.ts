@@ -1,4 +1,5 @@
 /** A machine behind NAT becomes a site by its bundle alone, and restarts when an operator asks for it. */
+import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
@@ -19,12 +20,12 @@ await lab.addGateway(1, Number(new URL(server.address).port));
 const behindRouter = 'http://10.77.0.2/fleet';
 const { trivet, read, write, at, untilReport } = await openDesk(lab.directory, behindRouter);
 write({ 'sites.csv': 'site,machines\noslo,1\n' });
-t.match(await trivet('factory batch site.yaml --sites sites.csv --out batch'), /^0 /);
+assert.match(await trivet('factory batch site.yaml --sites sites.csv --out batch'), /^0 /);
 write({
   'fleet/fleet.json': read('fleet/fleet.json').replace(behindRouter, server.address),
   'fleet/all/settings.yaml': 'addons: { fleet: { intervalSeconds: 15 } }',
 });
-t.match(await trivet('fleet apply'), /^0 /);
+assert.match(await trivet('fleet apply'), /^0 /);
 const bundle = at(`batch/oslo/bundles/${readdirSync(at('batch/oslo/bundles'))[0]}/trivet.yaml`);
 execFileSync('cp', ['--sparse=always', file, at('card.raw')]);
 execFileSync('mcopy', ['-o', '-i', at('card.raw@@1M'), bundle, '::trivet.yaml'], {
