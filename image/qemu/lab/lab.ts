@@ -24,7 +24,10 @@ export interface LabOptions {
 }
 
 export interface AddMachineOptions
-  extends Pick<MachineOptions, 'endsAtRestart' | 'hasHotPlugSlot' | 'tpmDirectory'> {
+  extends Pick<
+    MachineOptions,
+    'endsAtRestart' | 'hasHotPlugSlot' | 'tpmDirectory' | 'diskBus' | 'secureBoot'
+  > {
   /** The machine boots this image instead of the lab's. */
   readonly image?: BootImage;
   /** The size of its disk. Default: the image, and just enough room for containers. */

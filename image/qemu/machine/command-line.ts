@@ -28,6 +28,8 @@ export type BootWay =
       readonly commandLine: string;
     };
 
+export type DiskBus = 'virtio' | 'sd-card' | 'nvme' | 'sata';
+
 export interface QemuOptions {
   readonly name: string;
   readonly board: Pick<Board, 'machine' | 'processor' | 'tpmDevice'>;
@@ -44,7 +46,9 @@ export interface QemuOptions {
   /** Raw disks that are attached after `diskFile`, in this order. */
   readonly extraDiskFiles?: readonly string[];
   /** How the disk is attached. Default: a virtio disk. The size of an SD card must be a power of two. */
-  readonly diskBus?: 'virtio' | 'sd-card';
+  readonly diskBus?: DiskBus;
+  /** Further arguments of QEMU, for devices that only one test needs. */
+  readonly extraArguments?: readonly string[];
   readonly boot: BootWay;
   /** QEMU exits instead of restarting the machine. */
   readonly endsAtRestart?: boolean;
@@ -155,6 +159,7 @@ export function qemuArguments(options: QemuOptions): string[] {
     `socket,id=admin,fd=${adminDescriptor}`,
     '-device',
     'virtconsole,chardev=admin',
+    ...(options.extraArguments ?? []),
   ];
 }
 
@@ -213,6 +218,8 @@ function diskArguments({ diskFile, writeLogFile }: QemuOptions): string[] {
 
 function diskDevice({ diskBus, writeLogFile }: QemuOptions): string[] {
   if (diskBus === 'sd-card') return ['-device', 'sdhci-pci', '-device', 'sd-card,drive=disk'];
+  if (diskBus === 'nvme') return ['-device', 'nvme,drive=disk,serial=disk,bootindex=1'];
+  if (diskBus === 'sata') return ['-device', 'ide-hd,drive=disk,bus=ide.0,bootindex=1'];
   return ['-device', `virtio-blk-pci,drive=disk,bootindex=1${writeLogFile === null ? '' : unmerged}`];
 }
 

@@ -19,6 +19,7 @@ import {
   adminDescriptor,
   type BootWay,
   controlDescriptor,
+  type DiskBus,
   formatCommand,
   hotPlugBus,
   qemuArguments,
@@ -69,8 +70,8 @@ export interface MachineOptions {
   readonly extraDiskFiles?: readonly string[];
   /** The machine has an empty slot for `plugDisk`. */
   readonly hasHotPlugSlot?: boolean;
-  /** How the disk is attached: as a virtio disk, or as a card, whose size must be a power of two. */
-  readonly diskBus?: 'virtio' | 'sd-card';
+  /** How the disk is attached. Default: a virtio disk. The size of a card must be a power of two. */
+  readonly diskBus?: DiskBus;
   /** Strings in the firmware's table (SMBIOS type 11), such as `io.systemd.credential:NAME=VALUE`. */
   readonly firmwareStrings?: readonly string[];
   /**
@@ -94,6 +95,8 @@ export interface MachineOptions {
 
 /** Options that can differ from one power-on to the next. */
 export interface PowerOnOptions {
+  /** Further arguments of QEMU, for devices that only one test needs. */
+  readonly extraArguments?: readonly string[];
   /** Replaces the network card by one with this MAC address. */
   readonly macAddress?: string;
   /** The start time of the clock, in UTC: `1970-01-01T00:00:00`. */
