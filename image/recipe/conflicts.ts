@@ -29,7 +29,7 @@ function findRecipeConflicts(recipe: Recipe): readonly Conflict[] {
     ...findConflicts({ ...defaults, cluster, operators, ...agent }).map(({ path, message }) => {
       return { path: path[0] === 'cluster' ? path : ['agent', ...path], message };
     }),
-    ...networkConflicts(recipe.network.interfaces),
+    ...networkConflicts(recipe.network),
     ...fileConflicts(recipe.files, ['files']),
     ...imageConflicts(recipe.images),
   ];

@@ -25,6 +25,7 @@ import type { Saving } from '../machine/journal/save-regularly.ts';
 import { recordOperator } from './administration/audit-log.ts';
 import { ConfigReporter } from './administration/config-report.ts';
 import { answerLogs, type DeviceLogOptions, keepDeviceLog } from './administration/device-log.ts';
+import { forwardLog } from './administration/forward-log.ts';
 import { SystemMethods } from './administration/system-methods.ts';
 import { forgetKeptSecrets, forgetSecrets } from './forget-secrets.ts';
 import type { Joining } from './joining.ts';
@@ -89,6 +90,8 @@ class Running {
   readonly #system: SystemMethods;
   /** Loaded with the first `join` request, because most machines never get one. */
   #joining: Promise<Joining> | null = null;
+  readonly #closed = new AbortController();
+  #syslogWarnings: () => readonly string[] = () => [];
   #loaded: LoadedConfig;
   #work: Work;
 
@@ -101,6 +104,7 @@ class Running {
     const running = new Running(paths, systemd, logging, ended);
     recordStart(running.#loaded.config.dataDirectory);
     await running.#begin();
+    running.#syslogWarnings = await forwardLog(running.#loaded, running.#closed.signal);
     return running;
   }
 
@@ -119,7 +123,11 @@ class Running {
     const config = new ConfigReporter(() => this.#loaded, paths);
     this.#system = new SystemMethods(async () => await this.#ask('status'), {
       report: () => config.report(),
-      warnings: () => [...config.warnings(), ...explainRestart(this.#loaded.config.dataDirectory)],
+      warnings: () => [
+        ...config.warnings(),
+        ...explainRestart(this.#loaded.config.dataDirectory),
+        ...this.#syslogWarnings(),
+      ],
     });
   }
 
@@ -142,6 +150,11 @@ class Running {
       return (await this.#joining).serve(call);
     },
     logs: (params) => answerLogs(this.logOptions, params),
+    'system.hardware': async () => {
+      const { checkHardware } = await import('./administration/hardware/check-hardware.ts');
+      const { dataDirectory, datastore } = this.#loaded.config;
+      return checkHardware(dataDirectory, datastore.electionMilliseconds);
+    },
   };
 
   async answer(call: AdminCall): Promise<unknown> {
@@ -159,7 +172,7 @@ class Running {
   }
 
   close(): Promise<void> {
-    return this.#work.close();
+    return this.#work.close().finally(() => this.#closed.abort());
   }
 
   async #begin(): Promise<void> {

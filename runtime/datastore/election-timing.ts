@@ -18,6 +18,7 @@ export interface TimingMeasurements {
   readonly roundTripMilliseconds: readonly number[];
 }
 
+export const syncsPerElection = 3;
 const maxMilliseconds = 10_000;
 /**
  * If the timeout is longer than needed, each recalculation removes this fraction of the excess. The timeout
@@ -33,7 +34,7 @@ const fallPerDecision = 0.1;
 export function decideElectionTicks(measured: TimingMeasurements): number {
   const { presentTicks, tickMilliseconds, configuredMilliseconds } = measured;
   const needed =
-    3 * secondSlowest(measured.syncMilliseconds) +
+    syncsPerElection * secondSlowest(measured.syncMilliseconds) +
     2 * secondSlowest(measured.roundTripMilliseconds) +
     2 * secondSlowest(measured.lateMilliseconds);
   const milliseconds = Math.max(configuredMilliseconds, Math.min(needed, maxMilliseconds));

@@ -261,6 +261,11 @@ export class Machine {
     await control.execute('device_add', { driver: 'virtio-blk-pci', drive, bus: hotPlugBus });
   }
 
+  /** Plugs in or pulls a network cable. The first card's `netdev` is `net`. */
+  async setLink(netdev: string, isUp: boolean): Promise<void> {
+    await this.#running?.control.execute('set_link', { name: netdev, up: isUp });
+  }
+
   /** Stops the machine's processor and clock. */
   async pause(): Promise<void> {
     await this.#running?.control.execute('stop');

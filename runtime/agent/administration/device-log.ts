@@ -48,6 +48,11 @@ export interface DeviceLogOptions {
   readonly boot?: string;
 }
 
+/** Whether the machine runs an appliance image, or has a Trivet installation. */
+export function hasDeviceJournal(): boolean {
+  return [devicePaths.imageFacts, installPaths.record].some((file) => existsSync(file));
+}
+
 /** The messages that are kept on the data partition. */
 function openSavedLog({
   dataDirectory,
@@ -84,9 +89,7 @@ export async function answerLogs(
     const problems = checked.error.issues.map((issue) => `${issue.path.join('.')}: ${issue.message}`);
     throw new AdminRefusal('invalid', problems.join('; '));
   }
-  const isDevice =
-    options.isDevice ?? [devicePaths.imageFacts, installPaths.record].some((file) => existsSync(file));
-  if (!isDevice) {
+  if (!(options.isDevice ?? hasDeviceJournal())) {
     const instead =
       'its log is where it was started: in the terminal, or for a service in "journalctl --unit=NAME"';
     throw new AdminRefusal('notPossible', `This agent does not run in an image of Trivet, so ${instead}.`);

@@ -86,6 +86,17 @@ export const machineCommands: readonly Command[] = [
     },
   },
   {
+    name: 'check-hardware',
+    summary: 'Check the drivers, watchdog, clock, temperature, links and disk of a machine',
+    options: [json, ...nodeOptions],
+    examples: ['trivet check-hardware --server 192.0.2.11'],
+    place: 'node',
+    run: async (input) => {
+      const { checkHardwareCommand } = await import('../check-hardware.ts');
+      return checkHardwareCommand(machineOf(input), input.flag('json'));
+    },
+  },
+  {
     name: 'update',
     takes: '<operation> [file]',
     summary: 'Install a version of the system, and show the versions of a machine',

@@ -8,7 +8,7 @@ export function validateCa(setting: string): (text: string) => string | null {
       : `must be a certificate in PEM, without a key; --set ${setting}=@FILE reads it from a file`;
 }
 
-function isCertificate(text: string): boolean {
+export function isCertificate(text: string): boolean {
   try {
     return new X509Certificate(text).raw.length > 0 && !text.includes('PRIVATE KEY');
   } catch {

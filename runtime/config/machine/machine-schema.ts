@@ -44,7 +44,7 @@ export const machineSchema = z
     kernel: z.strictObject({ sysctls: sysctlsSchema }).optional().describe('The Linux kernel.'),
   })
   .superRefine(({ network }, context) => {
-    for (const { path, message } of networkConflicts(network.interfaces))
+    for (const { path, message } of networkConflicts(network))
       context.addIssue({ code: 'custom', path: [...path], message });
   });
 

@@ -2,50 +2,79 @@
  * Finds network settings that are valid by themselves but contradict each other. The builder refuses a recipe
  * with such settings, and a machine refuses a `machine.yaml` with them. Pure.
  */
-import { isIPv4 } from 'node:net';
+import { isIP, isIPv4 } from 'node:net';
 import type { Conflict } from '../conflicts.ts';
-import type { Network } from './network-schema.ts';
+import { isBonded } from './bonded-link.ts';
+import type { Addressing, Network } from './network-schema.ts';
 
 type Interface = Network['interfaces'][number];
-type Addressing = Pick<Interface, 'dhcp' | 'addresses' | 'gateway'>;
 type Path = Conflict['path'];
 
 /** IFNAMSIZ of the kernel, without the terminating zero. */
 const maxInterfaceNameLength = 15;
+const ethernetMtu = 1500;
 
 /** The paths in the result begin with `network`. */
-export function networkConflicts(interfaces: readonly Interface[]): readonly Conflict[] {
-  const links = interfaces.flatMap((link, index) => {
-    const path: Path = ['network', 'interfaces', index];
-    return [
-      { path, link, isCarrier: link.vlans.length > 0 },
-      ...link.vlans.map((vlan, at) => ({ path: [...path, 'vlans', at], link: vlan, isCarrier: false })),
-    ];
-  });
+export function networkConflicts({ interfaces, bonds }: Network): readonly Conflict[] {
+  const entries = [
+    ...interfaces.map((link, index) => ({
+      link,
+      path: ['network', 'interfaces', index],
+      isUsed: !isBonded(link, bonds),
+    })),
+    ...bonds.map((link, index) => ({ link, path: ['network', 'bonds', index], isUsed: true })),
+  ];
+  const links = entries.flatMap(({ link, path, isUsed }) => [
+    { path, link, isUsed, isCarrier: link.vlans.length > 0 },
+    ...link.vlans.map((vlan, at) => ({ path: [...path, 'vlans', at], link: vlan, isUsed, isCarrier: false })),
+  ]);
   return [
     ...links.flatMap(({ path, link, isCarrier }) => addressingConflicts(link, path, isCarrier)),
-    ...interfaces.flatMap((link, index) => vlanConflicts(link, ['network', 'interfaces', index])),
+    ...links.flatMap(({ path, link }) => routeConflicts(link, path)),
+    ...entries.flatMap(({ link, path }) => vlanConflicts(link, path)),
     ...duplicates(
-      interfaces.map(({ name, mac }, index) => [
-        name ?? mac?.toLowerCase() ?? '',
-        ['network', 'interfaces', index],
-      ]),
+      entries.map(({ link: { name, mac }, path }) => [name ?? mac?.toLowerCase() ?? '', path]),
       (name) => `${name} has an entry already: only the first would count`,
     ),
     ...duplicates(
-      links.flatMap(({ path, link }) =>
-        link.addresses.map((address, at) => [hostOf(address), [...path, 'addresses', at]] as const),
+      bonds.flatMap((bond, index) =>
+        bond.links.map((card, at) => [card.toLowerCase(), ['network', 'bonds', index, 'links', at]] as const),
       ),
+      (card) => `${card} is in a bond already: list each card once`,
+    ),
+    ...duplicates(
+      links
+        .filter(({ isUsed }) => isUsed)
+        .flatMap(({ path, link }) =>
+          link.addresses.map((address, at) => [hostOf(address), [...path, 'addresses', at]] as const),
+        ),
       (address) => `${address} is given twice`,
     ),
   ];
 }
 
-function addressingConflicts(
-  { dhcp, addresses, gateway }: Addressing,
-  path: Path,
-  isCarrier: boolean,
-): Conflict[] {
+function routeConflicts(link: Addressing, path: Path): Conflict[] {
+  return link.routes.flatMap(({ to, via }, index) => {
+    const conflict = (field: string, message: string): Conflict => ({
+      path: [...path, 'routes', index, field],
+      message,
+    });
+    const version = isIP(hostOf(to));
+    const rest = version === 4 ? numberOf(hostOf(to)) % 2 ** (32 - Number(to.split('/')[1])) : 0;
+    if (rest > 0)
+      return conflict(
+        'to',
+        `is not the start of a network: write ${to.replace(hostOf(to), ipv4Of(numberOf(hostOf(to)) - rest))}`,
+      );
+    if (via === undefined || version === 0) return [];
+    if (isIP(via) !== version)
+      return conflict('via', `must be an IPv${version} address, like the destination`);
+    return routerFaults(via, link).map((message) => conflict('via', message));
+  });
+}
+
+function addressingConflicts(link: Addressing, path: Path, isCarrier: boolean): Conflict[] {
+  const { dhcp, addresses, gateway } = link;
   const found: Conflict[] = [];
   if (!dhcp && addresses.length === 0 && !isCarrier)
     found.push({ path, message: 'has no address: with "dhcp: false" it needs "addresses"' });
@@ -54,15 +83,17 @@ function addressingConflicts(
     if (why !== null) found.push({ path: [...path, 'addresses', index], message: why });
   }
   if (gateway === undefined) return found;
-  const isOfFamily = (address: string): boolean => isIPv4(hostOf(address)) === isIPv4(gateway);
-  if (!dhcp && !addresses.some(isOfFamily))
-    found.push({
-      path: [...path, 'gateway'],
-      message: `is an IPv${isIPv4(gateway) ? 4 : 6} address, but the link has no address of this IP version`,
-    });
-  if (addresses.some((address) => hostOf(address) === gateway))
-    found.push({ path: [...path, 'gateway'], message: 'is an address of the machine itself' });
-  return found;
+  return [
+    ...found,
+    ...routerFaults(gateway, link).map((message) => ({ path: [...path, 'gateway'], message })),
+  ];
+}
+
+function routerFaults(router: string, { dhcp, addresses }: Addressing): readonly string[] {
+  const hosts = addresses.map(hostOf);
+  if (!dhcp && !hosts.some((host) => isIPv4(host) === isIPv4(router)))
+    return [`is an IPv${isIPv4(router) ? 4 : 6} address, but the link has no address of this IP version`];
+  return hosts.includes(router) ? ['is an address of the machine itself'] : [];
 }
 
 /**
@@ -73,25 +104,33 @@ function whyNoHost(address: string): string | null {
   const [host = '', length = ''] = address.split('/');
   const bits = 32 - Number(length);
   if (!isIPv4(host) || bits < 2) return null;
-  const number = host.split('.').reduce((sum, part) => sum * 256 + Number(part), 0);
+  const number = numberOf(host);
   const rest = number % 2 ** bits;
   if (rest === 0)
     return `is the address of the network, not of a machine: the first possible one is ${ipv4Of(number + 1)}`;
   return rest === 2 ** bits - 1 ? "is the network's broadcast address, not a machine's" : null;
 }
 
+function numberOf(ipv4: string): number {
+  return ipv4.split('.').reduce((sum, part) => sum * 256 + Number(part), 0);
+}
+
 function ipv4Of(number: number): string {
   return [24, 16, 8, 0].map((shift) => Math.floor(number / 2 ** shift) % 256).join('.');
 }
 
-function vlanConflicts({ name, vlans }: Interface, path: Path): Conflict[] {
+function vlanConflicts({ name, vlans, mtu = ethernetMtu }: Interface, path: Path): Conflict[] {
   const tooLong = vlans.flatMap(({ id }, index) => {
     const device = `${name}.${id}`;
     const message = `the VLAN's interface would be called ${device}, but a name can have ${maxInterfaceNameLength} characters at most`;
     return device.length > maxInterfaceNameLength ? [{ path: [...path, 'vlans', index, 'id'], message }] : [];
   });
+  const tooLarge = vlans.flatMap((vlan, index) => {
+    const message = `is above the MTU of ${name}, which is ${mtu}: set "mtu" there too`;
+    return (vlan.mtu ?? 0) > mtu ? [{ path: [...path, 'vlans', index, 'mtu'], message }] : [];
+  });
   const ids = vlans.map(({ id }, index) => [String(id), [...path, 'vlans', index, 'id']] as const);
-  return [...tooLong, ...duplicates(ids, (id) => `the VLAN ${id} is listed twice`)];
+  return [...tooLong, ...tooLarge, ...duplicates(ids, (id) => `the VLAN ${id} is listed twice`)];
 }
 
 /** Reports each repeated value, but not its first occurrence. */

@@ -3,7 +3,8 @@
  * wpa_supplicant. The builder writes the files for a recipe's settings into the image. A machine writes the
  * files for its `machine.yaml` below `/run`. Pure.
  */
-import type { Network } from './network-schema.ts';
+import { isBonded } from './bonded-link.ts';
+import type { Addressing, Bond, Network } from './network-schema.ts';
 import { isOnLink } from './on-link.ts';
 
 export interface SettingsFile {
@@ -43,28 +44,10 @@ export const machineSettingsPaths: SettingsPaths = {
 /** Only images with Wi-Fi have this file, which connects wpa_supplicant to the machine's own settings. */
 export const wifiDropIn = '/usr/lib/systemd/system/wpa_supplicant@wlan0.service.d/machine.conf';
 
-type Addressing = Pick<Network['interfaces'][number], 'dhcp' | 'addresses' | 'gateway'>;
-
 export function networkFiles(network: Network, place = imageSettingsPaths): readonly SettingsFile[] {
-  const directory = `${place.systemd}/network`;
-  const files: SettingsFile[] = [];
-  for (const [index, link] of network.interfaces.entries()) {
-    const match = link.name === undefined ? `MACAddress=${link.mac}` : `Name=${link.name}`;
-    const vlanNames = link.vlans.map((vlan) => vlanName(link.name, vlan.id));
-    files.push({
-      path: `${directory}/${place.links}-${index + 1}.network`,
-      content: networkFile(match, link, [
-        'LinkLocalAddressing=ipv6',
-        ...vlanNames.map((name) => `VLAN=${name}`),
-      ]),
-    });
-    for (const vlan of link.vlans) {
-      const name = vlanName(link.name, vlan.id);
-      const device = `[NetDev]\nName=${name}\nKind=vlan\n\n[VLAN]\nId=${vlan.id}\n`;
-      files.push({ path: `${directory}/10-${name}.netdev`, content: device });
-      files.push({ path: `${directory}/10-${name}.network`, content: networkFile(`Name=${name}`, vlan, []) });
-    }
-  }
+  const files = network.bonds.flatMap((bond) => bondFiles(bond, place));
+  for (const [index, link] of network.interfaces.entries())
+    if (!isBonded(link, network.bonds)) files.push(...linkFiles(link, String(index + 1), place));
   if (network.dns.length > 0) {
     files.push(dropIn(place, 'resolved', `[Resolve]\nDNS=${network.dns.join(' ')}\n`));
   }
@@ -76,9 +59,62 @@ export function timeFiles(servers: readonly string[], place = imageSettingsPaths
   return servers.length === 0 ? [] : [dropIn(place, 'timesyncd', `[Time]\nNTP=${servers.join(' ')}\n`)];
 }
 
+function bondFiles(bond: Bond, place: SettingsPaths): readonly SettingsFile[] {
+  const { name, links, mode, mac, mtu } = bond;
+  const device = [
+    '[NetDev]',
+    `Name=${name}`,
+    'Kind=bond',
+    ...(mac === undefined ? [] : [`MACAddress=${mac}`]),
+    ...(mtu === undefined ? [] : [`MTUBytes=${mtu}`]),
+    '',
+    '[Bond]',
+    `Mode=${mode}`,
+    'MIIMonitorSec=100ms',
+    ...(mode === '802.3ad' ? ['LACPTransmitRate=fast', 'TransmitHashPolicy=layer3+4'] : []),
+  ];
+  // A bond overwrites the current MAC addresses of its cards.
+  const match = `${links[0]?.includes(':') ? 'PermanentMACAddress' : 'Name'}=${links.join(' ')}`;
+  const directory = `${place.systemd}/network`;
+  // With the number 0, these files come before those of `interfaces`, which may match `eth*`.
+  const cardsFile = (owner: SettingsPaths): string => `${directory}/${owner.links}-0-${name}-cards.network`;
+  return [
+    { path: `${directory}/10-${name}.netdev`, content: `${device.join('\n')}\n` },
+    { path: cardsFile(place), content: `[Match]\n${match}\n\n[Network]\nBond=${name}\n` },
+    // An empty file hides the cards of the image's bond with the same name.
+    ...(place === imageSettingsPaths ? [] : [{ path: cardsFile(imageSettingsPaths), content: '' }]),
+    ...linkFiles(bond, `0-${name}`, place),
+  ];
+}
+
+/** The files of a card or bond, and of its VLANs. */
+function linkFiles(
+  link: Network['interfaces'][number],
+  suffix: string,
+  place: SettingsPaths,
+): readonly SettingsFile[] {
+  const directory = `${place.systemd}/network`;
+  const match = link.name === undefined ? `MACAddress=${link.mac}` : `Name=${link.name}`;
+  const vlanLines = link.vlans.map(({ id }) => `VLAN=${vlanName(link.name, id)}`);
+  return [
+    {
+      path: `${directory}/${place.links}-${suffix}.network`,
+      content: networkFile(match, link, ['LinkLocalAddressing=ipv6', ...vlanLines]),
+    },
+    ...link.vlans.flatMap((vlan) => {
+      const name = vlanName(link.name, vlan.id);
+      const device = `[NetDev]\nName=${name}\nKind=vlan\n\n[VLAN]\nId=${vlan.id}\n`;
+      return [
+        { path: `${directory}/10-${name}.netdev`, content: device },
+        { path: `${directory}/10-${name}.network`, content: networkFile(`Name=${name}`, vlan, []) },
+      ];
+    }),
+  ];
+}
+
 function networkFile(
   match: string,
-  { dhcp, addresses, gateway }: Addressing,
+  { dhcp, addresses, gateway, routes, mtu }: Addressing,
   more: readonly string[],
 ): string {
   const isBeyond = gateway !== undefined && addresses.length > 0 && !isOnLink(gateway, addresses);
@@ -86,20 +122,45 @@ function networkFile(
     '[Match]',
     match,
     '',
+    ...(mtu === undefined ? [] : ['[Link]', `MTUBytes=${mtu}`, '']),
     '[Network]',
     `DHCP=${dhcp ? 'yes' : 'no'}`,
     ...more,
     ...addresses.map((address) => `Address=${address}`),
     ...(gateway === undefined || isBeyond ? [] : [`Gateway=${gateway}`]),
     ...(isBeyond ? ['', '[Route]', `Gateway=${gateway}`, 'GatewayOnLink=yes'] : []),
+    ...routes.flatMap((route) => routeSection(route, addresses)),
     // Multicast (discovery) uses this link even if no router has provided a default route.
     '',
     '[Route]',
     'Destination=224.0.0.0/4',
     'Scope=link',
-    ...(dhcp ? ['', '[DHCPv4]', 'UseHostname=no', 'ClientIdentifier=mac', 'UseMTU=yes'] : []),
+    ...(dhcp
+      ? [
+          '',
+          '[DHCPv4]',
+          'UseHostname=no',
+          'ClientIdentifier=mac',
+          `UseMTU=${mtu === undefined ? 'yes' : 'no'}`,
+        ]
+      : []),
+    ...(mtu === undefined ? [] : ['', '[IPv6AcceptRA]', 'UseMTU=no']),
   ];
   return `${lines.join('\n')}\n`;
+}
+
+function routeSection(
+  { to, via, metric }: Addressing['routes'][number],
+  addresses: readonly string[],
+): readonly string[] {
+  return [
+    '',
+    '[Route]',
+    `Destination=${to}`,
+    via === undefined ? 'Scope=link' : `Gateway=${via}`,
+    ...(via === undefined || isOnLink(via, addresses) ? [] : ['GatewayOnLink=yes']),
+    ...(metric === undefined ? [] : [`Metric=${metric}`]),
+  ];
 }
 
 function vlanName(link: string | undefined, id: number): string {
@@ -134,7 +195,7 @@ function wifiFiles(wifi: Network['wifi'], place: SettingsPaths): readonly Settin
     },
     {
       path: `${place.systemd}/network/10-wifi.network`,
-      content: networkFile('Name=wlan0', { dhcp: true, addresses: [], gateway: undefined }, []),
+      content: networkFile('Name=wlan0', { dhcp: true, addresses: [], routes: [] }, []),
     },
   ];
 }

@@ -1,6 +1,6 @@
 /**
  * The sections `network` and `time` of a recipe and of `machine.yaml`: addresses by DHCP or fixed, VLANs,
- * Wi-Fi, name servers and time servers.
+ * bonds, routes, Wi-Fi, name servers and time servers.
  */
 import { isIP, isIPv4 } from 'node:net';
 import * as z from 'zod';
@@ -9,16 +9,29 @@ const interfaceName = z
   .string()
   .regex(/^[a-z][a-z0-9_.*-]{0,14}$/, 'must be the name of an interface, such as eth0 or eth*');
 const address = z.string().refine((text) => isIP(text) !== 0, 'must be an IP address, such as 192.0.2.53');
-const addressWithLength = z.string().refine(
-  (text) => {
-    const [host = '', length = ''] = text.split('/');
-    return isIP(host) !== 0 && /^\d{1,3}$/.test(length) && Number(length) <= (isIPv4(host) ? 32 : 128);
-  },
-  { message: 'must be an address with a prefix length, such as 192.0.2.11/24' },
-);
+const addressWithLength = z
+  .string()
+  .refine(hasPrefixLength, 'must be an address with a prefix length, such as 192.0.2.11/24');
 const hostName = z
   .string()
   .regex(/^[A-Za-z0-9]([A-Za-z0-9.:-]{0,252})$/, 'must be a host name or an IP address');
+
+const macPattern = /^([0-9a-f]{2}:){5}[0-9a-f]{2}$/i;
+const macAddress = z.string().regex(macPattern, 'must be a MAC address, such as 02:00:5e:00:53:01');
+
+const routeSchema = z.strictObject({
+  to: z
+    .string()
+    .refine(hasPrefixLength, 'must be a network with a prefix length, such as 198.51.100.0/24 or 0.0.0.0/0')
+    .describe('The destination, such as `198.51.100.0/24`.'),
+  via: address.optional().describe('The router. Leave it out if the destination is on the link itself.'),
+  metric: z
+    .int()
+    .min(0)
+    .max(4_294_967_295)
+    .optional()
+    .describe('Among routes to one destination, the lowest metric wins. Routes from DHCP have 1024.'),
+});
 
 const addressing = {
   dhcp: z.boolean().default(true).describe('Whether to get an address by DHCP.'),
@@ -29,6 +42,14 @@ const addressing = {
   gateway: address
     .optional()
     .describe('The gateway. It may be outside of the network, as with a single address (/32).'),
+  routes: z.array(routeSchema).max(100).default([]).describe('Static routes.'),
+  // Below 1280, the kernel switches off IPv6 on the link.
+  mtu: z
+    .int()
+    .min(1280)
+    .max(65_535)
+    .optional()
+    .describe('The largest packet in bytes. It overrides the value from DHCP.'),
 };
 
 const vlanSchema = z.strictObject({
@@ -41,11 +62,7 @@ const interfaceSchema = z
     name: interfaceName
       .optional()
       .describe('The name of the link, such as `eth0` or `eth*`. Give either this or `mac`.'),
-    mac: z
-      .string()
-      .regex(/^([0-9a-f]{2}:){5}[0-9a-f]{2}$/i, 'must be a MAC address, such as 02:00:5e:00:53:01')
-      .optional()
-      .describe('The MAC address of the link.'),
+    mac: macAddress.optional().describe('The MAC address of the link.'),
     ...addressing,
     vlans: z.array(vlanSchema).default([]).describe('VLANs on this link.'),
   })
@@ -56,6 +73,36 @@ const interfaceSchema = z
     path: ['vlans'],
     message: 'need a link with a full name, without *, such as "name: eth0"',
   });
+
+const bondSchema = z.strictObject({
+  name: z
+    .string()
+    .regex(/^bond\d{1,2}$/, 'must be "bond" and a number, such as bond0')
+    .describe('The name, such as `bond0`.'),
+  links: z
+    .array(z.string())
+    .min(1)
+    .max(16)
+    .refine(
+      (links) =>
+        [/^(?!bond)[a-z][a-z0-9_-]{0,14}$/, macPattern].some((form) =>
+          links.every((link) => form.test(link)),
+        ),
+      'must be either full names of network cards, such as [eth0, eth1], or their MAC addresses',
+    )
+    .describe('The network cards, either all by name or all by MAC address.'),
+  mode: z
+    .enum(['active-backup', '802.3ad'])
+    .default('active-backup')
+    .describe(
+      '`active-backup` works with any switch. `802.3ad` uses all links, and needs LACP on the switch.',
+    ),
+  mac: macAddress
+    .optional()
+    .describe('The MAC address of the bond. By default, it is derived from the machine’s ID.'),
+  ...addressing,
+  vlans: z.array(vlanSchema).default([]).describe('VLANs on this bond.'),
+});
 
 const wifiSchema = z.strictObject({
   country: z
@@ -96,6 +143,7 @@ export const networkSchema = z.strictObject({
     .array(interfaceSchema)
     .default([])
     .describe('Settings for individual links. Links that are not listed here get an address by DHCP.'),
+  bonds: z.array(bondSchema).max(16).default([]).describe('Groups of network cards that act as one link.'),
   dns: z.array(address).default([]).describe('Name servers in addition to those from DHCP.'),
   wifi: wifiSchema.optional().describe('Wi-Fi, only on a Raspberry Pi.'),
 });
@@ -105,3 +153,11 @@ export const timeSchema = z.strictObject({
 });
 
 export type Network = z.infer<typeof networkSchema>;
+export type Bond = Network['bonds'][number];
+/** The settings that network cards, bonds and VLANs share. */
+export type Addressing = Pick<Bond, keyof typeof addressing>;
+
+function hasPrefixLength(text: string): boolean {
+  const [, host = '', length] = /^([^/]*)\/(\d{1,3})$/.exec(text) ?? [];
+  return isIP(host) !== 0 && Number(length) <= (isIPv4(host) ? 32 : 128);
+}

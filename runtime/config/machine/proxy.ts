@@ -88,11 +88,11 @@ const environmentFiles = { image: '/usr/lib/trivet/proxy.env', machine: '/run/tr
 
 export function proxyFiles(
   proxy: Proxy | undefined,
-  { interfaces }: Network,
+  { interfaces, bonds }: Network,
   owner: keyof typeof environmentFiles,
 ): readonly SettingsFile[] {
   if (proxy === undefined) return [];
-  const links = interfaces.flatMap((link) => [link, ...link.vlans]);
+  const links = [...interfaces, ...bonds].flatMap((link) => [link, ...link.vlans]);
   const own = links.flatMap(({ addresses }) => addresses);
   const lines = [
     ...(proxy.http === undefined ? [] : [`HTTP_PROXY=${normalUrl(proxy.http)}`]),

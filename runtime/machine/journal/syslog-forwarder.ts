@@ -1,0 +1,111 @@
+/**
+ * Sends the journal to a syslog server. The journal itself is the queue: it has a fixed size, and never waits
+ * for a reader. The forwarder keeps only a cursor, and reads nothing while the server is away.
+ */
+import { readFile, writeFile } from 'node:fs/promises';
+import { hostname } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { messageOf } from '../../base/message-of.ts';
+import type { SyslogSettings } from '../../config/syslog-schema.ts';
+import { countBetween, followJournal, type JournalEntry } from './follow-journal.ts';
+import { cursorPattern } from './read-journal.ts';
+import { connectSyslog, type SyslogConnection } from './syslog-connection.ts';
+import { formatSyslog } from './syslog-message.ts';
+
+export interface ForwarderOptions {
+  readonly settings: SyslogSettings;
+  /** Keeps the cursor while the agent restarts. Like the journal, it must not outlive the boot. */
+  readonly cursorFile: string;
+  readonly follow?: typeof followJournal;
+  /**
+   * Syslog has no acknowledgements. A message counts as delivered if its connection still works after this
+   * time. This is also the first pause after a failure.
+   */
+  readonly settleMilliseconds?: number;
+}
+
+const maxRetryMilliseconds = 30_000;
+/** At most 500 messages a second, so that a backlog leaves the agent's thread time for its other work. */
+const burst = { messages: 50, pauseMilliseconds: 100 };
+
+export class SyslogForwarder {
+  readonly #options: Required<ForwarderOptions>;
+  #delivered: string | null = null;
+  #problem = '';
+  #failures = 0;
+
+  constructor(options: ForwarderOptions) {
+    this.#options = { follow: followJournal, settleMilliseconds: 2_000, ...options };
+  }
+
+  /** For `trivet status`. One failure is normal, for example while the network starts. */
+  warnings(): readonly string[] {
+    if (this.#failures < 2) return [];
+    return [
+      `The log does not reach ${this.#options.settings.server} (${this.#problem}): check this server and node.syslog.`,
+    ];
+  }
+
+  /** Runs until the signal. Never rejects. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { settings, cursorFile, settleMilliseconds } = this.#options;
+    const saved = await readFile(cursorFile, 'utf8').catch(() => '');
+    if (cursorPattern.test(saved)) this.#delivered = saved;
+    while (!signal.aborted) {
+      const life = new AbortController();
+      const close = (): void => life.abort();
+      signal.addEventListener('abort', close);
+      await connectSyslog(settings, life)
+        .then((connection) => this.#forward(connection, life.signal))
+        .then(close, (error) => life.abort(error));
+      signal.removeEventListener('abort', close);
+      const { reason } = life.signal;
+      this.#problem = messageOf(reason instanceof AggregateError ? reason.errors[0] : reason).trim();
+      const pause = Math.min(maxRetryMilliseconds, settleMilliseconds * 2 ** this.#failures);
+      this.#failures += 1;
+      await sleep(pause, null, { signal }).catch(() => {});
+    }
+  }
+
+  async #forward({ send, maxMessageBytes }: SyslogConnection, signal: AbortSignal): Promise<void> {
+    let sent = this.#delivered;
+    let settling = sent;
+    let count = 0;
+    const timer = setInterval(() => {
+      if (signal.aborted) return;
+      if (settling !== this.#delivered || count === 0) this.#confirm(settling);
+      settling = sent;
+    }, this.#options.settleMilliseconds);
+    try {
+      for await (const entry of this.#options.follow(sent, signal)) {
+        for (const one of [...lossNotices(sent, entry), entry]) {
+          signal.throwIfAborted();
+          await send(formatSyslog(one, hostname(), maxMessageBytes));
+        }
+        sent = entry.__CURSOR;
+        count += 1;
+        if (count % burst.messages === 0) await sleep(burst.pauseMilliseconds);
+      }
+    } finally {
+      clearInterval(timer);
+    }
+  }
+
+  #confirm(cursor: string | null): void {
+    this.#failures = 0;
+    if (cursor === null || cursor === this.#delivered) return;
+    this.#delivered = cursor;
+    // Without the file, the next agent only repeats messages.
+    writeFile(this.#options.cursorFile, cursor).catch(() => {});
+  }
+}
+
+function lossNotices(
+  sent: string | null,
+  { __CURSOR, __REALTIME_TIMESTAMP }: JournalEntry,
+): readonly JournalEntry[] {
+  const lost = countBetween(sent, __CURSOR);
+  if (lost === 0) return [];
+  const text = `trivet: warning: ${lost} messages left the journal before they could be sent`;
+  return [{ __CURSOR, __REALTIME_TIMESTAMP, SYSLOG_IDENTIFIER: 'trivet', MESSAGE: text }];
+}
