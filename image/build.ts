@@ -117,7 +117,11 @@ export async function buildImage(options: BuildOptions): Promise<BuildReport> {
     progress,
     workDirectory,
     outputDirectory: options.outputDirectory,
-    formats: options.formats ?? extraFormats.filter((name) => formats.includes(name)),
+    formats: [
+      ...(options.formats ?? extraFormats.filter((name) => formats.includes(name))),
+      // A rebuild for verification has no key to sign an installer.
+      ...(plan.installer && options.signer === undefined ? ['iso' as const] : []),
+    ],
   });
 }
 

@@ -5,7 +5,7 @@
 import { copyFile, mkdir, rm, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { sectorSize } from '../runtime/base/formats/gpt/layout.ts';
-import { type ExtraFormat, extensionOf, extraFormats } from '../runtime/base/formats/names.ts';
+import { extensionOf, extraFormats } from '../runtime/base/formats/names.ts';
 import { commitOf } from '../runtime/base/version.ts';
 import { operatorFingerprint } from '../runtime/cluster/operator/operator-key.ts';
 import { deviceTreeDirectory, deviceTreeFiles } from './boot/raspberry-pi.ts';
@@ -18,6 +18,7 @@ import { writeFormat } from './disk/formats.ts';
 import { type DiskLayout, layOutDisk } from './disk/partitions.ts';
 import { sumsName } from './disk/sums.ts';
 import { sha256OfFile, writeDisk } from './disk/write-disk.ts';
+import { buildInstaller } from './installer/build-installer.ts';
 import type { ImageParts } from './make-parts.ts';
 import { release } from './packages/apt.ts';
 import { devicePackages, type Inputs } from './packages/inputs.ts';
@@ -25,7 +26,7 @@ import type { ImagePlan } from './plan/plan.ts';
 import type { Progress } from './progress.ts';
 import type { ParsedRecipe } from './recipe/parse.ts';
 import { formatResolvedRecipe } from './recipe/resolve.ts';
-import type { BuildReport } from './report.ts';
+import type { BuildReport, OptionalFormat } from './report.ts';
 import { packedPrograms } from './root/engine.ts';
 import { readPackageFacts } from './sbom/package-facts.ts';
 import { type FileRecord, recordFiles, recordImageFiles } from './sbom/provenance.ts';
@@ -47,7 +48,7 @@ export interface PublishOptions {
   readonly progress: Progress;
   readonly workDirectory: string;
   readonly outputDirectory: string;
-  readonly formats: readonly ExtraFormat[];
+  readonly formats: readonly OptionalFormat[];
 }
 
 type Files = BuildReport['files'];
@@ -60,14 +61,14 @@ type Digests = BuildReport['sha256'];
 export async function publishImage(options: PublishOptions): Promise<BuildReport> {
   const { plan, parts, formats, signer, outputDirectory: out } = options;
   await mkdir(out, { recursive: true });
-  const stale = extraFormats.map((format) => `${plan.fileName}.${extensionOf(format)}`);
+  const stale = [...extraFormats, 'iso' as const].map((format) => `${plan.fileName}.${extensionOf(format)}`);
   for (const name of ['build.json', sumsName, `${sumsName}.sig`, ...stale])
     await rm(path.join(out, name), { force: true });
   const files = outputNames(plan, formats);
   const layout = layOutDisk({ ...plan, root: parts.root });
   await writeImage(options, files, layout);
   await writeUpdateFile(options, files, layout);
-  const sha256 = await writeFormats(options, files);
+  const sha256 = await writeFormats(options, files, layout);
   await writeDocuments(options, files, sha256);
   // SHA256SUMS lists neither itself nor the report, which contains the times of the build. So a rebuild gives
   // the same SHA256SUMS, and the original signature is valid for it.
@@ -121,13 +122,19 @@ async function writeUpdateFile(options: PublishOptions, files: Files, layout: Di
 }
 
 /** @returns the digests of the disk image in every format, and of its block map. */
-async function writeFormats(options: PublishOptions, files: Files): Promise<Digests> {
+async function writeFormats(options: PublishOptions, files: Files, layout: DiskLayout): Promise<Digests> {
   const { plan, formats, progress } = options;
   const at = (name: string): string => path.join(options.outputDirectory, name);
   const raw = at(files.raw);
   const source = { raw, sha256: await sha256OfFile(raw), sourceDateEpoch: plan.sourceDateEpoch };
-  for (const format of formats)
-    await progress.stage(format, () => writeFormat(format, at(files[format]!), source));
+  for (const format of formats) {
+    const output = at(files[format]!);
+    await progress.stage(format, () =>
+      format === 'iso'
+        ? buildInstaller({ ...options, ...plan.installer!, layout, output })
+        : writeFormat(format, output, source),
+    );
+  }
   return progress.stage('digests', async () => ({
     raw: source.sha256,
     zst: await sha256OfFile(at(files.zst)),
@@ -234,7 +241,7 @@ function updatesOf({ plan, signer }: PublishOptions): BuildReport['updates'] {
   return { source, channel, root: digestOfRoot(signer.updateRoot) };
 }
 
-function outputNames(plan: ImagePlan, formats: readonly ExtraFormat[]): Files {
+function outputNames(plan: ImagePlan, formats: readonly OptionalFormat[]): Files {
   return {
     ...Object.fromEntries(formats.map((format) => [format, `${plan.fileName}.${extensionOf(format)}`])),
     raw: `${plan.fileName}.raw`,
@@ -257,9 +264,9 @@ function offsetOf(layout: DiskLayout, name: string): number {
 
 /** Returns an object with the result of `look` for each format. */
 async function byFormat<T>(
-  formats: readonly ExtraFormat[],
-  look: (format: ExtraFormat) => Promise<T>,
-): Promise<{ readonly [Format in ExtraFormat]?: T }> {
+  formats: readonly OptionalFormat[],
+  look: (format: OptionalFormat) => Promise<T>,
+): Promise<{ readonly [Format in OptionalFormat]?: T }> {
   return Object.fromEntries(await Promise.all(formats.map(async (format) => [format, await look(format)])));
 }
 

@@ -4,6 +4,8 @@ import type { ExtraFormat } from '../runtime/base/formats/names.ts';
 import { advisedFreeShare } from './disk/partitions.ts';
 import type { StageTime } from './progress.ts';
 
+export type OptionalFormat = ExtraFormat | 'iso';
+
 export interface BuildReport {
   readonly format: 1;
   readonly name: string;
@@ -26,7 +28,7 @@ export interface BuildReport {
     readonly kernel: string;
     readonly initrd: string;
     readonly cmdline: string;
-  } & { readonly [Format in ExtraFormat]?: string };
+  } & { readonly [Format in OptionalFormat]?: string };
   /** The kind of keys with which the image is signed. */
   readonly keys: 'development' | 'operator';
   /**
@@ -45,7 +47,7 @@ export interface BuildReport {
   readonly commit: string;
   readonly rootHash: string;
   readonly sha256: { readonly raw: string; readonly zst: string; readonly bmap: string } & {
-    readonly [Format in ExtraFormat]?: string;
+    readonly [Format in OptionalFormat]?: string;
   };
   readonly sizesBytes: {
     readonly binary: number;
@@ -57,7 +59,7 @@ export interface BuildReport {
     readonly raw: number;
     readonly zst: number;
     readonly update: number;
-  } & { readonly [Format in ExtraFormat]?: number };
+  } & { readonly [Format in OptionalFormat]?: number };
   /**
    * The partition that holds one version of the system: its size, and the free space in it. Later versions
    * may be larger.
@@ -83,6 +85,7 @@ const rows: readonly (readonly [keyof BuildReport['sizesBytes'], string])[] = [
   ['vmdk', 'for VMware (vmdk)'],
   ['vhd', 'for Azure (vhd, sparse)'],
   ['gce', 'for Google Cloud (tar.gz)'],
+  ['iso', 'installer (iso)'],
 ];
 
 export function formatReport(report: BuildReport, directory: string): string {
@@ -108,6 +111,7 @@ export function formatReport(report: BuildReport, directory: string): string {
     `  sha256     ${report.sha256.raw}  ${report.files.raw}`,
     `  ${report.packages} Debian packages, kernel ${report.kernelVersion}, built in ${report.seconds.toFixed(1)} s`,
     '',
+    ...(report.files.iso ? [`${directory}/${report.files.iso}`] : []),
     `${directory}/${report.files.raw}`,
     '',
   ].join('\n');

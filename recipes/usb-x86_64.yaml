@@ -15,6 +15,10 @@ name: usb-x86_64
 architecture: x86_64
 target: generic
 
+# Also build an ISO that installs the image on the machine's inner disk (docs/installer.md).
+# installer:
+#   disk: { kind: nvme }
+
 cluster:
   # Machines with the same name and secret find each other and become one cluster.
   name: trivet

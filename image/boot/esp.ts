@@ -32,15 +32,19 @@ const otherBytes = 1024 * 1024;
 const tablesShare = 8 / 504;
 
 export async function buildEsp(options: EspOptions): Promise<void> {
-  const { tools, output, workDirectory } = options;
   checkRoom(options);
-  await writeFile(output, '');
-  await truncate(output, options.sizeBytes);
+  const files = [...options.files, { target: 'EFI/Linux/trivet-a.efi', content: options.uki }];
   // Use clusters of one sector. With larger ones, there would be too few clusters for FAT32, and firmware
   // would read the file system as FAT16.
-  const kind = ['--invariant', '-F', '32', '-s', '1', '-i', '54524956', '-n', 'ESP'];
-  await runTool(tools, 'mkfs.fat', [...kind, output]);
-  const files = [...options.files, { target: 'EFI/Linux/trivet-a.efi', content: options.uki }];
+  await writeFat({ ...options, files }, ['-F', '32', '-s', '1', '-i', '54524956', '-n', 'ESP']);
+}
+
+/** @param kind options of mkfs.fat. */
+export async function writeFat(options: Omit<EspOptions, 'uki'>, kind: readonly string[]): Promise<void> {
+  const { tools, files, output, workDirectory } = options;
+  await writeFile(output, '');
+  await truncate(output, options.sizeBytes);
+  await runTool(tools, 'mkfs.fat', ['--invariant', ...kind, output]);
   await runTool(tools, 'mmd', ['-i', output, ...directoriesOf(files).map((name) => `::${name}`)]);
   for (const file of files) {
     const source = 'source' in file ? file.source : path.join(workDirectory, 'boot-file');

@@ -50,20 +50,26 @@ export interface InitrdOptions {
   readonly sourceDateEpoch: number;
   /** Whether to include the script that opens an encrypted data partition. */
   readonly encryptsData: boolean;
+  /** Another first program, with the busybox commands and the further programs that it runs. */
+  readonly init?: {
+    readonly script: URL;
+    readonly applets: readonly string[];
+    readonly programs: readonly string[];
+  };
 }
 
 /** @returns the path of the compressed archive in the cache. */
 export async function buildInitrd(options: InitrdOptions): Promise<string> {
-  const scripts = { init: await readFile(new URL('init', sources), 'utf8') };
+  const scripts = { init: await readFile(options.init?.script ?? new URL('init', sources), 'utf8') };
   if (options.encryptsData) {
     Object.assign(scripts, { 'etc/encrypted-data': await readFile(encryptedSource, 'utf8') });
   }
-  const programs = [...applets, ...(options.encryptsData ? encryptedApplets : [])];
+  const programs = [...(options.init?.applets ?? applets), ...(options.encryptsData ? encryptedApplets : [])];
   const key = cacheKey({
     scripts,
     stages: options.stages,
     directories,
-    programs,
+    programs: [...programs, ...(options.init?.programs ?? [])],
     epoch: options.sourceDateEpoch,
     packages: path.basename(options.packageTree),
     moduleTree: path.basename(options.modules.tree),
@@ -87,12 +93,12 @@ async function composeInitrd(
 ): Promise<void> {
   const { architecture, packageTree } = options;
   for (const [file, script] of Object.entries(scripts)) await placeText(tree, file, script, 0o755);
-  const programs = ['usr/bin/busybox', 'usr/sbin/dmsetup'];
-  for (const program of programs) {
-    await placeCopy(tree, path.join('usr/bin', path.basename(program)), path.join(packageTree, program));
-  }
+  const dynamic = ['usr/sbin/dmsetup', ...(options.init?.programs ?? [])];
+  const placeOf = (program: string): string => path.join('usr/bin', path.basename(program));
+  for (const program of ['usr/bin/busybox', ...dynamic])
+    await placeCopy(tree, placeOf(program), path.join(packageTree, program));
   for (const applet of names) await placeLink(tree, `usr/bin/${applet}`, 'busybox');
-  await addLibraries(tree, ['usr/bin/dmsetup'], [packageTree], architecture);
+  await addLibraries(tree, dynamic.map(placeOf), [packageTree], architecture);
   const loader = architecture.loader.slice(1);
   await placeCopy(tree, path.join('usr', loader), path.join(packageTree, 'usr', loader));
   for (const name of ['lib', 'lib64']) await placeLink(tree, name, `usr/${name}`);

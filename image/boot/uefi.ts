@@ -15,7 +15,7 @@ import type { BootFile } from './boot-file.ts';
  * the menu. A virtual machine in setup mode enrols the keys automatically. On hardware, which may need other
  * vendors' keys to start at all, the user must start the enrolment from the menu.
  */
-const loaderConfiguration = 'timeout 0\neditor no\nsecure-boot-enroll if-safe\ndefault trivet-*.efi\n';
+export const loaderConfiguration = 'timeout 0\neditor no\nsecure-boot-enroll if-safe\ndefault trivet-*.efi\n';
 
 /**
  * A menu entry for a factory reset, for each slot. It starts the slot's normal kernel image. systemd-boot

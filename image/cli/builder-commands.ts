@@ -2,6 +2,7 @@
 import type { Command } from '../../runtime/cli/words/command.ts';
 import { fleetCommand } from './fleet-commands.ts';
 import type { GivenSettings } from './given-settings.ts';
+import { prepareInstaller } from './installer-commands.ts';
 import { sourceCommands } from './source-commands.ts';
 
 const json = ['--json', 'Print JSON'] as const;
@@ -241,6 +242,7 @@ export const builderCommands: readonly Command[] = [
       });
     },
   },
+  prepareInstaller,
   ...sourceCommands,
   fleetCommand,
   {

@@ -2,6 +2,7 @@
  * `trivet flash IMAGE [DEVICE]`: chooses the disk, collects the settings of the machine, checks the image,
  * asks for confirmation, and writes the image with progress.
  */
+import { isInstaller } from '../../runtime/machine/installer/medium.ts';
 import { BuildError } from '../build-error.ts';
 import { openCache } from '../cache/cache.ts';
 import { minDataBytes } from '../disk/data-partition.ts';
@@ -49,7 +50,9 @@ async function flash(options: FlashCommandOptions, signal: AbortSignal): Promise
   const device = options.device ?? (await chooseDisk(options, signal));
   if (device === null) return;
   const place = await chooseDestination({ ...options, device, imageFile: source.file });
-  const boot = await collectBootFiles(options, source.file, signal);
+  // An installer needs no questions about the machine, and no room for data.
+  const isSystem = source.file === null || !isInstaller(source.file);
+  const boot = await collectBootFiles({ ...options, yes: options.yes || !isSystem }, source.file, signal);
   for (const warning of boot.warnings) process.stderr.write(`warning: ${warning}\n`);
   const config =
     boot.files.length === 0 ? null : await provideBootConfig(boot.files, source.file, openCache());
@@ -64,17 +67,23 @@ async function flash(options: FlashCommandOptions, signal: AbortSignal): Promise
     signal,
     map: checked?.map ?? null,
     targetPath: place.path,
-    roomBytes: minDataBytes,
-    openTarget: (imageBytes) => openDisk(place, options.size, imageBytes),
+    roomBytes: isSystem ? minDataBytes : 0,
+    openTarget: (imageBytes) => openDisk(place, options.size, imageBytes, isSystem),
     onProgress: (phase, done, total) => progress.show(phase, done, total),
   }).finally(() => progress.end());
   const seconds = (performance.now() - startedAt) / 1000;
   report(options, place, checked, boot, result, seconds);
 }
 
-async function openDisk(place: Destination, size: string | undefined, imageBytes: number): Promise<Target> {
+async function openDisk(
+  place: Destination,
+  size: string | undefined,
+  imageBytes: number,
+  isSystem: boolean,
+): Promise<Target> {
   const createBytes = place.isNew ? chooseDiskBytes('--size', size, imageBytes) : null;
   const target = await openTarget({ ...place, createBytes });
+  if (!isSystem) return target;
   for (const warning of diskWarnings({ diskBytes: target.sizeBytes, imageBytes }))
     process.stderr.write(`warning: ${warning}\n`);
   return target;

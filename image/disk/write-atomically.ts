@@ -11,13 +11,13 @@ import { BuildError } from '../build-error.ts';
  */
 export async function writeAtomically(
   output: string,
-  fill: (file: FileHandle) => Promise<void>,
+  fill: (file: FileHandle, path: string) => Promise<void>,
 ): Promise<void> {
   const unfinished = `${output}.${process.pid}`;
   try {
     {
       await using file = await open(unfinished, 'w');
-      await fill(file);
+      await fill(file, unfinished);
     }
     await rename(unfinished, output);
   } catch (error) {

@@ -40,9 +40,14 @@ export async function provideBootConfig(
   return { files, cache, tools: await provideTools(imageFile, cache) };
 }
 
-async function provideTools(imageFile: string | null, cache: Cache): Promise<Tools> {
+/** @param more packages besides the builder's usual tools. */
+export async function provideTools(
+  imageFile: string | null,
+  cache: Cache,
+  more: readonly string[] = [],
+): Promise<Tools> {
   const apt = (): ReturnType<typeof openApt> => openApt(cache, hostArchitecture.debian);
-  const packages = (await toolsOfLock(imageFile)) ?? (await resolveTools(await apt(), cache));
+  const packages = (await toolsOfLock(imageFile)) ?? (await resolveTools(await apt(), cache, more));
   await fetchPackages(cache, packages, { offline: false, apt });
   return { tree: await unpackPackages(cache, packages), sourceDateEpoch: 0 };
 }
@@ -60,9 +65,10 @@ async function toolsOfLock(imageFile: string | null): Promise<Parameters<typeof 
 async function resolveTools(
   apt: Awaited<ReturnType<typeof openApt>>,
   cache: Cache,
+  more: readonly string[],
 ): Promise<Parameters<typeof fetchPackages>[1]> {
   await updateLists(apt, false);
-  return resolvePackages(apt, cache, toolPackages);
+  return resolvePackages(apt, cache, [...toolPackages, ...more]);
 }
 
 /**

@@ -6,12 +6,13 @@ import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { messageOf } from '../../runtime/base/message-of.ts';
+import { hasMediumLabel } from '../../runtime/machine/installer/medium.ts';
 import { BuildError } from '../build-error.ts';
 import { parseSums, sumsName } from '../disk/sums.ts';
 import { sha256OfFile } from '../disk/write-disk.ts';
 import { type BlockMap, decodeBmap, type MappedRange } from '../formats/bmap/bmap.ts';
 import type { ImageSource } from './image-source.ts';
-import { readImageTable, tableBytes } from './ranges.ts';
+import { lengthByHeader, readImageTable, tableBytes } from './ranges.ts';
 
 export interface CheckedImage {
   readonly imageBytes: number;
@@ -57,6 +58,8 @@ export async function checkImage(
  * @throws BuildError `not-an-image` if there is no partition table.
  */
 export function lengthByTable(start: Uint8Array, name: string): number {
+  // xorriso writes a table with more entries than `readImageTable` reads.
+  if (hasMediumLabel(start)) return lengthByHeader(start);
   try {
     return readImageTable(start.subarray(0, tableBytes)).imageBytes;
   } catch (cause) {

@@ -1,4 +1,5 @@
 /** Writes an image to a disk: reads its partition table, opens the disk, writes, and reads back. */
+import { hasMediumLabel } from '../../runtime/machine/installer/medium.ts';
 import { BuildError } from '../build-error.ts';
 import type { BlockMap } from '../formats/bmap/bmap.ts';
 import { type BootConfig, withBootConfig } from './boot-config.ts';
@@ -107,6 +108,11 @@ function withConfig(
 }
 
 function bootPartition(start: Uint8Array, name: string): Range {
+  if (hasMediumLabel(start))
+    throw new BuildError(
+      'usage',
+      `${name} is an installer: add settings with "trivet prepare-installer", and flash the result without them.`,
+    );
   const { table } = readImageTable(start.subarray(0, tableBytes));
   const esp = table.partitions.find((partition) => partition.name === 'esp');
   if (esp === undefined)

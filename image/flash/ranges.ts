@@ -45,9 +45,11 @@ export const tableBytes = primarySectors * sectorSize;
 
 /** @throws Error with the reason if these bytes are not the start of a disk image. */
 export function readImageTable(start: Uint8Array): ImageTable {
-  const table = decodeTable(start);
-  const { otherLba } = decodeRecord(header, start, sectorSize);
-  return { table, imageBytes: (Number(otherLba) + 1) * sectorSize };
+  return { table: decodeTable(start), imageBytes: lengthByHeader(start) };
+}
+
+export function lengthByHeader(start: Uint8Array): number {
+  return (Number(decodeRecord(header, start, sectorSize).otherLba) + 1) * sectorSize;
 }
 
 /** The ranges of the image to write. `extra` is included even if the map leaves it out. */

@@ -4,9 +4,11 @@
  */
 
 import { findToolchain } from '../binary/static/toolchain.ts';
+import { BuildError } from '../build-error.ts';
 import type { Cache } from '../cache/cache.ts';
 import { checkout } from '../checkout.ts';
 import { resolveAddonPackages } from '../containers/addon-images.ts';
+import { installerNeeds } from '../installer/needs.ts';
 import type { ImagePlan } from '../plan/plan.ts';
 import { hostArchitecture, toolPackages } from '../tools/tools.ts';
 import { openApt, updateLists } from './apt.ts';
@@ -92,7 +94,10 @@ async function resolveAll({ plan, cache, offline }: InputOptions): Promise<Input
   images.push(...(await resolveAddonPackages(target, cache)));
   const host = await openApt(cache, hostArchitecture.debian);
   await updateLists(host, offline);
-  const tools = await resolvePackages(host, cache, toolPackages);
+  const tools = await resolvePackages(host, cache, [
+    ...toolPackages,
+    ...(plan.installer ? installerNeeds.tools : []),
+  ]);
   return {
     format: 1,
     image: { name: plan.name, version: plan.version, architecture: plan.architecture.name },
@@ -111,6 +116,11 @@ async function takeFrom(file: string, plan: ImagePlan): Promise<InputLock> {
   const npm = await readNpmInputs(checkout, plan.architecture);
   const toolchain = [...(await findToolchain(plan.architecture)).identity];
   checkLockAgainst(lock, { image, npm, toolchain }, file);
+  if (plan.installer && !lock.tools.some(({ name }) => name === installerNeeds.tools[0]))
+    throw new BuildError(
+      'lock',
+      `The lock file ${file} lacks the packages for the recipe's installer: build once without --lock.`,
+    );
   const { node: _node, kernel: _kernel, ...inputs } = lock;
   return { ...inputs, image };
 }

@@ -6,6 +6,7 @@
 
 import { createHash } from 'node:crypto';
 import { stringify } from 'yaml';
+import type { SystemDiskRule } from '../../runtime/config/disks-schema.ts';
 import {
   imageSettingsPaths,
   machineSettingsPaths,
@@ -18,6 +19,7 @@ import { proxyFiles } from '../../runtime/config/machine/proxy.ts';
 import { sysctlFiles } from '../../runtime/config/machine/sysctls.ts';
 import { quotaSupportLine } from '../../runtime/machine/updates/quota-support.ts';
 import { type Architecture, type ArchitectureName, architectureOf } from '../architecture.ts';
+import { installerNeeds } from '../installer/needs.ts';
 import { basePackages } from '../packages/base-packages.ts';
 import type { RecipeFile } from '../recipe/file-schema.ts';
 import type { RecipeImage } from '../recipe/images-schema.ts';
@@ -64,6 +66,8 @@ export interface ImagePlan {
   readonly extraModules: readonly string[];
   /** How the data partition is encrypted. Absent if it is not encrypted. */
   readonly dataEncryption?: 'tpm2';
+  /** Absent if the recipe asks for no installer. */
+  readonly installer?: { readonly disk: SystemDiskRule };
   /** The kernel's command line without the options that depend on the root hash. */
   readonly commandLine: string;
   readonly espBytes: number;
@@ -115,7 +119,10 @@ export function planImage(
     kernelFlavour,
     fileName: `trivet-${name}-${version}`,
     components: [...new Set(['main', ...target.components, ...recipe.debian.components])],
-    basePackages: basePackages(architecture, target, kernelFlavour, encrypt !== undefined),
+    basePackages: [
+      ...basePackages(architecture, target, kernelFlavour, encrypt !== undefined),
+      ...(recipe.installer ? installerNeeds.packages : []),
+    ],
     extraPackages: [...recipe.packages, ...(wifi ? wifiParts.packages : [])].sort(),
     enabledUnits: recipe.enable,
     settings: settings(recipe),
@@ -129,7 +136,9 @@ export function planImage(
       ...recipe.kernel.modules,
       ...modulesOf(recipe.kernel.moduleSets, architectureName),
       ...(wifi ? wifiParts.modules : []),
+      ...(recipe.installer ? installerNeeds.modules : []),
     ],
+    ...(recipe.installer && { installer: recipe.installer }),
     ...(encrypt === undefined ? {} : { dataEncryption: encrypt }),
     commandLine: commandLine(recipe.console ?? target.consoles(architecture), [
       ...target.kernelWords,

@@ -30,6 +30,7 @@ function findRecipeConflicts(recipe: Recipe): readonly Conflict[] {
       return { path: path[0] === 'cluster' ? path : ['agent', ...path], message };
     }),
     ...networkConflicts(recipe.network),
+    ...installerConflicts(recipe),
     ...fileConflicts(recipe.files, ['files']),
     ...imageConflicts(recipe.images),
   ];
@@ -71,6 +72,16 @@ function targetConflicts({ target, architecture, network, data, kernel }: Recipe
       `the target ${target} does not support ${wrong}, only ${architectures.join(' and ')}`,
     );
   return found;
+}
+
+function installerConflicts({ installer, target }: Recipe): Conflict[] {
+  if (installer === undefined || target === 'generic') return [];
+  return [
+    {
+      path: ['installer'],
+      message: 'needs UEFI and the drivers of PCs: set "target: generic", or remove it',
+    },
+  ];
 }
 
 function imageConflicts(images: Recipe['images']): Conflict[] {

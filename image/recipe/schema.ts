@@ -6,6 +6,7 @@
 import * as z from 'zod';
 import { extraFormats } from '../../runtime/base/formats/names.ts';
 import { addonsSchema } from '../../runtime/config/addons/schema.ts';
+import { systemDiskSchema } from '../../runtime/config/disks-schema.ts';
 import { hostNamePattern } from '../../runtime/config/machine/machine-schema.ts';
 import { networkSchema, timeSchema } from '../../runtime/config/machine/network-schema.ts';
 import { recipeProxySchema } from '../../runtime/config/machine/proxy.ts';
@@ -245,6 +246,12 @@ export const recipeFields = z.strictObject({
     .array(z.enum(['raw', ...extraFormats]))
     .default([])
     .describe('Additional formats. The raw image, its .zst and its block map are always written.'),
+  installer: z
+    .strictObject({ disk: systemDiskSchema.prefault({}).describe('The rules that choose the disk.') })
+    .optional()
+    .describe(
+      'Also writes an ISO that installs the image on a machine’s inner disk. `{}` takes the only inner disk, if it is empty.',
+    ),
   keys: z
     .string()
     .min(1)

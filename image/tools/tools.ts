@@ -14,7 +14,7 @@ export interface Tools {
   readonly sourceDateEpoch: number;
 }
 
-/** The packages that contain all programs of `ToolName`. */
+/** The packages that contain the programs of `ToolName`. Only an installer needs xorriso. */
 export const toolPackages: readonly string[] = [
   'libc6',
   'erofs-utils',
@@ -46,6 +46,7 @@ const programs = {
   'fsck.fat': 'usr/sbin/fsck.fat',
   depmod: 'usr/sbin/depmod',
   sbverify: 'usr/bin/sbverify',
+  xorriso: 'usr/bin/xorriso',
   xz: 'usr/bin/xz',
   'systemd-sysusers': 'usr/bin/systemd-sysusers',
 } as const;

@@ -1,8 +1,10 @@
-/** `trivet disks`, which systemd runs with access to the machine's devices. */
+/** `trivet disks`, which systemd and the installer run with access to the machine's devices. */
 import { existsSync } from 'node:fs';
 import { thisHost } from '../machine/disks/disk-host.ts';
 import { eraseDisks } from '../machine/disks/erase-disks.ts';
 import { setUpDisks } from '../machine/disks/set-up-disks.ts';
+import { installerHost } from '../machine/installer/installer-host.ts';
+import { runInstaller } from '../machine/installer/run-installer.ts';
 import { devicePaths, readDevice } from '../machine/updates/device.ts';
 import { retireOldSlot } from '../machine/updates/quota-support.ts';
 import { usageError } from './words/command-error.ts';
@@ -12,7 +14,15 @@ export function disksCommand(operation: string | undefined): Promise<void> {
   if (operation === 'mount' && existsSync(request)) return setUpDisks(thisHost);
   if (operation === 'reset' && existsSync(beforeReset)) return eraseDisks(thisHost);
   if (operation === 'retire-slot' && existsSync(devicePaths.imageFacts)) return retireOldSlot(readDevice());
+  if (operation === 'install' && existsSync(installerHost.paths.manifest)) return install();
   throw usageError(
     'Only the units of an image run "trivet disks". To add a disk, use the setting node.disks.',
   );
+}
+
+/** Tells `image/installer/init` that the reason is on the screen already. */
+const explainedExitCode = 3;
+
+async function install(): Promise<void> {
+  if (!(await runInstaller(installerHost))) process.exitCode = explainedExitCode;
 }

@@ -12,6 +12,13 @@ export function bytesOfSize(size: string): number {
 
 const kindSchema = z.enum(['ssd', 'hdd', 'nvme', 'usb', 'card', 'virtio']);
 
+const conditions = z.object({
+  kind: kindSchema.optional().describe('Only a disk of this kind.'),
+  minSize: sizeWithUnit.optional().describe('Only a disk of at least this size, such as `200G`.'),
+  maxSize: sizeWithUnit.optional().describe('Only a disk of at most this size.'),
+  serial: z.string().min(1).max(200).optional().describe('Only the disk with this serial number.'),
+});
+
 const diskSchema = z
   .strictObject({
     name: z
@@ -30,10 +37,7 @@ const diskSchema = z
       )
       .default(['volumes'])
       .describe('What the disk holds: new `volumes`, container `images`, both, or `backups`.'),
-    kind: kindSchema.optional().describe('Only a disk of this kind.'),
-    minSize: sizeWithUnit.optional().describe('Only a disk of at least this size, such as `200G`.'),
-    maxSize: sizeWithUnit.optional().describe('Only a disk of at most this size.'),
-    serial: z.string().min(1).max(200).optional().describe('Only the disk with this serial number.'),
+    ...conditions.shape,
     ifNotEmpty: z
       .enum(['refuse', 'keep', 'erase'])
       .default('refuse')
@@ -41,14 +45,34 @@ const diskSchema = z
         '`keep` takes a disk of an earlier Trivet with its volumes. `erase` destroys the data of any disk.',
       ),
   })
-  .superRefine(({ kind, minSize, maxSize, serial, ifNotEmpty }, context) => {
-    const refuse = (field: string, message: string) =>
-      context.addIssue({ code: 'custom', path: [field], message });
-    if (minSize && maxSize && bytesOfSize(minSize) > bytesOfSize(maxSize))
-      refuse('maxSize', 'is less than minSize: swap them');
-    if (ifNotEmpty === 'erase' && (kind ?? minSize ?? maxSize ?? serial) === undefined)
-      refuse('ifNotEmpty', 'would erase any disk: add serial, kind, minSize or maxSize');
-  });
+  .superRefine(checkConditions);
+
+/** The field `installer.disk` of a recipe. */
+export const systemDiskSchema = z
+  .strictObject({
+    ...conditions.shape,
+    ifSeveral: z
+      .enum(['refuse', 'smallest', 'largest'])
+      .default('refuse')
+      .describe('Which empty disk to take if several disks match.'),
+    ifNotEmpty: z
+      .enum(['refuse', 'erase'])
+      .default('refuse')
+      .describe('`erase` destroys the data of the disk, if only one matches and it does not have Trivet.'),
+  })
+  .superRefine(checkConditions);
+
+function checkConditions(
+  { kind, minSize, maxSize, serial, ifNotEmpty }: DiskConditions & { ifNotEmpty: string },
+  context: z.RefinementCtx,
+): void {
+  const refuse = (field: string, message: string) =>
+    context.addIssue({ code: 'custom', path: [field], message });
+  if (minSize && maxSize && bytesOfSize(minSize) > bytesOfSize(maxSize))
+    refuse('maxSize', 'is less than minSize: swap them');
+  if (ifNotEmpty === 'erase' && (kind ?? minSize ?? maxSize ?? serial) === undefined)
+    refuse('ifNotEmpty', 'would erase any disk: add serial, kind, minSize or maxSize');
+}
 
 export const disksSchema = z
   .array(diskSchema)
@@ -68,3 +92,5 @@ export const disksSchema = z
 
 export type DiskSetting = z.infer<typeof diskSchema>;
 export type DiskKind = z.infer<typeof kindSchema>;
+export type DiskConditions = z.infer<typeof conditions>;
+export type SystemDiskRule = z.infer<typeof systemDiskSchema>;

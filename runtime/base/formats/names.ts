@@ -8,6 +8,6 @@ export type ExtraFormat = (typeof extraFormats)[number];
  * Returns the file name's extension. The format `gce` gets an archive's extension, because Google's importer
  * accepts only archives.
  */
-export function extensionOf(format: ExtraFormat): string {
+export function extensionOf(format: ExtraFormat | 'iso'): string {
   return format === 'gce' ? 'gce.tar.gz' : format;
 }

@@ -28,8 +28,8 @@ const luks = { label: 24, uuid: 168 };
 /** A disk is empty only if both ends are blank. So a format that no program knows still counts as data. */
 export function readContent({ file, sizeBytes }: BlockDevice): DiskContent {
   try {
-    const start = readEnd(file, 0);
-    const isEmpty = isBlank(start) && isBlank(readEnd(file, sizeBytes - endBytes));
+    const start = readBytes(file, 0);
+    const isEmpty = isBlank(start) && isBlank(readBytes(file, sizeBytes - endBytes));
     return isEmpty ? { kind: 'empty' } : decodeHeader(start);
   } catch {
     return { kind: 'unreadable' };
@@ -50,11 +50,11 @@ export function eraseEnds({ file, sizeBytes }: BlockDevice): void {
   }
 }
 
-function readEnd(file: string, position: number): Buffer {
+export function readBytes(file: string, position: number, sizeBytes = endBytes): Buffer {
   const descriptor = openSync(file, 'r');
   try {
-    const bytes = Buffer.alloc(endBytes);
-    if (readSync(descriptor, bytes, 0, endBytes, position) < endBytes)
+    const bytes = Buffer.alloc(sizeBytes);
+    if (readSync(descriptor, bytes, 0, sizeBytes, position) < sizeBytes)
       throw new RangeError('it ends too soon');
     return bytes;
   } finally {

@@ -2,6 +2,7 @@
 import { closeSync, constants, existsSync, openSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
 import path from 'node:path';
 import type { DiskKind } from '../../config/disks-schema.ts';
+import { isInstaller } from '../installer/medium.ts';
 import { updatePartitionName } from '../updates/format.ts';
 import { type BlockDevice, type DiskContent, readContent } from './disk-content.ts';
 
@@ -16,45 +17,68 @@ export interface Disk extends BlockDevice {
   readonly content: DiskContent;
 }
 
+export interface AnyDisk extends Disk {
+  /** A medium has an update, an installer or a cloud's configuration. */
+  readonly reservedFor: 'system' | 'medium' | null;
+}
+
 const minBytes = 64 * 2 ** 20;
 const sectorBytes = 512;
 const configLabels = ['cidata', 'CIDATA', 'config-2', 'CONFIG-2'];
 
 /**
- * Leaves out virtual and read-only devices, and disks with a system, an update or a cloud's configuration.
+ * Leaves out reserved disks, without claiming them even for a moment.
  * @param root for tests
  */
 export function listDisks(root = '/'): readonly Disk[] {
-  const names = readdirSync(path.join(root, 'sys/block')).filter((name) =>
-    /^((sd|vd|xvd)[a-z]+|nvme\d+n\d+|mmcblk\d+)$/.test(name),
-  );
-  return names.sort().flatMap((name) => {
-    const directory = path.join(root, 'sys/block', name);
-    const device = {
-      file: path.join(root, 'dev', name),
-      sizeBytes: Number(read(directory, 'size')) * sectorBytes,
-    };
-    if (device.sizeBytes < minBytes || read(directory, 'ro') === '1' || isReserved(root, directory))
-      return [];
-    return {
-      ...device,
-      sequence: read(directory, 'diskseq'),
-      kinds: kindsOf(realpathSync(directory)),
-      serial: serialOf(realpathSync(directory)),
-      isBusy: isBusy(device.file),
-      content: readContent(device),
-    };
-  });
+  return findDisks(root)
+    .filter((directory) => reservationOf(root, directory) === null)
+    .map((directory) => readDisk(root, directory));
 }
 
-function isReserved(root: string, directory: string): boolean {
+export function listAllDisks(root = '/'): readonly AnyDisk[] {
+  return findDisks(root).map((directory) => ({
+    ...readDisk(root, directory),
+    reservedFor: reservationOf(root, directory),
+  }));
+}
+
+/** Returns directories of sysfs. Leaves out virtual and read-only devices. */
+function findDisks(root: string): readonly string[] {
+  return readdirSync(path.join(root, 'sys/block'))
+    .filter((name) => /^((sd|vd|xvd)[a-z]+|nvme\d+n\d+|mmcblk\d+)$/.test(name))
+    .sort()
+    .map((name) => path.join(root, 'sys/block', name))
+    .filter((directory) => sizeOf(directory) >= minBytes && read(directory, 'ro') !== '1');
+}
+
+function sizeOf(directory: string): number {
+  return Number(read(directory, 'size')) * sectorBytes;
+}
+
+function readDisk(root: string, directory: string): Disk {
+  const device = { file: path.join(root, 'dev', path.basename(directory)), sizeBytes: sizeOf(directory) };
+  return {
+    ...device,
+    sequence: read(directory, 'diskseq'),
+    kinds: kindsOf(realpathSync(directory)),
+    serial: serialOf(realpathSync(directory)),
+    isBusy: isBusy(device.file),
+    content: readContent(device),
+  };
+}
+
+function reservationOf(root: string, directory: string): AnyDisk['reservedFor'] {
   const name = path.basename(directory);
   const partitions = readdirSync(directory).filter((entry) => entry.startsWith(name));
   const labels = partitions.map((one) => /^PARTNAME=(.*)$/m.exec(read(directory, `${one}/uevent`))?.[1]);
   const hasConfig = configLabels
     .map((label) => path.join(root, 'dev/disk/by-label', label))
     .some((link) => existsSync(link) && [name, ...partitions].includes(path.basename(realpathSync(link))));
-  return hasConfig || labels.includes('root-a') || labels.includes(updatePartitionName);
+  if (labels.includes('root-a')) return 'system';
+  const isMedium =
+    hasConfig || labels.includes(updatePartitionName) || isInstaller(path.join(root, 'dev', name));
+  return isMedium ? 'medium' : null;
 }
 
 function kindsOf(directory: string): readonly DiskKind[] {

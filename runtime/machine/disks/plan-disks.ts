@@ -1,6 +1,6 @@
 /** Decides which disk serves each name in `node.disks`, and whether it may be formatted. Pure. */
 import type { DiskRecord } from '../../base/files/disk-records.ts';
-import { bytesOfSize, type DiskSetting } from '../../config/disks-schema.ts';
+import { bytesOfSize, type DiskConditions, type DiskSetting } from '../../config/disks-schema.ts';
 import type { Disk } from './list-disks.ts';
 
 export interface ObservedDisks {
@@ -85,15 +85,18 @@ function choose(setting: DiskSetting, free: readonly Disk[], encrypts: boolean):
   if (fitting.length === 0)
     return missing(
       record,
-      `no disk matches. Connect one, or correct node.disks. Other disks: ${describe(free) || 'none'}.`,
+      `no disk matches. Connect one, or correct node.disks. Other disks: ${describeDisks(free) || 'none'}.`,
     );
   if (ifNotEmpty === 'erase')
-    return missing(record, `several disks with data match: ${describe(fitting)}. Name one by its serial.`);
+    return missing(
+      record,
+      `several disks with data match: ${describeDisks(fitting)}. Name one by its serial.`,
+    );
   const canKeep = !encrypts && fitting.some(({ content }) => content.kind === 'plain');
   const keep = canKeep ? ' To use the volumes of an earlier Trivet, set "ifNotEmpty: keep".' : '';
   return missing(
     record,
-    `no matching disk is empty: ${describe(fitting)}.${keep} To destroy the data, set "ifNotEmpty: erase" in node.disks and restart the machine.`,
+    `no matching disk is empty: ${describeDisks(fitting)}.${keep} To destroy the data, set "ifNotEmpty: erase" in node.disks and restart the machine.`,
   );
 }
 
@@ -103,7 +106,7 @@ function suitsUse(setting: DiskSetting, { content }: Disk): boolean {
   return setting.ifNotEmpty === 'erase' ? !content.hasBackups : content.hasBackups === holdsBackups(setting);
 }
 
-function matches({ kind, serial, minSize, maxSize }: DiskSetting, disk: Disk): boolean {
+export function matches({ kind, serial, minSize, maxSize }: DiskConditions, disk: Disk): boolean {
   return (
     (kind === undefined || disk.kinds.includes(kind)) &&
     (serial === undefined || disk.serial === serial) &&
@@ -116,7 +119,7 @@ function missing(record: DiskRecord, problem: string): DiskStep {
   return { kind: 'missing', record: { ...record, problem } };
 }
 
-function describe(disks: readonly Disk[]): string {
+export function describeDisks(disks: readonly Disk[]): string {
   const factsOf = ({ sizeBytes, kinds, serial, isBusy, content }: Disk) => [
     `${Math.floor(sizeBytes / 1e7) / 100}G`,
     ...kinds,

@@ -1,0 +1,71 @@
+/** `trivet prepare-installer`: copies an installer, and adds the configuration of machines. */
+import { existsSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { isInstaller, type ListedMachine, machinesFile } from '../../runtime/machine/installer/medium.ts';
+import { BuildError } from '../build-error.ts';
+import { openCache } from '../cache/cache.ts';
+import { temporaryDirectory } from '../cache/temporary.ts';
+import { provideTools } from '../flash/boot-config.ts';
+import { readBootFiles } from '../flash/boot-files.ts';
+import { checkImage } from '../flash/check-image.ts';
+import { openImage } from '../flash/image-source.ts';
+import { copyIso } from '../installer/iso.ts';
+import { listMachines } from '../installer/list-machines.ts';
+import { installerNeeds } from '../installer/needs.ts';
+
+export interface PrepareInstallerOptions {
+  readonly iso: string;
+  readonly batches: readonly string[];
+  readonly config: string | undefined;
+  readonly machine: string | undefined;
+  readonly out: string | undefined;
+}
+
+export async function prepareInstallerCommand(options: PrepareInstallerOptions): Promise<void> {
+  const { iso, batches, out } = options;
+  const isBatch = batches.length > 0;
+  if (out === undefined) throw new BuildError('usage', 'Name the new installer: --out FILE.');
+  if (isBatch === ((options.config ?? options.machine) !== undefined))
+    throw new BuildError(
+      'usage',
+      'Give either --batch DIR, or at least one of --config FILE and --machine FILE.',
+    );
+  if (existsSync(out) || !existsSync(path.dirname(out)))
+    throw new BuildError('directory', `--out ${out}: name a new file in a folder that exists.`);
+  await checkInstaller(iso);
+  // The recipe and the lock file have the name of the raw image.
+  const image = iso.replace(/\.iso$/, '.raw');
+  const machines = isBatch ? await listMachines(batches) : [await readForAll(options, image)];
+  const cache = openCache();
+  await using work = await temporaryDirectory(cache, 'flashing');
+  const list = path.join(work.directory, machinesFile);
+  await writeFile(list, JSON.stringify(machines), { mode: 0o600 });
+  const tools = await provideTools(image, cache, installerNeeds.tools);
+  await copyIso({ tools, source: iso, list, output: out });
+  const which = isBatch
+    ? `only the listed machines (${machines.length})`
+    : 'any machine with this configuration';
+  process.stdout.write(
+    `${out} installs ${which}. Write it to a stick with "trivet flash".\nKeep the file and the stick secret: anybody can read the configurations on them.\n`,
+  );
+}
+
+async function checkInstaller(iso: string): Promise<void> {
+  const source = await openImage(iso);
+  if (source.file === null || !isInstaller(iso))
+    throw new BuildError(
+      'not-an-image',
+      `${iso} is not an installer. Add "installer: {}" to the recipe, and name the .iso of its build.`,
+    );
+  await checkImage(source, iso, new AbortController().signal, () => {});
+}
+
+async function readForAll(
+  { config, machine }: PrepareInstallerOptions,
+  image: string,
+): Promise<ListedMachine> {
+  const { files, warnings } = await readBootFiles({ config, machine, values: {}, cluster: null }, image);
+  for (const warning of warnings) process.stderr.write(`warning: ${warning}\n`);
+  return { serial: null, files: Object.fromEntries(files.map(({ name, text }) => [name, text])) };
+}

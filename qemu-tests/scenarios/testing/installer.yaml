@@ -1,0 +1,7 @@
+# The image of installer.long.test.ts. As in a factory, it names no cluster.
+name: installer
+architecture: x86_64
+target: generic
+installer: {}
+node: { containers: off }
+agent: { admin: { consoles: [/dev/hvc0] } }
