@@ -7,8 +7,9 @@ import type { BootFile } from './boot/boot-file.ts';
 import { buildEsp } from './boot/esp.ts';
 import { buildInitrd } from './boot/initrd.ts';
 import { raspberryPiFiles } from './boot/raspberry-pi.ts';
+import { raspberryPi5Files } from './boot/raspberry-pi-5.ts';
 import { rootLoaderFiles } from './boot/root-loader.ts';
-import { uefiFiles } from './boot/uefi.ts';
+import { keyFiles, uefiFiles } from './boot/uefi.ts';
 import { buildUki } from './boot/uki.ts';
 import { type Cache, cacheKey } from './cache/cache.ts';
 import { checkout } from './checkout.ts';
@@ -28,7 +29,7 @@ import type { PackageSource } from './root/copyrights.ts';
 import { engineFile, packEngine } from './root/engine.ts';
 import { makeRootFileSystem, type RootFileSystem, verityBlockSize } from './root/erofs.ts';
 import { readModuleList } from './root/module-list.ts';
-import { type KernelModules, selectModules } from './root/modules.ts';
+import { type KernelModules, kernelFileOf, selectModules } from './root/modules.ts';
 import type { Signer } from './signing/signer.ts';
 
 export interface PartsOptions {
@@ -155,7 +156,7 @@ export async function makeParts(options: PartsOptions): Promise<ImageParts> {
       stages: moduleList.stages,
     }),
   );
-  const kernelFile = path.join(packageTree, 'boot', `vmlinuz-${modules.kernelVersion}`);
+  const kernelFile = kernelFileOf(packageTree, modules.kernelVersion, 'vmlinuz');
   const commandLine = `${plan.commandLine} ${rootWords(root)}`;
   const [ukiFile, espFile] = [at('kernel.efi'), at('esp.fat')];
   await progress.stage('boot', async () => {
@@ -171,8 +172,17 @@ export async function makeParts(options: PartsOptions): Promise<ImageParts> {
     });
     const uki = signer.signProgram('the kernel image', unsigned);
     await writeFile(ukiFile, uki);
-    const files = await bootFiles(plan, inputs, modules, signer);
-    await buildEsp({ tools, uki, files, sizeBytes: plan.espBytes, workDirectory, output: espFile });
+    const files = await bootFiles(plan, inputs, modules, signer, uki);
+    const { bootChain } = plan.target;
+    await buildEsp({
+      tools,
+      uki,
+      files,
+      bootChain,
+      sizeBytes: plan.espBytes,
+      workDirectory,
+      output: espFile,
+    });
   });
   return { binary, modules, images, tree, root, kernelFile, initrdFile, commandLine, ukiFile, espFile };
 }
@@ -187,16 +197,19 @@ function sourcesOf({ lock, packageTree, extraTree }: Inputs): readonly PackageSo
   return extraTree === null ? [base] : [base, { tree: extraTree, packages: names(lock.extra) }];
 }
 
-function bootFiles(
+async function bootFiles(
   plan: ImagePlan,
   { packageTree }: Inputs,
   { kernelVersion }: KernelModules,
   signer: Signer,
+  uki: Uint8Array,
 ): Promise<readonly BootFile[]> {
   const { architecture, sourceDateEpoch, target } = plan;
   switch (target.bootChain) {
     case 'systemd-boot':
       return uefiFiles(packageTree, architecture, signer);
+    case 'pi-firmware':
+      return [...(await raspberryPi5Files({ packageTree, kernelVersion }, uki)), ...keyFiles(signer)];
     case 'u-boot':
       return raspberryPiFiles({ packageTree, kernelVersion, sourceDateEpoch, signer });
   }

@@ -9,6 +9,7 @@ import { extensionOf, extraFormats } from '../runtime/base/formats/names.ts';
 import { commitOf } from '../runtime/base/version.ts';
 import { operatorFingerprint } from '../runtime/cluster/operator/operator-key.ts';
 import { deviceTreeDirectory, deviceTreeFiles } from './boot/raspberry-pi.ts';
+import { raspberryPi5UpdateFiles } from './boot/raspberry-pi-5.ts';
 import type { Cache } from './cache/cache.ts';
 import { version as builderVersion, checkout } from './checkout.ts';
 import { archivesOf } from './containers/make-images.ts';
@@ -271,13 +272,19 @@ async function byFormat<T>(
 }
 
 /**
- * Returns the device trees for the update file. Only devices with u-boot need them. A disk has two slots,
+ * Returns the device trees for the update file. Only Raspberry Pis need them. A disk has two slots,
  * each for one version of the system. The boot partition has a folder with device trees for each slot.
  */
-async function slotFiles({ plan, inputs, parts }: PublishOptions): Promise<readonly UpdateSource[]> {
+async function slotFiles({
+  plan,
+  inputs,
+  parts,
+  workDirectory,
+}: PublishOptions): Promise<readonly UpdateSource[]> {
+  const kernel = { packageTree: inputs.packageTree, kernelVersion: parts.modules.kernelVersion };
+  if (plan.target.bootChain === 'pi-firmware') return raspberryPi5UpdateFiles(kernel, workDirectory);
   if (plan.target.bootChain !== 'u-boot') return [];
-  const { packageTree } = inputs;
-  const trees = await deviceTreeFiles({ packageTree, kernelVersion: parts.modules.kernelVersion });
+  const trees = await deviceTreeFiles(kernel);
   return trees.map(({ name, source }) => ({
     kind: 'file',
     path: `${deviceTreeDirectory}/${name}`,

@@ -1,5 +1,6 @@
 import t from 'tap';
 import { architectureNames, architectureOf } from './architecture.ts';
+import { volumeLabelOf } from './boot/volume-label.ts';
 import { readModuleList } from './root/module-list.ts';
 import { targetNames, targetOf } from './targets.ts';
 
@@ -23,7 +24,8 @@ t.test('every architecture has a target, and every target has tty0 and a serial 
     for (const target of targets) {
       const consoles = target.consoles(architecture).map((one) => one.split(',')[0]);
       t.ok(consoles.includes('tty0'), `${target.name}/${name}`);
-      t.ok(consoles.includes(architecture.console), `${target.name}/${name}: ${architecture.console}`);
+      const serial = target.name === 'raspberry-pi-5' ? 'ttyAMA10' : architecture.console;
+      t.ok(consoles.includes(serial), `${target.name}/${name}: ${serial}`);
     }
   }
 });
@@ -38,9 +40,13 @@ t.test('the last console is a serial port in clouds, and the screen on other com
   t.equal(targetOf('generic').consoles(architectureOf('x86_64')).at(-1), 'tty0');
 });
 
-t.test('each boot chain has its own type of boot partition', async (t) => {
-  // Programs that read an image recognise the boot chain by this type.
-  const types = new Map(targetNames.map(targetOf).map((one) => [one.bootPartitionType, one.bootChain]));
-  t.equal(types.size, 2);
-  t.same([...new Set(types.values())].sort(), ['systemd-boot', 'u-boot']);
+t.test('each boot chain has its own type or label of boot partition', async (t) => {
+  // Programs that read an image recognise the boot chain by these.
+  const types = new Map(
+    targetNames
+      .map(targetOf)
+      .map((one) => [one.bootPartitionType + volumeLabelOf(one.bootChain), one.bootChain]),
+  );
+  t.equal(types.size, 3);
+  t.same([...new Set(types.values())].sort(), ['pi-firmware', 'systemd-boot', 'u-boot']);
 });

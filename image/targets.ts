@@ -13,6 +13,10 @@ export interface Target {
   /** The boot loader, which starts the kernel image and counts the boot attempts of a new version. */
   readonly bootChain: BootChain;
   readonly kernelFlavour: KernelFlavour;
+  /** Set if only the kernel of Debian's backports has the drivers for these machines. */
+  readonly needsBackports?: true;
+  /** A warning that every build for this target prints. */
+  readonly warning?: string;
   /** Debian's archive areas in addition to `main`. */
   readonly components: readonly string[];
   /** Whether a recipe may name Wi-Fi networks. */
@@ -34,8 +38,9 @@ export interface Target {
   defaultSizes(architecture: Architecture): { readonly esp: number; readonly slot: number };
 }
 
-export type TargetName = 'cloud' | 'generic' | 'raspberry-pi';
-export type BootChain = 'systemd-boot' | 'u-boot';
+export type TargetName = 'cloud' | 'generic' | 'raspberry-pi' | 'raspberry-pi-5';
+/** With `pi-firmware`, the firmware of a Raspberry Pi 5 starts the kernel without a boot loader. */
+export type BootChain = 'systemd-boot' | 'u-boot' | 'pi-firmware';
 /** `cloud` is Debian's small kernel for virtual machines, `full` has every driver. */
 export type KernelFlavour = 'cloud' | 'full';
 
@@ -88,6 +93,25 @@ const table: Readonly<Record<TargetName, Target>> = {
     consoles: () => ['ttyS1,115200', 'ttyAMA0,115200', 'tty0'],
     kernelWords: [],
     defaultSizes: () => ({ esp: 192, slot: 256 }),
+  },
+  'raspberry-pi-5': {
+    name: 'raspberry-pi-5',
+    architectures: ['arm64'],
+    bootChain: 'pi-firmware',
+    kernelFlavour: 'full',
+    needsBackports: true,
+    warning:
+      'the target raspberry-pi-5 is untested on hardware, and its kernel cannot control the fan: read docs/raspberry-pi-5.md before you rely on it',
+    components: [],
+    hasWifi: false,
+    hasTpm: false,
+    bootPackages: ['systemd-boot-efi'],
+    bootPartitionType: basicDataType,
+    // The debug connector. ttyAMA0 cannot be named too, because a driver has only one console.
+    consoles: () => ['ttyAMA10,115200', 'tty0'],
+    kernelWords: [],
+    // Each slot has its kernel twice: in the kernel image, and unpacked.
+    defaultSizes: () => ({ esp: 384, slot: 256 }),
   },
 };
 

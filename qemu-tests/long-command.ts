@@ -46,11 +46,12 @@ export function chooseFrom(
   return chosen;
 }
 
-/** The names of the recipes in this repository. */
+/** The names of the recipes in this repository whose boot chain runs in QEMU. */
 export function recipeNames(): readonly string[] {
   return globSync('recipes/*.yaml')
     .sort()
-    .map((file) => path.basename(file, '.yaml'));
+    .map((file) => path.basename(file, '.yaml'))
+    .filter((name) => name !== 'raspberry-pi-5');
 }
 
 /** Runs the command. If it throws, prints one message and sets the exit code. */

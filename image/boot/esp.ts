@@ -2,11 +2,15 @@
 import { truncate, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { BuildError } from '../build-error.ts';
+import type { BootChain } from '../targets.ts';
 import { runTool, type Tools } from '../tools/tools.ts';
 import type { BootFile } from './boot-file.ts';
+import { volumeLabelOf } from './volume-label.ts';
 
 export interface EspOptions {
   readonly tools: Tools;
+  /** Default: systemd-boot. */
+  readonly bootChain?: BootChain;
   readonly sizeBytes: number;
   /** The signed kernel image. */
   readonly uki: Uint8Array;
@@ -18,9 +22,10 @@ export interface EspOptions {
 
 /**
  * With systemd-boot, three kernel images exist for a moment after a new version has booted successfully: the
- * previous version's, the new version's, and the copy of the new one under its final name.
+ * previous version's, the new version's, and the copy of the new one under its final name. A Raspberry Pi 5
+ * has the kernel image of each slot twice: as it is, and unpacked.
  */
-const kernelImagesAtOnce = 3;
+const kernelImages = { 'systemd-boot': 3, 'u-boot': 3, 'pi-firmware': 4 };
 /** The minimum size of everything except the kernel images: the file system's tables, and `otherBytes`. */
 const reservedBytes = 2 * 1024 * 1024;
 /** Room for the boot loader and the user's configuration. */
@@ -34,9 +39,10 @@ const tablesShare = 8 / 504;
 export async function buildEsp(options: EspOptions): Promise<void> {
   checkRoom(options);
   const files = [...options.files, { target: 'EFI/Linux/trivet-a.efi', content: options.uki }];
+  const label = volumeLabelOf(options.bootChain);
   // Use clusters of one sector. With larger ones, there would be too few clusters for FAT32, and firmware
   // would read the file system as FAT16.
-  await writeFat({ ...options, files }, ['-F', '32', '-s', '1', '-i', '54524956', '-n', 'ESP']);
+  await writeFat({ ...options, files }, ['-F', '32', '-s', '1', '-i', '54524956', '-n', label]);
 }
 
 /** @param kind options of mkfs.fat. */
@@ -53,7 +59,8 @@ export async function writeFat(options: Omit<EspOptions, 'uki'>, kind: readonly 
   }
 }
 
-function checkRoom({ uki, sizeBytes }: EspOptions): void {
+function checkRoom({ uki, sizeBytes, bootChain = 'systemd-boot' }: EspOptions): void {
+  const kernelImagesAtOnce = kernelImages[bootChain];
   const kernels = kernelImagesAtOnce * uki.length;
   const needed = kernels + Math.max(reservedBytes, Math.ceil(kernels * tablesShare) + otherBytes);
   if (needed <= sizeBytes) return;

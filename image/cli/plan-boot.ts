@@ -30,6 +30,8 @@ type Image = Pick<BootImage, 'sizeBytes' | 'architecture' | 'bootChain'>;
 const defaultExpected = 3;
 const offlineNotice =
   'The machines are offline, and cannot pull images: give --online, or add the images to the recipe.';
+const withoutFirmwareNotice =
+  'QEMU has no Raspberry Pi 5. The machines start its kernel directly, and cannot install updates.';
 const onlineNotice = `The machines are online, and contact the servers that the recipe names. This computer is ${hostAddress} for them.`;
 
 /** @throws BuildError `usage` */
@@ -51,6 +53,7 @@ export function planBoot(options: BootOptions, image: Image, recipe: RecipeBesid
     gateway: { isOnline: options.online, published, apiPort: api?.port, peerPort: peers?.port },
     notices: [
       options.online ? onlineNotice : offlineNotice,
+      ...(image.bootChain === 'pi-firmware' ? [withoutFirmwareNotice] : []),
       ...notices,
       ...diskWarnings({ diskBytes, imageBytes: image.sizeBytes }),
     ],

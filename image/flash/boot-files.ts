@@ -146,7 +146,7 @@ function checkWifi({ network }: MachineSettings, recipe: RecipeBeside | null): v
   if (first === undefined || recipe === null || recipe.network?.wifi !== undefined) return;
   throw new BuildError(
     'recipe',
-    `This image has no driver and no program for Wi-Fi, so the machine could not join "${first.ssid}". For a Raspberry Pi, add "network: { wifi: {} }" to the recipe and build the image again. Other machines need a cable.`,
+    `This image has no driver and no program for Wi-Fi, so the machine could not join "${first.ssid}". For a Raspberry Pi 4, add "network: { wifi: {} }" to the recipe and build the image again. Other machines need a cable.`,
   );
 }
 

@@ -24,6 +24,8 @@ export interface Apt {
 
 /** The Debian release from which images and tools are made. */
 export const release = 'trixie';
+/** apt uses this suite only for packages that are requested as `NAME/SUITE`, and for what they need. */
+export const backports = `${release}-backports`;
 /** The default archive areas. `main` contains only free software. */
 const freeComponents = ['main'];
 /** The public keys with which apt checks the signatures of Debian's package lists. */
@@ -40,6 +42,7 @@ export async function openApt(
   cache: Cache,
   debianArchitecture: string,
   components: readonly string[] = freeComponents,
+  withBackports = false,
 ): Promise<Apt> {
   if (!existsSync(keyring)) {
     throw new BuildError(
@@ -48,12 +51,20 @@ export async function openApt(
     );
   }
   const host = await readHostApt();
-  const directory = path.join(cache.directory, 'apt', [debianArchitecture, ...components].join('-'));
+  const suites = withBackports ? [backports] : [];
+  const directory = path.join(
+    cache.directory,
+    'apt',
+    [debianArchitecture, ...components, ...suites].join('-'),
+  );
   for (const name of ['lists/partial', 'archives/partial', 'etc/preferences.d']) {
     await mkdir(path.join(directory, name), { recursive: true });
   }
   await updateFile(path.join(directory, 'status'), '');
-  await updateFile(path.join(directory, 'sources.list'), sources(host.mirrors, components).join('\n'));
+  await updateFile(
+    path.join(directory, 'sources.list'),
+    sources(host.mirrors, components, suites).join('\n'),
+  );
   const configuration = path.join(directory, 'apt.conf');
   await updateFile(configuration, aptConfiguration(directory, debianArchitecture, host).join('\n'));
   const proxies = Object.entries(process.env).filter(([name]) => /^(https?|ftp|no|all)_proxy$/i.test(name));
@@ -69,7 +80,11 @@ async function updateFile(file: string, text: string): Promise<void> {
   if ((await readFile(file, 'utf8').catch(() => null)) !== text) await replaceFile(file, text);
 }
 
-function sources(mirrors: HostApt['mirrors'], components: readonly string[]): string[] {
+function sources(
+  mirrors: HostApt['mirrors'],
+  components: readonly string[],
+  moreSuites: readonly string[],
+): string[] {
   const line = (mirror: string, suite: string): string =>
     `deb [signed-by=${keyring}] ${mirror} ${suite} ${components.join(' ')}`;
   const main = mirrors.debian!;
@@ -77,6 +92,7 @@ function sources(mirrors: HostApt['mirrors'], components: readonly string[]): st
   return [
     line(main, release),
     line(main, `${release}-updates`),
+    ...moreSuites.map((suite) => line(main, suite)),
     ...(security ? [line(security, `${release}-security`)] : []),
     '',
   ];

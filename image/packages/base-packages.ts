@@ -4,6 +4,7 @@
  */
 import type { Architecture } from '../architecture.ts';
 import type { KernelFlavour, Target } from '../targets.ts';
+import { backports } from './apt.ts';
 
 export function basePackages(
   architecture: Architecture,
@@ -37,7 +38,7 @@ export function basePackages(
     'haproxy',
     // For the addon `storage`.
     'drbd-utils',
-    architecture.kernelPackages[flavour],
+    architecture.kernelPackages[flavour] + (target.needsBackports ? `/${backports}` : ''),
     ...target.bootPackages,
     ...(encryptsData ? encryptionPackages : []),
   ];

@@ -80,7 +80,7 @@ export function devicePackages({ base, extra, images }: InputLock): readonly Pac
 }
 
 async function resolveAll({ plan, cache, offline }: InputOptions): Promise<InputLock> {
-  const target = await openApt(cache, plan.architecture.debian, plan.components);
+  const target = await openApt(cache, plan.architecture.debian, plan.components, plan.target.needsBackports);
   await updateLists(target, offline);
   const base = await resolvePackages(target, cache, plan.basePackages);
   const all =

@@ -134,7 +134,7 @@ export function planImage(
     enabledAddons: Object.entries(recipe.addons).flatMap(([addon, { enabled }]) => (enabled ? addon : [])),
     extraModules: [
       ...recipe.kernel.modules,
-      ...modulesOf(recipe.kernel.moduleSets, architectureName),
+      ...modulesOf(recipe.kernel.moduleSets, architectureName, target.needsBackports),
       ...(wifi ? wifiParts.modules : []),
       ...(recipe.installer ? installerNeeds.modules : []),
     ],

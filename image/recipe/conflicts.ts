@@ -45,7 +45,7 @@ function targetConflicts({ target, architecture, network, data, kernel }: Recipe
   if (network.wifi !== undefined && !hasWifi)
     add(
       ['network', 'wifi'],
-      `the target ${target} has no Wi-Fi: only Raspberry Pi images have the driver and the firmware for it`,
+      `the target ${target} has no Wi-Fi: only Raspberry Pi 4 images have the driver and the firmware for it`,
     );
   if (data.encrypt !== undefined && !hasTpm)
     add(['data', 'encrypt'], `the target ${target} has no TPM that could keep the key`);

@@ -12,6 +12,11 @@ interface ModuleSet extends Partial<Readonly<Record<ArchitectureName, string>>> 
 
 /** The kernel requests ciphers by name, so the module files do not show them as dependencies. */
 const ciphers = 'ccm cmac ctr ecb gcm ghash-generic sha512_generic';
+/** The names of these modules in the kernel of Debian's backports. */
+const newerNames: Readonly<Record<string, string>> = {
+  'ghash-generic': 'libgf128hash',
+  sha512_generic: 'sha512',
+};
 
 const table = {
   nfs: { all: 'nfs nfsv3 nfsv4 nfsd' },
@@ -33,8 +38,13 @@ export type ModuleSetName = keyof typeof table;
 export const moduleSets: Readonly<Record<ModuleSetName, ModuleSet>> = table;
 export const moduleSetNames = Object.keys(table) as [ModuleSetName, ...ModuleSetName[]];
 
-export function modulesOf(sets: readonly ModuleSetName[], architecture: ArchitectureName): readonly string[] {
+export function modulesOf(
+  sets: readonly ModuleSetName[],
+  architecture: ArchitectureName,
+  isBackport = false,
+): readonly string[] {
   return sets
     .flatMap((name) => [moduleSets[name].all, moduleSets[name][architecture]])
-    .flatMap((names) => names?.split(' ') ?? []);
+    .flatMap((names) => names?.split(' ') ?? [])
+    .map((name) => (isBackport ? (newerNames[name] ?? name) : name));
 }

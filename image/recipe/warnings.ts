@@ -3,6 +3,7 @@
  * an operator. This last check is possible only after `addOperator` has run.
  */
 import { BuildError } from '../build-error.ts';
+import { targetOf } from '../targets.ts';
 import type { Recipe } from './schema.ts';
 
 /** The placeholder for a secret in the published recipes. */
@@ -10,7 +11,8 @@ const publishedSecret = 'change-me-before-anything-real';
 
 /** Returns one sentence for each warning. */
 export function warnAbout(recipe: Recipe): string[] {
-  const warnings: string[] = [];
+  const { warning } = targetOf(recipe.target);
+  const warnings = warning === undefined ? [] : [warning];
   if (recipe.cluster?.secret === publishedSecret) {
     warnings.push(
       'cluster.secret is still the example from the published recipe, which everybody knows: set your own (openssl rand -hex 16)',

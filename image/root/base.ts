@@ -15,7 +15,7 @@ import { placeEngine } from './engine.ts';
 import { placeExpectedFiles } from './expected-files.ts';
 import { addLibraries } from './libraries.ts';
 import { parseAssignments, readList } from './list-file.ts';
-import { type KernelModules, moduleDirectory } from './modules.ts';
+import { type KernelModules, kernelFileOf, moduleDirectory } from './modules.ts';
 import { placeCopy, placeLink, placeText } from './place.ts';
 import { listTree, selectPaths } from './select.ts';
 import { placeSkeleton } from './skeleton.ts';
@@ -84,6 +84,9 @@ async function composeBase(tree: string, options: BaseOptions): Promise<void> {
   for (const file of selected) await placeCopy(tree, file, path.join(packageTree, file));
   await addLibraries(tree, selected, [packageTree], architecture);
   await placeEngine(tree, options.engine);
+  // Charts look up the kernel's features in this file.
+  const features = kernelFileOf(packageTree, modules.kernelVersion, 'config');
+  await placeCopy(tree, `boot/config-${modules.kernelVersion}`, features);
   const moduleFiles = moduleDirectory(modules.tree, modules.kernelVersion);
   for (const file of await listTree(moduleFiles)) {
     await placeCopy(

@@ -19,7 +19,7 @@ export interface ModuleList {
 
 /** The kind of machine for which modules are selected. */
 export interface Platform {
-  readonly target: Pick<Target, 'name'>;
+  readonly target: Pick<Target, 'name' | 'needsBackports'>;
   readonly architecture: Pick<Architecture, 'name'>;
   readonly kernelFlavour?: KernelFlavour;
   /** How the data partition is encrypted. Absent when it is not. */
@@ -54,7 +54,8 @@ export function selectModuleNames(
 /**
  * Whether a selector includes this kind of machine. A selector is `all`, `TARGET`, `ARCHITECTURE` or
  * `TARGET/ARCHITECTURE`. For encrypted data it can also be `encrypted`, `encrypted/ARCHITECTURE` or
- * `encrypted/TARGET/ARCHITECTURE`. `full` selects the full kernel.
+ * `encrypted/TARGET/ARCHITECTURE`. `full` selects the full kernel, and `stable/ARCHITECTURE` every kernel
+ * that is not from backports.
  */
 function selects(
   selector: string,
@@ -63,6 +64,7 @@ function selects(
   const place = `${target.name}/${architecture.name}`;
   const fitting = ['all', target.name, architecture.name, place];
   if (kernelFlavour === 'full') fitting.push('full');
+  if (!target.needsBackports) fitting.push(`stable/${architecture.name}`);
   if (dataEncryption !== undefined)
     fitting.push('encrypted', `encrypted/${architecture.name}`, `encrypted/${place}`);
   return fitting.includes(selector);

@@ -1,4 +1,5 @@
 /** Selects kernel modules by name, with all their dependencies, and decompresses them. */
+import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { BuildError } from '../build-error.ts';
@@ -156,6 +157,12 @@ export function parseSoftDependencies(text: string): Map<string, readonly string
 
 export function moduleDirectory(tree: string, kernelVersion: string): string {
   return path.join(tree, 'usr/lib/modules', kernelVersion);
+}
+
+/** Newer packages have these files beside the modules. */
+export function kernelFileOf(packageTree: string, kernelVersion: string, name: 'vmlinuz' | 'config'): string {
+  const inBoot = path.join(packageTree, 'boot', `${name}-${kernelVersion}`);
+  return existsSync(inBoot) ? inBoot : path.join(moduleDirectory(packageTree, kernelVersion), name);
 }
 
 function moduleName(file: string): string {

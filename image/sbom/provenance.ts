@@ -124,8 +124,10 @@ async function originTable(options: ProvenanceOptions): Promise<(file: string) =
     if (recipe.has(file)) return { kind: 'recipe' };
     if (file === executable) return { kind: 'npm bundle' };
     if (own.has(file)) return { kind: rewritten.has(file) ? 'generated' : 'trivet' };
+    // Newer packages have the kernel's configuration beside the modules.
+    const moved = packages.get(file.replace(/^boot\/config-(.*)/, 'usr/lib/modules/$1/config'));
     // Kernel modules are stored decompressed, so that the file system's own compression works better. In
     // their Debian packages, the file names end in `.xz`.
-    return packages.get(file) ?? packages.get(`${file}.xz`) ?? { kind: 'generated' };
+    return packages.get(file) ?? packages.get(`${file}.xz`) ?? moved ?? { kind: 'generated' };
   };
 }

@@ -7,6 +7,7 @@ import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { PartitionTable } from '../../runtime/base/formats/gpt/gpt.ts';
 import { sectorSize } from '../../runtime/base/formats/gpt/layout.ts';
+import { isForPiFirmware } from '../boot/volume-label.ts';
 import { BuildError } from '../build-error.ts';
 import { copyRange } from '../disk/copy-range.ts';
 import type { BootPartition } from '../inspect/boot-partition.ts';
@@ -19,6 +20,7 @@ import { readCertificate } from '../signing/key-files.ts';
 import { runTool, type Tools } from '../tools/tools.ts';
 import { checkDescription } from './description-check.ts';
 import { expectedCertificate, type KeySource } from './expected-keys.ts';
+import { checkFirmwareFiles } from './firmware-check.ts';
 import { type CheckResult, failed, fetchAgain, passed, runCheck } from './result.ts';
 
 export interface ContentOptions {
@@ -45,6 +47,8 @@ export async function checkContent(options: ContentOptions): Promise<CheckedCont
   if (boot !== null) {
     results.push(await checkEnrolment(boot, options.keys));
     results.push(...(await checkPrograms(options, boot)));
+    if (isForPiFirmware(path.join(options.workDirectory, 'esp.part'), 0))
+      results.push(await checkFirmwareFiles(path.join(options.workDirectory, 'files')));
     rootHash = rootHashOf(boot);
   }
   results.push(await checkHashTree(options, rootHash), await checkRoot(options));

@@ -201,7 +201,9 @@ export async function withMachine(
 }
 
 function startsOf({ first }: Subject, machine: Machine): number {
-  return machine.console.lines.filter((line) => startLines[first.image.bootChain].test(line)).length;
+  const { bootChain } = first.image;
+  if (bootChain === 'pi-firmware') throw new Error('QEMU cannot run the firmware of a Raspberry Pi 5.');
+  return machine.console.lines.filter((line) => startLines[bootChain].test(line)).length;
 }
 
 export function copyDisk(source: string, target: string): string {

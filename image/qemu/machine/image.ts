@@ -7,6 +7,7 @@ import path from 'node:path';
 import { decodeTable, type PartitionTable, primarySectors } from '../../../runtime/base/formats/gpt/gpt.ts';
 import { sectorSize } from '../../../runtime/base/formats/gpt/layout.ts';
 import { type ArchitectureName, architectureNames, architectureOf } from '../../architecture.ts';
+import { isForPiFirmware } from '../../boot/volume-label.ts';
 import { type BootChain, targetNames, targetOf } from '../../targets.ts';
 import { MachineError } from './machine-error.ts';
 
@@ -63,7 +64,7 @@ function readTable(file: string): PartitionTable | null {
   }
 }
 
-/** Finds the architecture by the type of the partition `root-a`, and the boot chain by the type of `esp`. */
+/** Finds the architecture by the type of the partition `root-a`, and the boot chain by `esp`. */
 function kindOf(table: PartitionTable, file: string): Pick<BootImage, 'architecture' | 'bootChain'> {
   const typeOf = (name: string): string | undefined =>
     table.partitions.find((partition) => partition.name === name)?.type;
@@ -71,8 +72,10 @@ function kindOf(table: PartitionTable, file: string): Pick<BootImage, 'architect
     (name) => architectureOf(name).rootPartitionType === typeOf('root-a'),
   );
   const target = targetNames.map(targetOf).find((one) => one.bootPartitionType === typeOf('esp'));
-  if (architecture !== undefined && target !== undefined)
-    return { architecture, bootChain: target.bootChain };
+  if (architecture !== undefined && target !== undefined) {
+    const isPi5 = isForPiFirmware(file, table.partitions[0]!.firstLba * sectorSize);
+    return { architecture, bootChain: isPi5 ? 'pi-firmware' : target.bootChain };
+  }
   throw new MachineError(
     'badImage',
     `${file} is not a Trivet image: its partitions esp and root-a are missing or have unknown types.`,
@@ -94,7 +97,8 @@ function readDirectBoot(image: string): BootImage['direct'] {
   return {
     kernelFile: path.join(directory, kernel),
     initrdFile: path.join(directory, initrd),
-    commandLine: readFileSync(commandLineFile, 'utf8').trim(),
+    // QEMU's serial port has another number than a Raspberry Pi 5's.
+    commandLine: readFileSync(commandLineFile, 'utf8').trim().replace('console=ttyAMA10', 'console=ttyAMA0'),
   };
 }
 

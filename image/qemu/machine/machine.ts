@@ -154,6 +154,9 @@ export class Machine {
    * Rejects with `MachineError`.
    */
   static async create(options: MachineOptions): Promise<Machine> {
+    // QEMU has nothing like the firmware of a Raspberry Pi 5.
+    if (options.image.bootChain === 'pi-firmware' && !options.direct)
+      return Machine.create({ ...options, direct: true });
     requirePrograms(boardOf(options.image.architecture), options.tpmDirectory !== undefined);
     if (options.direct && options.image.direct === null) {
       throw new MachineError(

@@ -145,7 +145,7 @@ export const networkSchema = z.strictObject({
     .describe('Settings for individual links. Links that are not listed here get an address by DHCP.'),
   bonds: z.array(bondSchema).max(16).default([]).describe('Groups of network cards that act as one link.'),
   dns: z.array(address).default([]).describe('Name servers in addition to those from DHCP.'),
-  wifi: wifiSchema.optional().describe('Wi-Fi, only on a Raspberry Pi.'),
+  wifi: wifiSchema.optional().describe('Wi-Fi, only on a Raspberry Pi 4.'),
 });
 
 export const timeSchema = z.strictObject({

@@ -130,7 +130,7 @@ function remarksOn({ settings, ignored, lineOf }: ReadSettings, { file, root }: 
   const needsWifi = (settings.network.wifi?.networks ?? []).length > 0;
   const [, image = ''] =
     /^IMAGE_ID=(.*)$/m.exec(readIfPresent(path.join(root, 'usr/lib/os-release')) ?? '') ?? [];
-  const noWifi = `${file}, line ${lineOf(['network', 'wifi'])}: network.wifi: the image ${image} has no driver and no program for Wi-Fi. For a Raspberry Pi, build an image from a recipe with "network: { wifi: {} }".`;
+  const noWifi = `${file}, line ${lineOf(['network', 'wifi'])}: network.wifi: the image ${image} has no driver and no program for Wi-Fi. For a Raspberry Pi 4, build an image from a recipe with "network: { wifi: {} }".`;
   return [
     ...ignored.map(describeIgnored),
     ...(needsWifi && !existsSync(path.join(root, wifiDropIn)) ? [noWifi] : []),

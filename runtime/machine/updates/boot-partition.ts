@@ -20,6 +20,8 @@ import { encodeEnvironment } from './boot-environment.ts';
 import { entriesDirectory, environmentFile, kernelImagesOf } from './boot-state.ts';
 import type { Device, Slot } from './device.ts';
 import { isStartable, sectorBytes } from './kernel-image.ts';
+import { encodeSelection, type SlotSelection } from './pi-firmware/slot-selection.ts';
+import { configFile } from './pi-firmware/trial-state.ts';
 import { UpdateError } from './update-error.ts';
 
 /** Runs `work` with the boot partition writable. Afterwards it is read-only again, even if `work` fails. */
@@ -37,7 +39,7 @@ export async function withWritableBootPartition<Result>(
 
 /**
  * Marks the slot as good, because the machine became healthy with its version. With systemd-boot, the name of
- * the kernel image loses its counter of tries, such as `+2-1` in `trivet-b+2-1.efi`. With u-boot, one sector
+ * the kernel image loses its counter of tries, such as `+2-1` in `trivet-b+2-1.efi`. Otherwise, one sector
  * is written in place, so that a power cut leaves either the old or the new state.
  */
 export async function markGood(device: Device, slot: Slot): Promise<void> {
@@ -46,6 +48,7 @@ export async function markGood(device: Device, slot: Slot): Promise<void> {
       writeSlots(device, { good: slot, trial: '', id: '' });
       return;
     }
+    if (device.image.bootChain === 'pi-firmware') return writeSelection(device, { good: slot, trial: null });
     return takeCounterAway(device, slot);
   });
 }
@@ -78,7 +81,7 @@ async function takeCounterAway(device: Device, slot: Slot): Promise<void> {
  * Removes the copy with the counter if the other copy is complete.
  */
 export async function removeCountedCopies(device: Device): Promise<void> {
-  if (device.image.bootChain === 'u-boot' || !existsSync(entriesDirectory(device))) return;
+  if (device.image.bootChain !== 'systemd-boot' || !existsSync(entriesDirectory(device))) return;
   const good = path.join(entriesDirectory(device), `trivet-${device.slot}.efi`);
   const counted = kernelImagesOf(device, device.slot).filter((file) => file !== good);
   if (counted.length === 0 || !existsSync(good) || !isStartable(good)) return;
@@ -128,6 +131,11 @@ async function* withoutFirstSector(
     if (part > 0) yield new Uint8Array(part);
     if (part < piece.length) yield piece.subarray(part);
   }
+}
+
+/** Writes the first sector of a Raspberry Pi 5's `config.txt` in place. */
+export function writeSelection(device: Device, selection: SlotSelection): void {
+  makeStartable(configFile(device), encodeSelection(selection));
 }
 
 /** Writes `slots.env` in place. */

@@ -1,12 +1,13 @@
 /**
  * Reads the version in each slot, and whether that version has passed its trial, from the boot partition.
- * Supports systemd-boot and u-boot (updates/formats.md, "Files on the boot partition").
+ * Supports all boot chains (updates/formats.md, "Files on the boot partition").
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { decodeEnvironment } from './boot-environment.ts';
 import { type Device, otherSlot, type Slot } from './device.ts';
 import { isStartable, readImageVersion } from './kernel-image.ts';
+import { stateBySelection } from './pi-firmware/trial-state.ts';
 import { UpdateError } from './update-error.ts';
 
 /**
@@ -65,12 +66,14 @@ export function readBootState(device: Device): BootState {
     const own = entries.filter((entry) => entry.slot === slot);
     const [first] = own;
     if (first === undefined && !isRunning) return { slot, state: 'empty', version: null };
+    // The version of the running slot is in `image.json`, so its kernel image is not needed.
+    const version = isRunning ? device.image.version : readImageVersion(first!.file);
+    if (device.image.bootChain === 'pi-firmware')
+      return { slot, state: stateBySelection(device, slot), version };
     const state =
       environments === null
         ? stateByCounter(own, isRunning)
         : stateByEnvironment(environments, slot, isRunning);
-    // The version of the running slot is in `image.json`, so its kernel image is not needed.
-    const version = isRunning ? device.image.version : readImageVersion(first!.file);
     return { slot, state, version };
   };
   return { running: decide(device.slot, true), other: decide(otherSlot(device.slot), false) };

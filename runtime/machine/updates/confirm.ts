@@ -10,6 +10,7 @@ import { type BootState, readBootState } from './boot-state.ts';
 import type { Device } from './device.ts';
 import { type ContainerCheck, decideHealth, type HealthLook } from './health.ts';
 import { readBefore } from './notes.ts';
+import { settleTrial } from './pi-firmware/trial.ts';
 import { UpdateError } from './update-error.ts';
 
 export interface ConfirmOptions {
@@ -32,27 +33,33 @@ const containersSeconds = 180;
  * @throws `UpdateError` `unhealthy` if the machine is not healthy in time, and this version can be the cause.
  */
 export async function confirmUpdate(device: Device, options: ConfirmOptions): Promise<boolean> {
+  const { tell } = options;
+  const isPi5 = device.image.bootChain === 'pi-firmware';
   const boot = readTrial(device);
   if (boot === null) {
     await removeCountedCopies(device);
+    // A failure here must not restart a good version.
+    if (isPi5) await settleTrial(device).catch((error: Error) => tell(error.message));
     return false;
   }
-  const { tell } = options;
   const { version, slot } = boot.running;
   const limit = device.image.health.seconds;
   tell(`Version ${version} in slot ${slot} is on trial. It has ${limit} s to become healthy.`);
+  const rollback = isPi5
+    ? 'The machine restarts with the previous version.'
+    : 'The machine restarts; after three failed tries the previous version runs again.';
   const verdict = await waitForHealth(device, options);
   if (verdict.kind === 'unhealthy') {
     throw new UpdateError(
       'unhealthy',
-      `Version ${version} did not become healthy within ${limit} s: ${verdict.why}. The machine restarts; after three failed tries the previous version runs again.`,
+      `Version ${version} did not become healthy within ${limit} s: ${verdict.why}. ${rollback}`,
     );
   }
   const problem = readBefore(device.paths)?.ranContainers ? await waitForContainers(options) : null;
   if (problem !== null) {
     throw new UpdateError(
       'unhealthy',
-      `Version ${version} cannot start a container, but the previous version could: ${problem}. The machine restarts; after three failed tries the previous version runs again.`,
+      `Version ${version} cannot start a container, but the previous version could: ${problem}. ${rollback}`,
     );
   }
   await markGood(device, slot);

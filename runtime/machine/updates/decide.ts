@@ -108,7 +108,7 @@ function requireRoom(manifest: UpdateManifest, observation: InstallObservation):
       `Its ${what} needs ${mebibytes(needed)} MiB, but the slot has only ${mebibytes(room)} MiB. The size of a slot cannot change: remove something from the recipe, or write a new image to the disk.`,
     );
   }
-  const needed = bootPartitionNeed(manifest, observation.clusterBytes);
+  const needed = bootPartitionNeed(manifest, observation);
   if (needed <= observation.bootPartitionBytes) return;
   throw new UpdateError(
     'doesNotFit',
@@ -116,8 +116,10 @@ function requireRoom(manifest: UpdateManifest, observation: InstallObservation):
   );
 }
 
-function bootPartitionNeed(manifest: UpdateManifest, clusterBytes: number): number {
+function bootPartitionNeed(manifest: UpdateManifest, { clusterBytes, image }: InstallObservation): number {
   const files = manifest.parts.filter(({ kind }) => kind === 'kernel' || kind === 'file');
+  // The kernel image is also stored unpacked.
+  if (image.bootChain === 'pi-firmware') files.push(partOf(manifest, 'kernel'));
   const clusters = files.reduce((sum, { sizeBytes }) => sum + Math.ceil(sizeBytes / clusterBytes), 0);
   return clusters * clusterBytes + directoryBytes;
 }

@@ -15,7 +15,7 @@ const imageSchema = z.object({
   version: z.string(),
   architecture: z.string(),
   target: z.string(),
-  bootChain: z.enum(['systemd-boot', 'u-boot']),
+  bootChain: z.enum(['systemd-boot', 'u-boot', 'pi-firmware']),
   keys: z.enum(['development', 'operator']),
   /** An Ed25519 key in PEM. */
   publicKey: z.string(),
@@ -39,6 +39,8 @@ export interface DevicePaths {
   /** A directory with one entry per partition name. */
   readonly partitions: string;
   readonly efiVariables: string;
+  /** The number of starts since power-on, which the firmware of a Raspberry Pi 5 reports. */
+  readonly bootCount: string;
   readonly networkDevices: string;
   /** Notes that must survive the restart into another version. */
   readonly notes: string;
@@ -63,6 +65,7 @@ export const devicePaths: DevicePaths = {
   bootPartition: '/efi',
   partitions: '/dev/disk/by-partlabel',
   efiVariables: '/sys/firmware/efi/efivars',
+  bootCount: '/sys/firmware/devicetree/base/chosen/bootloader/count',
   networkDevices: '/sys/class/net',
   notes: '/var/lib/trivet-update',
   factoryReset: '/var/lib/.factory-reset',

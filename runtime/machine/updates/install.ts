@@ -20,7 +20,11 @@ import { bootFilesDirectory, entriesDirectory, kernelImagesOf, readBootState } f
 import { decideInstall, type InstallObservation } from './decide.ts';
 import { type Device, otherSlot, partitionFile, type Slot } from './device.ts';
 import { partOf, type UpdatePart } from './format.ts';
+import { readingFile } from './kernel-image.ts';
 import { type OpenedUpdate, openUpdate } from './open-update.ts';
+import { beginTrial, cancelTrial } from './pi-firmware/trial.ts';
+import { requireNextBootCount } from './pi-firmware/trial-state.ts';
+import { unpackedFiles } from './pi-firmware/unpack-kernel.ts';
 import { requireQuotaSupport } from './quota-support.ts';
 import { sha256OfStart, sizeOfDevice, writeDifferences } from './slot-writer.ts';
 import { UpdateError } from './update-error.ts';
@@ -64,6 +68,7 @@ export async function installUpdate(
     const decision = decideInstall(update.manifest, await observe(device, retry));
     if (decision.kind === 'running') return { kind: 'running', version };
     if (decision.kind === 'pending') return { kind: 'installed', version };
+    if (device.image.bootChain === 'pi-firmware') requireNextBootCount(device);
     tell(`Version ${version} is for this machine. Reading it once before anything is changed.`);
     await update.checkWhole();
     await requireQuotaSupport(device, update);
@@ -115,7 +120,7 @@ export function planSteps(device: Device, update: OpenedUpdate): readonly Instal
   const isCounted = device.image.bootChain === 'systemd-boot';
   const image = path.join(entries, isCounted ? `trivet-${slot}+${tries}.efi` : `trivet-${slot}.efi`);
   let firstSector: Uint8Array = new Uint8Array();
-  return [
+  const steps: InstallStep[] = [
     {
       name: 'remove the kernel image of the slot',
       run: () => removeSlotFiles(device, [...kernelImagesOf(device, slot), filesDirectory]),
@@ -161,17 +166,38 @@ export function planSteps(device: Device, update: OpenedUpdate): readonly Instal
       name: 'make the kernel image startable',
       run: onBootPartition(() => makeStartable(image, firstSector)),
     },
-    ...(isCounted
-      ? []
-      : [
-          {
-            name: 'begin the trial',
-            run: onBootPartition(() =>
-              writeSlots(device, { good: device.slot, trial: slot, id: randomUUID() }),
-            ),
-          },
-        ]),
   ];
+  switch (device.image.bootChain) {
+    case 'systemd-boot':
+      return steps;
+    case 'u-boot': {
+      const begin = () => writeSlots(device, { good: device.slot, trial: slot, id: randomUUID() });
+      return [...steps, { name: 'begin the trial', run: onBootPartition(begin) }];
+    }
+    case 'pi-firmware':
+      return [
+        { name: 'cancel an earlier trial', run: () => cancelTrial(device) },
+        ...steps,
+        {
+          name: 'unpack the kernel image',
+          run: onBootPartition(() => unpack(device, image, filesDirectory)),
+        },
+        { name: 'begin the trial', run: () => beginTrial(device) },
+      ];
+  }
+}
+
+/** Copies sections of the kernel image to their own files, and reads these back. */
+async function unpack(device: Device, image: string, directory: string): Promise<void> {
+  for (const { name, offset, sizeBytes } of readingFile(image, unpackedFiles)) {
+    const section = () => createReadStream(image, { start: offset, end: offset + sizeBytes - 1 });
+    const hash = createHash('sha256');
+    for await (const piece of section()) hash.update(piece as Buffer);
+    const file = path.join(directory, name);
+    await writeBootFile(file, section());
+    device.actions.dropCaches();
+    await requireFile(file, { sha256: hash.digest('hex') });
+  }
 }
 
 async function requireWritten(file: string, part: UpdatePart): Promise<void> {
@@ -182,7 +208,7 @@ async function requireWritten(file: string, part: UpdatePart): Promise<void> {
 /** @param start the first bytes of the part, if they are not in the file yet. */
 async function requireFile(
   file: string,
-  part: UpdatePart,
+  part: Pick<UpdatePart, 'sha256'>,
   start: Uint8Array = new Uint8Array(),
 ): Promise<void> {
   const hash = createHash('sha256').update(start);

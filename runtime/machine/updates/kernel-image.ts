@@ -1,5 +1,5 @@
 /**
- * Reads the section `.osrel` of a kernel image (UKI). This section is the os-release file of the system that
+ * Reads the sections of a kernel image (UKI). The section `.osrel` is the os-release file of the system that
  * the image starts. If the file is damaged, `readImageVersion` returns null.
  */
 import { closeSync, openSync, readSync } from 'node:fs';
@@ -46,27 +46,40 @@ export function readImageVersion(file: string): string | null {
 }
 
 function readSection(file: string, name: string): string | null {
+  return readingFile(file, (read) => {
+    const section = findSection(read, name);
+    if (section === null) return null;
+    return read(section.offset, Math.min(section.sizeBytes, maxSectionBytes))
+      .toString('utf8')
+      .replace(/\0.*$/s, '');
+  });
+}
+
+export type ReadBytes = (offset: number, length: number) => Buffer;
+
+export function readingFile<Result>(file: string, work: (read: ReadBytes) => Result): Result {
   const descriptor = openSync(file, 'r');
   try {
-    const read = (offset: number, length: number): Buffer => {
+    return work((offset, length) => {
       const bytes = Buffer.alloc(length);
       if (readSync(descriptor, bytes, 0, length, offset) !== length) throw new RangeError('it ends too soon');
       return bytes;
-    };
-    const header = read(0, 64).readUInt32LE(headerPointerOffset);
-    const coff = read(header, coffBytes);
-    if (coff.toString('latin1', 0, 4) !== 'PE\0\0') return null;
-    const [sections, optionalBytes] = [coff.readUInt16LE(6), coff.readUInt16LE(20)];
-    const table = read(header + coffBytes + optionalBytes, sections * sectionBytes);
-    for (let at = 0; at < table.length; at += sectionBytes) {
-      if (table.toString('latin1', at, at + 8).replace(/\0.*$/s, '') !== name) continue;
-      const length = Math.min(table.readUInt32LE(at + 8), table.readUInt32LE(at + 16), maxSectionBytes);
-      return read(table.readUInt32LE(at + 20), length)
-        .toString('utf8')
-        .replace(/\0.*$/s, '');
-    }
-    return null;
+    });
   } finally {
     closeSync(descriptor);
   }
+}
+
+export function findSection(read: ReadBytes, name: string): { offset: number; sizeBytes: number } | null {
+  const header = read(0, 64).readUInt32LE(headerPointerOffset);
+  const coff = read(header, coffBytes);
+  if (coff.toString('latin1', 0, 4) !== 'PE\0\0') return null;
+  const [sections, optionalBytes] = [coff.readUInt16LE(6), coff.readUInt16LE(20)];
+  const table = read(header + coffBytes + optionalBytes, sections * sectionBytes);
+  for (let at = 0; at < table.length; at += sectionBytes) {
+    if (table.toString('latin1', at, at + 8).replace(/\0.*$/s, '') !== name) continue;
+    const sizeBytes = Math.min(table.readUInt32LE(at + 8), table.readUInt32LE(at + 16));
+    return { offset: table.readUInt32LE(at + 20), sizeBytes };
+  }
+  return null;
 }

@@ -65,6 +65,7 @@ export function makeDevice({
     bootPartition: at('efi'),
     partitions: at('partitions'),
     efiVariables: at('efivars'),
+    bootCount: at('boot-count'),
     networkDevices: at('net'),
     notes: at('notes'),
     hasQuotas: at('has-quotas'),

@@ -1,0 +1,115 @@
+# A Raspberry Pi 5, started from an SD card, an NVMe disk or a USB disk. Not for the Pi 500 or the Compute Module 5.
+#
+# UNTESTED ON HARDWARE. The kernel is from Debian's backports, and cannot control the fan. Read docs/raspberry-pi-5.md first.
+#
+#   trivet build raspberry-pi-5
+#   trivet flash out/raspberry-pi-5/*.raw.zst   asks which card to use, writes it, and reads it back
+#
+# All devices whose cards have the same image belong to the same cluster. Copy this file, change the secret, and build.
+
+# Part of the image's file name. Lower-case letters, digits, hyphens and underscores.
+name: raspberry-pi-5
+
+# The image's version, which is also part of its file name. Default: Trivet's own version. An update must have a higher version.
+# version: "1.0"
+
+architecture: arm64
+target: raspberry-pi-5
+
+cluster:
+  # Machines with the same name and secret find each other and become one cluster.
+  name: trivet
+  # At least 16 characters. Any machine with the secret can join, so make your own (openssl rand -hex 16) and keep it secret.
+  secret: change-me-before-anything-real
+  # New machines start a cluster only when this many have found each other. Use 1 for a single machine.
+  expect: 3
+  # The secret admits at most "nodes" machines, and only in the first "hours". Machines that come later need
+  # "trivet nodes approve". Default: no limit.
+  # enrolment: { nodes: 5, hours: 48 }     # serials: ["…"] admits only machines with these serial numbers
+  # Set these if each rack or site has its own image. The cluster first spreads its voters over the failure
+  # domains. Then it prefers machines with a lower weight (default: 0).
+  # failureDomain: rack-1
+  # weight: 10
+# Settings of the agent. docs/settings.md lists them.
+agent:
+  admin:
+    # A hypervisor's private channel to the machine (QEMU: -device virtconsole). No real hardware has one.
+    consoles: [/dev/hvc0]
+  # discovery:
+  #   addresses: [192.0.2.11, 192.0.2.12]   # for members that multicast DNS does not reach
+# The machine's host name. {id} stands for eight digits that differ between machines.
+# hostname: edge-{id}
+
+# Links that are not listed here get an address by DHCP.
+# network:
+#   interfaces:
+#     - name: eth0                 # or mac: "02:00:5e:00:53:01"
+#       dhcp: false
+#       addresses: [192.0.2.11/24]
+#       gateway: 192.0.2.1         # may be outside of the network, as with a single address (/32)
+#       vlans: [{ id: 20 }]
+#   dns: [192.0.2.53]
+# time:
+#   servers: [ntp.example.net]     # used instead of Debian's servers
+
+# PEM files, relative to this recipe, with certificate authorities that the device trusts in addition to Debian's.
+# certificates: [authority.pem]
+
+# The directory with the signing keys, relative to this recipe. "trivet keys create" makes it. Default: the development keys,
+# which everybody has.
+# keys: keys
+# Operators may send requests to the machines over the network (trivet status --server, trivet kubeconfig). "key" is the text of
+# the operator's file operator.pub. Default: one operator, the person who builds the image, with the key from the directory above
+# or from ~/.config/trivet. [] means that the image has no operator.
+# operators: [{ name: ada, key: MFkw… }]
+
+# Additional Debian packages, which are installed with their dependencies, and units of these packages that start at boot.
+# packages: [chrony]
+# enable: [chrony.service]
+# debian:
+#   components: [non-free-firmware]
+
+# Your own files.
+# files:
+#   - path: /etc/motd
+#     content: |
+#       Hello.
+#   - path: /etc/example.conf
+#     source: example.conf     # relative to this recipe
+#     mode: "0600"
+
+# Container images that are part of this image, so that pods can start them without a registry.
+# images:
+#   - name: web                        # pods use trivet.local/web:1
+#     debian: [busybox-static]         # Debian packages, with their dependencies
+#     command: [/usr/bin/busybox, httpd, -f, -p, "8080", -h, /var/www]
+#     files: [{ path: /var/www/index.html, source: index.html }]
+#   - name: shop
+#     archive: shop.tar                # written by docker save, podman save --format oci-archive, …
+#     reference: registry.example.com/shop:2.1
+
+# Mirrors, private CAs and credentials (docs/registries.md).
+# registries:
+#   - { host: docker.io, mirrors: [https://mirror.example.net] }
+
+# kernel:
+#   moduleSets: [nfs]                 # larger sets of modules (docs/nodes.md)
+#   sysctls: { vm.swappiness: 10 }
+#   commandLine: mitigations=off      # added to the kernel's command line
+#   modules: [ixgbe]                  # in addition to those of the target (image/root/modules.txt)
+# console: ["ttyAMA10,115200", tty0]
+
+# The boot partition must have room for four kernel images. A slot must have room for the root file system of this version and
+# of later ones.
+# sizes:
+#   esp: 384M
+#   slot: 256M
+
+# The largest size of the data partition. The rest of the disk stays free. Default: the whole disk.
+# data:
+#   maxSize: 8G
+
+# This recipe names no update source, so machines update only when you tell them to.
+# If a new version is not healthy within this time, the machine returns to the old one.
+# update:
+#   healthSeconds: 300
