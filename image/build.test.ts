@@ -57,7 +57,10 @@ interface BuildOptions {
 /** Runs `trivet build --json`. */
 function build({ from, cacheHome, configHome, out, words, through = [] }: BuildOptions): BuildReport {
   const program = path.join(from, 'image/main.ts');
-  const recipe = path.join(from, 'recipes/cloud-x86_64.yaml');
+  const recipe = path.join(
+    from,
+    isLongRun ? 'image/installer/testing/installer.yaml' : 'recipes/cloud-x86_64.yaml',
+  );
   const command = [...through, process.execPath, program, 'build', recipe, '--out', out, '--json', ...words];
   const [first = '', ...others] = command;
   const output = execFileSync(first, others, {
@@ -175,7 +178,8 @@ t.test(
         `the second build gives the same ${name}`,
       );
     }
-    t.ok(first.sizesBytes.zst < 135e6, 'the download stays below 135 MB');
+    if (isLongRun) t.ok(first.sha256.iso, 'the installer is among the equal files');
+    else t.ok(first.sizesBytes.zst < 135e6, 'the download stays below 135 MB');
     const records = JSON.parse(readFileSync(firstFile(first.files.files), 'utf8')) as FileRecord[];
     t.match(
       records.find((record) => record.path === '/usr/lib/systemd/systemd')?.origin,

@@ -22,7 +22,7 @@ import {
 const timeout = 3_000_000;
 t.setTimeout(timeout);
 
-const image = await stageImage('qemu-tests/scenarios/testing/installer.yaml');
+const image = await stageImage('image/installer/testing/installer.yaml');
 const lab = stageLab(t, image, { memoryMebibytes: 1024 });
 const at = (name: string): string => path.join(lab.directory, name);
 const [iso, stick, batch] = [at('batch.iso'), at('stick'), at('batch')];

@@ -1,4 +1,4 @@
-# The image of installer.long.test.ts. As in a factory, it names no cluster.
+# The image of the long tests of the installer. As in a factory, it names no cluster.
 name: installer
 architecture: x86_64
 target: generic
