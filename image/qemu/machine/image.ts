@@ -6,6 +6,7 @@ import { closeSync, existsSync, openSync, readFileSync, readSync, statSync } fro
 import path from 'node:path';
 import { decodeTable, type PartitionTable, primarySectors } from '../../../runtime/base/formats/gpt/gpt.ts';
 import { sectorSize } from '../../../runtime/base/formats/gpt/layout.ts';
+import { isInstaller } from '../../../runtime/machine/installer/medium.ts';
 import { type ArchitectureName, architectureNames, architectureOf } from '../../architecture.ts';
 import { isForPiFirmware } from '../../boot/volume-label.ts';
 import { type BootChain, targetNames, targetOf } from '../../targets.ts';
@@ -38,6 +39,8 @@ export function openImage(file: string): BootImage {
   const status = statSync(absolute);
   if (!status.isFile())
     throw new MachineError('badImage', `${file} is not a file: name the file that ends in .raw`);
+  if (isInstaller(absolute))
+    throw new MachineError('badImage', `${file} is an installer: name the .raw of the same build.`);
   const table = readTable(absolute);
   if (table === null) {
     const hint = /\.zst$/.test(file) ? ' It is the compressed image: name the .raw beside it.' : '';
