@@ -1,5 +1,5 @@
 /** Tests the image of a Raspberry Pi 5 as far as possible without the board. Needs Debian's backports. */
-import { readFileSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { zstdDecompressSync } from 'node:zlib';
@@ -15,9 +15,20 @@ import { kernelVersionOf, moduleDirectory } from '../../../image/root/modules.ts
 import { runTool } from '../../../image/tools/tools.ts';
 import { checkTable } from '../../../image/verify/table-check.ts';
 import { sectorSize } from '../../../runtime/base/formats/gpt/layout.ts';
+import { readImageFacts } from '../../../runtime/machine/updates/device.ts';
+import { installUpdate } from '../../../runtime/machine/updates/install.ts';
+import { encodeSelection } from '../../../runtime/machine/updates/pi-firmware/slot-selection.ts';
+import { makeDevice } from '../../../runtime/machine/updates/testing/update.ts';
 import { requestPage } from '../../../runtime/testing/page-load.ts';
 import { trivet } from '../../trivet-command.ts';
-import { runMtools, stageDirectory, stageImage, stageLab } from '../testing/stage.ts';
+import {
+  runMtools,
+  stageDirectory,
+  stageImage,
+  stageLab,
+  waitForConsole,
+  withBootFiles,
+} from '../testing/stage.ts';
 
 t.setTimeout(1_800_000);
 
@@ -69,15 +80,34 @@ await t.test('the image has the drivers for booting, network and USB', async (t)
   );
 });
 
+await t.test('the update file gives slot b the same boot files as the image has in slot a', async (t) => {
+  const { device, directory: own } = makeDevice();
+  t.teardown(() => rmSync(own, { recursive: true }));
+  const { paths } = device;
+  cpSync(path.join(directory, 'config.txt'), path.join(paths.bootPartition, 'config.txt'));
+  for (const name of ['root-b', 'verity-b']) truncateSync(path.join(paths.partitions, name), 2 ** 28);
+  const firmware = new PiFirmware();
+  const fromImage = firmware.start(directory, 'D0');
+  writeFileSync(paths.bootCount, Buffer.of(0, 0, 0, firmware.bootCount));
+  const facts = readImageFacts({ ...paths, imageFacts: `${directory}/root/usr/lib/trivet/image.json` })!;
+  const older = { ...device, image: { ...facts, version: '0.0.1' } };
+  await installUpdate(image.file.replace(/raw$/, 'update'), older, { retry: false, tell: () => {} });
+  t.ok(isDeepStrictEqual(firmware.start(paths.bootPartition, 'D0'), fromImage));
+});
+
 await t.test('trivet verify checks the unpacked kernel', async (t) => {
   t.match(await trivet(['verify', image.file]), /unpacked kernel/);
 });
 
-await t.test("the kernel and the root run a pod on QEMU's virt", async (t) => {
+await t.test("the kernel and the root run a pod on QEMU's virt, and pass a trial", async (t) => {
   const { kernel, initrd } = new PiFirmware().start(directory, 'D0');
   t.ok(kernel.equals(readFileSync(image.direct!.kernelFile)), 'QEMU gets the same kernel as a board');
   t.ok(initrd.equals(readFileSync(image.direct!.initrdFile)), 'and the same initrd');
-  const lab = stageLab(t, image, { memoryMebibytes: 1024 });
+  // The machine starts as if on trial, and systemd reports to the serial port.
+  const selection = encodeSelection({ good: 'b', trial: { bootCount: 2, attempt: 1 } });
+  const card = withBootFiles(image, stageDirectory(t), { 'config.txt': String(selection) });
+  const direct = { ...image.direct!, commandLine: image.direct!.commandLine.replace(' console=tty0', '') };
+  const lab = stageLab(t, { ...card, direct }, { memoryMebibytes: 1024 });
   const { forwards } = await lab.addGateway(1);
   const machine = await lab.addMachine();
   await machine.powerOn();
@@ -86,6 +116,7 @@ await t.test("the kernel and the root run a pod on QEMU's virt", async (t) => {
     () => requestPage({ port: forwards[0]!.pagePort }, 10_000),
   );
   t.equal(page, 'hello\n');
+  await waitForConsole(machine, /Version \S+ is good/, 120);
   t.has(await machine.request('update.status'), { slot: 'a', state: 'good', problem: null });
   t.same(
     machine.console.lines.filter((line) => line.includes('FAILED')),
