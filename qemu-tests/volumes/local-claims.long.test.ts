@@ -46,6 +46,8 @@ t.test(
     const enforce = (wish: boolean) =>
       run(`annotate --overwrite pvc v-db-0 trivet.local/enforce-size=${wish}`);
     const write = (name: string) => inPod(`mkdir -p /v/a/b; dd if=/dev/zero of=/v/a/b/${name} bs=1M count=6`);
+    // The first machine must survive, because the commands go there.
+    await run('cordon node-1');
     writeFileSync(`${lab.outside}/db.yaml`, statefulSet);
     await lab.kubectl(['apply', '--validate=false', '-f', `${lab.outside}/db.yaml`]);
     await expect(() => write('old'), /6\+0 records out/);
@@ -64,8 +66,12 @@ t.test(
 
     const node = await run('get pod db-0 -o jsonpath={.spec.nodeName}');
     const volume = await run('get pv -o name');
+    await run('uncordon node-1');
     await lab.machines.find(({ name }) => name === node)!.cutPower();
     await expect(() => lab.trivet(['remove-node', node, '--force']), /./);
+    // The removal replaces the cluster's CA.
+    await expect(() => run('get nodes').catch(String), /unknown authority|Unauthorized/);
+    await lab.renewAccess();
     await expect(() => run('describe pvc'), /Status: +Lost.*ClaimLost.*trivet restore/s);
     await expect(() => run('describe pod'), /the data of persistentvolumeclaim "v-db-0" is lost/);
     await run('delete --wait=false pvc/v-db-0 pod/db-0');

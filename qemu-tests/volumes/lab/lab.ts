@@ -26,6 +26,8 @@ export interface Lab extends AsyncDisposable {
   readonly outside: string;
   /** Resolves when pods can run, and the kubeconfig is written. */
   readonly untilReady: () => Promise<void>;
+  /** Writes the kubeconfig again. Needs only the first machine. */
+  readonly renewAccess: () => Promise<void>;
   /** Resolves when the agents of all machines have opened their API. */
   readonly untilAnswering: () => Promise<void>;
   /** Both use any machine that is on. */
@@ -83,6 +85,12 @@ export async function startLab(directory: string, recipeFile = busyboxRecipe): P
     paths,
     outside,
     untilReady: () => untilReady(plan, { ...closing, endpoints, ports: [], programs: () => [relay] }, 300),
+    renewAccess: () =>
+      untilReady(
+        plan,
+        { ...closing, endpoints: endpoints.slice(0, 1), ports: [], programs: () => [relay] },
+        60,
+      ),
     untilAnswering: async () => {
       const script = hosts.map(
         (address) => `until nc -w 2 ${address} ${apiPort} -e /bin/true; do sleep 1; done 2>/dev/null`,
