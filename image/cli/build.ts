@@ -7,7 +7,7 @@ import { BuildError } from '../build-error.ts';
 import { Progress } from '../progress.ts';
 import { findRecipe } from '../recipe/find-recipe.ts';
 import { readRecipe } from '../recipe/parse.ts';
-import { formatReport } from '../report.ts';
+import { type BuildReport, formatReport } from '../report.ts';
 
 export interface BuildCommandOptions {
   readonly recipe: string;
@@ -48,7 +48,7 @@ export async function buildCommand(words: BuildCommandOptions): Promise<void> {
     process.stdout.write(
       options.json ? `${JSON.stringify(report, null, 2)}\n` : formatReport(report, directory),
     );
-    if (!options.json) process.stderr.write(suggestNext(path.join(directory, report.files.raw)));
+    if (!options.json) process.stderr.write(suggestNext(directory, report.files));
   }
 }
 
@@ -56,8 +56,9 @@ export async function buildCommand(words: BuildCommandOptions): Promise<void> {
  * Returns the next commands to try. The caller prints them to standard error, because the last line of
  * standard output must be the path of the image, which scripts read.
  */
-function suggestNext(image: string): string {
-  return `\nTry it:    trivet boot ${image}\nWrite it:  trivet flash ${image}.zst\n`;
+function suggestNext(directory: string, { raw, zst, iso }: BuildReport['files']): string {
+  const at = (name: string): string => path.join(directory, name);
+  return `\nTry it:    trivet boot ${at(raw)}\nWrite it:  trivet flash ${at(iso ?? zst)}\n`;
 }
 
 async function chooseArchitectures({ recipe, arch, lock }: BuildCommandOptions): Promise<{
