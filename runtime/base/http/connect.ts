@@ -1,0 +1,53 @@
+/** Opens the connection for a request: directly or through a proxy, with TLS if the URL asks for it. */
+import { once } from 'node:events';
+import http, { type IncomingMessage } from 'node:http';
+import { isIP, type Socket } from 'node:net';
+import tls from 'node:tls';
+import { type Address, dial } from './dial.ts';
+import { HttpError, reasonOf, StatusError } from './http-error.ts';
+import { secureContextFor, type Trust } from './trust.ts';
+import { hostOf, loginHeader, portOf } from './url-parts.ts';
+
+export interface Route {
+  readonly proxy: URL | null;
+  readonly trust?: Trust | undefined;
+  readonly address?: Address | undefined;
+}
+
+/** For an `http:` URL with a proxy, the connection ends at the proxy. */
+export async function connect(url: URL, route: Route, signal: AbortSignal): Promise<Socket> {
+  const { proxy, trust, address = { host: hostOf(url), port: portOf(url) } } = route;
+  const secureContext = url.protocol === 'https:' ? secureContextFor(trust) : null;
+  const socket = await (proxy === null ? dial(address, signal) : passProxy(proxy, url, signal));
+  if (secureContext === null) return socket;
+  const host = hostOf(url);
+  // TLS does not allow IP addresses as server names.
+  const secure = tls.connect({ socket, secureContext, host, servername: isIP(host) ? '' : host });
+  secure.on('error', () => {});
+  try {
+    await once(secure, 'secureConnect', { signal });
+    return secure;
+  } catch (error) {
+    secure.destroy();
+    throw error;
+  }
+}
+
+async function passProxy(proxy: URL, url: URL, signal: AbortSignal): Promise<Socket> {
+  let socket: Socket | undefined;
+  try {
+    socket = await connect(proxy, { proxy: null }, signal);
+    if (url.protocol === 'http:') return socket;
+    const path = `${url.hostname}:${portOf(url)}`;
+    const headers = { host: path, connection: 'keep-alive', ...loginHeader('proxy-authorization', proxy) };
+    const sent = http.request({ method: 'CONNECT', path, headers, createConnection: () => socket });
+    sent.on('error', () => {}).end();
+    const [response] = (await once(sent, 'connect', { signal })) as [IncomingMessage];
+    if (response.statusCode !== 200) throw new StatusError(response);
+    return socket;
+  } catch (error) {
+    socket?.destroy();
+    const verb = error instanceof StatusError ? 'answers' : 'fails with';
+    throw new HttpError('PROXY_FAILED', `the proxy ${verb} ${reasonOf(error)}`);
+  }
+}
