@@ -60,7 +60,7 @@ async function statusOf({ name, run }: ComponentCheck): Promise<ApiObject> {
 
 /** Applies the request's selectors to a check, which has a name but no labels. */
 function selectedBy({ request }: SpecialRequest, resource: Resource): (check: ComponentCheck) => boolean {
-  const { labels, fields } = readSelection({ fieldRules: fieldRulesOf(resource) }, request.query);
+  const { labels, fields } = readSelection({ fieldRules: fieldRulesOf(resource) }, request);
   return ({ name }) =>
     matchesLabels(labels, {}) && matchesFields(fields, (field) => (field === 'metadata.name' ? name : ''));
 }

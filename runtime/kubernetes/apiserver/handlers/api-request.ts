@@ -20,6 +20,11 @@ export interface ApiRequest {
   readonly body: Uint8Array;
   readonly user: UserInfo;
   readonly admission: Admission;
+  /**
+   * A PUT or an apply calls this before it creates its object, because that needs the verb `create` too.
+   * @throws ApiError (403)
+   */
+  readonly authorizeCreate: () => Promise<void>;
 }
 
 export interface Service {
@@ -64,6 +69,6 @@ export function answerOptionsOf(service: Service, { query }: ApiRequest, form: A
 }
 
 /** The prefix of a list's objects in the store: the namespace and a slash, or '' for all namespaces. */
-export function belowOf({ namespace }: ResourceRequest): string {
-  return namespace === '' ? '' : `${namespace}/`;
+export function belowOf({ namespace, isBelowNamespace }: ResourceRequest): string {
+  return isBelowNamespace ? `${namespace}/` : '';
 }

@@ -13,6 +13,7 @@ import { applyMergePatch } from '../patch/merge-patch.ts';
 import { applyStrategicMergePatch } from '../patch/strategic-merge-patch.ts';
 import type { StoredObject } from '../storage/object-store.ts';
 import { accountApply } from './account.ts';
+import type { ApiRequest } from './api-request.ts';
 import { asApiObject, checkBody } from './check-body.ts';
 import { createObject } from './create.ts';
 import type { WriteDependencies } from './dependencies.ts';
@@ -44,7 +45,9 @@ export function patchKindOf(contentType: string, takesStrategic = true): PatchKi
   );
 }
 
-export interface PatchRequest extends Omit<UpdateRequest, 'change' | 'isAccounted'> {
+export interface PatchRequest
+  extends Omit<UpdateRequest, 'change' | 'isAccounted'>,
+    Pick<ApiRequest, 'authorizeCreate'> {
   readonly patch: JsonValue;
   readonly patchKind: PatchKind;
   /**
@@ -171,6 +174,7 @@ async function applyObject(
     } catch (error) {
       if (!isReason(error, 'NotFound') || request.subresource !== '') throw error;
     }
+    await request.authorizeCreate();
     try {
       const named = { ...applied, metadata: { ...applied.metadata, name: request.name } };
       const made = mergeApplied(kind, request, null, named, dependencies);

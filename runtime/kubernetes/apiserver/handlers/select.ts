@@ -2,7 +2,7 @@
 import type { ValueHint } from '../../../datastore/value-hint.ts';
 import { decodeFromStore } from '../../api/objects/object-bytes.ts';
 import { jsonOfWord, labelsTextOf, mayContain, unicodeEscape } from '../../api/objects/search-stored.ts';
-import { type FieldSelector, parseFieldSelector } from '../../api/selectors/field-selector.ts';
+import { type FieldSelector, parseFieldSelector, requiredValue } from '../../api/selectors/field-selector.ts';
 import {
   type LabelSelector,
   matchesLabels,
@@ -15,6 +15,7 @@ import { continueAfter, decodeContinue } from '../storage/continue-token.ts';
 import type { ListPlan } from '../storage/list-plan.ts';
 import type { StoredList, StoredObject } from '../storage/object-store.ts';
 import type { Selects } from '../storage/watch-events.ts';
+import type { ApiRequest } from './api-request.ts';
 import type { ServedKind } from './served-kind.ts';
 
 export interface Selection {
@@ -22,14 +23,21 @@ export interface Selection {
   readonly fields: FieldSelector;
 }
 
-/** @throws ApiError (400) */
+/**
+ * A request that was authorized for one name selects only that object.
+ * @throws ApiError (400)
+ */
 export function readSelection(
   { fieldRules }: Pick<ServedKind, 'fieldRules'>,
-  query: URLSearchParams,
+  { query, info: { name } }: Pick<ApiRequest, 'query' | 'info'>,
 ): Selection {
   const fields = parsed(() => parseFieldSelector(query.get('fieldSelector') ?? ''));
   checkFields(fieldRules, fields);
-  return { labels: parsed(() => parseLabelSelector(query.get('labelSelector') ?? '')), fields };
+  const labels = parsed(() => parseLabelSelector(query.get('labelSelector') ?? ''));
+  if (name === '' || requiredValue(fields, 'metadata.name') === name) return { labels, fields };
+  if (fields.length > 0)
+    throw new ApiError('BadRequest', "fieldSelector metadata.name doesn't match requested name");
+  return { labels, fields: [{ field: 'metadata.name', equal: true, value: name }] };
 }
 
 function parsed<Selector>(parse: () => Selector): Selector {

@@ -44,6 +44,7 @@ async function open(
       body: bytes,
       user: { name: 'ada', uid: '', groups: [], extra: {} },
       admission: { ...noAdmission, ...admission },
+      authorizeCreate: async () => {},
     };
     return await serve({ registry, dependencies }, kind, request);
   };

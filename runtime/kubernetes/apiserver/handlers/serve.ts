@@ -86,7 +86,7 @@ async function list(service: Service, kind: ServedKind, request: Served): Promis
 
 /** Returns the objects that the `ListOptions` in the query select. */
 function findListed(kind: ServedKind, { query, info }: Served): ReturnType<typeof listSelected> {
-  const selection = readSelection(kind, query);
+  const selection = readSelection(kind, { query, info });
   const word = (name: string): string => query.get(name) ?? '';
   const plan = planList({
     resourceVersion: word('resourceVersion'),
@@ -126,6 +126,7 @@ async function update(service: Service, kind: ServedKind, request: Served): Prom
     const { namespace, subresource } = request.info;
     const creates = kind.strategy.createsOnUpdate === true && subresource === '';
     if (!creates || !(error instanceof ApiError) || error.reason !== 'NotFound') throw error;
+    await request.authorizeCreate();
     const named = { ...wanted, nameInPath: wanted.name };
     const stored = await createObject(kind, namespace, object, named, service.dependencies);
     return answered(service, kind, request, form, stored, 201);
@@ -138,7 +139,14 @@ async function patch(service: Service, kind: ServedKind, request: Served): Promi
   const options = readWriteOptions(request.query, request.userAgent, 'PatchOptions', patchKind);
   const { value, duplicates, repeated } = readText(request.body, patchKind === 'apply' ? 'yaml' : 'json');
   const validation = readFieldValidation(request.query.get('fieldValidation') ?? '');
-  const what = { patch: value, patchKind, duplicates, repeated, validation };
+  const what = {
+    patch: value,
+    patchKind,
+    duplicates,
+    repeated,
+    validation,
+    authorizeCreate: request.authorizeCreate,
+  };
   const wanted = { ...callerOf(request), ...options, ...targetOf(request), ...what };
   const { stored, isNew } = await patchObject(kind, wanted, service.dependencies);
   return answered(service, kind, request, form, stored, isNew ? 201 : 200);

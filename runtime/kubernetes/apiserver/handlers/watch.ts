@@ -55,7 +55,7 @@ export function openWatch(
     plan.kind === 'fromState' && plan.marksEnd && !since(34) ? { type: kind.type, hasTable: false } : kind;
   // An event must be a single line, so it is never indented.
   const form = { ...formOf(request, answered), pretty: false };
-  const selection = readSelection(kind, request.query);
+  const selection = readSelection(kind, request);
   const selects = selectsOf(kind, selection);
   const seconds = readTimeout(request.query.get('timeoutSeconds') ?? '', random);
   const frames = watchFrames(kind, answerOptionsOf(service, request, form));

@@ -10,7 +10,7 @@ import type { Aggregation } from '../aggregation/open-aggregation.ts';
 import type { Identity } from '../authentication/authenticate.ts';
 import { fromHeaderText, readHeaders } from '../authentication/headers.ts';
 import type { IssuerDocument } from '../authentication/token-keys.ts';
-import { attributesOf, forbiddenRequest } from '../authorization/attributes.ts';
+import { type Attributes, attributesOf, forbiddenRequest } from '../authorization/attributes.ts';
 import type { Authorizer } from '../authorization/authorizer.ts';
 import { impersonate } from '../authorization/impersonation.ts';
 import { warningsOfQuery } from '../differences/option-warnings.ts';
@@ -25,8 +25,8 @@ import { openWatch } from '../handlers/watch.ts';
 import type { HealthMeter } from '../metrics/health-metrics.ts';
 import type { WriteMetrics } from '../metrics/write-metrics.ts';
 import { type RequestInfo, type ResourceRequest, readRequest } from '../request/request-info.ts';
-import type { Resource } from '../resources/resource.ts';
 import type { Around } from './around.ts';
+import { checkRoute, methodNotAllowed, methods, noSuchResource } from './check-route.ts';
 import { inTime } from './deadline.ts';
 import { discover } from './discovery-routes.ts';
 import type { HttpAnswer, HttpHandler, HttpRequest } from './exchange.ts';
@@ -197,22 +197,30 @@ async function answerFor(
 ): Promise<HttpAnswer> {
   const { access } = options;
   if (info === null) return undecodable();
-  const authorizer = await access.authorizer();
   const asked = attributesOf(user, info, request.query);
+  await authorize(access, asked, annotations);
   // A WebSocket begins with GET, but does more than read.
-  for (const attributes of since(35) && opensSession(info)
-    ? [asked, { ...asked, verb: 'create' }]
-    : [asked]) {
-    const { isAllowed, reason } = authorizer(attributes);
-    annotations['authorization.k8s.io/decision'] = isAllowed ? 'allow' : 'forbid';
-    annotations['authorization.k8s.io/reason'] = reason;
-    if (!isAllowed) throw forbiddenRequest(attributes, reason);
-  }
+  if (since(35) && opensSession(info)) await authorize(access, { ...asked, verb: 'create' }, annotations);
   const elsewhere = options.aggregation?.serve(request, user) ?? null;
   if (elsewhere !== null) return await elsewhere;
   if (info.kind === 'nonResource') return await answerPath(options, request);
   const served = await answerResource(options, request, info, { user, annotations });
   return withWarnings(served, warningsOfQuery(options.registry, info, request.query));
+}
+
+/**
+ * Records the decision in the annotations of the audit event.
+ * @throws ApiError (403)
+ */
+async function authorize(
+  access: Access,
+  attributes: Attributes,
+  annotations: Record<string, string>,
+): Promise<void> {
+  const { isAllowed, reason } = (await access.authorizer())(attributes);
+  annotations['authorization.k8s.io/decision'] = isAllowed ? 'allow' : 'forbid';
+  annotations['authorization.k8s.io/reason'] = reason;
+  if (!isAllowed) throw forbiddenRequest(attributes, reason);
 }
 
 function opensSession(info: RequestInfo): boolean {
@@ -237,10 +245,10 @@ async function answerPath(options: ApiServerOptions, request: HttpRequest): Prom
       { registry, remotes, groupVersions: kinds.groupVersions, ownAddress: options.ownAddress() },
       request,
     );
-  if (found === null) return methods.has(request.method) ? pageNotFound() : methodNotAllowed();
+  if (found === null) return methods.has(request.method) ? pageNotFound() : refuseMethod();
   if (request.method === 'GET' || (request.method === 'HEAD' && found.code !== 200)) return found;
   if (request.method === 'HEAD') return { ...found, body: [] };
-  return methodNotAllowed();
+  return refuseMethod();
 }
 
 function isWatch(path: string, query: URLSearchParams): boolean {
@@ -257,20 +265,15 @@ async function serveMetrics(
   if (write === undefined) return null;
   // No kubelet probes this server, so without this check the page would be empty or old.
   if (write === slis?.write) await serveHealth(health, { ...request, path: '/readyz' }, slis.meter);
-  return method === 'GET' || method === 'HEAD' ? await write(headers.accept) : methodNotAllowed();
+  return method === 'GET' || method === 'HEAD' ? await write(headers.accept) : refuseMethod();
 }
 
 function pageNotFound(): HttpAnswer {
   return textAnswer(404, '404 page not found\n');
 }
 
-function methodNotAllowed(): never {
-  throw notAllowed();
-}
-
-function notAllowed(): ApiError {
-  const why = 'the server does not allow this method on the requested resource';
-  return new ApiError('MethodNotAllowed', why, {});
+function refuseMethod(): never {
+  throw methodNotAllowed();
 }
 
 function serveDocuments({ path }: HttpRequest, options: ApiServerOptions): HttpAnswer | null {
@@ -327,7 +330,7 @@ async function answerResource(
   const { kinds } = options;
   const resource = kinds.resource(info);
   if (resource === null) return nothingThere(kinds, info);
-  checkMethod(resource, request, info);
+  checkRoute(resource, request.method, info);
   const connect = options.connections?.[specialName(info)];
   if (connect !== undefined) {
     holdBuffers(request);
@@ -339,7 +342,7 @@ async function answerResource(
   const asked = await toApiRequest(options, request, info, by);
   const special = options.special[specialName(info)];
   if (special !== undefined) return toHttp(await special({ service: options, kinds, request: asked }));
-  if (resource.storage === null) throw nothing();
+  if (resource.storage === null) throw noSuchResource();
   const kind = kinds.served(resource);
   if (info.subresource === 'scale' && kind.scale !== null) {
     return toHttp(await scaleHandler(kind.scale)({ service: options, kinds, request: asked }));
@@ -365,32 +368,7 @@ function cannotWatch(obstacle: string): ApiError {
 function nothingThere({ groupVersions }: Kinds, { group, version }: ResourceRequest): HttpAnswer {
   const isKnown = groupVersions.some((item) => item.group === group && item.version === version);
   if (!isKnown) return pageNotFound();
-  throw nothing();
-}
-
-function nothing(): ApiError {
-  return new ApiError('NotFound', 'the server could not find the requested resource', {});
-}
-
-const methods: ReadonlySet<string> = new Set(['GET', 'POST', 'PUT', 'PATCH', 'DELETE']);
-const proxyMethods: ReadonlySet<string> = new Set([...methods, 'HEAD', 'OPTIONS']);
-
-function checkMethod(
-  resource: Resource,
-  { method }: HttpRequest,
-  { verb, subresource, name }: ResourceRequest,
-): void {
-  const verbs: readonly string[] =
-    subresource === ''
-      ? resource.verbs
-      : (resource.subresources.find(({ name }) => name === subresource)?.verbs ?? []);
-  if (subresource !== '' && verbs.length === 0) throw nothing();
-  if (subresource === 'proxy' && proxyMethods.has(method)) return;
-  // A create must not name an object in its path; an update or patch must.
-  const needsName = verb === 'update' || verb === 'patch';
-  const fits = subresource !== '' || (needsName ? name !== '' : verb !== 'create' || name === '');
-  if (methods.has(method) && verbs.includes(verb) && fits) return;
-  throw notAllowed();
+  throw noSuchResource();
 }
 
 async function toApiRequest(
@@ -412,6 +390,8 @@ async function toApiRequest(
     admission: access.admission(user, (key, value) => {
       annotations[key] = value;
     }),
+    authorizeCreate: () =>
+      authorize(access, { ...attributesOf(user, info, query), verb: 'create' }, annotations),
   };
 }
 

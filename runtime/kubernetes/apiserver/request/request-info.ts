@@ -43,6 +43,10 @@ export interface ResourceRequest {
   readonly namespace: string;
   /** '' if the request is not for a single object. */
   readonly name: string;
+  /** Whether the path has `/namespaces/NAME/` before the resource. */
+  readonly isBelowNamespace: boolean;
+  /** False if `name` is empty, or comes from the field selector. */
+  readonly isNameInPath: boolean;
 }
 
 export type RequestInfo = NonResourceRequest | ResourceRequest;
@@ -87,13 +91,7 @@ export function readRequest(method: string, path: string, query: URLSearchParams
   };
 }
 
-interface ResourceRef {
-  readonly resource: string;
-  readonly subresource: string;
-  readonly rest: string;
-  readonly namespace: string;
-  readonly name: string;
-}
+type ResourceRef = Omit<ResourceRequest, 'kind' | 'verb' | 'path' | 'group' | 'version'>;
 
 /** Splits `/api/VERSION/…` and `/apis/GROUP/VERSION/…`. Returns null for all other paths. */
 function splitGroup(
@@ -110,10 +108,18 @@ function splitGroup(
 
 function readResourceRef(parts: readonly string[]): ResourceRef {
   const [first, second = '', third = ''] = parts;
-  const isWithin = first === 'namespaces' && parts.length > 2 && !namespaceSubresources.has(third);
+  const isBelowNamespace = first === 'namespaces' && parts.length > 2 && !namespaceSubresources.has(third);
   const namespace = first === 'namespaces' ? second : '';
-  const [resource = '', name = '', subresource = '', ...rest] = isWithin ? parts.slice(2) : parts;
-  return { resource, subresource, rest: rest.join('/'), namespace, name };
+  const [resource = '', name = '', subresource = '', ...rest] = isBelowNamespace ? parts.slice(2) : parts;
+  return {
+    resource,
+    subresource,
+    rest: rest.join('/'),
+    namespace,
+    name,
+    isBelowNamespace,
+    isNameInPath: name !== '',
+  };
 }
 
 /**
@@ -130,7 +136,6 @@ function refine(ref: ResourceRef, verb: Verb, query: URLSearchParams): ResourceR
   return { ...ref, verb: watches ? 'watch' : 'list', name };
 }
 
-/** True for any value except `0` and `false`, as in kube-apiserver. */
 function nameOfSelector(selector: string): string {
   return /(?:^|,)metadata\.name==?([a-z0-9]([-a-z0-9.:]*[a-z0-9])?)(?:,|$)/i.exec(selector)?.[1] ?? '';
 }

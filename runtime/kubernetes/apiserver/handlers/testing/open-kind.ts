@@ -59,7 +59,14 @@ export async function openKind(
   const warnings: string[] = [];
   const warn = (sentence: string): void => void warnings.push(sentence);
   const user = { name: 'ada', uid: '', groups: [], extra: {} };
-  const write = { dryRun: false, fieldManager: 'test', user, admission: noAdmission, warn };
+  const write = {
+    dryRun: false,
+    fieldManager: 'test',
+    user,
+    admission: noAdmission,
+    warn,
+    authorizeCreate: async () => {},
+  };
   return {
     store,
     kind,
