@@ -2,10 +2,12 @@
  * Carries out the plans of all Secrets. ACME orders run one at a time, and do not delay the CA of the site.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { messageOf } from '../../base/message-of.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import type { Informer } from '../../kubernetes/client/machinery/informer.ts';
-import { keyOf } from '../../kubernetes/client/object-ref.ts';
+import { keyOf, resources } from '../../kubernetes/client/object-ref.ts';
 import { type Failure, nextFailure } from './attempts.ts';
+import { describeExposure, withoutExposedKey } from './exposed-key.ts';
 import { type IssuerContext, order, provideAuthority, store } from './issuers.ts';
 import { authorityName, problemsRef, writeData } from './own-objects.ts';
 import {
@@ -53,13 +55,14 @@ export class CertificateKeeper {
     const authority = secrets.lister.byKey(authorityKey) ?? (await provideAuthority(this.#options));
     const { certificate } = this.#factsOf(authority);
     const fault = certificate?.isCa
-      ? describeExpiry(certificate, clock.wallNow())
+      ? (describeExposure(authority, secrets.lister.all()) ?? describeExpiry(certificate, clock.wallNow()))
       : 'It is not a CA with its key.';
     const problems = new Set(
       fault
         ? [`TLS Secret ${authorityKey}: ${fault} Replace it, or delete it to get a new CA of the site.`]
         : [],
     );
+    for (const problem of await this.#removeExposedKeys()) problems.add(problem);
     for (const wanted of all) {
       const problem =
         wanted.key === authorityKey
@@ -72,6 +75,19 @@ export class CertificateKeeper {
         void tell(wanted.user, { type: 'Warning', reason: 'CertificateProblem', message });
     }
     await this.#report(problems);
+  }
+
+  /** Also repairs the Secrets that no Ingress names any more. Returns the problems. */
+  async #removeExposedKeys(): Promise<readonly string[]> {
+    const { secrets, client } = this.#options;
+    const problems: string[] = [];
+    for (const repaired of secrets.lister.all().flatMap((secret) => withoutExposedKey(secret) ?? []))
+      await client.update(resources.secrets, repaired).catch((error: unknown) => {
+        problems.push(
+          `TLS Secret ${keyOf(repaired)}: It has the key of the CA, and cannot be changed (${messageOf(error)}). Delete it.`,
+        );
+      });
+    return problems;
   }
 
   /** Returns the problems in full sentences. */

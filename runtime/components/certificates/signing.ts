@@ -6,7 +6,7 @@ import { isIP } from 'node:net';
 // The dependency container of the certificate library needs this import once, before the library is loaded.
 import 'reflect-metadata';
 import * as x509 from '@peculiar/x509';
-import type { KeyPair, Validity } from './tls-secret.ts';
+import { type KeyPair, onlyCertificates, type Validity } from './tls-secret.ts';
 
 const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
 
@@ -35,7 +35,8 @@ export async function issue(
   validity: Validity,
 ): Promise<KeyPair> {
   const { keys, key } = await newKeys();
-  const issuer = new x509.X509Certificate(authority.chain);
+  const issuers = onlyCertificates(authority.chain);
+  const issuer = new x509.X509Certificate(issuers);
   const signingAlgorithm = { ...issuer.publicKey.algorithm, hash: 'SHA-256' };
   const issuerId = issuer.getExtension(x509.SubjectKeyIdentifierExtension)?.keyId;
   const certificate = await x509.X509CertificateGenerator.create({
@@ -56,7 +57,7 @@ export async function issue(
   });
   return {
     key,
-    chain: `${certificate.toString('pem').trim()}\n${issuer.subject === issuer.issuer ? '' : authority.chain}`,
+    chain: `${certificate.toString('pem').trim()}\n${issuer.subject === issuer.issuer ? '' : issuers}`,
   };
 }
 

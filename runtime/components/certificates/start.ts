@@ -13,7 +13,7 @@ import { expiryMetric } from './expiry-metric.ts';
 import { authorityRef, onlyTls, readProblems, removeOwnObjects } from './own-objects.ts';
 import { runCertificates } from './run-certificates.ts';
 import type * as signing from './signing.ts';
-import { pairIn } from './tls-secret.ts';
+import { onlyCertificates, pairIn } from './tls-secret.ts';
 
 declare module '../../admin/methods.ts' {
   interface AdminMethods {
@@ -77,9 +77,8 @@ export async function exportAuthority(client: ApiClient): Promise<{ certificate:
       `The CA of the site cannot be read now (${messageOf(error)}): try again.`,
     );
   });
-  // A user's own file may have the key beside the certificates.
-  const found = pairIn(secret).chain.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g);
-  if (found !== null) return { certificate: `${found.join('\n')}\n` };
+  const certificate = onlyCertificates(pairIn(secret).chain);
+  if (certificate !== '') return { certificate };
   throw new AdminRefusal(
     'unavailable',
     'The site has no CA yet: try again in a few seconds, or see trivet addons.',

@@ -2,6 +2,7 @@
 import { createPrivateKey, hash, X509Certificate } from 'node:crypto';
 import type { ApiObject, ObjectMetadata } from '../../kubernetes/api/objects/object-bytes.ts';
 import { objectAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import { splitBundle } from '../../peers/trust.ts';
 
 /** Both in PEM. */
 export interface KeyPair {
@@ -42,6 +43,13 @@ export function readSecret(secret: ApiObject | null): SecretFacts {
 export function pairIn(secret: ApiObject | null): KeyPair {
   const read = (name: string): string => Buffer.from(stringAt(secret, 'data', name), 'base64').toString();
   return { chain: read('tls.crt'), key: read('tls.key') };
+}
+
+/** Use this for every chain that is passed on, because a user's file may have the key beside the certificates. */
+export function onlyCertificates(chain: string): string {
+  return splitBundle(chain)
+    .map((certificate) => `${certificate.trim()}\n`)
+    .join('');
 }
 
 export function readPair({ chain, key }: KeyPair): SecretFacts['certificate'] {

@@ -16,7 +16,7 @@ import {
 } from '../../components/certificates/own-objects.ts';
 import { type CertificatesOptions, runCertificates } from '../../components/certificates/run-certificates.ts';
 import { createAuthority, createRequest, issue } from '../../components/certificates/signing.ts';
-import { pairIn } from '../../components/certificates/tls-secret.ts';
+import { filledSecret, pairIn } from '../../components/certificates/tls-secret.ts';
 import { ingressResources } from '../../components/ingress/classes.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import { openServer } from '../../kubernetes/apiserver/http/testing/open-server.ts';
@@ -124,6 +124,38 @@ t.test('the CA of the site fills Secrets, and leaves those of users alone', asyn
   t.strictSame(await left(false), ['opaque', 'own', 'shop', 'trivet-site-ca']);
   t.strictSame(await left(true), ['opaque', 'own', 'trivet-site-ca']);
 });
+
+t.test(
+  'the key in the file of an intermediate CA reaches no Secret, and old copies are removed',
+  async (t) => {
+    const { client, addIngress, issued, reported } = await openSite(t);
+    const cwd = t.testdirName;
+    const create = (name: string, more = '') => {
+      const words = `req -x509 -newkey rsa:2048 -nodes -subj /CN=${name} -days 999 -out ${name}.crt -keyout ${name}.key${more}`;
+      execFileSync('openssl', words.split(' '), { cwd, stdio: 'pipe' });
+      return {
+        chain: readFileSync(`${cwd}/${name}.crt`, 'utf8'),
+        key: readFileSync(`${cwd}/${name}.key`, 'utf8'),
+      };
+    };
+    create('Root');
+    const branch = create('Branch', ' -CA Root.crt -CAkey Root.key');
+    await addIngress('shop');
+    await issued('shop', /Trivet site CA/);
+    const both = btoa(branch.chain + branch.key);
+    await client.patch(authorityRef, { kind: 'merge', body: { data: { 'tls.crt': both, 'tls.key': both } } });
+    const chain = await issued('shop', /Branch/);
+    t.equal(chain, `${new X509Certificate(chain)}${branch.chain}`);
+
+    const old = { ...pairIn(await client.get(secretRef('shop'))), chain: chain + branch.key };
+    const metadata = { namespace: 'default', name: 'unused' };
+    await client.create(resources.secrets, filledSecret({ metadata }, old, 'site-0'));
+    await reported(/trivet-site-ca: Its private key was readable in the Secret default\/unused.* Replace it/);
+    t.strictSame(pairIn(await client.get(secretRef('unused'))), { chain, key: old.key });
+    await client.remove(authorityRef);
+    await until('a new CA ends the warning', async () => (await readProblems(client)).length === 0);
+  },
+);
 
 t.test('Pebble issues and renews a certificate, and its refusals are reported', async (t) => {
   const { client, settings, time, addIngress, issued, reported } = await openSite(t);
