@@ -14,6 +14,7 @@ import { makeParts } from './make-parts.ts';
 import { requireHostPackages } from './packages/host-packages.ts';
 import { devicePackages, provideInputs } from './packages/inputs.ts';
 import { readLock } from './packages/lock.ts';
+import { warnAboutPackages } from './packages/package-warnings.ts';
 import { planImage } from './plan/plan.ts';
 import type { Progress } from './progress.ts';
 import { publishImage } from './publish.ts';
@@ -95,6 +96,7 @@ export async function buildImage(options: BuildOptions): Promise<BuildReport> {
     () => provideInputs({ plan, cache, lockFile, offline }),
     (value) => `${devicePackages(value.lock).length} packages, ${value.fetched} fetched`,
   );
+  for (const warning of await warnAboutPackages(cache, plan, inputs.lock)) progress.warn(warning);
   await using work = await temporaryDirectory(cache, 'building');
   const { directory: workDirectory } = work;
   const parts = await makeParts({

@@ -23,6 +23,7 @@ import { buildInstaller } from './installer/build-installer.ts';
 import type { ImageParts } from './make-parts.ts';
 import { release } from './packages/apt.ts';
 import { devicePackages, type Inputs } from './packages/inputs.ts';
+import { packagesBeyond } from './packages/lock.ts';
 import type { ImagePlan } from './plan/plan.ts';
 import type { Progress } from './progress.ts';
 import type { ParsedRecipe } from './recipe/parse.ts';
@@ -155,7 +156,9 @@ async function writeDocuments(options: PublishOptions, files: Files, sha256: Dig
     const { base, extra, npm } = inputs.lock;
     const packages = [
       ...(await readPackageFacts(options.cache, base, inputs.packageTree)),
-      ...(inputs.extraTree === null ? [] : await readPackageFacts(options.cache, extra, inputs.extraTree)),
+      ...(inputs.extraTree === null
+        ? []
+        : await readPackageFacts(options.cache, packagesBeyond(extra, base), inputs.extraTree)),
     ];
     const { imageOnly } = inputs;
     // The lock file also names the packages of addons that were left out.

@@ -3,7 +3,9 @@
  * installation scripts never run, and documentation is left out, as in the appliance's root file system.
  */
 import path from 'node:path';
+import { text as readText } from 'node:stream/consumers';
 import { applyArchive } from '../file-tree/apply-archive.ts';
+import { contentBytes } from '../file-tree/content.ts';
 import {
   type DirectoryNode,
   type LinkNode,
@@ -12,6 +14,7 @@ import {
   ownedByRoot,
   place,
 } from '../file-tree/file-tree.ts';
+import { authorityFiles, joinAuthorities } from '../packages/authorities.ts';
 import { run } from '../process/run.ts';
 import { contentOf } from '../recipe/file-schema.ts';
 import type { RecipeImage } from '../recipe/images-schema.ts';
@@ -56,6 +59,7 @@ export async function makeDebianImage(options: DebianImageOptions): Promise<Imag
     applyArchive(root, archive, { keepsDirectoryLinks: true });
   }
   leaveOutDocumentation(root, '');
+  await placeAuthorities(root);
   for (const [name, text] of [
     ['etc/passwd', users],
     ['etc/group', groups],
@@ -86,6 +90,16 @@ function newSystem(): DirectoryNode {
     place(root, name, link);
   }
   return root;
+}
+
+async function placeAuthorities(root: DirectoryNode): Promise<void> {
+  const sources = lookUp(root, authorityFiles.sources);
+  if (sources?.kind !== 'directory') return;
+  const bundle = await joinAuthorities([...sources.entries.keys()], async (name) => {
+    const node = sources.entries.get(name);
+    return node?.kind === 'file' ? await readText(contentBytes(node.content)) : '';
+  });
+  placeFile(root, authorityFiles.bundle, Buffer.from(bundle), 0o644);
 }
 
 function leaveOutDocumentation(directory: DirectoryNode, above: string): void {

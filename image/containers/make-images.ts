@@ -48,7 +48,7 @@ export interface MadeImage {
 }
 
 /** Part of the cache key. Increase it if a code change produces a different image from the same inputs. */
-const format = 2;
+const format = 3;
 
 /** Returns the built-in image and those of the recipe. */
 export async function makeImages(options: MakeImagesOptions): Promise<readonly MadeImage[]> {

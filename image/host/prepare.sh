@@ -53,7 +53,7 @@ host_packages() {
 	tools=$build_tools
 	[ "$machines" = no ] || tools="$tools $machine_tools"
 	[ "$tests" = no ] || tools="$tools $test_tools"
-	[ "$job" != long ] || tools="$tools chromium=chromium"
+	[ "$job" != long ] || tools="$tools chromium=chromium debootstrap=debootstrap"
 	# shellcheck disable=SC2086 # lists of words
 	missing=$(missing_packages $tools)
 	missing=${missing% }

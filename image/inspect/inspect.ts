@@ -10,6 +10,7 @@ import { BuildError } from '../build-error.ts';
 import type { Cache } from '../cache/cache.ts';
 import { temporaryDirectory } from '../cache/temporary.ts';
 import { readSections } from '../formats/pe/pe.ts';
+import { packagesBeyond } from '../packages/lock.ts';
 import type { FileRecord } from '../sbom/provenance.ts';
 import { readBootPartition, toolsFor } from './boot-partition.ts';
 import {
@@ -92,7 +93,12 @@ export async function inspectImage(file: string, cache: Cache): Promise<Inspecti
     signatures: await inspectSignatures(image, boot),
     filesBeside: await listBeside(image),
     packages:
-      lock === null ? null : [...lock.base, ...lock.extra].map(({ name, version }) => ({ name, version })),
+      lock === null
+        ? null
+        : [...lock.base, ...packagesBeyond(lock.extra, lock.base)].map(({ name, version }) => ({
+            name,
+            version,
+          })),
     kernelVersion: lock?.kernel ?? null,
     nodeVersion: lock?.node ?? null,
   };

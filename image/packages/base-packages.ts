@@ -6,6 +6,12 @@ import type { Architecture } from '../architecture.ts';
 import type { KernelFlavour, Target } from '../targets.ts';
 import { backports } from './apt.ts';
 
+/**
+ * Base packages that are taken without their dependencies, because the image needs only the public
+ * authorities and `blkid`. A recipe that names or needs one of them still gets it whole.
+ */
+export const barePackages = ['ca-certificates', 'util-linux'];
+
 export function basePackages(
   architecture: Architecture,
   target: Target,

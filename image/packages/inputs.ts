@@ -12,6 +12,7 @@ import { installerNeeds } from '../installer/needs.ts';
 import type { ImagePlan } from '../plan/plan.ts';
 import { hostArchitecture, toolPackages } from '../tools/tools.ts';
 import { openApt, updateLists } from './apt.ts';
+import { barePackages } from './base-packages.ts';
 import { fetchPackages } from './fetch.ts';
 import {
   checkLockAgainst,
@@ -87,6 +88,9 @@ async function resolveAll({ plan, cache, offline }: InputOptions): Promise<Input
     plan.extraPackages.length === 0
       ? base
       : await resolvePackages(target, cache, [...plan.basePackages, ...plan.extraPackages]);
+  const bare = (await resolvePackages(target, cache, barePackages)).filter(({ name }) =>
+    barePackages.includes(name),
+  );
   const images: ImagePackages[] = [];
   for (const { name, debian } of plan.images)
     if (debian !== undefined)
@@ -101,7 +105,7 @@ async function resolveAll({ plan, cache, offline }: InputOptions): Promise<Input
   return {
     format: 1,
     image: { name: plan.name, version: plan.version, architecture: plan.architecture.name },
-    base: [...base],
+    base: [...base, ...packagesBeyond(bare, base)],
     extra: [...packagesBeyond(all, base)],
     images,
     tools: [...tools],

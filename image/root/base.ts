@@ -11,6 +11,7 @@ import path from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { Architecture } from '../architecture.ts';
 import { type Cache, cached, cacheKey } from '../cache/cache.ts';
+import { placePublicAuthorities } from './certificates.ts';
 import { placeEngine } from './engine.ts';
 import { placeExpectedFiles } from './expected-files.ts';
 import { addLibraries } from './libraries.ts';
@@ -97,6 +98,7 @@ async function composeBase(tree: string, options: BaseOptions): Promise<void> {
   }
   await placeOwnFiles(tree);
   await placeExpectedFiles(tree);
+  await placePublicAuthorities(tree, packageTree);
   if (!options.encryptsData) return;
   for (const file of await listTree(encryptedFiles))
     await placeCopy(tree, file, path.join(encryptedFiles, file));

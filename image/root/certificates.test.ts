@@ -5,7 +5,7 @@ import 'reflect-metadata';
 import * as x509 from '@peculiar/x509';
 import t from 'tap';
 import { makeCertificate } from '../signing/certificate.ts';
-import { addCertificates } from './certificates.ts';
+import { addCertificates, recipeAuthorities } from './certificates.ts';
 
 const bundle = 'etc/ssl/certs/ca-certificates.crt';
 const dropIn = 'usr/lib/systemd/system/trivet.service.d/certificates.conf';
@@ -24,7 +24,7 @@ async function makeServerCertificate(): Promise<string> {
   return (await x509.X509CertificateGenerator.createSelfSigned(options)).toString('pem');
 }
 
-t.test('addCertificates adds certificates to the bundle, and makes the agent read the bundle', async (t) => {
+t.test('addCertificates adds certificates to the bundle, and makes the agent read them', async (t) => {
   const tree = t.testdir();
   await mkdir(path.join(tree, path.dirname(bundle)), { recursive: true });
   await writeFile(path.join(tree, bundle), 'known\n');
@@ -32,7 +32,8 @@ t.test('addCertificates adds certificates to the bundle, and makes the agent rea
   await addCertificates(tree, [`some words\n${one}${two}`, `${one}`]);
   const written = await readFile(path.join(tree, bundle), 'utf8');
   t.equal(written, `known\n${[one, two, one].map((item) => `${item}`.trim()).join('\n')}\n`);
-  t.match(await readFile(path.join(tree, dropIn), 'utf8'), `NODE_EXTRA_CA_CERTS=/${bundle}\n`);
+  t.match(await readFile(path.join(tree, dropIn), 'utf8'), `NODE_EXTRA_CA_CERTS=/${recipeAuthorities}\n`);
+  t.equal(`known\n${await readFile(path.join(tree, recipeAuthorities), 'utf8')}`, written);
 });
 
 t.test('addCertificates writes nothing without certificates', async (t) => {

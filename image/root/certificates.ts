@@ -1,15 +1,30 @@
-/** Adds the recipe's certificate authorities to the file that the agent and other programs read. */
+/** Writes the certificate authorities that a machine trusts: Debian's public ones, and the recipe's. */
 import { X509Certificate } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
+import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { BuildError } from '../build-error.ts';
-import { placeText } from './place.ts';
+import { authorityFiles, joinAuthorities } from '../packages/authorities.ts';
+import { placeLink, placeText } from './place.ts';
 
-/** Debian's programs read the bundle by default. A drop-in of the agent's unit makes Node read it too. */
-const bundle = 'etc/ssl/certs/ca-certificates.crt';
+const { bundle } = authorityFiles;
+/** Node has the public authorities built in. So the agent reads only this file, which saves time and memory. */
+export const recipeAuthorities = 'usr/local/share/ca-certificates/recipe.crt';
 const agentDropIn = 'usr/lib/systemd/system/trivet.service.d/certificates.conf';
 
 const certificatePattern = /-----BEGIN CERTIFICATE-----[\s\S]+?-----END CERTIFICATE-----/g;
+
+/** @param packageTree has the unpacked package ca-certificates */
+export async function placePublicAuthorities(tree: string, packageTree: string): Promise<void> {
+  const directory = path.join(packageTree, authorityFiles.sources);
+  const names = await readdir(directory);
+  await placeText(
+    tree,
+    bundle,
+    await joinAuthorities(names, (name) => readFile(path.join(directory, name), 'utf8')),
+  );
+  // Programs that use OpenSSL, such as HAProxy, look here.
+  await placeLink(tree, 'usr/lib/ssl/cert.pem', `/${bundle}`);
+}
 
 /**
  * @param texts the recipe's `certificates`, in PEM.
@@ -18,9 +33,10 @@ const certificatePattern = /-----BEGIN CERTIFICATE-----[\s\S]+?-----END CERTIFIC
 export async function addCertificates(tree: string, texts: readonly string[]): Promise<void> {
   if (texts.length === 0) return;
   const found = texts.flatMap(readCertificates);
-  const known = await readFile(path.join(tree, bundle), 'utf8').catch(() => '');
+  const known = await readFile(path.join(tree, bundle), 'utf8');
   await placeText(tree, bundle, `${known}${found.join('\n')}\n`);
-  await placeText(tree, agentDropIn, `[Service]\nEnvironment=NODE_EXTRA_CA_CERTS=/${bundle}\n`);
+  await placeText(tree, recipeAuthorities, `${found.join('\n')}\n`);
+  await placeText(tree, agentDropIn, `[Service]\nEnvironment=NODE_EXTRA_CA_CERTS=/${recipeAuthorities}\n`);
 }
 
 function readCertificates(text: string, index: number): readonly string[] {

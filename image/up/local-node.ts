@@ -1,5 +1,5 @@
 /** One node of a local cluster: a private host that runs the helper, containerd, HAProxy and the agent. */
-import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import {
   killInside,
@@ -7,6 +7,7 @@ import {
   runScript,
   startPrivateHost,
 } from '../../runtime/base/private-host/private-host.ts';
+import { recipeAuthorities } from '../root/certificates.ts';
 import { proxyEnvironment, unitEnvironment } from './agent-environment.ts';
 import {
   addresses,
@@ -90,7 +91,9 @@ export class LocalNode {
     const ofAgent = {
       ...proxy,
       ...unitEnvironment(),
-      NODE_EXTRA_CA_CERTS: '/etc/ssl/certs/ca-certificates.crt',
+      ...(existsSync(path.join(system, recipeAuthorities)) && {
+        NODE_EXTRA_CA_CERTS: `/${recipeAuthorities}`,
+      }),
     };
     for (const name of Object.keys(commands) as ProgramName[]) {
       const program = new SupervisedProgram(path.join(logs, `${this.name}-${name}.log`), (log) =>

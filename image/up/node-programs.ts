@@ -14,13 +14,14 @@ import { fetchPackages, packageFile } from '../packages/fetch.ts';
 import type { Package } from '../packages/package.ts';
 import { resolvePackages } from '../packages/resolve.ts';
 import { run } from '../process/run.ts';
+import { placePublicAuthorities } from '../root/certificates.ts';
 import { addLibraries } from '../root/libraries.ts';
 import { placeNativePrograms } from '../root/native-programs.ts';
 import { placeCopy } from '../root/place.ts';
 import { hostArchitecture } from '../tools/tools.ts';
 
 export interface NodePrograms extends NativePrograms {
-  /** A directory in the cache with Debian's programs and their libraries, in `usr/`. */
+  /** A directory in the cache with Debian's programs and their libraries, and the public authorities. */
   readonly debian: string;
 }
 
@@ -37,6 +38,8 @@ const filesOf: Readonly<Record<string, readonly string[]>> = {
   nftables: ['usr/sbin/nft'],
   'wireguard-tools': ['usr/bin/wg'],
   haproxy: ['usr/sbin/haproxy'],
+  // Its files become one bundle.
+  'ca-certificates': [],
   // For machines whose kernel has no WireGuard
   'wireguard-go': ['usr/bin/wireguard-go'],
   slirp4netns: ['usr/bin/slirp4netns'],
@@ -112,5 +115,6 @@ async function unpack(cache: Cache, output: string): Promise<void> {
     .flat()
     .flatMap((name) => (name.includes('*') ? globSync(name, { cwd: work.directory }) : [name]));
   for (const name of files) await placeCopy(output, name, path.join(work.directory, name));
+  await placePublicAuthorities(output, work.directory);
   await addLibraries(output, files, [work.directory], hostArchitecture);
 }

@@ -28,7 +28,6 @@ export interface SystemOptions {
 
 const imageFiles = path.join(import.meta.dirname, '../root/files');
 const engineSettings = 'usr/lib/trivet/containerd.toml';
-const authorities = 'etc/ssl/certs/ca-certificates.crt';
 
 export async function placeNodeSystem(system: string, options: SystemOptions): Promise<void> {
   const { cache, image } = options;
@@ -47,8 +46,6 @@ export async function placeNodeSystem(system: string, options: SystemOptions): P
   for (const file of ['etc/passwd', 'etc/group', 'etc/hosts', 'usr/lib/trivet/run-engine'])
     await placeCopy(system, file, path.join(imageFiles, file));
   await placeText(system, 'etc/os-release', image.osRelease);
-  // Nodes trust the same authorities as this machine, because they use its network and its proxy.
-  await placeText(system, authorities, await readFile(`/${authorities}`).catch(() => ''));
   await addCertificates(system, image.certificates);
   for (const { path: file, content, mode } of image.settings)
     if (file.startsWith('/usr/lib/trivet/')) await placeText(system, file, content, mode);
