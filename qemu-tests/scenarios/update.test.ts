@@ -1,9 +1,9 @@
 /**
  * The scenario of `npm test`: three machines boot from a built image, form a cluster, and are updated.
- * Emulation is slow, so each machine boots only twice, runs no containers, and reads the update from a disk.
+ * Emulation is slow, so each machine boots only twice, and reads the update from a disk. The new version
+ * brings an application.
  * `self-update.long.test.ts` updates one machine after the other, under load.
  */
-import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
 import { askInfo, putKey, waitForHa } from '../../image/qemu/lab/observe.ts';
@@ -12,6 +12,7 @@ import { waitUntil } from '../../image/qemu/lab/wait.ts';
 import type { BootImage } from '../../image/qemu/machine/image.ts';
 import type { Machine } from '../../image/qemu/machine/machine.ts';
 import type { SystemStatus } from '../../runtime/admin/protocol.ts';
+import { findPages } from '../demo/page.ts';
 import { untilRestartOrRefusal } from '../rollback/subject.ts';
 import { buildRecipe, readBuildReport } from '../trivet-command.ts';
 import {
@@ -30,6 +31,7 @@ const image = await stageImage(recipe);
 const updateDisk = await buildUpdateDisk(stageDirectory(t));
 // The first boot skips the firmware. The second one needs it, because the boot loader chooses the slot.
 const lab = stageLab(t, withoutApiAtDirectBoot(image), { direct: true });
+const gateway = await lab.addGateway(3);
 const add = (): Promise<Machine> => lab.addMachine({ endsAtRestart: true, hasHotPlugSlot: true });
 const machines = [await add(), await add(), await add()] as const;
 let ids: readonly string[] = [];
@@ -41,10 +43,8 @@ function withoutApiAtDirectBoot({ direct, ...image }: BootImage): BootImage {
 }
 
 async function buildUpdateDisk(directory: string): Promise<string> {
-  const newer = path.join(directory, 'newer.yaml');
-  writeFileSync(newer, `extends: ${path.resolve(recipe)}\nversion: "2"\n`);
   const outputDirectory = path.join(directory, 'out');
-  await buildRecipe(newer, { outputDirectory, quiet: true });
+  await buildRecipe('qemu-tests/scenarios/testing/small-2.yaml', { outputDirectory, quiet: true });
   const disk = path.join(directory, 'update.raw');
   await makeUpdateDisk(path.join(outputDirectory, readBuildReport(outputDirectory).files.update), disk);
   return disk;
@@ -100,5 +100,18 @@ await t.test('the new version passes its trial, and keeps the data', { skip: !t.
     t.has(await waitForGoodSystem(machine), { version: '2', slot: 'b', other: { state: 'good' } });
     t.ok(machine.console.lines.some((line) => line.includes('Version 2 in slot b is on trial')));
     await t.resolves(waitForConsole(machine, /the Kubernetes API listens/, formingLimitSeconds));
+  }
+});
+
+await t.test('its container serves a page on every machine', { skip: !t.passing() }, async (t) => {
+  for (const { name, port } of await findPages(gateway, machines)) {
+    const limit = {
+      what: `${name} serves the page`,
+      limitSeconds: formingLimitSeconds,
+      pauseMilliseconds: 2_000,
+    };
+    const visit = async () =>
+      (await fetch(`http://127.0.0.1:${port}/`, { signal: AbortSignal.timeout(10_000) })).text();
+    t.equal(await waitUntil(limit, visit), 'version 2');
   }
 });

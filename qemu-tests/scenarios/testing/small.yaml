@@ -3,7 +3,6 @@
 extends: ../../../recipes/cloud-x86_64.yaml
 name: small
 version: "1"
-node: { containers: off }
 # Three emulated machines start at once.
 update: { healthSeconds: 1200 }
 agent:
