@@ -1,6 +1,6 @@
 /**
- * Makes the initrd from a shell script, busybox, dmsetup and kernel modules. An image with an encrypted data
- * partition gets a second script.
+ * Makes the initrd from shell scripts, busybox, dmsetup and kernel modules. An image with an encrypted data
+ * partition gets a further script.
  */
 import { lstat, readFile, readlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -29,6 +29,7 @@ const applets = [
   'mkdir',
   'mount',
   'od',
+  'readlink',
   'switch_root',
   'timeout',
   'tr',
@@ -61,6 +62,9 @@ export interface InitrdOptions {
 /** @returns the path of the compressed archive in the cache. */
 export async function buildInitrd(options: InitrdOptions): Promise<string> {
   const scripts = { init: await readFile(options.init?.script ?? new URL('init', sources), 'utf8') };
+  if (options.init === undefined) {
+    Object.assign(scripts, { 'etc/boot-disk': await readFile(new URL('boot-disk', sources), 'utf8') });
+  }
   if (options.encryptsData) {
     Object.assign(scripts, { 'etc/encrypted-data': await readFile(encryptedSource, 'utf8') });
   }

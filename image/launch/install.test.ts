@@ -50,11 +50,7 @@ t.test(title, longOnly, async (t) => {
   const options = { checkout, version, architecture: hostArchitecture, cache: openCache() };
   const own = createHash('sha256').update(readFileSync((await buildExecutable(options)).file));
   t.equal(records.get('/usr/bin/trivet')?.sha256, own.digest('hex'));
-  const dropIn = 'dev-disk-by\\x2dpartlabel-data.device.d/trivet.conf';
-  t.ok(
-    records.has(`/usr/lib/systemd/system/${dropIn}`),
-    'the image contains the drop-in file, although npm cannot pack a path with a backslash',
-  );
+  t.ok(records.has('/usr/lib/systemd/system/dev-trivet-data.device.d/trivet.conf'));
   t.same(
     readdirSync(installed, { recursive: true, encoding: 'utf8' }),
     files,

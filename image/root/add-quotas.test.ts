@@ -11,7 +11,7 @@ const run = (program: string, ...words: string[]) =>
 
 function getsQuotas(files: Readonly<Record<string, string>>): boolean {
   const root = mkdtempSync(`${directory}/`);
-  const disk = 'dev/disk/by-partlabel/data';
+  const disk = 'dev/trivet/data';
   for (const [name, text] of Object.entries({ [disk]: '', 'run/trivet-slot': 'a\n', ...files })) {
     mkdirSync(path.dirname(`${root}/${name}`), { recursive: true });
     writeFileSync(`${root}/${name}`, text, { mode: 0o755 });

@@ -37,9 +37,6 @@ const unitDirectories: Readonly<Record<string, string>> = {
   'resolved.conf.d': 'usr/lib/systemd/resolved.conf.d',
   'timesyncd.conf.d': 'usr/lib/systemd/timesyncd.conf.d',
   'system.conf.d': 'usr/lib/systemd/system.conf.d',
-  // npm cannot pack a file whose path has a backslash, so the directory has a different name in this
-  // repository.
-  'data-partition.device.d': 'usr/lib/systemd/system/dev-disk-by\\x2dpartlabel-data.device.d',
 };
 
 /** Directories of this project whose files go into the image. `target` is the directory in the image. */

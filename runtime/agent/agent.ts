@@ -21,6 +21,7 @@ import { createLog, isWarning, type Log } from '../base/logging/log.ts';
 import { messageOf } from '../base/message-of.ts';
 import { isComplete } from '../config/layers.ts';
 import { type ConfigPaths, type LoadedConfig, loadConfig } from '../config/load.ts';
+import { explainOtherSystems } from '../machine/disks/other-systems.ts';
 import type { Saving } from '../machine/journal/save-regularly.ts';
 import { recordOperator } from './administration/audit-log.ts';
 import { ConfigReporter } from './administration/config-report.ts';
@@ -126,6 +127,7 @@ class Running {
       warnings: () => [
         ...config.warnings(),
         ...explainRestart(this.#loaded.config.dataDirectory),
+        ...explainOtherSystems(),
         ...this.#syslogWarnings(),
       ],
     });

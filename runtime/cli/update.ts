@@ -10,13 +10,7 @@ import type { RolloutAnswer, SystemStatus } from '../admin/protocol.ts';
 import { askAgent, askContainers } from '../machine/updates/ask-agent.ts';
 import { updateBootLoader } from '../machine/updates/boot-loader/update-loader.ts';
 import { confirmUpdate } from '../machine/updates/confirm.ts';
-import {
-  type DevicePaths,
-  devicePaths,
-  type ImageFacts,
-  readDevice,
-  readImageFacts,
-} from '../machine/updates/device.ts';
+import { type DevicePaths, type ImageFacts, readDevice, readImageFacts } from '../machine/updates/device.ts';
 import { updatePartitionName } from '../machine/updates/format.ts';
 import { type InstallOutcome, installUpdate } from '../machine/updates/install.ts';
 import { countNetworkDevices, noteBefore, noteOutcome } from '../machine/updates/notes.ts';
@@ -63,7 +57,7 @@ export async function updateCommand(
   const socket = typeof options.agent === 'string' ? options.agent : ownSocket;
   switch (operation) {
     case 'install': {
-      const name = file ?? `${devicePaths.partitions}/${updatePartitionName}`;
+      const name = file ?? `/dev/disk/by-partlabel/${updatePartitionName}`;
       const isNew = await install({ place: name, name, retry: options.retry, tell }, socket);
       if (isNew && options.restart) restart(tell);
       return;

@@ -43,6 +43,13 @@ export function listAllDisks(root = '/'): readonly AnyDisk[] {
   }));
 }
 
+/** Returns the names of the disks with a Trivet system. Reads only sysfs, so it needs no privileges. */
+export function listSystemDisks(root = '/'): readonly string[] {
+  return findDisks(root)
+    .filter((directory) => labelsOf(directory).includes('root-a'))
+    .map((directory) => path.basename(directory));
+}
+
 /** Returns directories of sysfs. Leaves out virtual and read-only devices. */
 function findDisks(root: string): readonly string[] {
   return readdirSync(path.join(root, 'sys/block'))
@@ -70,8 +77,8 @@ function readDisk(root: string, directory: string): Disk {
 
 function reservationOf(root: string, directory: string): AnyDisk['reservedFor'] {
   const name = path.basename(directory);
-  const partitions = readdirSync(directory).filter((entry) => entry.startsWith(name));
-  const labels = partitions.map((one) => /^PARTNAME=(.*)$/m.exec(read(directory, `${one}/uevent`))?.[1]);
+  const partitions = partitionsOf(directory);
+  const labels = labelsOf(directory);
   const hasConfig = configLabels
     .map((label) => path.join(root, 'dev/disk/by-label', label))
     .some((link) => existsSync(link) && [name, ...partitions].includes(path.basename(realpathSync(link))));
@@ -79,6 +86,16 @@ function reservationOf(root: string, directory: string): AnyDisk['reservedFor'] 
   const isMedium =
     hasConfig || labels.includes(updatePartitionName) || isInstaller(path.join(root, 'dev', name));
   return isMedium ? 'medium' : null;
+}
+
+function partitionsOf(directory: string): readonly string[] {
+  return readdirSync(directory).filter((entry) => entry.startsWith(path.basename(directory)));
+}
+
+function labelsOf(directory: string): readonly string[] {
+  return partitionsOf(directory).flatMap(
+    (one) => /^PARTNAME=(.*)$/m.exec(read(directory, `${one}/uevent`))?.[1] ?? [],
+  );
 }
 
 function kindsOf(directory: string): readonly DiskKind[] {

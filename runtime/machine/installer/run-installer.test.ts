@@ -72,7 +72,10 @@ t.test('runInstaller does not finish a disk that loses data, and tries it again'
   t.match(await boot({ tell }), /FAILED .* does not return what was written.*halt$/s);
   t.match(await boot(), /unfinished installation.*\nINSTALLED.*restart$/s);
   const bytes = readFileSync(disk.file);
-  t.strictSame(decodeTable(bytes), manifest.table);
+  const [esp, ...slots] = decodeTable(bytes).partitions;
+  const { guid } = manifest.table.partitions[0]!;
+  t.not(esp?.guid, guid, 'the boot partition has a GUID of its own');
+  t.strictSame([{ ...esp, guid }, ...slots], manifest.table.partitions);
   t.equal(bytes.indexOf(root), 2 * mebibyte);
   t.notOk(isUnfinished(disk.file));
   damage(1024 + 128 + 56);

@@ -64,7 +64,7 @@ async function install(host: InstallerHost, manifest: InstallerManifest, disk: F
   if (sources === null) return refuse(host, damaged);
   host.tell(`Installing on ${disk.file}`);
   try {
-    await writeSystem({ ...manifest, disk, sources, tell: host.tell });
+    await writeSystem({ ...manifest, table: withOwnGuids(manifest.table), disk, sources, tell: host.tell });
   } catch (error) {
     host.tell(
       `FAILED on ${disk.file}: ${messageOf(error)}. Restart to try again. If that fails, replace the disk or the stick.`,
@@ -100,4 +100,12 @@ async function prepareSources(
 function refuse({ tell }: InstallerHost, reason: string): false {
   tell(`NOT INSTALLED. Nothing was written.\n${reason}`);
   return false;
+}
+
+/** The firmware finds the boot partition by its GUID, and must not take a stick with the same image for it. */
+function withOwnGuids({ partitions }: InstallerManifest['table']): InstallerManifest['table'] {
+  return {
+    diskGuid: crypto.randomUUID(),
+    partitions: partitions.map((one) => (one.name === 'esp' ? { ...one, guid: crypto.randomUUID() } : one)),
+  };
 }

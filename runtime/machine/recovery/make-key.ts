@@ -22,7 +22,7 @@ export interface RecoveryPaths {
 }
 
 export const recoveryPaths: RecoveryPaths = {
-  partition: '/dev/disk/by-partlabel/data',
+  partition: '/dev/trivet/data',
   operators: '/usr/lib/trivet/recovery-operators.json',
   mark: '/var/lib/trivet-recovery-key',
 };

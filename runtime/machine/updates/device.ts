@@ -36,7 +36,7 @@ export interface DevicePaths {
   /** The command line with which the running kernel was started. */
   readonly kernelCommandLine: string;
   readonly bootPartition: string;
-  /** A directory with one entry per partition name. */
+  /** A directory with an entry for each partition of the boot disk, by its name. */
   readonly partitions: string;
   readonly efiVariables: string;
   /** The number of starts since power-on, which the firmware of a Raspberry Pi 5 reports. */
@@ -63,7 +63,7 @@ export const devicePaths: DevicePaths = {
   slot: '/run/trivet-slot',
   kernelCommandLine: '/proc/cmdline',
   bootPartition: '/efi',
-  partitions: '/dev/disk/by-partlabel',
+  partitions: '/dev/trivet',
   efiVariables: '/sys/firmware/efi/efivars',
   bootCount: '/sys/firmware/devicetree/base/chosen/bootloader/count',
   networkDevices: '/sys/class/net',
@@ -146,7 +146,7 @@ function readSlot(paths: DevicePaths): Slot {
   );
 }
 
-/** The partition's path, such as `/dev/disk/by-partlabel/root-b`. */
+/** The partition's path, such as `/dev/trivet/root-b`. */
 export function partitionFile(device: Device, name: string): string {
   return path.join(device.paths.partitions, name);
 }
