@@ -1,4 +1,5 @@
 #!/usr/bin/env node
+import { setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net';
 /**
  * The command line of a device. `cli/commands/` describes its commands. Large modules are loaded only for the
  * commands that need them, because `trivet status` must answer quickly on a small machine.
@@ -47,5 +48,8 @@ function fail(error: unknown): void {
   process.exitCode = exitCodeOf(error);
 }
 
+// Connections outside of `base/http/`, such as `--server NAME` and syslog, leave the choice of an address to
+// Node. Its default gives up on each address before a slow link can answer.
+setDefaultAutoSelectFamilyAttemptTimeout(2_500);
 tolerateMissingReader();
 main().catch(fail);

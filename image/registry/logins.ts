@@ -25,14 +25,17 @@ const configSchema = z.object({
 const helperAnswer = z.object({ Username: z.string(), Secret: z.string() });
 /** The name under which Docker saves the login for Docker Hub. */
 const hubServer = 'https://index.docker.io/v1/';
+/** GitLab's jobs get the content of Docker's `config.json` in this variable. */
+const configVariable = 'DOCKER_AUTH_CONFIG';
 /** A helper may ask the user to unlock a keyring. */
 const helperMilliseconds = 120_000;
 
 /** @throws BuildError whose message quotes neither a file nor a helper's output */
 export async function findLogin(image: ImageName, environment: NodeJS.ProcessEnv): Promise<Login | null> {
   const server = image.host === 'docker.io' ? hubServer : image.host;
-  for (const file of loginFiles(environment)) {
-    const { auths, credsStore, credHelpers } = await readConfig(file);
+  for (const file of [configVariable, ...loginFiles(environment)]) {
+    const { auths, credsStore, credHelpers } =
+      file === configVariable ? readVariable(environment) : await readConfig(file);
     const helper = credHelpers?.[server] ?? credHelpers?.[image.host] ?? credsStore;
     const [saved] = Object.entries(auths ?? {})
       .filter(([key]) => `${image.host}/${image.repository}/`.startsWith(`${scopeOf(key)}/`))
@@ -55,6 +58,17 @@ function loginFiles(environment: NodeJS.ProcessEnv): readonly string[] {
     environment.HELM_REGISTRY_CONFIG ||
       below(environment.HELM_CONFIG_HOME || below(settings, 'helm'), 'registry/config.json'),
   ].flatMap((file) => file || []);
+}
+
+function readVariable(environment: NodeJS.ProcessEnv): z.infer<typeof configSchema> {
+  try {
+    return configSchema.parse(JSON.parse(environment[configVariable]?.trim() || '{}'));
+  } catch {
+    throw new BuildError(
+      'registry',
+      `${configVariable} must hold the JSON of Docker’s config.json: correct or unset it.`,
+    );
+  }
 }
 
 async function readConfig(file: string): Promise<z.infer<typeof configSchema>> {

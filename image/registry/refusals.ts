@@ -1,16 +1,8 @@
 /** Explains failed requests. No message quotes a server or a proxy, because they may repeat a credential. */
-import { RegistryError, StatusError } from '../../runtime/kubernetes/node/registries/errors.ts';
+
+import { codeOf, reasonOf, remedyOf, StatusError } from '../../runtime/base/http/http-error.ts';
+import { RegistryError } from '../../runtime/kubernetes/node/registries/errors.ts';
 import { BuildError } from '../build-error.ts';
-
-const maxWaitSeconds = 30;
-
-/** Returns the pause before another attempt; null if that would not help. */
-export function retrySeconds(error: unknown, attempt: number): number | null {
-  if (!(error instanceof StatusError))
-    return ['ECONNRESET', 'EPIPE', 'EAI_AGAIN'].includes(codeOf(error)) ? attempt : null;
-  const seconds = error.waitSeconds ?? attempt;
-  return (error.status === 429 || error.status >= 500) && seconds <= maxWaitSeconds ? seconds : null;
-}
 
 export function isPlainHttp(error: unknown): boolean {
   return /^(EPROTO|ERR_SSL_(WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG))$/.test(codeOf(error));
@@ -36,21 +28,21 @@ export function explainFailure(error: unknown, attempt: Attempt): unknown {
     );
   const advice = isPlainHttp(error)
     ? `if it has no TLS, add to the recipe: registries: [{ host: "${host}", plainHttp: true }]`
-    : /CERT|UNABLE_TO_VERIFY/.test(code)
-      ? `check its certificate, or add its authority to the recipe: registries: [{ host: "${host}", ca: FILE }]`
-      : 'check the name, the network and HTTPS_PROXY, or build with --offline';
-  return new BuildError('registry', `the connection to ${host} fails (${code}): ${advice}.`);
+    : remedyOf(error, {
+        authority: `check its certificate, or add its authority to the recipe: registries: [{ host: "${host}", ca: FILE }]`,
+        otherwise: 'check the name, the network and HTTPS_PROXY, or build with --offline',
+      });
+  return new BuildError('registry', `the connection to ${host} fails (${reasonOf(error)}): ${advice}.`);
 }
 
-function describeStatus({ status, waitSeconds }: StatusError, { host, hasLogin, missing }: Attempt): string {
+function describeStatus(
+  { status, waitMilliseconds }: StatusError,
+  { host, hasLogin, missing }: Attempt,
+): string {
   if (status === 404) return `${host} ${missing}.`;
   if (status === 401 || status === 403)
     return `${host} ${hasLogin ? 'refuses your login' : 'needs a login'}, or has no such repository: check the name, and run "docker login ${host}".`;
   if (status !== 429) return `${host} answers with the status ${status}: check the name, or try again later.`;
-  const when = waitSeconds === null ? 'later' : `in ${waitSeconds} seconds`;
+  const when = waitMilliseconds === null ? 'later' : `in ${Math.ceil(waitMilliseconds / 1000)} seconds`;
   return `the rate limit of ${host} is reached: try again ${when}${hasLogin ? '' : `, or run "docker login ${host}"`}. Finished downloads stay in the cache.`;
-}
-
-function codeOf(error: unknown): string {
-  return (error as NodeJS.ErrnoException).code ?? '';
 }

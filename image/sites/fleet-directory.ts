@@ -6,6 +6,7 @@ import { createPrivateKey } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
+import { readAwsProfile } from '../../runtime/cli/aws-profile.ts';
 import { operatorDirectory, operatorKeyFile } from '../../runtime/cluster/operator/operator-key.ts';
 import { Bucket, locationSchema } from '../../runtime/components/fleet/bucket/bucket.ts';
 import {
@@ -91,6 +92,7 @@ export async function readReportsKey(directory: string): Promise<ReaderKey> {
 
 /**
  * Uses the operator's credential. For a plain web server, the two variables are the user and the password.
+ * Such a server never gets a profile's key, because it would learn the secret.
  */
 export function openBucket({ bucket }: Pick<Fleet, 'bucket'>, environment = process.env): Bucket {
   const [id, secret, token] = ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'AWS_SESSION_TOKEN'].map(
@@ -98,8 +100,10 @@ export function openBucket({ bucket }: Pick<Fleet, 'bucket'>, environment = proc
   );
   if (id && secret && /^[ -~]+$/.test(id + token)) return new Bucket(bucket, { id, secret, token });
   if (!id && !secret && !bucket.address.startsWith('s3:')) return new Bucket(bucket, null);
+  const profile = id || secret ? null : readAwsProfile(environment);
+  if (profile !== null) return new Bucket(bucket, profile);
   throw new BuildError(
     'usage',
-    `Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to your key for ${bucket.address}.`,
+    `Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to your key for ${bucket.address}. For S3, AWS_PROFILE works too.`,
   );
 }

@@ -5,7 +5,7 @@ import { isIP, type Socket } from 'node:net';
 import tls from 'node:tls';
 import { type Address, dial } from './dial.ts';
 import { HttpError, reasonOf, StatusError } from './http-error.ts';
-import { secureContextFor, type Trust } from './trust.ts';
+import { type Trust, withTrust } from './trust.ts';
 import { hostOf, loginHeader, portOf } from './url-parts.ts';
 
 export interface Route {
@@ -15,12 +15,19 @@ export interface Route {
 }
 
 /** For an `http:` URL with a proxy, the connection ends at the proxy. */
-export async function connect(url: URL, route: Route, signal: AbortSignal): Promise<Socket> {
-  const { proxy, trust, address = { host: hostOf(url), port: portOf(url) } } = route;
-  const secureContext = url.protocol === 'https:' ? secureContextFor(trust) : null;
-  const socket = await (proxy === null ? dial(address, signal) : passProxy(proxy, url, signal));
-  if (secureContext === null) return socket;
-  const host = hostOf(url);
+export function connect(url: URL, route: Route, signal: AbortSignal): Promise<Socket> {
+  const { proxy, trust = {}, address = { host: hostOf(url), port: portOf(url) } } = route;
+  const open = () => (proxy === null ? dial(address, signal) : passProxy(proxy, url, signal));
+  if (url.protocol === 'http:') return open();
+  return withTrust(trust, async (context) => startTls(await open(), hostOf(url), context, signal));
+}
+
+async function startTls(
+  socket: Socket,
+  host: string,
+  secureContext: tls.SecureContext,
+  signal: AbortSignal,
+): Promise<Socket> {
   // TLS does not allow IP addresses as server names.
   const secure = tls.connect({ socket, secureContext, host, servername: isIP(host) ? '' : host });
   secure.on('error', () => {});

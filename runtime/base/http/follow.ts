@@ -7,6 +7,8 @@ import { loginHeader } from './url-parts.ts';
 export interface FollowOptions extends SendOptions {
   /** Allows redirects from `https:` to `http:`. Only for content that a signature protects. */
   readonly mayLeaveTls?: boolean;
+  /** Lets a message name the server that has failed. */
+  readonly onRedirect?: (next: URL) => void;
 }
 
 export interface Answer {
@@ -38,6 +40,7 @@ export async function follow(first: URL, options: FollowOptions = {}): Promise<A
     if (!options.mayLeaveTls && !isAsSafe(next, first))
       throw new HttpError('BAD_REDIRECT', 'it redirects to an address without TLS');
     url = next;
+    options.onRedirect?.(url);
   }
   throw new HttpError('BAD_REDIRECT', 'its redirects lead to no file');
 }

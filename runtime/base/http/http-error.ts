@@ -20,9 +20,9 @@ export class StatusError extends Error {
   /** From `Retry-After`. */
   readonly waitMilliseconds: number | null;
 
-  constructor({ statusCode = 0, headers }: IncomingMessage) {
-    super(`${statusCode} ${STATUS_CODES[statusCode] ?? ''}`.trim());
-    this.status = statusCode;
+  constructor({ statusCode = 0, headers }: IncomingMessage, status = statusCode) {
+    super(`${status} ${STATUS_CODES[status] ?? ''}`.trim());
+    this.status = status;
     this.waitMilliseconds = retryAfterMilliseconds(headers);
   }
 }
@@ -49,8 +49,9 @@ export interface Remedies {
 export function remedyOf(error: unknown, { authority, otherwise }: Remedies): string {
   const code = codeOf(error);
   if (code === 'BAD_PROXY') return 'set it to http://HOST:PORT, or name the server in NO_PROXY';
-  if (code === 'PROXY_FAILED') return 'check the address, user and password of the proxy, and its rules';
-  if (/^CERT_(HAS_EXPIRED|NOT_YET_VALID)$/.test(code)) return 'check the clock, and the server’s certificate';
+  if (code === 'PROXY_FAILED') return 'check the machine’s proxy, with its user and password';
+  if (/^CERT_(HAS_EXPIRED|NOT_YET_VALID)$/.test(code))
+    return 'check this machine’s clock and the dates of the server’s certificate';
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return 'use a name that the server’s certificate has';
   return /CERT|UNABLE_TO_VERIFY/.test(code) ? authority : otherwise;
 }

@@ -1,7 +1,6 @@
 /** Sends one request, and enforces its time limits until the last byte of the answer. */
 import http, { type ClientRequestArgs, type IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
-import { version } from '../version.ts';
 import { connect } from './connect.ts';
 import type { Address } from './dial.ts';
 import { codeOf, HttpError } from './http-error.ts';
@@ -30,7 +29,7 @@ export interface SendOptions {
 }
 
 /** Firewalls of web servers refuse clients without a name. Hashes cover files as they are stored. */
-const commonHeaders = { 'user-agent': `trivet/${version}`, 'accept-encoding': 'identity' };
+const commonHeaders = { 'user-agent': 'trivet', 'accept-encoding': 'identity' };
 
 interface Opening extends ClientRequestArgs {
   /** Equal for requests that may share a connection. */

@@ -1,5 +1,6 @@
 /** Decides which certificate authorities a connection trusts. */
 import { createSecureContext, getCACertificates, type SecureContext } from 'node:tls';
+import { codeOf } from './http-error.ts';
 
 /** Both fields are PEM. An empty text counts as a missing field. */
 export interface Trust {
@@ -11,18 +12,36 @@ export interface Trust {
 
 /** Parsing all public authorities is slow, so contexts are shared. Unused ones are garbage. */
 const contexts = new Map<string, WeakRef<SecureContext>>();
+let usesSystemStore = false;
 
-export function secureContextFor({ also = '', only = '' }: Trust = {}): SecureContext {
-  if (only !== '') return createSecureContext({ ca: only });
-  for (const [key, known] of contexts) if (known.deref() === undefined) contexts.delete(key);
-  const context = contexts.get(also)?.deref() ?? createSecureContext({ ca: trustedAuthorities(also) });
-  contexts.set(also, new WeakRef(context));
-  return context;
+/**
+ * Runs a TLS handshake. The operating system's store costs several megabytes, and mostly repeats Node's list.
+ * So it is loaded only when an authority is unknown, and `handshake` then runs again.
+ */
+export async function withTrust<T>(
+  { also = '', only = '' }: Trust,
+  handshake: (context: SecureContext) => Promise<T>,
+): Promise<T> {
+  if (only !== '') return handshake(createSecureContext({ ca: only }));
+  if (!usesSystemStore) {
+    try {
+      return await handshake(contextFor(also, false));
+    } catch (error) {
+      if (!/SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)/.test(codeOf(error))) throw error;
+    }
+  }
+  const result = await handshake(contextFor(also, true));
+  usesSystemStore = true;
+  return result;
 }
 
-/** Returns Node's list with `NODE_EXTRA_CA_CERTS`, the operating system's store, and `also`. */
-export function trustedAuthorities(also = ''): string[] {
-  const all = [...getCACertificates('default'), ...getCACertificates('system'), also].filter(Boolean);
-  // The lists break the lines of the same certificate differently.
-  return [...new Map(all.map((pem) => [pem.replace(/\s/g, ''), pem])).values()];
+function contextFor(also: string, hasSystemStore: boolean): SecureContext {
+  // Without `ca`, a context uses Node's own store with `NODE_EXTRA_CA_CERTS`, and needs no copy of it.
+  if (also === '' && !hasSystemStore) return createSecureContext();
+  for (const [key, known] of contexts) if (known.deref() === undefined) contexts.delete(key);
+  const key = `${hasSystemStore} ${also}`;
+  const ca = [...getCACertificates(), ...(hasSystemStore ? getCACertificates('system') : []), also];
+  const context = contexts.get(key)?.deref() ?? createSecureContext({ ca: ca.filter(Boolean) });
+  contexts.set(key, new WeakRef(context));
+  return context;
 }

@@ -8,6 +8,7 @@ import { openAsOperator } from '../../cluster/backup/operator-copies.ts';
 import { type Repository, repositorySchema } from '../../cluster/backup/repository.ts';
 import { operatorDirectory, readOperatorKey } from '../../cluster/operator/operator-key.ts';
 import { parseDisk, validateRepository } from '../../config/addons/backup.ts';
+import { readAwsProfile } from '../aws-profile.ts';
 import type { Input } from '../words/command.ts';
 import { CommandError, usageError } from '../words/command-error.ts';
 import { noLimit } from './connection.ts';
@@ -25,9 +26,14 @@ export function repositoryOf(input: Input, environment = process.env): Repositor
   if (disk !== null) return repositorySchema.parse({ address: `:${disk.directory}`, password });
   const problem = validateRepository(from);
   if (problem !== null) throw usageError(`--from ${problem}.`);
+  // The key goes to the node, so the default profile is not used unasked.
+  const profile =
+    environment.AWS_PROFILE && !environment.AWS_ACCESS_KEY_ID ? readAwsProfile(environment) : null;
+  if (profile?.token)
+    throw usageError('The key of AWS_PROFILE is temporary: use a profile with a lasting key for backups.');
   const {
-    AWS_ACCESS_KEY_ID: accessKeyId,
-    AWS_SECRET_ACCESS_KEY: secretAccessKey,
+    AWS_ACCESS_KEY_ID: accessKeyId = profile?.id,
+    AWS_SECRET_ACCESS_KEY: secretAccessKey = profile?.secret,
     AWS_DEFAULT_REGION: region,
   } = environment;
   if (!accessKeyId || !secretAccessKey)

@@ -1,11 +1,10 @@
 /** Sends one message to one receiver, and explains a failure without showing a credential. */
-import { once } from 'node:events';
-import http from 'node:http';
-import https from 'node:https';
 import { unescape as decode } from 'node:querystring';
 import { getCACertificates } from 'node:tls';
+import { HttpError } from '../../base/http/http-error.ts';
+import { send as sendHttp } from '../../base/http/send.ts';
+import { basicLogin, hostOf } from '../../base/http/url-parts.ts';
 import { within } from '../../base/within.ts';
-import { agentForUrl } from '../../kubernetes/apiserver/outgoing/proxy-agent.ts';
 import type { AlertSettings } from './alert.ts';
 import {
   type Notification,
@@ -43,29 +42,16 @@ async function sendRequest(
   const url = new URL(receiver.url);
   const [pathname, body] = requestFor(receiver, notification);
   const [user, password] = [decode(url.username), decode(url.password)];
-  const authorization = user
-    ? `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`
-    : `Bearer ${password}`;
+  const authorization = user ? basicLogin(user, password) : `Bearer ${password}`;
   Object.assign(url, { pathname, username: '', password: '' });
-  const request = (url.protocol === 'https:' ? https : http).request(url, {
-    method: body === undefined ? 'GET' : 'POST',
-    headers: {
-      'user-agent': 'trivet',
-      'content-type': 'application/json',
-      ...(user || password ? { authorization } : {}),
-    },
-    agent: agentForUrl(url),
-    ...trustIn(ca),
+  const response = await sendHttp(url, {
+    headers: { 'content-type': 'application/json', ...(user || password ? { authorization } : {}) },
+    body: JSON.stringify(body),
+    trust: { also: ca },
+    limitMilliseconds,
   });
-  try {
-    request.on('error', () => {}).end(JSON.stringify(body));
-    const answer = await within(limitMilliseconds, once(request, 'response'));
-    if (answer === null) return 'no answer';
-    const { statusCode = 0 } = answer[0] as http.IncomingMessage;
-    return statusCode < 300 ? null : `HTTP status ${statusCode}`;
-  } finally {
-    request.destroy();
-  }
+  const { statusCode = 0 } = response.destroy();
+  return statusCode < 300 ? null : `HTTP status ${statusCode}`;
 }
 
 function requestFor(
@@ -99,7 +85,7 @@ async function sendMail(
   const { createTransport } = await import('nodemailer');
   const secure = url.protocol === 'smtps:';
   const transport = createTransport({
-    host: url.hostname.replace(/^\[|\]$/g, ''),
+    host: hostOf(url),
     port: Number(url.port) || (secure ? 465 : 587),
     secure,
     // A password never travels in clear text.
@@ -107,7 +93,7 @@ async function sendMail(
       requireTLS: true,
       auth: { user: decode(url.username), pass: decode(url.password) },
     }),
-    tls: trustIn(settings.ca),
+    tls: settings.ca === '' ? {} : { ca: [...getCACertificates(), settings.ca] },
     connectionTimeout: limitMilliseconds,
     socketTimeout: limitMilliseconds,
   });
@@ -125,12 +111,10 @@ async function sendMail(
   return isTest && result.rejected.length > 0 ? `EENVELOPE ${result.rejected.join(' ')}` : null;
 }
 
-function trustIn(ca: string): { ca?: string[] } {
-  return ca === '' ? {} : { ca: [...getCACertificates(), ca] };
-}
-
 /** Uses only codes, because a message may quote the URL, or the password of a proxy. */
-function reasonOf({ code, message, responseCode }: Error & { code?: string; responseCode?: number }): string {
+function reasonOf(error: Error & { code?: string; responseCode?: number }): string {
+  const { code, message, responseCode } = error;
+  if (error instanceof HttpError) return code === 'ETIMEDOUT' ? 'no answer' : message;
   const cause = /certificate/.test(message)
     ? 'CERT_NOT_ACCEPTED'
     : /\bE(CONN|HOST|NET)[A-Z]+/.exec(message)?.[0];
@@ -140,6 +124,7 @@ function reasonOf({ code, message, responseCode }: Error & { code?: string; resp
 }
 
 function remedyFor(reason: string): string {
+  if (/^(the |https?_)proxy/i.test(reason)) return 'the machine’s proxy';
   if (/CERT|VERIFY/.test(reason)) return 'the clock, and the setting ca';
   if (/EAUTH|status 40[13]/.test(reason)) return 'the user and the password';
   if (/ETLS/.test(reason)) return 'that the server offers TLS';

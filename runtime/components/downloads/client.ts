@@ -1,13 +1,10 @@
 /** Sends HTTP requests to the sources of updates and manifests, through the machine's proxy. */
 import http, { type IncomingMessage } from 'node:http';
-import https from 'node:https';
-import { agentForUrl } from '../../kubernetes/apiserver/outgoing/proxy-agent.ts';
+import { follow } from '../../base/http/follow.ts';
+import { codeOf } from '../../base/http/http-error.ts';
+import { readBody as readLimited } from '../../base/http/read-body.ts';
+import { basicLogin } from '../../base/http/url-parts.ts';
 import { connectionError, DownloadError, retryMillisecondsOf, showUrl } from './download-error.ts';
-
-const silenceMilliseconds = 60_000;
-const maxRedirects = 5;
-/** Firewalls of web servers refuse clients without a name. Hashes cover files as they are stored. */
-const commonHeaders = { 'user-agent': 'trivet', 'accept-encoding': 'identity' };
 
 export interface Server {
   /** The configured address. Only its origin gets the credentials. */
@@ -33,37 +30,22 @@ export interface Answer {
 
 /** Follows redirects, and resolves with an answer of any other status. Rejects with `DownloadError`. */
 export async function request(server: Server, asked: URL, options: RequestOptions): Promise<Answer> {
-  let url = asked;
-  for (let redirects = 0; redirects <= maxRedirects; redirects += 1) {
-    const response = await send(server, url, options).catch((error: Error) => {
-      throw connectionError(url, error);
-    });
-    const { statusCode: status = 0, headers } = response;
-    if (status < 300 || status > 399 || headers.location === undefined)
-      return { server, asked, url, status, response };
-    response.destroy();
-    const next = URL.parse(headers.location, url.href);
-    if (next === null || !/^https?:$/.test(next.protocol)) break;
-    url = next;
+  const login = asked.origin === server.url.origin ? server.credentials : null;
+  const headers = {
+    ...options.headers,
+    ...(login && { authorization: basicLogin(login.username, login.password) }),
+  };
+  let current = asked;
+  const onRedirect = (next: URL) => {
+    current = next;
+  };
+  try {
+    const { url, response } = await follow(asked, { ...options, headers, onRedirect, mayLeaveTls: true });
+    return { server, asked, url, status: response.statusCode ?? 0, response };
+  } catch (error) {
+    if (codeOf(error) !== 'BAD_REDIRECT') throw connectionError(current, error);
+    throw new DownloadError(`The redirects of ${showUrl(asked)} lead to no file: correct the URL.`);
   }
-  throw new DownloadError(`The redirects of ${showUrl(asked)} lead to no file: correct the URL.`);
-}
-
-function send(server: Server, url: URL, { headers, body }: RequestOptions): Promise<IncomingMessage> {
-  const credentials = url.origin === server.url.origin ? server.credentials : null;
-  return new Promise((resolve, reject) => {
-    const options = {
-      method: body === undefined ? 'GET' : 'POST',
-      headers: { ...commonHeaders, ...headers },
-      ...(credentials === null ? {} : { auth: `${credentials.username}:${credentials.password}` }),
-      agent: agentForUrl(url),
-      timeout: silenceMilliseconds,
-    };
-    const sent = (url.protocol === 'https:' ? https : http).request(url, options, resolve);
-    sent.on('timeout', () => sent.destroy(new Error('silent for a minute')));
-    sent.on('error', reject);
-    sent.end(body);
-  });
 }
 
 /** Resolves with null if the body is longer than `maxBytes`. Rejects with `DownloadError`. */
@@ -72,19 +54,9 @@ export async function readBody(
   maxBytes: number,
 ): Promise<Buffer | null> {
   try {
-    if (Number(response.headers['content-length']) > maxBytes) return null;
-    const pieces: Buffer[] = [];
-    let sizeBytes = 0;
-    for await (const piece of response as AsyncIterable<Buffer>) {
-      sizeBytes += piece.length;
-      if (sizeBytes > maxBytes) return null;
-      pieces.push(piece);
-    }
-    return Buffer.concat(pieces);
+    return await readLimited(response, maxBytes);
   } catch (error) {
-    throw connectionError(url, error as Error);
-  } finally {
-    response.destroy();
+    throw connectionError(url, error);
   }
 }
 
@@ -109,6 +81,6 @@ export function refuse({ server, asked, url, status, response }: Answer, loginAd
   const answer = `${status} ${http.STATUS_CODES[status] ?? ''}`.trim();
   return new DownloadError(
     `${showUrl(asked)} answers ${answer}: ${advice[status] ?? 'check the server'}.`,
-    retryMillisecondsOf(response.headers['retry-after'], response.headers.date),
+    retryMillisecondsOf(response.headers),
   );
 }

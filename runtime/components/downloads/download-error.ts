@@ -1,4 +1,7 @@
-/** Explains why a download has failed. No message has a password or a query. Pure. */
+/** Explains why a download has failed. No message has a password or a query. */
+import type { IncomingHttpHeaders } from 'node:http';
+import { reasonOf, remedyOf } from '../../base/http/http-error.ts';
+import { retryAfterMilliseconds } from '../../base/http/retry-after.ts';
 
 const maxRetrySeconds = 3_600;
 
@@ -20,15 +23,9 @@ export function requestedPause(error: unknown): number {
   return error instanceof Error ? requestedPause(error.cause) : 0;
 }
 
-/**
- * Reads the header `Retry-After` (RFC 9110, 10.2.3). A date is compared with the server's own `Date`, because
- * this machine's clock may be wrong.
- */
-export function retryMillisecondsOf(retryAfter = '', date = ''): number {
-  const seconds = /^\d+$/.test(retryAfter)
-    ? Number(retryAfter)
-    : (Date.parse(retryAfter) - Date.parse(date)) / 1_000;
-  return seconds > 0 ? Math.min(seconds, maxRetrySeconds) * 1_000 : 0;
+/** Returns the pause that the server asks for, up to an hour. */
+export function retryMillisecondsOf(headers: IncomingHttpHeaders): number {
+  return Math.min(retryAfterMilliseconds(headers) ?? 0, maxRetrySeconds * 1_000);
 }
 
 /** Leaves out the password and the query, which can contain a token. */
@@ -36,16 +33,15 @@ export function showUrl({ origin, pathname }: URL): string {
   return origin + pathname;
 }
 
-export function connectionError({ origin }: URL, error: NodeJS.ErrnoException): DownloadError {
-  // Prefer the code, and keep no cause, because the message of a proxy's error contains the proxy's password.
-  const reason = error.code ?? error.message;
-  return new DownloadError(`The connection to ${origin} fails (${reason}): ${adviceFor(reason)}.`);
-}
-
-function adviceFor(reason: string): string {
-  if (/CERT_(NOT_YET_VALID|HAS_EXPIRED)/.test(reason))
-    return 'check this machine’s clock and the dates of the server’s certificate';
-  if (/CERT|UNABLE_TO_VERIFY/.test(reason))
-    return 'check the server’s certificate, or add its authority to "certificates" in the recipe';
-  return reason.includes('PROXY') ? 'check the machine’s proxy' : 'check the URL and the network';
+/** @param whereToTrust where the user adds a private authority for this server */
+export function connectionError(
+  { origin }: URL,
+  error: unknown,
+  whereToTrust = '"certificates" in the recipe',
+): DownloadError {
+  const advice = remedyOf(error, {
+    authority: `check the server’s certificate, or add its authority to ${whereToTrust}`,
+    otherwise: 'check the URL and the network',
+  });
+  return new DownloadError(`The connection to ${origin} fails (${reasonOf(error)}): ${advice}.`);
 }

@@ -1,7 +1,7 @@
 /**
  * The proxy for requests to servers outside of the site. systemd passes the proxy's URL to the container
  * engine and to the agent in the usual environment variables, together with a list of servers that bypass the
- * proxy. The agent reads these variables in `kubernetes/apiserver/outgoing/proxy-agent.ts`. Pure.
+ * proxy. The agent reads these variables in `base/http/proxy.ts`. Pure.
  */
 import { isIP } from 'node:net';
 import * as z from 'zod';

@@ -1,10 +1,11 @@
 /** Sends one request to an ACME server, through the machine's proxy, and explains its failures. */
-import { once } from 'node:events';
-import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
-import https from 'node:https';
+import type { IncomingHttpHeaders } from 'node:http';
+import { remedyOf } from '../../../base/http/http-error.ts';
+import { readBody } from '../../../base/http/read-body.ts';
+import { retryAfterMilliseconds } from '../../../base/http/retry-after.ts';
+import { send as sendHttp } from '../../../base/http/send.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
-import { agentForUrl } from '../../../kubernetes/apiserver/outgoing/proxy-agent.ts';
 
 export class AcmeError extends Error {
   override readonly name = 'AcmeError';
@@ -35,37 +36,30 @@ export interface Connection {
 }
 
 const limitMilliseconds = 30_000;
-const maxCharacters = 256 * 1024;
+const maxBytes = 256 * 1024;
 
 /** Posts `body`, if there is one. Rejects with `AcmeError` if no answer arrives. */
 export async function send({ ca, signal }: Connection, url: string, body?: string): Promise<Answer> {
-  let timer: NodeJS.Timeout | undefined;
   try {
-    const request = https.request(url, {
-      method: body === undefined ? 'GET' : 'POST',
-      headers: { 'user-agent': 'trivet', 'content-type': 'application/jose+json' },
-      agent: agentForUrl(new URL(url)),
-      ca: ca || undefined,
+    if (!/^https:/i.test(url)) throw new Error('it names an address without TLS');
+    const headers = { 'content-type': 'application/jose+json' };
+    const response = await sendHttp(new URL(url), {
+      headers,
+      body,
+      trust: { only: ca },
       signal,
+      limitMilliseconds,
     });
-    timer = setTimeout(() => request.destroy(new Error('no answer in 30 seconds')), limitMilliseconds);
-    // An error after the headers also ends the loop below.
-    request.on('error', () => {}).end(body);
-    const [response] = (await once(request, 'response')) as [IncomingMessage];
-    let text = '';
-    for await (const piece of response.setEncoding('utf8')) {
-      text += piece;
-      if (text.length > maxCharacters) throw new Error('its answer is too long');
-    }
+    const text = (await readBody(response, maxBytes))?.toString();
+    if (text === undefined) throw new Error('its answer is too long');
     return { status: response.statusCode ?? 0, headers: response.headers, text, json: parse(text) };
   } catch (error) {
     const why = messageOf(error) || stringAt(error, 'code');
-    const advice = /certificate/.test(why)
-      ? 'the clock, and the setting acmeCa'
-      : 'the network, and the setting acmeServer';
-    throw new AcmeError('unreachable', `The ACME server cannot be reached (${why}): check ${advice}.`);
-  } finally {
-    clearTimeout(timer);
+    const advice = remedyOf(error, {
+      authority: 'check the clock, and the setting acmeCa',
+      otherwise: 'check the network, and the setting acmeServer',
+    });
+    throw new AcmeError('unreachable', `The ACME server cannot be reached (${why}): ${advice}.`);
   }
 }
 
@@ -73,11 +67,8 @@ export async function send({ ca, signal }: Connection, url: string, body?: strin
 export function refusal({ status, headers }: Answer, problem: unknown): AcmeError {
   const code = stringAt(problem, 'type').split(':').at(-1) ?? '';
   const detail = stringAt(problem, 'detail').slice(0, 400) || `HTTP status ${status}`;
-  const retry = headers['retry-after'] ?? '';
-  const wait = /^\d+$/.test(retry)
-    ? Number(retry) * 1000
-    : Date.parse(retry) - Date.parse(headers.date ?? '');
-  return new AcmeError(code, `The ACME server refuses (${detail}). ${adviceFor(code)}`, wait || 0);
+  const wait = retryAfterMilliseconds(headers) ?? 0;
+  return new AcmeError(code, `The ACME server refuses (${detail}). ${adviceFor(code)}`, wait);
 }
 
 function adviceFor(code: string): string {

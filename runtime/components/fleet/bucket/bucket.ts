@@ -1,10 +1,9 @@
 /** Reads and writes files in an S3 bucket, or on a web server that accepts PUT. */
-import http, { type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
-import https from 'node:https';
-import { getCACertificates } from 'node:tls';
+import http, { type IncomingHttpHeaders } from 'node:http';
 import * as z from 'zod';
 import { type Clock, realClock } from '../../../base/clock.ts';
-import { agentForUrl } from '../../../kubernetes/apiserver/outgoing/proxy-agent.ts';
+import { send } from '../../../base/http/send.ts';
+import { basicLogin } from '../../../base/http/url-parts.ts';
 import { readBody } from '../../downloads/client.ts';
 import {
   connectionError,
@@ -53,7 +52,6 @@ export interface BucketAnswer {
   readonly body: Buffer | null;
 }
 
-const silenceMilliseconds = 60_000;
 /** This limit ends a request to a server that sends very slowly. */
 const limitMilliseconds = 600_000;
 /** A smaller difference from the server's `Date` is not corrected, because that header has only seconds. */
@@ -122,20 +120,20 @@ export class Bucket {
   async #sendOnce(request: BucketRequest): Promise<BucketAnswer> {
     const url = new URL(request.path ?? `/${this.name}`, this.#url);
     url.search = encodeQuery(request.query ?? {});
-    const { ca } = this.#location;
-    const sent = (url.protocol === 'https:' ? https : http).request(url, {
+    const response = await send(url, {
       method: request.method,
-      headers: { 'user-agent': 'trivet', 'cache-control': 'no-cache', ...this.#authorize(request, url) },
-      agent: agentForUrl(url) || undefined,
-      timeout: silenceMilliseconds,
+      headers: { 'cache-control': 'no-cache', ...this.#authorize(request, url) },
+      body: request.body,
+      trust: { also: this.#location.ca },
       signal: this.#signal,
-      ...(ca === '' ? {} : { ca: [...getCACertificates(), ca] }),
-    });
-    using _limit = setTimeout(() => sent.destroy(new Error('too slow')), limitMilliseconds);
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      sent.on('timeout', () => sent.destroy(new Error('silent for a minute')));
-      sent.on('error', (error) => reject(connectionError(url, error)));
-      sent.on('response', resolve).end(request.body);
+      limitMilliseconds,
+      keepAlive: true,
+    }).catch((error: unknown) => {
+      throw connectionError(
+        url,
+        error,
+        'the fleet ("bucket.ca" in fleet.json, from "trivet fleet create --ca")',
+      );
     });
     const { statusCode: status = 0, headers } = response;
     const date = Date.parse(headers.date ?? '');
@@ -149,8 +147,7 @@ export class Bucket {
     if (credential === null) return headers;
     const { region } = this.#location;
     if (this.isS3) return signRequest({ method, url, headers, body, region, time: this.now() }, credential);
-    const login = Buffer.from(`${credential.id}:${credential.secret}`).toString('base64');
-    return { ...headers, authorization: `Basic ${login}` };
+    return { ...headers, authorization: basicLogin(credential.id, credential.secret) };
   }
 }
 
@@ -167,7 +164,7 @@ export function contentOf(answer: BucketAnswer): Buffer {
       : 'the server';
   throw new DownloadError(
     `${showUrl(url)} answers ${status} ${codeOf(answer) ?? http.STATUS_CODES[status]}: check ${advice}.`,
-    retryMillisecondsOf(headers['retry-after'], headers.date),
+    retryMillisecondsOf(headers),
   );
 }
 

@@ -35,8 +35,8 @@ t.test('readRemoteManifest logs in at a mirror, and downloads only unknown docum
       signal: new AbortController().signal,
     });
   const login = { username: 'me', password: 'right', serverAddress: origin };
-  await t.rejects(read(), /status 401/);
-  await t.rejects(read({ ...login, serverAddress: 'https://x.test' }), /status 401/);
+  await t.rejects(read(), /^401 Unauthorized$/);
+  await t.rejects(read({ ...login, serverAddress: 'https://x.test' }), /^401 Unauthorized$/);
   t.match(await read({ ...login, password: 'wrong' }, login), { layers: [layer] });
   t.same(served, [
     'HEAD /v2/hub/app/manifests/1?ns=x.test',

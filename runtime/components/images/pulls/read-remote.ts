@@ -1,12 +1,14 @@
 /** Reads an image's manifest from its registry with the pod's credentials, to learn which layers it needs. */
+
+import { StatusError } from '../../../base/http/http-error.ts';
+import { isLoopback } from '../../../base/http/proxy.ts';
+import { basicLogin } from '../../../base/http/url-parts.ts';
 import type { Registry } from '../../../config/registries-schema.ts';
-import { isReachedDirectly } from '../../../kubernetes/apiserver/outgoing/proxy-agent.ts';
 import type { Credential } from '../../../kubernetes/node/images/credentials.ts';
 import { authorize, type Login } from '../../../kubernetes/node/registries/authorize.ts';
 import { type Endpoint, endpointsOf } from '../../../kubernetes/node/registries/endpoints.ts';
-import { StatusError } from '../../../kubernetes/node/registries/errors.ts';
 import { parseReference } from '../../../kubernetes/node/registries/reference.ts';
-import { get, readAnswer, send } from '../../../kubernetes/node/registries/send.ts';
+import { get, readAnswer } from '../../../kubernetes/node/registries/send.ts';
 import { blobOf, chooseManifest, digestSchema, mediaTypes, type ReadDocument } from '../manifest.ts';
 
 export interface RemoteImage {
@@ -41,15 +43,15 @@ export async function readRemoteManifest(remote: RemoteImage) {
 
 /** As for containerd, a registry on this machine needs no TLS. */
 function withLoopback(endpoint: Endpoint): readonly Endpoint[] {
-  const { protocol, hostname, host } = new URL(endpoint.origin);
-  const isLocal = protocol === 'https:' && endpoint.ca === undefined && isReachedDirectly(hostname, '');
-  return isLocal ? [endpoint, { ...endpoint, origin: `http://${host}` }] : [endpoint];
+  const url = new URL(endpoint.origin);
+  const isLocal = url.protocol === 'https:' && endpoint.ca === undefined && isLoopback(url);
+  return isLocal ? [endpoint, { ...endpoint, origin: `http://${url.host}` }] : [endpoint];
 }
 
 function loginOf({ username, password, identityToken, registryToken }: Credential): Login {
   if (identityToken) return { kind: 'identity', token: identityToken };
   if (registryToken) return { kind: 'access', token: registryToken };
-  return { kind: 'password', basic: `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}` };
+  return { kind: 'password', basic: basicLogin(username ?? '', password ?? '') };
 }
 
 async function readFrom({ image, readLocal, signal }: RemoteImage, endpoint: Endpoint, login: Login | null) {
@@ -62,13 +64,19 @@ async function readFrom({ image, readLocal, signal }: RemoteImage, endpoint: End
     );
   const headers: Record<string, string> = { accept: Object.values(mediaTypes).join(', ') };
   const url = urlOf(digest ?? tag!);
-  const head = async () => (await send(connection, url, headers, undefined, 'HEAD')).resume();
-  let response = await head();
-  if (response.statusCode === 401) {
-    headers.authorization = await authorize(connection, { url, response }, path.slice(1), login);
-    response = await head();
+  const head = async () => {
+    const answer = await get(connection, url, headers, 'HEAD');
+    answer.response.resume();
+    return answer;
+  };
+  let answer = await head();
+  if (answer.response.statusCode === 401 && answer.url.origin === url.origin) {
+    headers.authorization = await authorize(connection, answer, path.slice(1), login);
+    answer = await head();
   }
-  if (response.statusCode! >= 400) throw new StatusError(response);
+  const { response } = answer;
+  // The target of a redirect may accept only GET.
+  if (response.statusCode! >= 400 && answer.url === url) throw new StatusError(response);
   const download = async (from: URL): Promise<Buffer> => {
     const answer = (await get(connection, from, headers)).response;
     const bytes = await readAnswer(answer);

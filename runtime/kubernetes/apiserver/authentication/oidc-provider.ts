@@ -3,16 +3,15 @@
  * with an unknown key, the keys are fetched again, but at most every ten seconds.
  */
 import { createPublicKey, type JsonWebKey, type KeyObject } from 'node:crypto';
-import https from 'node:https';
+import { send } from '../../../base/http/send.ts';
 import { listAt, stringAt } from '../../api/objects/read-path.ts';
-import { proxyAgentFor } from '../outgoing/proxy-agent.ts';
 import { readAnswer } from '../outgoing/read-answer.ts';
 import type { ProviderKeys } from './oidc.ts';
 
 export interface ProviderOptions {
   readonly issuer: string;
   /**
-   * The authorities that sign the provider's certificate, in PEM; null for those that Node.js trusts.
+   * The authorities that sign the provider's certificate, in PEM; null for those that the machine trusts.
    */
   readonly ca: string | null;
 }
@@ -77,24 +76,17 @@ export function providerKeys(issuer: string, fetchDocument: FetchDocument): Prov
 export function fetchFrom({ issuer, ca }: ProviderOptions): FetchDocument {
   if (new URL(issuer).protocol !== 'https:')
     throw new Error('The URL of an OIDC provider must begin with https');
-  return (url) =>
-    new Promise((resolve, reject) => {
-      const request = https.get(url, {
-        ...(ca === null ? {} : { ca }),
-        agent: proxyAgentFor(new URL(url).hostname),
-        signal: AbortSignal.timeout(requestTimeoutMilliseconds),
-        headers: { accept: 'application/json' },
-      });
-      request.on('error', reject);
-      request.on('response', (response) => {
-        readAnswer(response, maxDocumentBytes)
-          .then((bytes) => {
-            if (response.statusCode !== 200) throw new Error(`${url} answered ${response.statusCode}`);
-            return JSON.parse(bytes.toString()) as unknown;
-          })
-          .then(resolve, reject);
-      });
+  return async (url) => {
+    if (!/^https:/i.test(url)) throw new Error(`${url} does not begin with https`);
+    const response = await send(new URL(url), {
+      headers: { accept: 'application/json' },
+      trust: { only: ca ?? '' },
+      limitMilliseconds: requestTimeoutMilliseconds,
     });
+    const bytes = await readAnswer(response, maxDocumentBytes);
+    if (response.statusCode !== 200) throw new Error(`${url} answered ${response.statusCode}`);
+    return JSON.parse(bytes.toString());
+  };
 }
 
 interface ProviderKey {

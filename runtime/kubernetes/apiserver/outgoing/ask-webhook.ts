@@ -2,10 +2,11 @@
  * Sends a review to an admission or conversion webhook over HTTPS, at a URL or at a service of the cluster.
  * The answer has a size limit and a time limit. (k8s.io/apiserver/pkg/util/webhook)
  */
-import https from 'node:https';
+
+import { send } from '../../../base/http/send.ts';
+import { portOf } from '../../../base/http/url-parts.ts';
 import { isNestedDeeper } from '../../api/objects/nesting.ts';
 import { parseJson, stringifyJson } from '../../api/schemas/json-text.ts';
-import { proxyAgentFor } from './proxy-agent.ts';
 import { readAnswer } from './read-answer.ts';
 
 export interface WebhookAddress {
@@ -50,7 +51,18 @@ export async function askWebhook(
   const url = urlOf(address);
   url.searchParams.set('timeout', `${options.timeoutSeconds}s`);
   try {
-    const bytes = await post(url, await connectionOf(address, url, resolve), review, options);
+    const { service, caBundle } = address;
+    const response = await send(url, {
+      address: service && (await resolve(service.namespace ?? '', service.name ?? '', portOf(url))),
+      trust: { only: Buffer.from(String(caBundle ?? ''), 'base64').toString() },
+      headers: { 'content-type': 'application/json', accept: 'application/json' },
+      body: stringifyJson(review),
+      signal: AbortSignal.timeout(options.timeoutSeconds * 1_000),
+    });
+    const bytes = await readAnswer(response, options.maxBytes);
+    const { statusCode = 0 } = response;
+    if (statusCode < 200 || statusCode > 299)
+      throw new Error(`the server answered with the code ${statusCode}`);
     if (isNestedDeeper(bytes)) throw new Error('the answer is nested too deeply');
     return parseJson(bytes.toString('utf8'));
   } catch (error) {
@@ -67,69 +79,4 @@ function urlOf({ url, service }: WebhookAddress): URL {
   const target = new URL(own);
   if (target.protocol !== 'https:') throw new Error("the webhook's URL does not begin with https://");
   return target;
-}
-
-interface Connection {
-  readonly host: string;
-  readonly port: number;
-  readonly servername: string;
-  readonly ca: string | undefined;
-  /** The agent of the proxy. False if no proxy is needed; the request then gets its own connection. */
-  readonly agent: https.Agent | false;
-}
-
-async function connectionOf(
-  { caBundle, service }: WebhookAddress,
-  { hostname, port }: URL,
-  resolve: ResolveService,
-): Promise<Connection> {
-  const number = port === '' ? usualPort : Number(port);
-  const host = hostname.replace(/^\[|\]$/g, '');
-  const bundle = String(caBundle ?? '');
-  const ca = bundle === '' ? undefined : Buffer.from(bundle, 'base64').toString();
-  if (service === undefined) {
-    const agent = proxyAgentFor(host) ?? false;
-    return { host, port: number, servername: isAddress(host) ? '' : host, ca, agent };
-  }
-  const found = await resolve(service.namespace ?? '', service.name ?? '', number);
-  return { ...found, servername: host, ca, agent: false };
-}
-
-/** TLS does not allow IP addresses as server names. */
-function isAddress(host: string): boolean {
-  return host.includes(':') || /^[0-9.]+$/.test(host);
-}
-
-function post(
-  url: URL,
-  { ca, ...place }: Connection,
-  review: object,
-  { timeoutSeconds, maxBytes }: AskOptions,
-): Promise<Buffer> {
-  const body = Buffer.from(stringifyJson(review));
-  const headers = {
-    host: url.host,
-    'content-type': 'application/json',
-    accept: 'application/json',
-    'content-length': body.length,
-  };
-  return new Promise((resolve, reject) => {
-    const request = https.request({
-      ...place,
-      ...(ca === undefined ? {} : { ca }),
-      method: 'POST',
-      path: `${url.pathname}${url.search}`,
-      headers,
-      signal: AbortSignal.timeout(timeoutSeconds * 1_000),
-    });
-    request.once('error', reject);
-    request.once('response', (response) => {
-      const { statusCode = 0 } = response;
-      readAnswer(response, maxBytes).then((bytes) => {
-        if (statusCode >= 200 && statusCode < 300) resolve(bytes);
-        else reject(new Error(`the server answered with the code ${statusCode}`));
-      }, reject);
-    });
-    request.end(body);
-  });
 }

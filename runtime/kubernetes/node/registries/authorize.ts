@@ -1,8 +1,10 @@
 /** Answers a registry's challenge: Basic, or Docker's token login with its OAuth 2 variant. */
 
 import * as z from 'zod';
-import { RegistryError, StatusError } from './errors.ts';
-import { type Answer, type Connection, get, isAsSafe, notARegistry, readAnswer, send } from './send.ts';
+import { type Answer, isAsSafe } from '../../../base/http/follow.ts';
+import { StatusError } from '../../../base/http/http-error.ts';
+import { RegistryError } from './errors.ts';
+import { type Connection, get, notARegistry, post, readAnswer } from './send.ts';
 
 export type Login =
   | { readonly kind: 'password'; readonly basic: string }
@@ -61,7 +63,7 @@ async function requestToken(
       client_id: 'trivet',
       refresh_token: login.token,
     });
-    return send(connection, realm, { 'content-type': 'application/x-www-form-urlencoded' }, String(form));
+    return post(connection, realm, { 'content-type': 'application/x-www-form-urlencoded' }, String(form));
   }
   const url = new URL(realm);
   for (const [name, value] of Object.entries(query)) if (value !== '') url.searchParams.set(name, value);

@@ -6,38 +6,6 @@ import t, { type Test } from 'tap';
 import { fetchFrom } from '../authentication/oidc-provider.ts';
 import { makeAuthority, serverUsage } from '../authentication/testing/certificates.ts';
 import { askWebhook } from './ask-webhook.ts';
-import { isReachedDirectly, proxyAgentFor } from './proxy-agent.ts';
-
-t.test('isReachedDirectly understands names, domains, addresses and networks', async (t) => {
-  const list = 'registry.example.net, .corp.example,*.lab.example,192.0.2.7,10.0.0.0/8,fc00::/7,.svc';
-  for (const host of [
-    'localhost',
-    '127.0.0.5',
-    '[::1]',
-    'registry.example.net',
-    'eu.registry.example.net',
-    'a.corp.example',
-    'A.Lab.Example',
-    '192.0.2.7',
-    '10.42.0.9',
-    '[fd00::7]',
-    'webhook.shop.svc',
-  ])
-    t.ok(isReachedDirectly(host, list), host);
-  for (const host of ['example.net', 'myregistry.example.net', 'corp.example', '192.0.2.70', '2001:db8::1'])
-    t.notOk(isReachedDirectly(host, list), host);
-  t.ok(isReachedDirectly('example.net', '*'));
-  t.notOk(isReachedDirectly('192.0.2.7', '192.0.2.0/99,192.0.2.0/x,,'), 'invalid entries match nothing');
-});
-
-t.test('proxyAgentFor returns an agent only for hosts outside of the site', async (t) => {
-  const environment = { HTTPS_PROXY: 'http://proxy.example.net:3128', NO_PROXY: '10.0.0.0/8' };
-  const agent = proxyAgentFor('accounts.example.com', environment);
-  t.ok(agent);
-  t.equal(proxyAgentFor('accounts.example.com', environment), agent, 'connections share one agent');
-  t.equal(proxyAgentFor('10.0.0.1', environment), undefined);
-  t.equal(proxyAgentFor('accounts.example.com', {}), undefined);
-});
 
 async function portOf(t: Test, server: Server): Promise<number> {
   server.listen(0, '127.0.0.1');
