@@ -85,6 +85,7 @@ const rows: readonly (readonly [keyof BuildReport['sizesBytes'], string])[] = [
   ['vmdk', 'for VMware (vmdk)'],
   ['vhd', 'for Azure (vhd, sparse)'],
   ['gce', 'for Google Cloud (tar.gz)'],
+  ['img', 'for card writers (img.gz)'],
   ['iso', 'installer (iso)'],
 ];
 

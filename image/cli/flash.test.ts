@@ -142,7 +142,7 @@ t.test(
     const card = path.join(directory, 'card');
     writeFileSync(card, Buffer.alloc(cardBytes));
     for (const [words, status, message] of [
-      [[raw, card], 2, /There is no terminal to ask on: give --yes\.\n$/],
+      [[raw, card], 2, /^trivet: There is no terminal to ask on: give --yes\.\n$/],
       [[raw, `${card}2`, '--yes'], 1, /There is no .*card2\. For a new file, give --create\.\n$/],
       [[raw, '/dev/sdzz', '--yes', '--create'], 1, /There is no \/dev\/sdzz\. Plug the disk in/],
       [[raw, raw, '--yes'], 1, /is the image itself\. Name another file\.\n$/],
@@ -440,4 +440,14 @@ t.test('FlashProgress redraws a line on a terminal and keeps the last line of ea
   const lines = record(true).split('\n');
   t.equal(lines.length, 3);
   t.equal(lines[0]?.split('\r').length, 1 + 3 + 1, 'the line is not redrawn for each call of show');
+});
+
+t.test('trivet flash does not take a second version of an image for the disk', async (t) => {
+  const directory = t.testdir({ '2.raw': 'new', '2.raw.bmap': '', '2.raw.zst': 'new' });
+  const { raw } = await smallDisk(directory);
+  for (const others of [['2.raw'], ['2.raw.zst'], ['2.raw', '3.raw']]) {
+    const files = others.map((name) => path.join(directory, name));
+    t.match(flash([raw, ...files, '--yes']), { status: 2, stderr: /several versions, name one of them/ });
+    t.equal(readFileSync(files[0]!, 'utf8'), 'new');
+  }
 });

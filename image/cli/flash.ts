@@ -18,7 +18,7 @@ import { openTarget, type Target } from '../flash/target.ts';
 import { chooseDiskBytes, diskWarnings } from './disk-size.ts';
 import { FlashProgress, sizeText } from './flash-progress.ts';
 import { collectBootFiles, type SettingsOptions } from './given-settings.ts';
-import { askOnTerminal } from './terminal.ts';
+import { askOnTerminal, requireTerminal } from './terminal.ts';
 
 export interface FlashCommandOptions extends SettingsOptions {
   readonly image: string;
@@ -54,6 +54,7 @@ async function flash(options: FlashCommandOptions, signal: AbortSignal): Promise
   const isSystem = source.file === null || !isInstaller(source.file);
   const boot = await collectBootFiles({ ...options, yes: options.yes || !isSystem }, source.file, signal);
   for (const warning of boot.warnings) process.stderr.write(`warning: ${warning}\n`);
+  if (!options.yes) requireTerminal('give --yes');
   const config =
     boot.files.length === 0 ? null : await provideBootConfig(boot.files, source.file, openCache());
   const startedAt = performance.now();

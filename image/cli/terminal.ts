@@ -10,6 +10,11 @@ export function isInteractive(): boolean {
   return process.stdin.isTTY && process.stdout.isTTY && process.stderr.isTTY;
 }
 
+/** Lets a command fail before slow work, if it could not ask its question afterwards. */
+export function requireTerminal(instead: string): void {
+  openTerminal(instead).input.destroy();
+}
+
 /**
  * @param instead the advice in the error message if there is no terminal.
  * @param isHidden the terminal does not show the answer, and spaces around it are kept.

@@ -63,14 +63,16 @@ export async function compressImage(
 
 async function frameOf(directory: string, content: Uint8Array): Promise<Uint8Array> {
   const digest = createHash('sha256').update(content).digest('hex');
-  const file = path.join(directory, `${digest}-${level}-${process.versions.zstd}.zst`);
+  const file = path.join(directory, `${digest}-${level}-${process.versions.zstd}-sized.zst`);
   const known = await readFile(file).catch(() => null);
   if (known !== null) {
     await markUsed(file);
     return known;
   }
   const params = { [constants.ZSTD_c_compressionLevel]: level, [constants.ZSTD_c_checksumFlag]: 1 };
-  const frame = await compress(content, { params });
+  // Raspberry Pi Imager adds up the sizes that the frames state. Without them, it finds every card too small.
+  const options = { params, pledgedSrcSize: content.length };
+  const frame = await compress(content, options);
   await replaceFile(file, frame);
   return frame;
 }

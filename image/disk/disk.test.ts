@@ -151,3 +151,22 @@ t.test('compressImage deletes old frames while another build writes and deletes 
     [true, false, true],
   );
 });
+
+t.test('every frame of compressImage states its size, as Raspberry Pi Imager needs', async (t) => {
+  const directory = t.testdir({ raw: Buffer.alloc(5 * mebibyte) });
+  const output = path.join(directory, 'raw.zst');
+  const [first = 0] = await compressImage(
+    openCache({ XDG_CACHE_HOME: directory }),
+    path.join(directory, 'raw'),
+    output,
+  );
+  const bytes = readFileSync(output);
+  // The descriptor 0xa4 means one segment, a checksum, and a size of four bytes (RFC 8878, 3.1.1.1).
+  t.strictSame(
+    [0, first].map((at) => [bytes[at + 4], bytes.readUInt32LE(at + 5)]),
+    [
+      [0xa4, 4 * mebibyte],
+      [0xa4, mebibyte],
+    ],
+  );
+});

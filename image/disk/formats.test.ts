@@ -144,8 +144,8 @@ t.test(
     runForeign('qemu-img', 'compare', '-f', 'raw', '-F', 'raw', raw, path.join(unpacked, 'disk.raw'));
     t.equal(
       extraFormats.length,
-      diskFormats.length + 1,
-      'all formats except gce are in diskFormats, which the other tests compare with QEMU',
+      diskFormats.length + 2,
+      'all formats except gce and img are in diskFormats, which the other tests compare with QEMU',
     );
   },
 );
@@ -288,4 +288,14 @@ t.test('writeSums writes a file that sha256sum --check accepts', async (t) => {
   t.ok(existsSync(path.join(directory, 'SHA256SUMS')));
   mkdirSync(path.join(directory, 'empty'));
   t.equal(await writeSums(path.join(directory, 'empty'), []), '');
+});
+
+t.test('the format img is the raw image, compressed with gzip', async (t) => {
+  const directory = t.testdir();
+  const [raw, image] = [path.join(directory, 'disk.raw'), path.join(directory, 'disk.img')];
+  sparseFile(raw, 9 * mebibyte, [{ at: 5 * mebibyte, bytes: noise(300_000, 'middle') }]);
+  const sha256 = await sha256OfFile(raw);
+  await writeFormat('img', `${image}.gz`, { raw, sha256, sourceDateEpoch: 1 });
+  runForeign('gzip', '--decompress', `${image}.gz`);
+  t.equal(await sha256OfFile(image), sha256);
 });

@@ -1,7 +1,9 @@
 /**
- * Converts the raw disk image into the formats of hypervisors and clouds. Reads the image once for each
- * format. The same raw image, date and file name always give the same bytes.
+ * Converts the raw disk image into the formats of hypervisors, clouds and card writers. Reads the image once
+ * for each format. The same raw image, date and file name always give the same bytes.
  */
+
+import { createReadStream } from 'node:fs';
 import { type FileHandle, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { pipeline } from 'node:stream/promises';
@@ -41,6 +43,10 @@ export function writeFormat(format: ExtraFormat, output: string, options: Format
       return writeAtomically(output, (file) => writeVhd(file, options));
     case 'gce':
       return writeAtomically(output, (file) => writeGce(file, options));
+    case 'img':
+      return writeAtomically(output, (file) =>
+        writeGzip(file, createReadStream(options.raw, { highWaterMark: 2 ** 20 })),
+      );
   }
 }
 
@@ -104,6 +110,10 @@ async function writeGce(file: FileHandle, { raw, sourceDateEpoch }: FormatOption
     for await (const { piece } of pieces(raw)) yield Buffer.from(piece);
     yield* zeros(sizeBytes - rawBytes + trailerBytes(sizeBytes));
   };
+  await writeGzip(file, content());
+}
+
+async function writeGzip(file: FileHandle, content: AsyncIterable<Uint8Array>): Promise<void> {
   await pipeline(content, createGzip({ level: 6 }), async (packed: AsyncIterable<Uint8Array>) => {
     for await (const bytes of packed) await file.writeFile(bytes);
   });

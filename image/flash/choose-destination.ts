@@ -2,7 +2,7 @@
  * Chooses the target of the image: a disk that is not in use, an existing file, or a new file. Does not open
  * the target.
  */
-import type { Stats } from 'node:fs';
+import { existsSync, type Stats } from 'node:fs';
 import { realpath, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { BuildError } from '../build-error.ts';
@@ -44,6 +44,11 @@ export async function chooseDestination(options: DestinationOptions): Promise<De
   if (!found.isFile()) throw refusal(`${device} is neither a disk nor a file. Name one, such as /dev/sdb.`);
   if (imageFile !== null && isSameFile(found, await stat(imageFile)))
     throw refusal(`${device} is the image itself. Name another file.`);
+  if (isBuiltImage(device))
+    throw new BuildError(
+      'usage',
+      `${device} is an image, not a disk to write to. If a pattern with * matches several versions, name one of them.`,
+    );
   return { path: device, description: `the file ${device}`, diskBytes: null, isNew: false };
 }
 
@@ -69,6 +74,12 @@ function newFile(device: string, create: boolean): Destination {
     throw refusal(`There is no ${device}. Plug the disk in, and see its name with: trivet flash IMAGE`);
   if (!create) throw refusal(`There is no ${device}. For a new file, give --create.`);
   return { path: device, description: `the new file ${device}`, diskBytes: null, isNew: true };
+}
+
+/** The disk of a virtual machine may also end with `.raw`, but only a build puts a block map beside it. */
+function isBuiltImage(file: string): boolean {
+  const [, stem] = /^(.*)\.(raw|iso)$/.exec(file) ?? [];
+  return /\.(raw\.zst|img\.gz)$/.test(file) || (stem !== undefined && existsSync(`${stem}.raw.bmap`));
 }
 
 function isSameFile(a: Stats, b: Stats): boolean {

@@ -1,7 +1,7 @@
 /** The names of the disk formats. */
 
 /** Formats that can be written in addition to the raw image, which is always written. */
-export const extraFormats = ['qcow2', 'vmdk', 'vhd', 'gce'] as const;
+export const extraFormats = ['qcow2', 'vmdk', 'vhd', 'gce', 'img'] as const;
 export type ExtraFormat = (typeof extraFormats)[number];
 
 /**
@@ -9,5 +9,6 @@ export type ExtraFormat = (typeof extraFormats)[number];
  * accepts only archives.
  */
 export function extensionOf(format: ExtraFormat | 'iso'): string {
+  if (format === 'img') return 'img.gz';
   return format === 'gce' ? 'gce.tar.gz' : format;
 }

@@ -20,6 +20,9 @@ export function clearUsage(cli: CAC, message: string): string {
     return `trivet ${command.name} needs ${missing.toUpperCase()}. ${help}`;
   }
   const [, surplus] = /^Unused args: (.*)$/s.exec(message) ?? [];
+  const endings = cli.args.slice(0, 2).map((word) => /\.(raw|zst|iso|update)$/.exec(word)?.[0]);
+  if (surplus !== undefined && endings[0] !== undefined && endings[0] === endings[1])
+    return `trivet ${command.name} takes one image, but got: ${cli.args.join(', ')}. If a pattern with * matches several versions, name one of them.`;
   if (surplus !== undefined)
     return `trivet ${command.name} has too many arguments: ${surplus.replaceAll('`', '"')}. ${help}`;
   const [, option] = /^Unknown option `(.*)`$/s.exec(message) ?? [];
