@@ -22,6 +22,7 @@ import { openCache } from './cache/cache.ts';
 import { explainCacheFailure } from './cache/explain-failure.ts';
 import { builderCommands } from './cli/builder-commands.ts';
 import { isForDevice, runDeviceCommand } from './cli/device.ts';
+import { refusalOn } from './cli/linux-only.ts';
 import { localClusterCommands } from './cli/local-cluster-commands.ts';
 
 const cli = cac('trivet');
@@ -39,10 +40,17 @@ setHelp(cli, 'Trivet: from a recipe to a highly available Kubernetes cluster', [
 
 async function main(): Promise<void> {
   const argv = withUsualWords(process.argv);
+  const refusal = refusalOn(process.platform, argv.slice(2));
+  if (refusal !== null) throw new BuildError('missing-tool', refusal);
   if (isForDevice(argv.slice(2))) {
     process.exitCode = await runDeviceCommand(argv.slice(2));
     return;
   }
+  if (process.platform === 'win32' && argv.includes('-'))
+    throw new BuildError(
+      'usage',
+      'On Windows, this command cannot read standard input: name a file in place of "-".',
+    );
   // A single hyphen stands for standard input.
   parseWords(
     cli,

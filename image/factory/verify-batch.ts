@@ -164,6 +164,8 @@ function readBundle(text: string): Bundle | null {
 }
 
 async function checkSecrecy(directory: string, name: string): Promise<string[]> {
+  // Windows has access lists, and reports the same mode for everyone.
+  if (process.platform === 'win32') return [];
   const { mode } = await stat(path.join(directory, name));
   return (mode & 0o077) === 0 ? [] : [`${name} can be read by others: chmod 600`];
 }

@@ -1,7 +1,6 @@
 #!/bin/sh
-# The command `trivet` of the npm package and of a checkout. It starts Trivet with its own Node, which npm
-# installs as a dependency. So the version of the user's Node does not matter. This is a shell script because
-# a shell can exec Node, so that nothing has to forward signals and exit codes.
+# Starts Trivet on Linux with its own Node, which npm installs as a dependency. `trivet.mjs` calls this script.
+# It also works alone, where the PATH has no Node.
 set -eu
 here=$(dirname "$(readlink -f "$0")")
 trivet=${here%/image/launch}
@@ -20,7 +19,7 @@ directory=$trivet
 until [ -x "$directory/node_modules/$package/bin/node" ]; do
 	if [ -z "$directory" ]; then
 		case $trivet in
-		*/node_modules/*) remedy='Install Trivet again.' ;;
+		*/node_modules/*) remedy='Install Trivet again, without --omit=optional.' ;;
 		*) remedy="Run this first: sh $trivet/image/host/prepare.sh build" ;;
 		esac
 		echo "trivet: The npm package $package is not installed. $remedy" >&2

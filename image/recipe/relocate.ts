@@ -11,7 +11,7 @@ export function relocate(written: Written, from: string, to: string): Written {
   const move = (value: unknown): unknown => {
     if (Array.isArray(value)) return value.map(move);
     if (typeof value !== 'string' || path.isAbsolute(value) || value.includes('-----BEGIN')) return value;
-    return path.relative(to, path.join(from, value)) || '.';
+    return path.relative(to, path.join(from, value)).replaceAll(path.sep, '/') || '.';
   };
   const moved = new Map(Object.entries(written));
   for (const field of pathFields) {

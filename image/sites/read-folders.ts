@@ -1,16 +1,12 @@
 /** Reads the folders `all`, `labels/KEY=VALUE` and `sites/NAME` of a fleet's directory. */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
-import {
-  isHidden,
-  isManifestFile,
-  mergeManifests,
-} from '../../runtime/components/manifests/parse/list-manifests.ts';
+import { isHidden, mergeManifests } from '../../runtime/components/manifests/parse/list-manifests.ts';
 import type { ParsedManifest } from '../../runtime/components/manifests/parse/parse-manifests.ts';
 import type { Settings } from '../../runtime/config/cluster-settings.ts';
 import { BuildError } from '../build-error.ts';
 import { readInput } from '../recipe/read-input.ts';
-import { readManifests } from '../recipe/read-manifests.ts';
+import { manifestNamesIn, readManifests } from '../recipe/read-manifests.ts';
 import { readSettings } from './read-settings.ts';
 
 export interface Folder {
@@ -48,7 +44,7 @@ async function readFolder(directory: string, warn: (text: string) => void): Prom
   const fault = (text: string): never => {
     throw new BuildError('recipe', text);
   };
-  const names = readdirSync(directory, { recursive: true, encoding: 'utf8' }).filter(isManifestFile).sort();
+  const names = await manifestNamesIn(directory);
   const own = names.find((name) => /^settings\.\w+$/.test(name));
   const manifests = await readManifests(
     names.filter((name) => name !== own),

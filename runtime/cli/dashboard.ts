@@ -5,6 +5,7 @@
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
+import { devNull } from 'node:os';
 import tls from 'node:tls';
 import { promisify } from 'node:util';
 import { type AgentAddress, askAgent, isAdminError } from '../admin/client.ts';
@@ -82,7 +83,7 @@ async function askWithKubectl(input: Input): Promise<DashboardLinks> {
     input.texts(option).map((value) => `--${flag}=${value}`),
   );
   try {
-    const request = ['create', '--raw', linksPath, '-f', '/dev/null', '--request-timeout=30s'];
+    const request = ['create', '--raw', linksPath, '-f', devNull, '--request-timeout=30s'];
     return JSON.parse((await promisify(execFile)('kubectl', [...request, ...words])).stdout);
   } catch (error) {
     const { code, stderr = '' } = error as { readonly code?: unknown; readonly stderr?: string };
@@ -111,13 +112,22 @@ async function probe(
   }
 }
 
+/** No shell gets the link, because a node has made it. */
+const openers: Partial<Record<NodeJS.Platform, readonly string[]>> = {
+  darwin: ['open'],
+  win32: ['rundll32', 'url.dll,FileProtocolHandler'],
+};
+
 async function openBrowser(link: string): Promise<void> {
   const { BROWSER, DISPLAY, WAYLAND_DISPLAY, SUDO_USER } = process.env;
-  if (!BROWSER && !DISPLAY && !WAYLAND_DISPLAY) return;
-  const browser = BROWSER || 'xdg-open';
+  const opener = BROWSER
+    ? [BROWSER]
+    : (openers[process.platform] ?? (DISPLAY || WAYLAND_DISPLAY ? ['xdg-open'] : []));
+  const [browser] = opener;
+  if (browser === undefined) return;
   // Browsers refuse to run as root.
   const asUser = SUDO_USER && process.getuid?.() === 0 ? ['sudo', '-H', '-u', SUDO_USER] : [];
-  const [program = '', ...words] = [...asUser, browser, link];
+  const [program = '', ...words] = [...asUser, ...opener, link];
   const child = spawn(program, words, { detached: true, stdio: 'ignore' });
   await once(child, 'spawn').catch(() =>
     process.stderr.write(`trivet: ${browser} cannot be started: open the link yourself.\n`),

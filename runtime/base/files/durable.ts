@@ -16,6 +16,9 @@ import {
 import { type FileHandle, open, rename } from 'node:fs/promises';
 import path from 'node:path';
 
+/** Windows refuses to flush a directory. */
+const canSyncDirectories = process.platform !== 'win32';
+
 /**
  * Replaces a file atomically: after a crash it has either the old content or the new one. The default mode is
  * 0600.
@@ -42,7 +45,12 @@ export async function writeFileDurablySoon(file: string, content: string, mode =
   const temporary = `${file}.new`;
   await syncedHandle(temporary, 'w', mode, (handle) => handle.writeFile(content));
   await rename(temporary, file);
-  await syncedHandle(path.dirname(file), 'r');
+  await syncDirectorySoon(path.dirname(file));
+}
+
+/** Like `syncDirectory`, but does not block the thread. */
+export async function syncDirectorySoon(directory: string): Promise<void> {
+  if (canSyncDirectories) await syncedHandle(directory, 'r');
 }
 
 async function syncedHandle(
@@ -94,6 +102,7 @@ export function makeDirectoryDurably(directory: string): void {
 
 /** Syncs a directory, so that created, renamed and deleted files survive a power cut. */
 export function syncDirectory(directory: string): void {
+  if (!canSyncDirectories) return;
   const handle = openSync(directory, 'r');
   try {
     fsyncSync(handle);

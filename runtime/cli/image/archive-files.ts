@@ -12,6 +12,7 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs';
+import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
@@ -39,7 +40,7 @@ export async function openArchive(file: string, stack: AsyncDisposableStack): Pr
   if (found === undefined) throw new Error(`There is no such file. ${exportAdvice}`);
   if (found.isDirectory())
     return (name) => {
-      const inside = path.join(file, path.resolve('/', name));
+      const inside = path.join(file, path.posix.resolve('/', name));
       return statSync(inside, { throwIfNoEntry: false })?.isFile() ? open(inside) : null;
     };
   const raw = found.isFile() ? open(file) : await spool(createReadStream(file), stack);
@@ -80,7 +81,7 @@ async function* decompressWith(program: string, content: Content): AsyncGenerato
 
 /** The file has no name, so that it goes with this process. It is not in /tmp, which is often in memory. */
 async function spool(pieces: AsyncIterable<Buffer>, stack: AsyncDisposableStack): Promise<Content> {
-  const directory = process.env.TMPDIR || '/var/tmp';
+  const directory = process.env.TMPDIR || (process.platform === 'linux' ? '/var/tmp' : tmpdir());
   const file = path.join(directory, `trivet-${randomUUID()}`);
   try {
     const descriptor = stack.adopt(openSync(file, 'wx+', 0o600), closeSync);
@@ -102,16 +103,16 @@ function filesIn(archive: Content): ArchiveFiles {
   try {
     for (const entry of decodeEntries(archive.read)) {
       if (entry.offset + entry.sizeBytes > archive.size) throw new Error('it is cut off');
-      entries.set(path.resolve('/', entry.name), entry);
+      entries.set(path.posix.resolve('/', entry.name), entry);
     }
   } catch (error) {
     throw new Error(`It is not a complete tar archive (${messageOf(error)}). ${exportAdvice}`);
   }
   return (name) => {
-    const named = entries.get(path.resolve('/', name));
+    const named = entries.get(path.posix.resolve('/', name));
     // Docker saves a repeated layer as a link to the first one.
-    const base = named?.kind === 'hardLink' ? '' : path.dirname(name);
-    const entry = named?.target ? entries.get(path.resolve('/', base, named.target)) : named;
+    const base = named?.kind === 'hardLink' ? '' : path.posix.dirname(name);
+    const entry = named?.target ? entries.get(path.posix.resolve('/', base, named.target)) : named;
     if (entry?.kind !== 'file') return null;
     const size = entry.sizeBytes;
     return {

@@ -8,6 +8,7 @@ import { createHash } from 'node:crypto';
 import { type FileHandle, open, rename, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import * as z from 'zod';
+import { syncDirectorySoon } from '../../base/files/durable.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { Manifest } from './manifest.ts';
 import type { RepositoryFiles } from './repository.ts';
@@ -110,7 +111,7 @@ export async function writeBackup(
     await orSay(file, handle.sync());
     await handle.close();
     await orSay(file, rename(partial, file));
-    await syncDirectoryOf(file);
+    await syncDirectorySoon(path.dirname(file));
     return manifest;
   } catch (error) {
     await handle.close().catch(() => {});
@@ -224,15 +225,6 @@ async function exists(file: string): Promise<boolean> {
     () => true,
     () => false,
   );
-}
-
-async function syncDirectoryOf(file: string): Promise<void> {
-  const directory = await open(path.dirname(path.resolve(file)), 'r');
-  try {
-    await directory.sync();
-  } finally {
-    await directory.close();
-  }
 }
 
 async function orSay<Result>(file: string, work: Promise<Result>): Promise<Result> {
