@@ -12,6 +12,7 @@ import { type Lane, planLanes, planLongLanes } from './runner/plan-lanes.ts';
 import { Report } from './runner/report.ts';
 import { runJob } from './runner/run-job.ts';
 import { runLanes } from './runner/run-lanes.ts';
+import { secondTries } from './runner/second-tries.ts';
 import { readSources } from './sources.ts';
 
 const checkout = path.resolve(import.meta.dirname, '../..');
@@ -26,7 +27,7 @@ async function main(lanes: readonly Lane[], isLong: boolean): Promise<void> {
   try {
     const environment = { ...prepareRun(directory), ...(isLong ? prepareLongRun() : {}) };
     const options = { directory: checkout, environment, signal };
-    await runLanes(lanes, { run: (job) => runJob(job, options), report, signal });
+    await runLanes(lanes, { run: (job) => runJob(job, options), report, signal, secondTries });
   } catch (error) {
     report.fail(`the test runner: ${messageOf(error)}`);
   } finally {

@@ -16,10 +16,16 @@ export class Report {
     this.#say = say;
   }
 
-  /** A file that has failed is counted only after its second run. */
-  firstRun(result: FileResult): void {
-    this.#print(result.failure === null ? 'ok' : 'AGAIN', result);
-    if (result.failure === null) this.#count(result);
+  onlyRun(result: FileResult): void {
+    this.#print(result.failure === null ? 'ok' : 'FAILED', result);
+    if (result.failure !== null) this.#summary.push(`FAILED  ${result.file}`);
+    this.#count(result);
+  }
+
+  /** The file has failed, and is counted only after its second run. */
+  firstRun(result: FileResult, reason: string): void {
+    this.#print('AGAIN', result);
+    this.#say(`    It gets a second try, because ${reason}.`);
   }
 
   secondRun(result: FileResult, first: FileResult): void {

@@ -36,6 +36,8 @@ export interface FileResult {
   readonly processorSeconds: number;
   /** Why the file failed; null if it passed. */
   readonly failure: string | null;
+  /** Its tests have passed, but the process that it shared has failed. */
+  readonly isSuspect?: boolean;
 }
 
 type ProcessResult = Omit<FileResult, 'file'>;
@@ -121,5 +123,9 @@ function splitByFile(files: readonly string[], whole: ProcessResult): FileResult
   });
   if (whole.failure === null || results.some(({ failure }) => failure !== null)) return results;
   // The process has failed outside of the tests. Any of the files can be the cause.
-  return results.map((result) => ({ ...result, failure: `its shared process ${whole.failure}` }));
+  return results.map((result) => ({
+    ...result,
+    isSuspect: true,
+    failure: `its shared process ${whole.failure}`,
+  }));
 }

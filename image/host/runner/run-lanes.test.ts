@@ -4,6 +4,9 @@ import { runJob } from './run-job.ts';
 import { runLanes } from './run-lanes.ts';
 
 t.setTimeout(600_000);
+const secondTries = new Map(
+  ['flaky.mjs', 'wrong.mjs', 'invalid.mjs', 'crash.mjs', 'any'].map((file) => [file, 'it is listed']),
+);
 
 /** Runs files with these test bodies in one process, and returns the report. */
 async function run(t: Test, bodies: Readonly<Record<string, string>>): Promise<string> {
@@ -24,12 +27,12 @@ async function run(t: Test, bodies: Readonly<Record<string, string>>): Promise<s
     takesHelp: false,
     phase: 'any',
   } as const;
-  await runLanes([lane], { run: (job) => runJob(job, options), report, signal });
+  await runLanes([lane], { run: (job) => runJob(job, options), report, signal, secondTries });
   report.end(0);
   return lines.join('\n');
 }
 
-t.test('runLanes repeats a failed file, and lists it as flaky with its first log', async (t) => {
+t.test('runLanes repeats a listed file, and reports it as flaky with its first log', async (t) => {
   const report = await run(t, {
     flaky: "t.ok(fs.existsSync('mark'), 'has a mark'); fs.writeFileSync('mark', '')",
     good: 't.equal(1, 1); t.equal(2, 2)',
@@ -68,6 +71,7 @@ t.test('runLanes starts late lanes after the first ones, and repeats a file afte
     takesHelp: true,
   }));
   await runLanes(lanes, {
+    secondTries,
     report: new Report(() => {}),
     signal: new AbortController().signal,
     run: async ({ files: [file = ''] }) => {
@@ -87,4 +91,19 @@ t.test('runLanes starts late lanes after the first ones, and repeats a file afte
     },
   });
   t.equal(events.join(' '), '+first +any -any -first +late -late +any -any');
+});
+
+t.test('runLanes gives other files no second try', async (t) => {
+  const report = await run(t, { safety: "t.ok(fs.existsSync('mark')); fs.writeFileSync('mark', '')" });
+  t.match(report, /^FAILED +safety.mjs$/m);
+  t.match(report, /\n0 passed, 1 failed$/);
+});
+
+t.test('runLanes counts the failure of a shared process that does not happen again', async (t) => {
+  const report = await run(t, {
+    once: "t.equal(1, 1); fs.existsSync('mark') || process.on('exit', () => process.exit(3))",
+    good: "t.equal(1, 1); fs.writeFileSync('mark', '')",
+  });
+  t.match(report, /^FAILED +once.mjs or good.mjs: its shared process ended with 3$/m);
+  t.match(report, /\n2 passed, 1 failed$/);
 });
