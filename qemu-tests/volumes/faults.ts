@@ -68,7 +68,8 @@ export const faults: Readonly<Record<string, Fault>> = {
     cause: (scene) =>
       split(scene, linksBetween(scene.writer.name, [scene.copy.name])).then(() => wait(scene, 1, 15)),
   },
-  'split-consensus': { kind: 'partitions', weight: 1, cause: splitConsensus },
+  'split-consensus': { kind: 'partitions', weight: 1, cause: splitAndDelete },
+  'split-until-eviction': { kind: 'partitions', weight: 1, cause: splitUntilEviction },
   'hang-writer': { kind: 'hangs', weight: 1, cause: hangWriter },
 };
 
@@ -126,8 +127,18 @@ async function splitConsensus(scene: Scene): Promise<void> {
     scene,
     around(scene, scene.writer).filter(({ network }) => network === 'lan'),
   );
-  // The machine still answers in the tunnel, so the cluster itself would evict the pod only after five
-  // minutes.
+}
+
+/** The machine still answers in the tunnel, so the cluster evicts the pod only after five minutes. */
+async function splitUntilEviction(scene: Scene): Promise<void> {
+  await splitConsensus(scene);
+  await wait(scene, 60, 90);
+  await untilMoved(scene);
+}
+
+/** An operator does not wait for that eviction. */
+async function splitAndDelete(scene: Scene): Promise<void> {
+  await splitConsensus(scene);
   await wait(scene, 20, 25);
   await scene.lab.kubectl([
     '--context',

@@ -25,6 +25,9 @@ const copies = '/var/lib/trivet/pods/replicas';
 const mounted = '$(echo /var/lib/trivet/pods/replicated/*/data)';
 const drbdsetup = '/usr/lib/drbd/drbdsetup-84';
 const starts = () => writers.historyOf(pod).length;
+/** A machine that never had a copy lacks the folder. So each step first proves that this finds a copy. */
+const countCopies = (machine: LabMachine) =>
+  machine.run(`[ -e ${copies} ] && ls ${copies} 2>&1 | wc -l || echo 0`);
 const volumes = () => lab.trivet(['volumes']);
 
 type Roles = Readonly<Record<'writer' | 'copy' | 'third', LabMachine>> & { readonly minor: number };
@@ -39,6 +42,7 @@ async function step(name: string, body: (t: Test, roles: Roles) => Promise<void>
     const hasCopy = ({ name }: LabMachine) => record.copies.some(({ node }) => node === name);
     const writer = lab.machines.find(({ name }) => name === record.writer)!;
     const copy = lab.machines.find((one) => one !== writer && hasCopy(one))!;
+    t.match(await countCopies(copy), /^[1-9]/, 'the copy is where the test looks for it');
     await body(t, { writer, copy, third: lab.machines.find((one) => !hasCopy(one))!, minor: record.minor });
   });
 }
@@ -110,7 +114,7 @@ await step(
     t.match(await untilText(volumes, /Healthy/), third.name);
     const sum = await writer.run(`md5sum <${mounted}/large`);
     copy.powerOn();
-    await untilText(() => copy.run(`ls ${copies} 2>/dev/null | wc -l`), /^0$/);
+    await untilText(() => countCopies(copy), /^0$/);
     await lab.trivet(['enable', 'storage', '--set', 'replaceAfterSeconds=600', '--timeout', '120']);
     await lab.kubectl(['drain', writer.name]);
     await writers.untilMoved(pod, writer.name);
@@ -147,6 +151,5 @@ await step('the volume outlasts the addon, and ends with its claim', async (t, {
   await t.resolves(writers.untilWriting());
   await lab.kubectl(['delete', 'statefulset/writer', `pvc/${claim}`]);
   copy.powerOn();
-  for (const machine of lab.machines)
-    await untilText(() => machine.run(`ls ${copies} 2>/dev/null | wc -l`), /^0$/);
+  for (const machine of lab.machines) await untilText(() => countCopies(machine), /^0$/);
 });

@@ -22,6 +22,8 @@ const roundMilliseconds = 2_000;
 const maxRetryMilliseconds = 300_000;
 /** A restored site waits this long for its other machines. */
 const joiningMilliseconds = 600_000;
+/** Shorter failures are usual while the leader changes. */
+const lastingMilliseconds = 60_000;
 
 export class Restores {
   readonly #site: Site;
@@ -30,6 +32,8 @@ export class Restores {
   /** By the ID of their order. */
   readonly #running = new Map<string, AbortController>();
   #withoutOrder: readonly string[] = [];
+  #failingSince: number | null = null;
+  #lastingFailure: string | null = null;
 
   constructor(site: Site, term: ControllerContext) {
     this.#site = site;
@@ -38,14 +42,19 @@ export class Restores {
   }
 
   warnings(): readonly string[] {
-    return (this.#term.signal.aborted ? [] : this.#withoutOrder).map(
+    if (this.#term.signal.aborted) return [];
+    if (this.#lastingFailure !== null)
+      return [
+        `Restores of claims cannot continue (${this.#lastingFailure}). They go on by themselves when you have removed this cause.`,
+      ];
+    return this.#withoutOrder.map(
       (key) =>
         `The restore of the claim ${key} was interrupted, so its pods wait. Run "trivet restore --claim ${key}", or remove the claim’s annotation ${restoreAnnotation} to use it as it is.`,
     );
   }
 
   async run(): Promise<void> {
-    const { informers, clock, log, signal } = this.#term;
+    const { informers, clock, signal } = this.#term;
     const claims = informers.of(resources.persistentVolumeClaims);
     await claims.synced;
     for (let hasWork = true; !signal.aborted; await pause(clock, roundMilliseconds, signal)) {
@@ -53,10 +62,21 @@ export class Restores {
       if (!hasWork && marked.length === 0) continue;
       try {
         hasWork = (await this.#round(marked)) || marked.length > 0;
+        this.#failingSince = null;
+        this.#lastingFailure = null;
       } catch (error) {
-        log.debug({ error: messageOf(error) }, 'the restores of claims could not continue yet');
+        hasWork = true;
+        this.#noteFailure(messageOf(error));
       }
     }
+  }
+
+  #noteFailure(error: string): void {
+    const { clock, log } = this.#term;
+    this.#failingSince ??= clock.now();
+    if (clock.now() - this.#failingSince < lastingMilliseconds) return;
+    if (this.#lastingFailure === null) log.warn({ error }, 'the restores of claims cannot continue');
+    this.#lastingFailure = error;
   }
 
   /** Returns whether there are orders. */

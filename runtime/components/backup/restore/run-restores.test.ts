@@ -1,0 +1,26 @@
+import t from 'tap';
+import { createLog } from '../../../base/logging/log.ts';
+import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
+import { fakeClock, settle } from '../../../testing/fake-clock.ts';
+import type { Site } from '../site.ts';
+import { Restores } from './run-restores.ts';
+
+t.test('Restores reports a failure that lasts, until it is over', async (t) => {
+  const [clock, stop] = [fakeClock(), new AbortController()];
+  t.teardown(() => stop.abort());
+  const lines: string[] = [];
+  const client = { list: (): Promise<object> => Promise.reject(new Error('a webhook refuses')) };
+  const informers = { of: () => ({ lister: { all: () => [] } }) };
+  const term = { clock, informers, log: createLog((line) => lines.push(line)), signal: stop.signal };
+  const restores = new Restores({ clock, client } as unknown as Site, term as unknown as ControllerContext);
+  void restores.run();
+  await settle();
+  await clock.advance(30_000);
+  t.strictSame(restores.warnings(), []);
+  await clock.advance(60_000);
+  t.match(restores.warnings(), [/cannot continue \(a webhook refuses\)/]);
+  t.match(lines.join(''), /^trivet: warning: .*a webhook refuses"\n$/);
+  client.list = async () => ({ items: [] });
+  await clock.advance(2_000);
+  t.strictSame(restores.warnings(), []);
+});
