@@ -45,11 +45,11 @@ function findNode() {
 }
 
 function runChild() {
-  const child = spawn(program, words, { stdio: 'inherit' });
   // A terminal sends Ctrl-C to both processes. A second one would interrupt the child while it cleans up.
   process.on('SIGINT', () => hasTerminal() || child.kill('SIGINT'));
   for (const signal of ['SIGTERM', 'SIGHUP'])
     process.on(signal, () => child.kill(isWindows ? 'SIGTERM' : signal));
+  const child = spawn(program, words, { stdio: 'inherit' });
   child.on('error', ({ code }) => fail(`${program} cannot be started (${code}). Install Trivet again.`));
   child.on('exit', (code, signal) => process.exit(code ?? 128 + constants.signals[signal]));
 }

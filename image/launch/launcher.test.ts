@@ -1,0 +1,29 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+import t from 'tap';
+import { checkout } from '../checkout.ts';
+
+t.test('no required npm package is limited to one system', async (t) => {
+  const { packages } = JSON.parse(readFileSync(path.join(checkout, 'npm-shrinkwrap.json'), 'utf8'));
+  const limited = Object.entries<Record<string, unknown>>(packages).filter(
+    ([, { os, cpu, optional }]) => (os || cpu) && !optional,
+  );
+  t.strictSame(limited, []);
+});
+
+t.test('the launcher passes on arguments, signals and the exit code, with and without execve', async (t) => {
+  const cwd = t.testdir({
+    'trivet.mjs': readFileSync(path.join(import.meta.dirname, 'trivet.mjs')),
+    'trivet.sh': `trap 'exit 7' TERM INT; echo "$1"; for n in $(seq 600); do sleep 0.1; done`,
+  });
+  for (const before of ['', 'delete process.execve'])
+    for (const signal of ['SIGTERM', 'SIGINT'] as const) {
+      const words = ['--import', `data:text/javascript,${before}`, 'trivet.mjs', 'two words'];
+      const child = spawn(process.execPath, words, { cwd, detached: true });
+      t.equal(String(await once(child.stdout, 'data')), 'two words\n');
+      child.kill(signal);
+      t.strictSame(await once(child, 'exit'), [7, null]);
+    }
+});
