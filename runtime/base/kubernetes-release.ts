@@ -16,8 +16,8 @@ export const newestRelease: Release = '1.36';
 export const fullVersions: Readonly<Record<Release, string>> = { '1.32': '1.32.3', '1.36': '1.36.4' };
 
 let served: { readonly release: Release; readonly minor: number } = {
-  release: oldestRelease,
-  minor: minorOf(oldestRelease),
+  release: newestRelease,
+  minor: minorOf(newestRelease),
 };
 const changes = new EventTarget();
 

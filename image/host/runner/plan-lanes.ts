@@ -37,7 +37,7 @@ const kinds = {
 const maxFilesPerProcess = 25;
 /** Marks a file that depends on the state of its process, changes it, or starts slow programs. */
 const needsOwnProcess =
-  /\bprocess\.(?!execPath|getuid|pid)|globalThis|import\.meta\.(filename|url)|\bt\.(mock|plan|chdir|jobs)|node:(child_process|test|v8)|testing\/(open-node|lab|namespaces)\.ts/;
+  /\bprocess\.(?!execPath|getuid|pid)|globalThis|serveRelease\(|import\.meta\.(filename|url)|\bt\.(mock|plan|chdir|jobs)|node:(child_process|test|v8)|testing\/(open-node|lab|namespaces)\.ts/;
 
 export function planLanes(files: readonly SourceFile[]): Lane[] {
   return Object.entries(kinds).map(([kind, { niceness, ...lane }]) => {
@@ -74,7 +74,7 @@ function kindOf(path: string): keyof typeof kinds {
 function groupByFolder(files: readonly SourceFile[]): string[][] {
   const folders = Map.groupBy(files, ({ path, text }) => {
     if (needsOwnProcess.test(text)) return path;
-    if (text.includes('testing/newest-release.ts')) return 'newest release';
+    if (text.includes('testing/oldest-release.ts')) return 'oldest release';
     return /^(runtime\/(kubernetes\/)?)?[^/]+/.exec(path)?.[0];
   });
   return [...folders.values()].flatMap((folder) => {

@@ -1,4 +1,4 @@
-/** Runs the jobs of all lanes. Then repeats each listed file that has failed, once, while nothing else runs. */
+/** Runs the jobs of all lanes. Then repeats each listed file that has failed, once and alone. */
 import type { Job, Lane } from './plan-lanes.ts';
 import type { Report } from './report.ts';
 import type { FileResult } from './run-job.ts';

@@ -1,4 +1,3 @@
-import '../../testing/newest-release.ts';
 import t, { type Test } from 'tap';
 import { until } from '../../testing/until.ts';
 import { named, open, pod } from './testing/admitting-server.ts';

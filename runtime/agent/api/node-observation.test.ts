@@ -9,7 +9,7 @@ t.test('observeMachine describes this machine, and says why it runs no container
     memberId: /^0011223344556677$/,
     addresses: [/^192\.0\.2\.1$/],
     failureDomain: 'rack',
-    kubeletVersion: /^v1\.32\./,
+    kubeletVersion: /^v1\.36\./,
     architecture: /^(amd64|arm64)$/,
     kernelVersion: /^\d+\.\d+/,
     bootId: /^[0-9a-f-]{36}$/,

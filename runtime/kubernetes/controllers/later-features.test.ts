@@ -1,4 +1,3 @@
-import '../../testing/newest-release.ts';
 import t from 'tap';
 import { resources } from '../client/object-ref.ts';
 import { planNamespaceDeletion } from './namespaces/plan-deletion.ts';

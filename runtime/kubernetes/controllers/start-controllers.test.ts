@@ -1,3 +1,4 @@
+import '../../testing/oldest-release.ts';
 import t from 'tap';
 import { resources } from '../client/object-ref.ts';
 import { namespaceOf, runControllers } from './testing/open-cluster.ts';

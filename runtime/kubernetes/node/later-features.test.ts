@@ -1,5 +1,4 @@
 /** Runs pods that use features of Kubernetes 1.33 to 1.36, with a real container engine. */
-import '../../testing/newest-release.ts';
 import t from 'tap';
 import { until } from '../../testing/until.ts';
 import type { PodStatus } from '../api/schemas/generated/types/api-core-v1.ts';

@@ -1,4 +1,3 @@
-import '../../testing/newest-release.ts';
 import t from 'tap';
 import { heldRequests } from './cluster/amounts.ts';
 import { choose, pod } from './testing/choose.ts';

@@ -1,5 +1,4 @@
 /** Tests the parts of the API of 1.36 that need admission. */
-import '../../../testing/newest-release.ts';
 import t from 'tap';
 import { patched } from '../../../kubernetes/apiserver/kinds/testing/strategy-steps.ts';
 import { named, open, pod } from '../testing/admitting-server.ts';

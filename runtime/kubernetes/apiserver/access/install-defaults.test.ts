@@ -1,3 +1,4 @@
+import '../../../testing/oldest-release.ts';
 import t from 'tap';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { ApiError } from '../../api/status.ts';

@@ -1,4 +1,3 @@
-import '../../../testing/newest-release.ts';
 import t from 'tap';
 import { noAdmission } from '../handlers/admission.ts';
 import { openServer } from '../http/testing/open-server.ts';

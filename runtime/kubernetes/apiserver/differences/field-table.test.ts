@@ -1,4 +1,3 @@
-import '../../../testing/newest-release.ts';
 import { readFileSync } from 'node:fs';
 import t from 'tap';
 import type { ApiType } from '../../api/schemas/registry.ts';

@@ -1,4 +1,5 @@
 /** Tests updates under 1.36 of objects that were stored under 1.32. */
+import '../../../testing/oldest-release.ts';
 import t from 'tap';
 import { serveRelease } from '../../../base/kubernetes-release.ts';
 import { readGenerated, typesFile } from '../../api/schemas/generated-files.ts';

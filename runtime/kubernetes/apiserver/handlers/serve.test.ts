@@ -1,3 +1,4 @@
+import '../../../testing/oldest-release.ts';
 import t, { type Test } from 'tap';
 import { empty } from '../../../testing/empty.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';

@@ -1,3 +1,4 @@
+import '../../../testing/oldest-release.ts';
 import { once } from 'node:events';
 import type { ClientHttp2Session } from 'node:http2';
 import t from 'tap';

@@ -1,5 +1,4 @@
 /** Tests small changes of 1.36 outside the rules of kinds. */
-import '../../../testing/newest-release.ts';
 import { once } from 'node:events';
 import t from 'tap';
 import { nodeAudiences } from '../admission/node-audiences.ts';

@@ -1,3 +1,4 @@
+import '../../../testing/oldest-release.ts';
 import assert from 'node:assert/strict';
 import t from 'tap';
 import { fc } from '../../../testing/fast-check.ts';

@@ -1,5 +1,4 @@
 /** Tests properties that all kinds outside the core group share, with random objects. */
-import '../../../testing/newest-release.ts';
 import assert from 'node:assert/strict';
 import t from 'tap';
 import { fc } from '../../../testing/fast-check.ts';

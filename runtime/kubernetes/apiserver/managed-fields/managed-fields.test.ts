@@ -1,3 +1,4 @@
+import '../../../testing/oldest-release.ts';
 import t from 'tap';
 import { fc } from '../../../testing/fast-check.ts';
 import { readGenerated, typesFile } from '../../api/schemas/generated-files.ts';

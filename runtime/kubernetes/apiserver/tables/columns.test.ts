@@ -1,4 +1,5 @@
 /** Compares the columns of every resource with those of Kubernetes 1.32, and prints random objects. */
+import '../../../testing/oldest-release.ts';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';

@@ -1,4 +1,3 @@
-import '../../../testing/newest-release.ts';
 import t from 'tap';
 import { realClock } from '../../../base/clock.ts';
 import { createLog } from '../../../base/logging/log.ts';

@@ -1,3 +1,4 @@
+import '../../../testing/oldest-release.ts';
 import t from 'tap';
 import type { ApiObject, ObjectMetadata } from '../../api/objects/object-bytes.ts';
 import type { PodFailure } from '../workloads/make-pods.ts';

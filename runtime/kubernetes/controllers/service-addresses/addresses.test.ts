@@ -1,4 +1,3 @@
-import '../../../testing/newest-release.ts';
 import t from 'tap';
 import { until } from '../../../testing/until.ts';
 import { type ResourceName, refIn, resources } from '../../client/object-ref.ts';

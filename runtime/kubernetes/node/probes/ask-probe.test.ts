@@ -131,5 +131,5 @@ t.test('probes and hooks send the requests that the kubelet sends', async (t) =>
   t.has(requests[0]?.headers, { accept: undefined, 'x-a': '1, 2' });
   const hook = { httpGet: { ...httpGet, scheme: 'HTTPS' } };
   t.equal(await runHook({ engine, clock: realClock }, hook, probed, new AbortController().signal), null);
-  t.has(requests[1]?.headers, { authorization: undefined, 'user-agent': 'kube-lifecycle/1.32' });
+  t.has(requests[1]?.headers, { authorization: undefined, 'user-agent': 'kube-lifecycle/1.36' });
 });

@@ -1,6 +1,7 @@
 /**
  * Checks the OpenAPI documents of custom resources. Client generators and all versions of kubectl read them.
  */
+import '../../../../testing/oldest-release.ts';
 import t from 'tap';
 import { openServer } from '../../http/testing/open-server.ts';
 

@@ -1,3 +1,4 @@
+import '../../../../testing/oldest-release.ts';
 import t from 'tap';
 import { empty } from '../../../../testing/empty.ts';
 import type { Strategy } from '../../handlers/served-kind.ts';

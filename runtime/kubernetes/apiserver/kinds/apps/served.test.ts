@@ -1,4 +1,5 @@
 /** Tests workloads through HTTP, with a real store. */
+import '../../../../testing/oldest-release.ts';
 import t from 'tap';
 import { openServer } from '../../http/testing/open-server.ts';
 import { ObjectStore } from '../../storage/object-store.ts';

@@ -1,3 +1,4 @@
+import '../../../../testing/oldest-release.ts';
 import t from 'tap';
 import { errorsOfNew, errorsOfStatus, patched, withDefaults } from '../testing/strategy-steps.ts';
 import { horizontalPodAutoscalers } from './horizontal-pod-autoscalers.ts';

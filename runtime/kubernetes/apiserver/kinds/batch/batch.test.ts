@@ -1,3 +1,4 @@
+import '../../../../testing/oldest-release.ts';
 import t from 'tap';
 import { checkSchedule } from '../../../../base/formats/cron-schedule.ts';
 import { fc } from '../../../../testing/fast-check.ts';

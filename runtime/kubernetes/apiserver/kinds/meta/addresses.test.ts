@@ -1,3 +1,4 @@
+import '../../../../testing/oldest-release.ts';
 import { isIP } from 'node:net';
 import t from 'tap';
 import { readAddress, readRange } from '../../../../base/ip-address.ts';

@@ -1,3 +1,4 @@
+import '../../../../testing/oldest-release.ts';
 import t from 'tap';
 import {
   created,

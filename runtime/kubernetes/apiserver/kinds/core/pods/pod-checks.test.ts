@@ -1,4 +1,5 @@
 /** Tests the errors for invalid pods, one part of the spec after the other. */
+import '../../../../../testing/oldest-release.ts';
 import t from 'tap';
 import { errorsOfNew } from '../../testing/strategy-steps.ts';
 import { pods } from './pods.ts';

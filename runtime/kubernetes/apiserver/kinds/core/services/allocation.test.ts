@@ -1,3 +1,4 @@
+import '../../../../../testing/oldest-release.ts';
 import t from 'tap';
 import { type AddressRange, readAddressRange } from '../../../../../base/cluster-network.ts';
 import { fc } from '../../../../../testing/fast-check.ts';
