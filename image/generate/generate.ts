@@ -114,7 +114,8 @@ async function inputsKey(): Promise<string> {
     cwd: checkout,
     exclude: ['**/*.test.ts'],
   });
-  const all = [...programs, ...formatFiles].sort();
+  // Windows must get the same key, because it can use only the files that the package ships.
+  const all = [...programs.map((file) => file.replaceAll(path.sep, '/')), ...formatFiles].sort();
   const digests = all.map(async (file) => {
     const content = await readFile(path.join(checkout, file));
     return [file, createHash('sha256').update(content).digest('hex')] as const;

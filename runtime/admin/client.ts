@@ -168,7 +168,7 @@ export async function askAgent<Method extends AdminMethod>(
 
 function unreachableMessage(socketPath: string, error: NodeJS.ErrnoException): string {
   if (process.platform !== 'linux')
-    return `No agent answers at ${socketPath}, because nodes run only on Linux: name one with --server ADDRESS.`;
+    return `No agent answers at ${socketPath}: nodes run only on Linux, so use --server ADDRESS.`;
   if (error.code === 'EACCES') return `No permission to use ${socketPath}: run this as root.`;
   if (error.code === 'ENOENT' || error.code === 'ECONNREFUSED') {
     return `No agent answers at ${socketPath}: is it running (systemctl status trivet), or is --socket wrong?`;
