@@ -26,11 +26,7 @@ export interface Architecture {
   readonly multiarch: string;
   /** ELF constants of this architecture that the static executable needs (see binary/static/). */
   readonly elf: ElfFacts;
-  /**
-   * For x86_64 hosts: the Debian package with the C++ compiler for this architecture, and the QEMU program
-   * that emulates its processor.
-   */
-  readonly compilerPackage: string;
+  /** The QEMU program that emulates this processor. */
   readonly emulator: string;
   /** The path of the dynamic loader, as in ELF files. */
   readonly loader: string;
@@ -91,7 +87,6 @@ const table: Readonly<Record<ArchitectureName, Architecture>> = {
       threadLocalBlock: 'last',
       branchRangeBytes: 2 ** 31,
     },
-    compilerPackage: 'g++',
     emulator: 'qemu-x86_64-static',
     loader: '/lib64/ld-linux-x86-64.so.2',
     rootPartitionType: '4f68bce3-e8cd-4db1-96e7-fbcaf984b709',
@@ -117,7 +112,6 @@ const table: Readonly<Record<ArchitectureName, Architecture>> = {
       threadLocalBlock: 'first',
       branchRangeBytes: 128 * 2 ** 20,
     },
-    compilerPackage: 'g++-aarch64-linux-gnu',
     emulator: 'qemu-aarch64-static',
     loader: '/lib/ld-linux-aarch64.so.1',
     rootPartitionType: 'b921b045-1df0-41c3-af44-4c6f280d3fae',

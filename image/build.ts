@@ -11,7 +11,7 @@ import { sweepCache } from './cache/sweep.ts';
 import { temporaryDirectory } from './cache/temporary.ts';
 import { version as builderVersion } from './checkout.ts';
 import { makeParts } from './make-parts.ts';
-import { requireHostPackages } from './packages/host-packages.ts';
+import { exportInputs, importInputs } from './packages/export.ts';
 import { devicePackages, provideInputs } from './packages/inputs.ts';
 import { readLock } from './packages/lock.ts';
 import { warnAboutPackages } from './packages/package-warnings.ts';
@@ -34,6 +34,10 @@ export interface BuildOptions {
   readonly outputDirectory: string;
   readonly lockFile: string | null;
   readonly offline: boolean;
+  /** A folder from which the lock file's downloads are taken. */
+  readonly inputsDirectory?: string | undefined;
+  /** A folder into which all downloads are copied. */
+  readonly exportDirectory?: string | undefined;
   /**
    * The directory of the signing keys. If null, the build uses the directory that the recipe names. If the
    * recipe names none, it uses the development keys.
@@ -62,6 +66,9 @@ export async function buildImage(options: BuildOptions): Promise<BuildReport> {
   const say = (text: string): void => progress.warn(text);
   const located = await readRecipe(recipeFile);
   const lock = lockFile === null ? null : await readLock(lockFile);
+  const { inputsDirectory, exportDirectory } = options;
+  if (lock !== null && inputsDirectory !== undefined)
+    await progress.stage('inputs', () => importInputs(lock, cache, inputsDirectory));
   const architecture = architectureOf(options.architecture ?? located.recipe.architecture[0]!);
   const resolve = () =>
     resolveApplication(located, recipeFile, {
@@ -89,14 +96,19 @@ export async function buildImage(options: BuildOptions): Promise<BuildReport> {
     if (parsed.recipe.data.encrypt !== undefined) progress.warn(openMachineWarning);
   }
   const plan = planImage(parsed, builderVersion, options.architecture);
-  requireHostPackages(plan.architecture);
   await sweepCache(cache);
   const inputs = await progress.stage(
     'packages',
-    () => provideInputs({ plan, cache, lockFile, offline }),
+    () => provideInputs({ plan, cache, lockFile, offline, warn: say }),
     (value) => `${devicePackages(value.lock).length} packages, ${value.fetched} fetched`,
   );
   for (const warning of await warnAboutPackages(cache, plan, inputs.lock)) progress.warn(warning);
+  if (exportDirectory !== undefined)
+    await progress.stage(
+      'export',
+      () => exportInputs({ ...inputs.lock, ...pins }, { cache, offline }, exportDirectory),
+      (sizeBytes) => `${Math.round(sizeBytes / 1e6)} MB in ${exportDirectory}`,
+    );
   await using work = await temporaryDirectory(cache, 'building');
   const { directory: workDirectory } = work;
   const parts = await makeParts({
@@ -105,6 +117,7 @@ export async function buildImage(options: BuildOptions): Promise<BuildReport> {
     signer,
     inputs,
     cache,
+    offline,
     progress,
     workDirectory,
   });

@@ -1,6 +1,6 @@
 /** Makes the parts of a disk image: executable, root file system, initrd, kernel image and boot partition. */
 
-import { readFile, rm, writeFile } from 'node:fs/promises';
+import { lstat, readFile, readlink, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { buildExecutable, type Executable } from './binary/binary.ts';
 import type { BootFile } from './boot/boot-file.ts';
@@ -30,6 +30,7 @@ import { engineFile, packEngine } from './root/engine.ts';
 import { makeRootFileSystem, type RootFileSystem, verityBlockSize } from './root/erofs.ts';
 import { readModuleList } from './root/module-list.ts';
 import { type KernelModules, kernelFileOf, selectModules } from './root/modules.ts';
+import { listTree } from './root/select.ts';
 import type { Signer } from './signing/signer.ts';
 
 export interface PartsOptions {
@@ -39,6 +40,7 @@ export interface PartsOptions {
   readonly signer: Signer;
   readonly inputs: Inputs;
   readonly cache: Cache;
+  readonly offline?: boolean;
   readonly progress: Progress;
   /** The directory for the new files. */
   readonly workDirectory: string;
@@ -63,11 +65,18 @@ export interface ImageParts {
 export async function makeParts(options: PartsOptions): Promise<ImageParts> {
   const { plan, signer, inputs, cache, progress, workDirectory } = options;
   const { architecture, sourceDateEpoch } = plan;
-  const { packageTree, extraTree } = inputs;
+  const { packageTree, extraTree, toolchain } = inputs;
   const tools = { tree: inputs.toolTree, sourceDateEpoch };
 
   const binary = await progress.stage('executable', () =>
-    buildExecutable({ checkout, architecture, version: plan.version, cache }),
+    buildExecutable({
+      checkout,
+      architecture,
+      version: plan.version,
+      cache,
+      toolchain,
+      offline: options.offline,
+    }),
   );
   const moduleList = await readModuleList(plan, plan.extraModules);
   const modules = await progress.stage('modules', async () =>
@@ -79,7 +88,7 @@ export async function makeParts(options: PartsOptions): Promise<ImageParts> {
     buildBase({ cache, architecture, packageTree, modules, engine, encryptsData }),
   );
 
-  const native = await buildNative({ cache, architecture });
+  const native = await buildNative({ cache, architecture, toolchain });
   const ownImages = await progress.stage('container images', () =>
     makeImages({
       images: plan.images,
@@ -245,9 +254,19 @@ async function identityOf({
     // which have no effect on the content of the root file system.
     plan: { ...plan, images: images.map((image) => image.description) },
     description,
-    base: path.basename(base),
+    // The name of this directory depends on the host's tools, but its content does not.
+    base: await digestOfTree(base),
     extra: inputs.lock.extra.map((item) => item.sha256),
     programs: await Promise.all(programs.map(sha256OfFile)),
   });
   return { uuid: derivedUuid(`root ${key}`), salt: cacheKey(`salt ${key}`) };
+}
+
+async function digestOfTree(tree: string): Promise<string> {
+  const files: (readonly string[])[] = [];
+  for (const name of await listTree(tree)) {
+    const file = path.join(tree, name);
+    files.push([name, await ((await lstat(file)).isSymbolicLink() ? readlink(file) : sha256OfFile(file))]);
+  }
+  return cacheKey(files);
 }

@@ -16,7 +16,6 @@ import {
 import type { Architecture } from '../architecture.ts';
 import { type Cache, cached, cacheKey } from '../cache/cache.ts';
 import { temporaryDirectory } from '../cache/temporary.ts';
-import { requireHostPackages } from '../packages/host-packages.ts';
 import type { Progress } from '../progress.ts';
 import { hostArchitecture } from '../tools/tools.ts';
 import { makeApplication } from './application/application.ts';
@@ -32,13 +31,16 @@ import { linkBesideNode } from './static/link.ts';
 import { mergeExecutable } from './static/merge.ts';
 import { readNodeFacts } from './static/node-facts.ts';
 import { compileSqlite } from './static/sqlite-objects.ts';
-import { findToolchain } from './static/toolchain.ts';
+import { findToolchain, type Toolchain } from './static/toolchain.ts';
 
 export interface BinaryOptions {
   readonly checkout: string;
   readonly architecture: Architecture;
   readonly version: string;
   readonly cache: Cache;
+  /** Default: that of the package lists in the cache. */
+  readonly toolchain?: Toolchain;
+  readonly offline?: boolean | undefined;
   /** Prints each step and its duration. */
   readonly progress?: Progress | undefined;
   /** Entry points to bundle instead of the runtime's. The tests give those of the example program. */
@@ -79,12 +81,12 @@ export async function buildBinary(options: BinaryOptions): Promise<Binary> {
 
 /** Builds the static executable, or takes it from the cache if its inputs have not changed. */
 export async function buildExecutable(options: BinaryOptions): Promise<Executable> {
-  const { architecture, cache } = options;
-  requireHostPackages(architecture);
-  const node = await step(options, 'node', () => provideNode(options.checkout, cache, architecture));
-  await using sources = await lockedCheckout(options.checkout, cache);
+  const { architecture, cache, offline = false } = options;
+  const node = await step(options, 'node', () => provideNode(options.checkout, cache, architecture, offline));
+  await using sources = await lockedCheckout(options.checkout, cache, offline);
   const checkout = sources.directory;
-  const toolchain = await findToolchain(architecture);
+  const toolchain =
+    options.toolchain ?? (await step(options, 'compiler', () => findToolchain(architecture, cache)));
   const sqliteObjects = await step(options, 'sqlite', () =>
     compileSqlite({ checkout, cache, architecture, node, toolchain }),
   );
@@ -103,7 +105,7 @@ export async function buildExecutable(options: BinaryOptions): Promise<Executabl
       version: options.version,
       node,
       bundledFiles: bundles.files,
-      linkedFiles: toolchain.linkedFiles,
+      linked: toolchain.linked,
       data: bundles.data,
     }),
   );

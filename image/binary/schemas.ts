@@ -6,8 +6,8 @@ import { copyFile, readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Component } from '../../runtime/machine/licenses/notices.ts';
 import type { Cache } from '../cache/cache.ts';
-import { findGenerated, stampFile } from '../generate/generate.ts';
-import { kubernetesLicense } from '../generate/sources.ts';
+import { copyrightFile, findGenerated, stampFile } from '../generate/generate.ts';
+import { inputs } from '../generate/inputs.ts';
 
 export interface SchemaOptions {
   readonly checkout: string;
@@ -31,17 +31,17 @@ export async function addSchemas(options: SchemaOptions): Promise<readonly Compo
   const directory = await findGenerated(cache);
   const entries = await readdir(directory, { withFileTypes: true });
   for (const entry of entries) {
-    if (!entry.isFile() || entry.name === stampFile) continue;
+    if (!entry.isFile() || [stampFile, copyrightFile].includes(entry.name)) continue;
     await copyFile(path.join(directory, entry.name), path.join(bundleDirectory, entry.name));
   }
   // Debian's copyright file refers to the Apache licence, but does not contain its text. Take the text from
   // this project, which has the same licence.
   const text = await readFile(path.join(checkout, 'LICENSE'), 'utf8');
-  const { version, copyright } = await kubernetesLicense(cache);
+  const copyright = await readFile(path.join(directory, copyrightFile), 'utf8');
   return [
     {
       name: 'kubernetes-api',
-      version,
+      version: inputs.api.version,
       license: 'Apache-2.0',
       source: 'Debian package',
       text: `${copyright.trim()}\n\n--------\n\n${text}`,

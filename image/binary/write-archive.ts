@@ -1,7 +1,11 @@
 /** Writes a `.tar.gz`, which every system can open. The same files always give the same bytes. */
-import { mkdir, rename } from 'node:fs/promises';
+import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { run } from '../process/run.ts';
+import { promisify } from 'node:util';
+import { gzip } from 'node:zlib';
+import { openCache } from '../cache/cache.ts';
+import { toolsFor } from '../tools/provide-tools.ts';
+import { runTool } from '../tools/tools.ts';
 
 /** @param names the files and directories in `directory` to pack, in this order */
 export async function writeArchive(
@@ -11,7 +15,8 @@ export async function writeArchive(
 ): Promise<void> {
   await mkdir(path.dirname(output), { recursive: true });
   const unfinished = `${output}.${process.pid}`;
-  await run('tar', [
+  // The host's tar may be BusyBox's, which lacks these options.
+  await runTool(await toolsFor(openCache(), null, ['tar']), 'tar', [
     '--create',
     '--format=gnu',
     '--sort=name',
@@ -20,12 +25,12 @@ export async function writeArchive(
     '--group=0',
     '--numeric-owner',
     '--mode=u=rwX,go=rX',
-    '--use-compress-program=gzip -n',
     '--file',
     unfinished,
     '--directory',
     directory,
     ...names,
   ]);
+  await writeFile(unfinished, await promisify(gzip)(await readFile(unfinished)));
   await rename(unfinished, output);
 }

@@ -17,11 +17,13 @@ import { BuildError } from '../build-error.ts';
 import { openCache } from '../cache/cache.ts';
 import { sweepCache } from '../cache/sweep.ts';
 import { checkout, version } from '../checkout.ts';
+import { type Apt, openApt, updateLists } from '../packages/apt.ts';
+import { noSecurityWarning } from '../packages/lists.ts';
 import { Progress } from '../progress.ts';
 import { hostArchitecture } from '../tools/tools.ts';
 
 export interface BinaryCommandOptions {
-  /** Names separated by commas. Default: x86_64, the architecture of the build host. */
+  /** Names separated by commas. Default: the architecture of the build host. */
   readonly arch: string | undefined;
   readonly out: string;
   /** Whether to also write an archive with which anybody can link the executable again. */
@@ -50,6 +52,7 @@ export async function binaryCommand(options: BinaryCommandOptions): Promise<void
   const executables: BuiltExecutable[] = [];
   for (const name of names) {
     const architecture = architectureOf(name);
+    await refreshLists(await openApt(cache, architecture.debian), progress);
     const built = await buildExecutable({
       checkout,
       architecture,
@@ -93,6 +96,18 @@ export async function binaryCommand(options: BinaryCommandOptions): Promise<void
     if (engine !== undefined) process.stdout.write(`${engine}  for trivet install --engine\n`);
   }
   process.stdout.write(`built in ${seconds.toFixed(1)} s\n`);
+}
+
+/** The executable contains the C library, which should have its security updates. */
+async function refreshLists(apt: Apt, progress: Progress): Promise<void> {
+  const { dates, warnings } = await updateLists(apt, false).catch(async (error: Error) => {
+    if (!(error instanceof BuildError) || error.code !== 'packages') throw error;
+    const earlier = await updateLists(apt, true).catch(() => Promise.reject(error));
+    progress.warn(`the package lists of an earlier build are used. ${error.message}`);
+    return earlier;
+  });
+  for (const warning of warnings) progress.warn(warning);
+  if (!('debian-security' in dates)) progress.warn(noSecurityWarning);
 }
 
 function parseArchitectures(text: string): readonly ArchitectureName[] {

@@ -1,4 +1,6 @@
 /** `trivet build RECIPE`: builds the images of a recipe, and reports progress, sizes and times. */
+
+import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { type ExtraFormat, extraFormats } from '../../runtime/base/formats/names.ts';
 import type { ArchitectureName } from '../architecture.ts';
@@ -15,6 +17,8 @@ export interface BuildCommandOptions {
   /** The recipe's architectures to build, separated by commas; default: all of them. */
   readonly arch: string | undefined;
   readonly lock: string | undefined;
+  readonly inputs: string | undefined;
+  readonly exportInputs: string | undefined;
   readonly offline: boolean;
   readonly keys: string | undefined;
   readonly format: string | undefined;
@@ -29,6 +33,13 @@ export async function buildCommand(words: BuildCommandOptions): Promise<void> {
   const announce = process.stderr.isTTY ? (line: string) => process.stderr.write(`${line}\r`) : undefined;
   const formats = options.format === undefined ? null : parseFormats(options.format);
   const architectures = await chooseArchitectures(options);
+  if (options.exportInputs !== undefined)
+    await mkdir(options.exportInputs, { recursive: true }).catch(({ code }: NodeJS.ErrnoException) => {
+      throw new BuildError(
+        'directory',
+        `--export-inputs ${options.exportInputs}: the folder cannot be created (${code}). Choose another one.`,
+      );
+    });
   for (const architecture of architectures.chosen) {
     // If the recipe has several architectures, each image gets a subdirectory, even if only one is built.
     const directory =
@@ -40,6 +51,8 @@ export async function buildCommand(words: BuildCommandOptions): Promise<void> {
       architecture,
       outputDirectory: directory,
       lockFile: options.lock ?? null,
+      inputsDirectory: options.inputs,
+      exportDirectory: options.exportInputs,
       offline: options.offline,
       keysDirectory: options.keys ?? null,
       formats,

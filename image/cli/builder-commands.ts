@@ -3,6 +3,7 @@ import type { Command } from '../../runtime/cli/words/command.ts';
 import { fleetCommand } from './fleet-commands.ts';
 import type { GivenSettings } from './given-settings.ts';
 import { prepareInstaller } from './installer-commands.ts';
+import { applyMirrorOptions, lockOptions, mirrorOptions, requireLock } from './mirror-options.ts';
 import { sourceCommands } from './source-commands.ts';
 
 const json = ['--json', 'Print JSON'] as const;
@@ -52,6 +53,12 @@ export const builderCommands: readonly Command[] = [
       ['--arch <names>', 'Build only these architectures of the recipe, separated by commas'],
       ['--lock <file>', 'Use exactly the packages in this lock file of an earlier build'],
       ['--offline', 'Use only what is in the cache'],
+      ...mirrorOptions,
+      ...lockOptions,
+      [
+        '--export-inputs <dir>',
+        'Also copy all downloads into this folder, for later builds with --lock and --inputs',
+      ],
       ['--keys <dir>', 'Sign with the keys in this directory (see: trivet keys --help)'],
       [
         '--format <names>',
@@ -61,17 +68,22 @@ export const builderCommands: readonly Command[] = [
     ],
     examples: ['trivet build kitchen.yaml', 'trivet build cloud-x86_64 --format qcow2,vmdk --keys keys'],
     place: 'workstation',
-    run: async (input) =>
-      (await import('./build.ts')).buildCommand({
+    run: async (input) => {
+      requireLock(input, input.text('lock') !== undefined, '--lock FILE');
+      applyMirrorOptions(input);
+      return (await import('./build.ts')).buildCommand({
         recipe: input.args[0] ?? '',
         out: input.text('out'),
         arch: input.text('arch'),
         lock: input.text('lock'),
+        inputs: input.text('inputs'),
+        exportInputs: input.text('exportInputs'),
         offline: input.flag('offline'),
         keys: input.text('keys'),
         format: input.text('format'),
         json: input.flag('json'),
-      }),
+      });
+    },
   },
   {
     name: 'boot',
@@ -269,37 +281,49 @@ export const builderCommands: readonly Command[] = [
         'Require signatures by the keys in this directory (public keys and certificates are enough)',
       ],
       ['--public-key <file>', 'Require that SHA256SUMS is signed with this key'],
+      ...mirrorOptions,
+      ...lockOptions,
       json,
     ],
     examples: ['trivet verify image.raw.zst --keys keys'],
     place: 'workstation',
-    run: async (input) =>
-      (await import('./verify.ts')).verifyCommand(input.args[0] ?? '', {
+    run: async (input) => {
+      requireLock(input, input.flag('rebuild'), '--rebuild');
+      applyMirrorOptions(input);
+      return (await import('./verify.ts')).verifyCommand(input.args[0] ?? '', {
+        inputs: input.text('inputs'),
         rebuild: input.flag('rebuild'),
         keys: input.text('keys'),
         publicKey: input.text('publicKey'),
         json: input.flag('json'),
-      }),
+      });
+    },
   },
   {
     name: 'binary',
     summary: 'Build only the executable of the device',
     options: [
-      ['--arch <names>', 'Architectures, separated by commas: x86_64, arm64 (default: x86_64)'],
+      [
+        '--arch <names>',
+        'Architectures, separated by commas: x86_64, arm64 (default: that of this computer)',
+      ],
       ['--out <dir>', 'Directory for the executable', 'out/bin'],
       ['--relink-kit', 'Also write an archive for linking the executable again with another C library'],
       ['--engine', 'Also write an archive with the container engine, for "trivet install --engine"'],
+      ...mirrorOptions,
       ['--json', 'Print sizes and times as JSON'],
     ],
     examples: ['trivet binary --arch arm64'],
     place: 'workstation',
-    run: async (input) =>
-      (await import('./binary.ts')).binaryCommand({
+    run: async (input) => {
+      applyMirrorOptions(input);
+      return (await import('./binary.ts')).binaryCommand({
         arch: input.text('arch'),
         out: input.text('out') ?? '',
         relinkKit: input.flag('relinkKit'),
         engine: input.flag('engine'),
         json: input.flag('json'),
-      }),
+      });
+    },
   },
 ];

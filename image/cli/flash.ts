@@ -6,7 +6,6 @@ import { isInstaller } from '../../runtime/machine/installer/medium.ts';
 import { BuildError } from '../build-error.ts';
 import { openCache } from '../cache/cache.ts';
 import { minDataBytes } from '../disk/data-partition.ts';
-import { provideBootConfig } from '../flash/boot-config.ts';
 import type { BootFiles } from '../flash/boot-files.ts';
 import { type CheckedImage, checkImage } from '../flash/check-image.ts';
 import { chooseDestination, type Destination } from '../flash/choose-destination.ts';
@@ -55,8 +54,7 @@ async function flash(options: FlashCommandOptions, signal: AbortSignal): Promise
   const boot = await collectBootFiles({ ...options, yes: options.yes || !isSystem }, source.file, signal);
   for (const warning of boot.warnings) process.stderr.write(`warning: ${warning}\n`);
   if (!options.yes) requireTerminal('give --yes');
-  const config =
-    boot.files.length === 0 ? null : await provideBootConfig(boot.files, source.file, openCache());
+  const config = boot.files.length === 0 ? null : { files: boot.files, cache: openCache() };
   const startedAt = performance.now();
   const progress = new FlashProgress(process.stderr);
   const checked = await check(source, signal, progress);

@@ -6,13 +6,14 @@ import { isInstaller, type ListedMachine, machinesFile } from '../../runtime/mac
 import { BuildError } from '../build-error.ts';
 import { openCache } from '../cache/cache.ts';
 import { temporaryDirectory } from '../cache/temporary.ts';
-import { provideTools } from '../flash/boot-config.ts';
 import { readBootFiles } from '../flash/boot-files.ts';
 import { checkImage } from '../flash/check-image.ts';
 import { openImage } from '../flash/image-source.ts';
 import { copyIso } from '../installer/iso.ts';
 import { listMachines } from '../installer/list-machines.ts';
 import { installerNeeds } from '../installer/needs.ts';
+import { readLock } from '../packages/lock.ts';
+import { toolsFor } from '../tools/provide-tools.ts';
 
 export interface PrepareInstallerOptions {
   readonly iso: string;
@@ -41,7 +42,12 @@ export async function prepareInstallerCommand(options: PrepareInstallerOptions):
   await using work = await temporaryDirectory(cache, 'flashing');
   const list = path.join(work.directory, machinesFile);
   await writeFile(list, JSON.stringify(machines), { mode: 0o600 });
-  const tools = await provideTools(image, cache, installerNeeds.tools);
+  const lockFile = `${iso.replace(/\.iso$/, '')}.lock.json`;
+  const tools = await toolsFor(
+    cache,
+    existsSync(lockFile) ? await readLock(lockFile) : null,
+    installerNeeds.tools,
+  );
   await copyIso({ tools, source: iso, list, output: out });
   const which = isBatch
     ? `only the listed machines (${machines.length})`

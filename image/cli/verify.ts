@@ -10,6 +10,7 @@ import { verifyImage } from '../verify/verify.ts';
 
 export interface VerifyCommandOptions {
   readonly rebuild: boolean;
+  readonly inputs: string | undefined;
   readonly keys: string | undefined;
   readonly publicKey: string | undefined;
   readonly json: boolean;
@@ -27,6 +28,7 @@ export async function verifyCommand(file: string, options: VerifyCommandOptions)
   const results = await verifyImage({
     file,
     cache: openCache(),
+    inputsDirectory: options.inputs,
     rebuild: options.rebuild,
     keys: { keysDirectory: keys ?? null, publicKeyFile: publicKey ?? null },
     progress: new Progress((line) => process.stderr.write(`${line}\n`)),

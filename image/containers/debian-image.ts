@@ -2,6 +2,8 @@
  * Makes the content of a container image from Debian packages and the recipe's files. The packages'
  * installation scripts never run, and documentation is left out, as in the appliance's root file system.
  */
+
+import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { text as readText } from 'node:stream/consumers';
 import { applyArchive } from '../file-tree/apply-archive.ts';
@@ -14,8 +16,8 @@ import {
   ownedByRoot,
   place,
 } from '../file-tree/file-tree.ts';
+import { readDebPart } from '../packages/archives/deb.ts';
 import { authorityFiles, joinAuthorities } from '../packages/authorities.ts';
-import { run } from '../process/run.ts';
 import { contentOf } from '../recipe/file-schema.ts';
 import type { RecipeImage } from '../recipe/images-schema.ts';
 import { placeFolder } from './read-folder.ts';
@@ -55,7 +57,7 @@ export async function makeDebianImage(options: DebianImageOptions): Promise<Imag
   const root = newSystem();
   for (const [index, file] of packageFiles.entries()) {
     const archive = path.join(workDirectory, `${index}.tar`);
-    await run('sh', ['-c', 'dpkg-deb --fsys-tarfile "$1" >"$2"', 'sh', file, archive]);
+    await writeFile(archive, await readDebPart(file, 'data'));
     applyArchive(root, archive, { keepsDirectoryLinks: true });
   }
   leaveOutDocumentation(root, '');

@@ -1,15 +1,13 @@
 /** Writes the user's configuration to the boot partition while the image is written. */
-import { open, readFile, writeFile } from 'node:fs/promises';
+
+import { readSync, writeSync } from 'node:fs';
+import { open, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { BuildError } from '../build-error.ts';
 import type { Cache } from '../cache/cache.ts';
 import { temporaryDirectory } from '../cache/temporary.ts';
 import { pieces as piecesOfFile } from '../disk/write-disk.ts';
-import { openApt, updateLists } from '../packages/apt.ts';
-import { fetchPackages } from '../packages/fetch.ts';
-import { readLock } from '../packages/lock.ts';
-import { resolvePackages } from '../packages/resolve.ts';
-import { unpackPackages } from '../packages/unpack.ts';
-import { hostArchitecture, runTool, type Tools, toolPackages } from '../tools/tools.ts';
+import { planRootFile } from '../formats/fat/root-file.ts';
 import type { Piece } from './image-source.ts';
 import type { Range } from './ranges.ts';
 
@@ -23,52 +21,7 @@ export interface BootFile {
 
 export interface BootConfig {
   readonly files: readonly BootFile[];
-  readonly tools: Tools;
   readonly cache: Cache;
-}
-
-/**
- * Finds the tools that write the files.
- * @param imageFile the image's path. The lock file beside the image names the tools to use. Without a lock
- *   file, Debian's current tools are used.
- */
-export async function provideBootConfig(
-  files: readonly BootFile[],
-  imageFile: string | null,
-  cache: Cache,
-): Promise<BootConfig> {
-  return { files, cache, tools: await provideTools(imageFile, cache) };
-}
-
-/** @param more packages besides the builder's usual tools. */
-export async function provideTools(
-  imageFile: string | null,
-  cache: Cache,
-  more: readonly string[] = [],
-): Promise<Tools> {
-  const apt = (): ReturnType<typeof openApt> => openApt(cache, hostArchitecture.debian);
-  const packages = (await toolsOfLock(imageFile)) ?? (await resolveTools(await apt(), cache, more));
-  await fetchPackages(cache, packages, { offline: false, apt });
-  return { tree: await unpackPackages(cache, packages), sourceDateEpoch: 0 };
-}
-
-async function toolsOfLock(imageFile: string | null): Promise<Parameters<typeof fetchPackages>[1] | null> {
-  const lockFile = imageFile?.replace(/\.raw(\.zst)?$/, '.lock.json');
-  if (lockFile === undefined || lockFile === imageFile) return null;
-  const isThere = await readFile(lockFile).then(
-    () => true,
-    () => false,
-  );
-  return isThere ? (await readLock(lockFile)).tools : null;
-}
-
-async function resolveTools(
-  apt: Awaited<ReturnType<typeof openApt>>,
-  cache: Cache,
-  more: readonly string[],
-): Promise<Parameters<typeof fetchPackages>[1]> {
-  await updateLists(apt, false);
-  return resolvePackages(apt, cache, [...toolPackages, ...more]);
 }
 
 /**
@@ -95,7 +48,7 @@ export async function* withBootConfig(
     if (before.length > 0) yield { at, bytes: before };
     if (inside.length > 0) await copy.write(inside, 0, inside.length, Math.max(at, esp.from) - esp.from);
     if (inside.length > 0 && end >= esp.to) {
-      for (const one of config.files) await putFile(file, one, config.tools, work.directory);
+      for (const one of config.files) putFile(copy.fd, one);
       for await (const { at: within, piece } of piecesOfFile(file))
         yield { at: esp.from + within, bytes: piece };
     }
@@ -103,13 +56,22 @@ export async function* withBootConfig(
   }
 }
 
-async function putFile(
-  espFile: string,
-  { name, text }: BootFile,
-  tools: Tools,
-  workDirectory: string,
-): Promise<void> {
-  const source = path.join(workDirectory, name);
-  await writeFile(source, text, { mode: 0o600 });
-  await runTool(tools, 'mcopy', ['-o', '-i', espFile, source, `::${name}`]);
+function putFile(descriptor: number, { name, text }: BootFile): void {
+  const read = (at: number, length: number): Buffer => {
+    const bytes = Buffer.alloc(length);
+    readSync(descriptor, bytes, 0, length, at);
+    return bytes;
+  };
+  const writes = planRootFile(read, name, Buffer.from(text));
+  if (writes === 'full')
+    throw new BuildError(
+      'does-not-fit',
+      `The boot partition has no room for ${name}: make the file smaller, or increase sizes.esp in the recipe.`,
+    );
+  if (writes === 'damaged')
+    throw new BuildError(
+      'not-an-image',
+      `${name} cannot be written, because the boot partition has no intact FAT32 file system: fetch or build the image again.`,
+    );
+  for (const { at, bytes } of writes) writeSync(descriptor, bytes, 0, bytes.length, at);
 }

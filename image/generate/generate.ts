@@ -44,6 +44,8 @@ export const generatedDirectory = path.join(checkout, 'runtime/kubernetes/api/sc
  * directory as the generated files. An outdated key means that the files are outdated.
  */
 export const stampFile = 'stamp';
+/** The copyright text of the definitions, which every executable with the schemas must include. */
+export const copyrightFile = 'copyright';
 
 export interface GenerateOptions {
   readonly cache: Cache;
@@ -134,6 +136,7 @@ async function makeFiles(cache: Cache, offline: boolean, output: string): Promis
   const before = JSON.parse(await readFile(sources.swagger, 'utf8')) as Swagger;
   const oldest = await readModel(sources.go, before);
   await mkdir(path.join(output, 'types'));
+  await cp(sources.copyright, path.join(output, copyrightFile), { dereference: true });
   for (const release of releases) {
     const write: Write = (name, data) => writeFile(path.join(output, generatedName(name, release)), data);
     const packages =

@@ -45,7 +45,8 @@ export const inputs = {
 
 /** Has the descriptions of the newest release. Its definitions are in `facts/`. */
 export const client = {
-  name: '@kubernetes/client-node@2.0.1',
+  name: '@kubernetes/client-node',
+  version: '2.0.1',
   integrity:
     'sha512-evJgmEtgArEYlj6DNkMGjK41IrFK/hEwb5lWVxx0VRBWybQpnvi+2TtA19mLgVfRHfqX5yjHObX6e9W7LEZBjw==',
 };

@@ -1,14 +1,12 @@
 /** Unpacks the pinned packages into one directory of the cache, where the generator reads their files. */
 
-import { mkdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { BuildError } from '../build-error.ts';
 import { type Cache, cached, cacheKey } from '../cache/cache.ts';
-import { openApt } from '../packages/apt.ts';
+import { extractDeb } from '../packages/archives/deb.ts';
+import { extractTar, readTarFile } from '../packages/archives/tar.ts';
 import { fetchPackages, packageFile } from '../packages/fetch.ts';
-import { fetchNpmPackage } from '../packages/fetch-npm-package.ts';
-import { run } from '../process/run.ts';
-import { hostArchitecture } from '../tools/tools.ts';
+import { extractNpmPackage } from '../packages/fetch-npm-package.ts';
 import { client, inputs } from './inputs.ts';
 
 export interface Sources {
@@ -37,24 +35,23 @@ export async function provideSources(
   const all = Object.values(inputs);
   const key = cacheKey([...all.map(({ sha256 }) => sha256), client.name, client.integrity]);
   const directory = await cached(cache, 'kubernetes-sources', key, async (output) => {
-    await fetchPackages(cache, all, { offline, apt: () => openApt(cache, hostArchitecture.debian) }).catch(
-      (cause: unknown) => {
-        if (!(cause instanceof BuildError)) throw cause;
-        throw new BuildError(
-          cause.code,
-          `${cause.message}\nThe schemas of the Kubernetes API are generated from these packages, which image/generate/inputs.ts pins.`,
-          { cause },
-        );
-      },
-    );
-    const purpose = 'the descriptions of the Kubernetes API';
-    await fetchNpmPackage(output, { ...client, purpose, parts: [modelsInClient] }, { cache, offline });
+    await fetchPackages(cache, all, { offline }).catch((cause: unknown) => {
+      if (!(cause instanceof BuildError)) throw cause;
+      throw new BuildError(
+        cause.code,
+        `${cause.message}\nThe schemas of the Kubernetes API are generated from these packages, which image/generate/inputs.ts pins.`,
+        { cause },
+      );
+    });
+    await extractNpmPackage(client, { cache, offline }, path.join(output, 'package'), [modelsInClient]);
     for (const item of Object.values(goPackages)) {
-      await run('dpkg-deb', ['--extract', packageFile(cache, item), output]);
+      await extractDeb(packageFile(cache, item), output);
     }
-    const archive = path.join(output, 'python');
-    await mkdir(archive);
-    await run('tar', ['-xzf', packageFile(cache, pythonKubernetes), '-C', archive, swaggerInArchive]);
+    const files = await readTarFile(packageFile(cache, pythonKubernetes));
+    await extractTar(
+      files.filter(({ name }) => name === swaggerInArchive),
+      path.join(output, 'python'),
+    );
   });
   return {
     go: path.join(directory, 'usr/share/gocode/src'),
@@ -62,12 +59,4 @@ export async function provideSources(
     clientModels: path.join(directory, 'package', modelsInClient),
     copyright: path.join(directory, 'usr/share/doc', inputs.api.name, 'copyright'),
   };
-}
-
-/** The version and the copyright text that every executable with the schemas must include. */
-export async function kubernetesLicense(
-  cache: Cache,
-): Promise<{ readonly version: string; readonly copyright: string }> {
-  const sources = await provideSources(cache, { offline: false });
-  return { version: inputs.api.version, copyright: await readFile(sources.copyright, 'utf8') };
 }

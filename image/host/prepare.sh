@@ -4,11 +4,11 @@
 #
 #   sh image/host/prepare.sh packages   only the packages, for `npm run generate`. All other jobs also generate the
 #                                       schemas.
-#   sh image/host/prepare.sh build      to build images
+#   sh image/host/prepare.sh build      to build images, on any Linux
 #   sh image/host/prepare.sh machines   to build images and boot them in QEMU
 #   sh image/host/prepare.sh demo       like `machines`, and Debian's kubectl to send requests
 #   sh image/host/prepare.sh tests      like `demo`, and the programs with which tests compare our results, such as
-#                                       Debian's etcd and readelf. Also the tools to build and run for arm64.
+#                                       Debian's etcd and readelf. Also the tools to run programs for arm64.
 #   sh image/host/prepare.sh long       like `tests`, and Chromium with a font for the dashboard
 #   sh image/host/prepare.sh datastore  to build images, and Debian's etcd and etcdctl
 set -eu
@@ -33,8 +33,7 @@ npm_packages() {
 }
 
 # Pairs PROGRAM=PACKAGE. If this machine lacks the program, the package gets installed.
-build_tools='apt-get=apt dpkg-deb=dpkg tar=tar x86_64-linux-gnu-g++=g++ x86_64-linux-gnu-ld=binutils'
-test_tools='aarch64-linux-gnu-g++=g++-aarch64-linux-gnu qemu-aarch64-static=qemu-user-static readelf=binutils file=file openssl=openssl bmaptool=bmap-tools mkfs.fat=dosfstools git=git ssh-keygen=openssh-client'
+test_tools='g++=g++ qemu-aarch64-static=qemu-user-static readelf=binutils file=file openssl=openssl bmaptool=bmap-tools mkfs.fat=dosfstools git=git ssh-keygen=openssh-client'
 machine_tools='qemu-system-x86_64=qemu-system-x86 qemu-system-aarch64=qemu-system-arm qemu-img=qemu-utils setpriv=util-linux e2fsck=e2fsprogs mke2fs=e2fsprogs mcopy=mtools debugfs=e2fsprogs swtpm=swtpm'
 firmware=/usr/share/OVMF/OVMF_CODE_4M.fd
 arm_firmware=/usr/share/AAVMF/AAVMF_CODE.fd
@@ -46,11 +45,10 @@ missing_packages() {
 	[ "$machines" = no ] || [ -r "$firmware" ] || printf 'ovmf '
 	[ "$machines" = no ] || [ -r "$arm_firmware" ] || printf 'qemu-efi-aarch64 '
 	[ "$job" != long ] || [ -d /usr/share/fonts/opentype/inter ] || printf 'fonts-inter '
-	[ -r /usr/share/keyrings/debian-archive-keyring.gpg ] || printf 'debian-archive-keyring '
 }
 
 host_packages() {
-	tools=$build_tools
+	tools=
 	[ "$machines" = no ] || tools="$tools $machine_tools"
 	[ "$tests" = no ] || tools="$tools $test_tools"
 	[ "$job" != long ] || tools="$tools chromium=chromium debootstrap=debootstrap"
@@ -58,6 +56,10 @@ host_packages() {
 	missing=$(missing_packages $tools)
 	missing=${missing% }
 	[ -n "$missing" ] || return 0
+	if ! command -v apt-get >/dev/null; then
+		say "Install what your distribution has for these Debian packages, then repeat your command: $missing" >&2
+		exit 1
+	fi
 	install="apt-get install -y --no-install-recommends $missing"
 	if [ "$(id -u)" = 0 ]; then
 		as_root=

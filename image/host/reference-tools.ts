@@ -17,10 +17,10 @@ import { type Cache, cached, cacheKey, openCache } from '../cache/cache.ts';
 import { temporaryDirectory } from '../cache/temporary.ts';
 import { checkout } from '../checkout.ts';
 import { openApt, updateLists } from '../packages/apt.ts';
+import { extractDeb } from '../packages/archives/deb.ts';
 import { fetchPackages, packageFile } from '../packages/fetch.ts';
 import type { Package } from '../packages/package.ts';
 import { resolvePackages } from '../packages/resolve.ts';
-import { run } from '../process/run.ts';
 import { hostArchitecture } from '../tools/tools.ts';
 import { type NodePrograms, placeNodePrograms, provideNodePrograms } from '../up/node-programs.ts';
 
@@ -77,7 +77,7 @@ async function unpack(
 ): Promise<void> {
   await using work = await temporaryDirectory(cache, 'building');
   for (const item of packages) {
-    await run('dpkg-deb', ['--extract', packageFile(cache, item), work.directory]);
+    await extractDeb(packageFile(cache, item), work.directory);
   }
   const libraries = path.join(work.directory, 'usr/lib', hostArchitecture.multiarch);
   const parts = path.join(output, 'parts');

@@ -12,7 +12,8 @@ import { temporaryDirectory } from '../cache/temporary.ts';
 import { readSections } from '../formats/pe/pe.ts';
 import { packagesBeyond } from '../packages/lock.ts';
 import type { FileRecord } from '../sbom/provenance.ts';
-import { readBootPartition, toolsFor } from './boot-partition.ts';
+import { toolsFor } from '../tools/provide-tools.ts';
+import { readBootPartition } from './boot-partition.ts';
 import {
   type ImageFile,
   lockBeside,

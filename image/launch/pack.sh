@@ -9,4 +9,13 @@ trap 'rm -rf "$directory"' EXIT
 git archive --output="$directory/sources.tar" HEAD
 mkdir "$directory/sources"
 tar -xf "$directory/sources.tar" -C "$directory/sources"
+
+# The package has the generated schemas, because Debian's mirrors will drop their sources some day.
+if [ "$(uname -s)" = Linux ]; then
+	sh image/host/prepare.sh packages >&2
+	ln -s "$PWD/node_modules" "$directory/node_modules"
+	node_modules/.bin/node "$directory/sources/image/generate/main.ts" >&2
+else
+	echo "pack: This is not Linux, so the package lacks Kubernetes' schemas. Its first build generates them." >&2
+fi
 npm pack "$directory/sources" --loglevel=error

@@ -2,13 +2,15 @@
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Architecture } from '../architecture.ts';
-import { findToolchain } from '../binary/static/toolchain.ts';
+import { findToolchain, type Toolchain } from '../binary/static/toolchain.ts';
 import { type Cache, cached, cacheKey } from '../cache/cache.ts';
 import { run } from '../process/run.ts';
 
 export interface NativeOptions {
   readonly cache: Cache;
   readonly architecture: Architecture;
+  /** Default: that of the user's cache. */
+  readonly toolchain?: Toolchain | undefined;
 }
 
 /** The paths of the programs. Both are static. */
@@ -52,8 +54,9 @@ const flags = {
 const folders = { native: 'source', pause: 'pause' } as const;
 
 /** @throws BuildError `missing-tool`, `command-failed` */
-export async function buildNative({ cache, architecture }: NativeOptions): Promise<NativePrograms> {
-  const toolchain = await findToolchain(architecture);
+export async function buildNative(options: NativeOptions): Promise<NativePrograms> {
+  const { cache, architecture } = options;
+  const toolchain = options.toolchain ?? (await findToolchain(architecture));
   const sources = { native: await readSources(folders.native), pause: await readSources(folders.pause) };
   const key = cacheKey({ sources, flags, toolchain: toolchain.identity });
   const directory = await cached(cache, 'native', key, async (output) => {

@@ -4,16 +4,14 @@ import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import t from 'tap';
 import { fc } from '../../runtime/testing/fast-check.ts';
-import { findToolchain } from '../binary/static/toolchain.ts';
-import { hostArchitecture } from './testing/programs.ts';
 
 t.setTimeout(120_000);
 
 const program = path.join(t.testdir(), 'echo-json');
 // Without -no-pie, older versions of AddressSanitizer crash on kernels with strong address randomization.
 const flags = ['-g', '-no-pie', '-fsanitize=address,undefined', '-fno-sanitize-recover=all'];
-const toolchain = await findToolchain(hostArchitecture());
-execFileSync(toolchain.c, [...flags, 'source/json.c', 'testing/echo-json.c', '-o', program], {
+// The sanitizers are shared libraries, which must fit the host's C library. So this test uses the host's GCC.
+execFileSync('gcc', [...flags, 'source/json.c', 'testing/echo-json.c', '-o', program], {
   cwd: import.meta.dirname,
 });
 

@@ -1,184 +1,143 @@
 /**
- * Runs apt in a private directory, which needs no root permissions. The directory has its own sources, its
- * own lists and an empty status, so apt resolves packages for the image and not for this machine. Signatures
- * are checked with the Debian keyring.
+ * Keeps a private directory from which apt resolves packages for an image. The builder fetches and verifies
+ * the lists itself, so apt needs neither the network nor anything of the host.
  */
-import { createHash } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { mkdir, readdir, readFile, stat } from 'node:fs/promises';
+import { mkdir, readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
-import { setTimeout } from 'node:timers/promises';
 import { BuildError } from '../build-error.ts';
-import type { Cache } from '../cache/cache.ts';
+import { type Cache, cacheKey } from '../cache/cache.ts';
 import { replaceFile } from '../cache/replace-file.ts';
 import { takeTurn } from '../cache/turn.ts';
-import { buildEnvironment, run } from '../process/run.ts';
-import { explainFetchFailure } from './fetch-failure.ts';
-import { type HostApt, readHostApt } from './host-apt.ts';
+import { hostArchitecture } from '../tools/tools.ts';
+import { findAptPackages } from './apt-program.ts';
+import { fetchPackages } from './fetch.ts';
+import { fetchList, type PackageList, readSuites } from './lists.ts';
+import { type Mirror, Mirrors } from './mirrors/mirrors.ts';
+import { release } from './mirrors/release.ts';
+import type { ListDates } from './mirrors/snapshot.ts';
+import type { Package } from './package.ts';
 
 export interface Apt {
+  readonly cache: Cache;
   readonly directory: string;
-  readonly mirrors: HostApt['mirrors'];
-  readonly environment: Readonly<Record<string, string>>;
+  readonly architecture: string;
+  readonly components: readonly string[];
+  /** The suites of the main archive, besides the release itself. */
+  readonly suites: readonly string[];
+  readonly mirrors: Mirrors;
 }
 
-/** The Debian release from which images and tools are made. */
-export const release = 'trixie';
+/** Describes the lists in the directory. Its file exists only while they are complete. */
+export interface ListState {
+  /** Changes whenever a list changes. */
+  readonly digest: string;
+  /** A digest of the settings with which the mirrors were chosen. */
+  readonly settings: string;
+  readonly fetchedAt: number;
+  readonly dates: ListDates;
+  readonly warnings: readonly string[];
+  /** apt itself, with its libraries. */
+  readonly program: readonly Package[];
+}
+
 /** apt uses this suite only for packages that are requested as `NAME/SUITE`, and for what they need. */
 export const backports = `${release}-backports`;
-/** The default archive areas. `main` contains only free software. */
-const freeComponents = ['main'];
-/** The public keys with which apt checks the signatures of Debian's package lists. */
-export const keyring = '/usr/share/keyrings/debian-archive-keyring.gpg';
 
-/** Package lists younger than this are not fetched again, unless sources.list has changed. */
+/** Package lists younger than this are not fetched again, unless the settings for mirrors have changed. */
 const freshMilliseconds = 60 * 60 * 1000;
+const stateFile = 'state.json';
 
-const lockWaitMilliseconds = 60_000;
-const lockPollMilliseconds = 250;
-
-/** @param components archive areas. The build's tools and most images need only `main`. */
+/** @param components archive areas. The build's tools and most images need only `main`, the free software. */
 export async function openApt(
   cache: Cache,
-  debianArchitecture: string,
-  components: readonly string[] = freeComponents,
+  architecture: string,
+  components: readonly string[] = ['main'],
   withBackports = false,
 ): Promise<Apt> {
-  if (!existsSync(keyring)) {
-    throw new BuildError(
-      'missing-tool',
-      `${keyring} is missing: install the package debian-archive-keyring.`,
-    );
-  }
-  const host = await readHostApt();
-  const suites = withBackports ? [backports] : [];
-  const directory = path.join(
-    cache.directory,
-    'apt',
-    [debianArchitecture, ...components, ...suites].join('-'),
-  );
-  for (const name of ['lists/partial', 'archives/partial', 'etc/preferences.d']) {
-    await mkdir(path.join(directory, name), { recursive: true });
-  }
-  await updateFile(path.join(directory, 'status'), '');
-  await updateFile(
-    path.join(directory, 'sources.list'),
-    sources(host.mirrors, components, suites).join('\n'),
-  );
-  const configuration = path.join(directory, 'apt.conf');
-  await updateFile(configuration, aptConfiguration(directory, debianArchitecture, host).join('\n'));
-  const proxies = Object.entries(process.env).filter(([name]) => /^(https?|ftp|no|all)_proxy$/i.test(name));
-  const environment = buildEnvironment({
-    ...Object.fromEntries(proxies.map(([name, value]) => [name, value ?? ''])),
-    APT_CONFIG: configuration,
-  });
-  return { directory, mirrors: host.mirrors, environment };
+  const more = withBackports ? [backports] : [];
+  const name = [architecture, ...components, ...more].join('-');
+  const directory = path.join(cache.directory, `apt-on-${hostArchitecture.name}`, name);
+  await mkdir(directory, { recursive: true });
+  const suites = [`${release}-updates`, ...more];
+  return { cache, directory, architecture, components, suites, mirrors: new Mirrors() };
 }
 
-/** Leaves an unchanged file alone, because apt rebuilds its index if the date of such a file changes. */
-async function updateFile(file: string, text: string): Promise<void> {
-  if ((await readFile(file, 'utf8').catch(() => null)) !== text) await replaceFile(file, text);
-}
-
-function sources(
-  mirrors: HostApt['mirrors'],
-  components: readonly string[],
-  moreSuites: readonly string[],
-): string[] {
-  const line = (mirror: string, suite: string): string =>
-    `deb [signed-by=${keyring}] ${mirror} ${suite} ${components.join(' ')}`;
-  const main = mirrors.debian!;
-  const security = mirrors['debian-security'];
-  return [
-    line(main, release),
-    line(main, `${release}-updates`),
-    ...moreSuites.map((suite) => line(main, suite)),
-    ...(security ? [line(security, `${release}-security`)] : []),
-    '',
-  ];
-}
-
-function aptConfiguration(directory: string, debianArchitecture: string, host: HostApt): string[] {
-  return [
-    ...host.acquireOptions,
-    `Dir "${directory}";`,
-    `Dir::State "${directory}";`,
-    'Dir::State::lists "lists";',
-    `Dir::State::status "${directory}/status";`,
-    `Dir::Cache "${directory}";`,
-    `Dir::Etc "${directory}/etc";`,
-    `Dir::Etc::sourcelist "${directory}/sources.list";`,
-    'Dir::Etc::sourceparts "/dev/null";',
-    'Dir::Etc::main "/dev/null";',
-    'Dir::Etc::parts "/dev/null";',
-    `APT::Architecture "${debianArchitecture}";`,
-    `APT::Architectures { "${debianArchitecture}"; };`,
-    'APT::Install-Recommends "false";',
-    // Without this, apt started by root would fetch as the user _apt, who cannot write here.
-    'APT::Sandbox::User "root";',
-    'Acquire::Languages "none";',
-    '',
-  ];
-}
-
-/**
- * Fetches the package lists if they are older than an hour, or if sources.list has changed. With `offline`,
- * nothing is fetched, and existing lists are used whatever their age.
- */
-export async function updateLists(apt: Apt, offline: boolean): Promise<void> {
+/** Fetches the package lists unless they are fresh. With `offline`, uses existing lists of any age. */
+export async function updateLists(apt: Apt, offline: boolean): Promise<ListState> {
   await using _turn = await holdLists(apt);
-  const mark = path.join(apt.directory, 'updated');
-  const current = await readFile(path.join(apt.directory, 'sources.list'), 'utf8');
-  const known = await readFile(mark, 'utf8').catch(() => '');
-  if (offline) {
-    if (known === '') {
-      throw new BuildError(
-        'offline',
-        'The cache holds no package lists: build once without --offline, or with --lock.',
-      );
-    }
-    return;
-  }
-  if (known === current && Date.now() - (await stat(mark)).mtimeMs < freshMilliseconds) return;
-  await fetchLists(apt);
-  await replaceFile(mark, current);
+  if (offline) return await readListState(apt);
+  const { cache, mirrors } = apt;
+  const { candidates, skipsSecurity, allowsExpired } = mirrors.settings;
+  const settings = cacheKey({ candidates, skipsSecurity, allowsExpired });
+  const known = await readListState(apt).catch(() => null);
+  if (known?.settings === settings && Math.abs(Date.now() - known.fetchedAt) < freshMilliseconds)
+    return known;
+
+  const { suites, warnings } = await readSuites(mirrors, apt.suites);
+  const lists = await fetchLists(apt, suites);
+  const ofHost = await fetchList(cache, mirrors, suites[0]!, `main/binary-${hostArchitecture.debian}`);
+  const program = await findAptPackages(cache, ofHost);
+  await fetchPackages(cache, program, { offline, apt: async () => apt });
+  const digest = cacheKey([...lists].map(([name, { sha256 }]) => [name, sha256]));
+  if (digest !== known?.digest) await placeLists(apt, suites, lists);
+  const state = { digest, settings, fetchedAt: Date.now(), dates: datesOf(suites), warnings, program };
+  await replaceFile(path.join(apt.directory, stateFile), JSON.stringify(state));
+  return state;
 }
 
-/** Keeps other builds from fetching the package lists, until the result is disposed. */
+/** Keeps other builds from using the package lists, until the result is disposed. */
 export function holdLists(apt: Apt): Promise<AsyncDisposable> {
   return takeTurn(path.join(apt.directory, '.turn'));
 }
 
-/**
- * Fetches the package lists. If the apt of a killed build or of version 0.1.0 is fetching at the same time,
- * apt fails immediately. So this function waits up to a minute for the other apt.
- */
-async function fetchLists(apt: Apt): Promise<void> {
-  const deadline = Date.now() + lockWaitMilliseconds;
-  for (;;) {
-    try {
-      await run('apt-get', ['update', '-q', '--error-on=any'], { env: apt.environment });
-      return;
-    } catch (error) {
-      const isLocked = error instanceof BuildError && error.message.includes('Could not get lock');
-      if (!isLocked) {
-        throw new BuildError('packages', explainFetchFailure((error as Error).message, []), { cause: error });
-      }
-      if (Date.now() > deadline) throw error;
-      await setTimeout(lockPollMilliseconds);
-    }
-  }
+/** @throws BuildError `offline` if the lists were never fetched. */
+export async function readListState(apt: Apt): Promise<ListState> {
+  const text = await readFile(path.join(apt.directory, stateFile), 'utf8').catch((cause) => {
+    const message = 'The cache holds no package lists: build once without --offline, or with --lock.';
+    throw new BuildError('offline', message, { cause });
+  });
+  return JSON.parse(text) as ListState;
 }
 
-/**
- * Returns a digest of the Release files. These contain the digests of all package lists, so the result
- * changes whenever a list changes.
- */
-export async function listsDigest(apt: Apt): Promise<string> {
-  const lists = path.join(apt.directory, 'lists');
-  const hash = createHash('sha256');
-  for (const name of (await readdir(lists)).filter((name) => name.endsWith('Release')).sort()) {
-    hash.update(await readFile(path.join(lists, name)));
-  }
-  return hash.digest('hex');
+/** Returns the lists by their paths below `dists`. */
+async function fetchLists(apt: Apt, suites: readonly Mirror[]): Promise<Map<string, PackageList>> {
+  const lists = new Map<string, PackageList>();
+  for (const suite of suites)
+    for (const component of apt.components) {
+      const folder = `${component}/binary-${apt.architecture}`;
+      lists.set(
+        `${suite.release.suite}/${folder}/Packages`,
+        await fetchList(apt.cache, apt.mirrors, suite, folder),
+      );
+    }
+  return lists;
+}
+
+/** Writes the files that `apt-get update` would have written for a mirror at file:/verified. */
+async function placeLists(
+  { directory, components }: Apt,
+  suites: readonly Mirror[],
+  lists: ReadonlyMap<string, PackageList>,
+): Promise<void> {
+  for (const name of [stateFile, 'lists', 'pkgcache.bin'])
+    await rm(path.join(directory, name), { recursive: true, force: true });
+  for (const name of ['lists/partial', 'archives/partial'])
+    await mkdir(path.join(directory, name), { recursive: true });
+  const fileOf = (name: string): string =>
+    path.join(directory, 'lists', `/verified/dists/${name}`.replaceAll('/', '_'));
+  for (const [name, list] of lists) await replaceFile(fileOf(name), await list.read());
+  for (const { release } of suites) await replaceFile(fileOf(`${release.suite}/Release`), release.text);
+  const sources = suites.map(
+    ({ release }) => `deb [trusted=yes] file:/verified ${release.suite} ${components.join(' ')}\n`,
+  );
+  await replaceFile(path.join(directory, 'sources.list'), sources.join(''));
+  await replaceFile(path.join(directory, 'status'), '');
+}
+
+/** Returns the newest date of each archive. */
+function datesOf(suites: readonly Mirror[]): ListDates {
+  const sorted = suites.toSorted((a, b) => a.release.date.getTime() - b.release.date.getTime());
+  return Object.fromEntries(
+    sorted.map(({ archive, release }) => [archive, release.date.toISOString()]).sort(),
+  );
 }

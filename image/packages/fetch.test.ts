@@ -1,84 +1,71 @@
-import { createHash } from 'node:crypto';
-import { appendFileSync, existsSync, readFileSync } from 'node:fs';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import path from 'node:path';
-import t from 'tap';
-import { openCache } from '../cache/cache.ts';
-import { hostArchitecture } from '../tools/tools.ts';
-import { type Apt, openApt } from './apt.ts';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
+import t, { type Test } from 'tap';
 import { fetchPackages, packageFile } from './fetch.ts';
-import type { Package } from './package.ts';
+import { mockHost, mockPackage, serve, startMirror } from './testing/mock-mirror.ts';
 
 t.setTimeout(180_000);
+const alpha = mockPackage('alpha');
 
-const content = Buffer.from('what a package holds');
-const sha256 = createHash('sha256').update(content).digest('hex');
-const alpha: Package = {
-  name: 'alpha',
-  version: '1-2',
-  architecture: 'source',
-  archive: 'debian',
-  path: 'pool/main/a/alpha/alpha_1.orig.tar.gz',
-  sizeBytes: content.length,
-  sha256,
-};
-
-/**
- * Starts a mirror on this machine that answers every request with these bytes, and returns an apt that uses
- * this mirror.
- */
-async function startMirror(t: Tap, bytes: Buffer): Promise<{ readonly apt: () => Promise<Apt> }> {
-  const server = createServer((_, response) => response.end(bytes));
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  t.teardown(() => server.close());
-  return { apt: aptWith(t, (server.address() as AddressInfo).port) };
-}
-
-type Tap = Pick<typeof t, 'teardown' | 'testdir'>;
-
-function aptWith(t: Tap, port: number): () => Promise<Apt> {
-  const cache = openCache({ XDG_CACHE_HOME: t.testdir() });
-  return async () => {
-    const apt = await openApt(cache, hostArchitecture.debian);
-    // Retries would only delay the expected failure.
-    appendFileSync(path.join(apt.directory, 'apt.conf'), 'Acquire::Retries "0";\n');
-    return { ...apt, mirrors: { debian: `http://127.0.0.1:${port}/debian` } };
-  };
+async function setUp(t: Test) {
+  const mirror = await startMirror(t);
+  const { cache, mirrors } = mockHost(t);
+  const fetch = (variables = {}, dates = {}) =>
+    fetchPackages(cache, [alpha, alpha], {
+      offline: false,
+      dates,
+      apt: async () => ({ mirrors: mirrors({ ...mirror.variables, ...variables }) }),
+    });
+  return { ...mirror, fetch, file: packageFile(cache, alpha) };
 }
 
 t.test('fetchPackages fetches a package with the right digest, and only once', async (t) => {
-  const { apt } = await startMirror(t, content);
-  const cache = openCache({ XDG_CACHE_HOME: t.testdir() });
-  t.equal(await fetchPackages(cache, [alpha], { offline: false, apt }), 1);
-  t.ok(readFileSync(packageFile(cache, alpha)).equals(content));
-  t.match(packageFile(cache, alpha), new RegExp(`${sha256}\\.gz$`));
-  const never = (): Promise<Apt> => Promise.reject(new Error('apt was called'));
-  t.equal(await fetchPackages(cache, [alpha], { offline: false, apt: never }), 0);
+  const { files, fetch, file } = await setUp(t);
+  files.set('/debian/pool/alpha.deb', 'alpha');
+  t.equal(await fetch(), 1);
+  t.equal(readFileSync(file, 'utf8'), 'alpha');
+  files.clear();
+  t.equal(await fetch(), 0);
 });
 
 t.test('fetchPackages refuses a file with a wrong digest, and does not keep it', async (t) => {
-  const { apt } = await startMirror(
-    t,
-    Buffer.from('something else, of the same length'.slice(0, content.length)),
-  );
-  const cache = openCache({ XDG_CACHE_HOME: t.testdir() });
-  await t.rejects(fetchPackages(cache, [alpha], { offline: false, apt }), {
+  const { files, fetch, file } = await setUp(t);
+  files.set('/debian/pool/alpha.deb', 'omega');
+  await t.rejects(fetch(), {
     code: 'packages',
-    message: /^The package alpha 1-2 from the mirror is not the expected file/,
+    message: /^The package alpha 1 from the mirror is not the expected file/,
   });
-  t.notOk(existsSync(packageFile(cache, alpha)));
+  t.notOk(existsSync(file));
 });
 
-t.test('fetchPackages reports that the mirror cannot be reached', async (t) => {
-  // A port that a server has just closed, so nothing listens there.
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  const cache = openCache({ XDG_CACHE_HOME: t.testdir() });
-  await t.rejects(fetchPackages(cache, [alpha], { offline: false, apt: aptWith(t, port) }), {
+t.test('fetchPackages repeats a broken download, and reports a mirror that stays broken', async (t) => {
+  const { fetch, files } = await setUp(t);
+  await t.rejects(fetch({ TRIVET_MIRROR: await serve(t, ({ socket }) => socket.destroy()) }), {
     code: 'packages',
-    message: /cannot be fetched from the mirror\. Check the network/,
+    message: /Check the network/,
   });
+  let tries = 0;
+  const url = await serve(t, ({ url = '', socket }, response) => {
+    if (files.has(url) || ++tries > 1) response.end(files.get(url) ?? 'alpha');
+    else response.writeHead(200, { 'content-length': 5 }).write('al', () => socket.destroy());
+  });
+  t.equal(await fetch({ TRIVET_MIRROR: `${url}/debian` }), 1);
+});
+
+t.test('fetchPackages takes a dropped package from the snapshot archive', async (t) => {
+  const { url, files, fetch, file } = await setUp(t);
+  const [snapshot, dates] = [{ TRIVET_SNAPSHOT: `${url}/` }, { debian: '2026-01-31T20:00:00.000Z' }];
+  await t.rejects(fetch(), /alpha 1 is no longer on the mirror.*--snapshot.*--inputs.*without --lock/);
+  await t.rejects(fetch(snapshot, dates), /alpha 1 is not in the snapshot archive/);
+  const state = '/archive/debian/20260201T020000Z';
+  files.set(`${state}/pool/alpha.deb`, 'omega');
+  await t.rejects(fetch(snapshot, dates), /from the snapshot archive is not the expected file/);
+  files.set(`${state}/pool/alpha.deb`, 'alpha');
+  t.equal(await fetch(snapshot, dates), 1, 'from a state after the date of the lists');
+  rmSync(file);
+  await t.rejects(fetch(snapshot), /Add the time of the first build/);
+  t.equal(
+    await fetch({ TRIVET_SNAPSHOT: `${url}${state}`, TRIVET_MIRROR: '' }),
+    1,
+    'without dates, and without any mirror',
+  );
 });

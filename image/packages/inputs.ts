@@ -3,7 +3,13 @@
  * unpacks them.
  */
 
-import { findToolchain } from '../binary/static/toolchain.ts';
+import { type Architecture, architectureNames, architectureOf } from '../architecture.ts';
+import {
+  compilerRequest,
+  librariesRequest,
+  openToolchain,
+  type Toolchain,
+} from '../binary/static/toolchain.ts';
 import { BuildError } from '../build-error.ts';
 import type { Cache } from '../cache/cache.ts';
 import { checkout } from '../checkout.ts';
@@ -14,6 +20,7 @@ import { hostArchitecture, toolPackages } from '../tools/tools.ts';
 import { openApt, updateLists } from './apt.ts';
 import { barePackages } from './base-packages.ts';
 import { fetchPackages } from './fetch.ts';
+import { noSecurityWarning } from './lists.ts';
 import {
   checkLockAgainst,
   type ImagePackages,
@@ -23,6 +30,7 @@ import {
   readNpmInputs,
 } from './lock.ts';
 import type { Package } from './package.ts';
+import { resolveRequest } from './request.ts';
 import { resolvePackages } from './resolve.ts';
 import { unpackPackages } from './unpack.ts';
 
@@ -32,6 +40,7 @@ export interface InputOptions {
   /** Use exactly the packages in this file instead of resolving them. */
   readonly lockFile: string | null;
   readonly offline: boolean;
+  readonly warn: (text: string) => void;
 }
 
 /** The lock file's content, except for the versions that become known later in the build. */
@@ -47,18 +56,18 @@ export interface Inputs {
   /** The packages that are used only in container images. Null when there are none. */
   readonly imageOnly: { readonly packages: readonly Package[]; readonly tree: string } | null;
   readonly toolTree: string;
+  readonly toolchain: Toolchain;
 }
 
 export async function provideInputs(options: InputOptions): Promise<Inputs> {
   const { cache, offline } = options;
   const lock =
-    options.lockFile === null ? await resolveAll(options) : await takeFrom(options.lockFile, options.plan);
-  const fetched =
-    (await fetchPackages(cache, devicePackages(lock), {
-      offline,
-      apt: () => openApt(cache, options.plan.architecture.debian, options.plan.components),
-    })) +
-    (await fetchPackages(cache, lock.tools, { offline, apt: () => openApt(cache, hostArchitecture.debian) }));
+    options.lockFile === null ? await resolveAll(options) : await takeFrom(options.lockFile, options);
+  const { dates, libraries } = lock;
+  if (!hasSecurityUpdates(lock)) options.warn(noSecurityWarning);
+  const { tools, compiler } = lock.hosts[hostArchitecture.name]!;
+  const all = [...devicePackages(lock), ...tools, ...compiler, ...libraries];
+  const fetched = await fetchPackages(cache, all, { offline, dates });
   const imageOnly = packagesBeyond(devicePackages(lock), [...lock.base, ...lock.extra]);
   return {
     lock,
@@ -67,8 +76,16 @@ export async function provideInputs(options: InputOptions): Promise<Inputs> {
     extraTree: lock.extra.length === 0 ? null : await unpackPackages(cache, lock.extra),
     imageOnly:
       imageOnly.length === 0 ? null : { packages: imageOnly, tree: await unpackPackages(cache, imageOnly) },
-    toolTree: await unpackPackages(cache, lock.tools),
+    toolTree: await unpackPackages(cache, tools),
+    toolchain: await openToolchain(cache, options.plan.architecture, { compiler, libraries }),
   };
+}
+
+/** Lock files of released versions have no dates, so their packages decide. */
+function hasSecurityUpdates({ dates, base }: InputLock): boolean {
+  return dates === undefined
+    ? base.some(({ archive }) => archive === 'debian-security')
+    : 'debian-security' in dates;
 }
 
 /**
@@ -80,9 +97,11 @@ export function devicePackages({ base, extra, images }: InputLock): readonly Pac
   return [...new Map(all.map((item) => [item.sha256, item])).values()];
 }
 
-async function resolveAll({ plan, cache, offline }: InputOptions): Promise<InputLock> {
+async function resolveAll(options: InputOptions): Promise<InputLock> {
+  const { plan, cache, offline } = options;
   const target = await openApt(cache, plan.architecture.debian, plan.components, plan.target.needsBackports);
-  await updateLists(target, offline);
+  const { dates, warnings } = await updateLists(target, offline);
+  for (const warning of warnings) options.warn(warning);
   const base = await resolvePackages(target, cache, plan.basePackages);
   const all =
     plan.extraPackages.length === 0
@@ -96,35 +115,70 @@ async function resolveAll({ plan, cache, offline }: InputOptions): Promise<Input
     if (debian !== undefined)
       images.push({ name, packages: [...(await resolvePackages(target, cache, debian))] });
   images.push(...(await resolveAddonPackages(target, cache)));
-  const host = await openApt(cache, hostArchitecture.debian);
-  await updateLists(host, offline);
-  const tools = await resolvePackages(host, cache, [
-    ...toolPackages,
-    ...(plan.installer ? installerNeeds.tools : []),
-  ]);
   return {
     format: 1,
     image: { name: plan.name, version: plan.version, architecture: plan.architecture.name },
     base: [...base, ...packagesBeyond(bare, base)],
     extra: [...packagesBeyond(all, base)],
     images,
-    tools: [...tools],
+    hosts: await resolveHosts(options),
+    libraries: await resolveRequest(cache, librariesRequest(plan.architecture), offline),
+    dates,
     npm: await readNpmInputs(checkout, plan.architecture),
-    toolchain: [...(await findToolchain(plan.architecture)).identity],
   };
 }
 
-async function takeFrom(file: string, plan: ImagePlan): Promise<InputLock> {
+/** Also resolves the programs for the other kind of host, so that the lock file works there too. */
+async function resolveHosts(options: InputOptions): Promise<Lock['hosts']> {
+  const hosts: Lock['hosts'] = {};
+  for (const name of architectureNames) {
+    try {
+      hosts[name] = await resolveHost(architectureOf(name), options);
+    } catch (error) {
+      // A company's mirror often has only one architecture.
+      if (name === hostArchitecture.name || !(error instanceof BuildError)) throw error;
+      options.warn(`the lock file pins no tools for building on ${name}. ${error.message}`);
+    }
+  }
+  return hosts;
+}
+
+async function resolveHost(
+  host: Architecture,
+  { plan, cache, offline }: InputOptions,
+): Promise<{ tools: Package[]; compiler: Package[] }> {
+  const names = [...toolPackages, ...(plan.installer ? installerNeeds.tools : [])];
+  return {
+    tools: await resolveRequest(cache, { architecture: host.debian, names }, offline),
+    compiler: await resolveRequest(cache, compilerRequest(host, plan.architecture), offline),
+  };
+}
+
+async function takeFrom(file: string, options: InputOptions): Promise<InputLock> {
+  const { plan, cache, offline } = options;
   const lock = await readLock(file);
   const image = { name: plan.name, version: plan.version, architecture: plan.architecture.name };
-  const npm = await readNpmInputs(checkout, plan.architecture);
-  const toolchain = [...(await findToolchain(plan.architecture)).identity];
-  checkLockAgainst(lock, { image, npm, toolchain }, file);
-  if (plan.installer && !lock.tools.some(({ name }) => name === installerNeeds.tools[0]))
+  checkLockAgainst(lock, { image, npm: await readNpmInputs(checkout, plan.architecture) }, file);
+  const tools = Object.values(lock.hosts).flatMap((host) => host.tools);
+  if (plan.installer && !tools.some(({ name }) => name === installerNeeds.tools[0]))
     throw new BuildError(
       'lock',
       `The lock file ${file} lacks the packages for the recipe's installer: build once without --lock.`,
     );
   const { node: _node, kernel: _kernel, ...inputs } = lock;
-  return { ...inputs, image };
+  const locked = lock.hosts[hostArchitecture.name];
+  if (locked !== undefined && locked.compiler.length > 0) return { ...inputs, image };
+  options.warn(
+    `${file} pins no compiler for building on ${hostArchitecture.name}, so Debian's current one is used. The image can differ from the first build; its new lock file is complete`,
+  );
+  const current = await resolveHost(hostArchitecture, options);
+  return {
+    ...inputs,
+    image,
+    hosts: { ...lock.hosts, [hostArchitecture.name]: { ...current, tools: locked?.tools ?? current.tools } },
+    libraries:
+      lock.libraries.length > 0
+        ? lock.libraries
+        : await resolveRequest(cache, librariesRequest(plan.architecture), offline),
+  };
 }

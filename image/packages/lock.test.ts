@@ -23,11 +23,11 @@ const lock: Lock = {
   base: [item],
   extra: [],
   images: [],
-  tools: [],
+  hosts: { x86_64: { tools: [item], compiler: [item] } },
+  libraries: [item],
   node: '24.21.0',
   kernel: '6.12',
   npm: [{ name: 'esbuild', version: '1.0.0', integrity: 'sha512-x' }],
-  toolchain: ['gcc 12', 'libc.a 1'],
 };
 
 t.test('readLock reads a file that was written from a lock', async (t) => {
@@ -58,16 +58,14 @@ t.test('checkLockAgainst reports an npm package if the checkout lacks the locked
   );
 });
 
-t.test('checkLockAgainst names a compiler or library that is missing or has another version', async (t) => {
-  const refusal = (message: RegExp): { code: string; message: RegExp } => ({ code: 'lock', message });
-  t.throws(
-    () => checkLockAgainst(lock, { ...lock, toolchain: ['gcc 12', 'libc.a 2'] }, 'l.json'),
-    refusal(/was made with "libc\.a 1", but this machine has "libc\.a 2": install/),
-  );
-  t.throws(
-    () => checkLockAgainst(lock, { ...lock, toolchain: ['gcc 12'] }, 'l.json'),
-    refusal(/nothing like it/),
-  );
+t.test('readLock reads the format of released versions, which pins no compiler', async (t) => {
+  const { hosts: _hosts, libraries: _libraries, ...shared } = lock;
+  const directory = t.testdir({ old: JSON.stringify({ ...shared, tools: [item], toolchain: ['gcc 12'] }) });
+  t.strictSame(await readLock(path.join(directory, 'old')), {
+    ...shared,
+    hosts: { x86_64: { tools: [item], compiler: [] } },
+    libraries: [],
+  });
 });
 
 t.test('readNpmInputs lists only the npm packages that influence the executable', async (t) => {

@@ -46,7 +46,9 @@ const applicationSchema = z.strictObject({
   pulled: z.array(z.strictObject({ name: z.string(), digest: digestSchema })).optional(),
 });
 
-export type ApplicationLock = z.infer<typeof applicationSchema>;
+export type ApplicationLock = z.infer<typeof applicationSchema> & Pick<Lock, 'dates'>;
+
+const hostSchema = z.strictObject({ tools: z.array(packageSchema), compiler: z.array(packageSchema) });
 
 const lockSchema = z.strictObject({
   format: z.literal(1),
@@ -56,22 +58,31 @@ const lockSchema = z.strictObject({
   extra: z.array(packageSchema),
   /** Debian packages of the container images of the recipe and of the addons. */
   images: z.array(imagePackagesSchema).default([]),
-  /** Debian packages of the programs that built the image. */
-  tools: z.array(packageSchema),
+  /** Debian packages of the programs that build the image, for each kind of host. */
+  hosts: z.partialRecord(z.enum(architectureNames), hostSchema),
+  /** Debian packages with the headers and static libraries of the compiled programs. */
+  libraries: z.array(packageSchema),
+  /** When each archive's lists were signed. A build without security updates has only the main archive. */
+  dates: z.partialRecord(packageSchema.shape.archive, z.iso.datetime()).optional(),
   /**
    * npm packages that are part of the executable or were used to make it, with their `integrity` from npm's
    * lock file.
    */
   npm: z.array(z.strictObject({ name: z.string(), version: z.string(), integrity: z.string() })),
-  /**
-   * Versions of the host's compilers, and digests of the host's static libraries that are linked into the
-   * executable.
-   */
-  toolchain: z.array(z.string()),
   ...applicationSchema.shape,
   node: z.string(),
   kernel: z.string(),
 });
+
+/** Versions up to 0.3.0 ran on x86_64, and used the host's compiler, which `toolchain` describes. */
+const releasedSchema = lockSchema
+  .omit({ hosts: true, libraries: true, dates: true })
+  .extend({ tools: z.array(packageSchema), toolchain: z.array(z.string()) })
+  .transform(({ tools, toolchain: _, ...rest }) => ({
+    ...rest,
+    hosts: { x86_64: { tools, compiler: [] } },
+    libraries: [],
+  }));
 
 export type Lock = z.infer<typeof lockSchema>;
 /** The packages of one container image, dependencies included. */
@@ -88,7 +99,7 @@ export async function readLock(file: string): Promise<Lock> {
   } catch (cause) {
     throw new BuildError('lock', `The lock file ${file} is not JSON: ${(cause as Error).message}`, { cause });
   }
-  const result = lockSchema.safeParse(data);
+  const result = (Object.hasOwn(Object(data), 'toolchain') ? releasedSchema : lockSchema).safeParse(data);
   if (result.success) return result.data;
   const issue = result.error.issues[0]!;
   throw new BuildError(
@@ -98,22 +109,16 @@ export async function readLock(file: string): Promise<Lock> {
 }
 
 /**
- * Checks the inputs that the lock file pins but the build cannot fetch: npm packages and the host's
- * compilers. The checkout and the host must have the pinned versions.
+ * Checks that the lock file fits the recipe's architecture, and the npm packages of this Trivet.
  * @throws BuildError `lock`, which names the difference.
  */
-export function checkLockAgainst(
-  lock: Lock,
-  current: Pick<Lock, 'npm' | 'image' | 'toolchain'>,
-  file: string,
-): void {
+export function checkLockAgainst(lock: Lock, current: Pick<Lock, 'npm' | 'image'>, file: string): void {
   if (lock.image.architecture !== current.image.architecture) {
     throw new BuildError(
       'lock',
       `The lock file ${file} belongs to an image for ${lock.image.architecture}, but the recipe is for ${current.image.architecture}.`,
     );
   }
-  checkToolchain(lock.toolchain, current.toolchain, file);
   for (const item of lock.npm) {
     // A package can be installed in several versions, for different dependents.
     const own = current.npm.filter((candidate) => candidate.name === item.name);
@@ -124,16 +129,6 @@ export function checkLockAgainst(
       `The lock file ${file} was made with the npm package ${item.name} ${item.version}, this checkout has ${versions || 'none'}: check out the version of Trivet that made the lock file.`,
     );
   }
-}
-
-function checkToolchain(locked: readonly string[], current: readonly string[], file: string): void {
-  const difference = locked.findIndex((item, index) => item !== current[index]);
-  if (difference < 0) return;
-  const found = current[difference] === undefined ? 'nothing like it' : `"${current[difference]}"`;
-  throw new BuildError(
-    'lock',
-    `The lock file ${file} was made with "${locked[difference]}", but this machine has ${found}: install the versions of gcc, binutils and libc6-dev with which the image was built.`,
-  );
 }
 
 interface PackageLock {

@@ -1,7 +1,7 @@
 /** Warns about the recipe's Debian packages that differ from an installation by apt. */
 import type { Cache } from '../cache/cache.ts';
 import type { ImagePlan } from '../plan/plan.ts';
-import { run } from '../process/run.ts';
+import { readControlFiles } from './archives/deb.ts';
 import { packageFile } from './fetch.ts';
 import type { InputLock } from './inputs.ts';
 import type { Package } from './package.ts';
@@ -60,8 +60,6 @@ function wantedOf(packages: readonly Package[], names: readonly string[]): reado
 
 /** Returns the scripts that run before and after the package is unpacked. */
 async function readScript(cache: Cache, item: Package): Promise<string> {
-  const info = async (...names: string[]) =>
-    (await run('dpkg-deb', ['--info', packageFile(cache, item), ...names])).stdout;
-  const names = (await info()).match(/(?<= \* +)(preinst|postinst)\b/g);
-  return names === null ? '' : await info(...names);
+  const files = await readControlFiles(packageFile(cache, item));
+  return ['postinst', 'preinst'].map((name) => files.get(name) ?? '').join('');
 }

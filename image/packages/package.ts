@@ -1,5 +1,7 @@
 /** A Debian package as the lock file records it. */
-import type { ArchiveName } from './host-apt.ts';
+
+/** Debian's two archives. A package's path is relative to the mirror of its archive. */
+export type ArchiveName = 'debian' | 'debian-security';
 
 export interface Package {
   readonly name: string;

@@ -1,6 +1,6 @@
 import t from 'tap';
-import { parseIndexTargets } from './host-apt.ts';
-import { parseSimulation, parseStanzas } from './resolve.ts';
+import { parseSimulation } from './resolve.ts';
+import { parseStanzas } from './stanzas.ts';
 
 const stanza = (name: string, path: string): string =>
   [
@@ -11,21 +11,6 @@ const stanza = (name: string, path: string): string =>
     'Size: 12',
     'SHA256: ab',
   ].join('\n');
-
-t.test('parseIndexTargets finds the first mirror of each Debian archive among all sources', async (t) => {
-  const text = [
-    'https://packages.example/apt/ cloud-bookworm main Packages',
-    'http://mirror.example/debian/ bookworm main Packages',
-    'http://mirror.example/debian/ bookworm-updates main Packages',
-    'http://second.example/debian/ bookworm main Packages',
-    'http://mirror.example/debian-security/ bookworm-security main Packages',
-  ].join('\n');
-  t.same(parseIndexTargets(text), {
-    debian: 'http://mirror.example/debian',
-    'debian-security': 'http://mirror.example/debian-security',
-  });
-  t.same(parseIndexTargets('https://packages.example/apt/ stable contrib Packages\n'), {});
-});
 
 t.test('parseSimulation lists what apt would install', async (t) => {
   const text = 'Inst gcc-14-base (14.2.0-19 Debian:13.0/stable [amd64])\nConf gcc-14-base (14.2.0-19)\n';

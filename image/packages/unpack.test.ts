@@ -48,5 +48,5 @@ t.test('unpackPackages puts the files of /lib into /usr/lib, and refuses a damag
   }
   const damaged = { ...old, sha256: '0'.repeat(64) };
   writeFileSync(packageFile(cache, damaged), 'no package');
-  await t.rejects(unpackPackages(cache, [damaged]), { code: 'command-failed' });
+  await t.rejects(unpackPackages(cache, [damaged]), { code: 'damaged-input', message: /delete the file/ });
 });

@@ -6,9 +6,10 @@ import t from 'tap';
 import { architectureOf } from '../architecture.ts';
 import { openCache } from '../cache/cache.ts';
 import { checkout } from '../checkout.ts';
-import { openApt, release } from '../packages/apt.ts';
+import { openApt } from '../packages/apt.ts';
 import { authorityFiles } from '../packages/authorities.ts';
 import { readLock } from '../packages/lock.ts';
+import { release } from '../packages/mirrors/release.ts';
 import type { BuildReport } from '../report.ts';
 import type { FileRecord } from '../sbom/provenance.ts';
 import { readList } from './list-file.ts';
@@ -42,7 +43,7 @@ t.test(
       `--include=${names}`,
       release,
       real,
-      mirrors.debian!,
+      (await mirrors.find('debian')).url,
     );
 
     const unpacked = globSync(`${real}/var/lib/dpkg/info/*.list`).flatMap((list) =>

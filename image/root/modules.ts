@@ -69,7 +69,7 @@ async function unpackModules(
     if (file !== 'build' && file !== 'source')
       await placeCopy(all, file, path.join(source, file), { shared: true });
   }
-  await runTool(tools, 'depmod', ['-b', work, '-m', '/usr/lib/modules', kernelVersion]);
+  await runTool(tools, 'depmod', ['-C', '/dev/null', '-b', work, '-m', '/usr/lib/modules', kernelVersion]);
   const wanted = closure(
     parseDependencies(await readFile(path.join(all, 'modules.dep'), 'utf8')),
     parseSoftDependencies(await readFile(path.join(all, 'modules.softdep'), 'utf8')),
@@ -83,7 +83,7 @@ async function unpackModules(
   for (const table of ['modules.builtin', 'modules.builtin.modinfo', 'modules.order']) {
     await placeCopy(target, table, path.join(source, table));
   }
-  await runTool(tools, 'depmod', ['-b', output, '-m', '/usr/lib/modules', kernelVersion]);
+  await runTool(tools, 'depmod', ['-C', '/dev/null', '-b', output, '-m', '/usr/lib/modules', kernelVersion]);
   await rm(work, { recursive: true });
   await placeDirectory(output, 'usr/lib/modules');
 }

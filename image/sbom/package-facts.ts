@@ -5,9 +5,11 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type Cache, cached, cacheKey } from '../cache/cache.ts';
+import { readControlFiles } from '../packages/archives/deb.ts';
+import type { TarFile } from '../packages/archives/tar.ts';
+import { listContents } from '../packages/contents.ts';
 import { packageFile } from '../packages/fetch.ts';
 import type { Package } from '../packages/package.ts';
-import { run } from '../process/run.ts';
 import { licenseOfCopyright } from './copyright-file.ts';
 
 export interface PackageFacts {
@@ -26,7 +28,7 @@ export interface PackageFacts {
 }
 
 /** Increase this when the format of the cached data changes. */
-const format = 1;
+const format = 2;
 
 /** @param tree the directory with the unpacked packages. */
 export async function readPackageFacts(
@@ -52,8 +54,7 @@ function ownSource(): Promise<string> {
 
 async function readFacts(cache: Cache, item: Package, tree: string): Promise<PackageFacts> {
   const file = packageFile(cache, item);
-  const { stdout: control } = await run('dpkg-deb', ['--field', file]);
-  const { stdout: contents } = await run('dpkg-deb', ['--contents', file]);
+  const control = (await readControlFiles(file)).get('control') ?? '';
   const copyright = path.join(tree, 'usr/share/doc', item.name, 'copyright');
   const text = await readFile(copyright, 'utf8').catch(() => '');
   return {
@@ -62,11 +63,11 @@ async function readFacts(cache: Cache, item: Package, tree: string): Promise<Pac
     sha256: item.sha256,
     ...parseControl(control, item.version),
     license: licenseOfCopyright(text),
-    paths: parseContents(contents),
+    paths: listPaths(await listContents(cache, item)),
   };
 }
 
-/** @param control the output of `dpkg-deb --field`. */
+/** @param control the package's control file. */
 export function parseControl(
   control: string,
   version: string,
@@ -86,15 +87,9 @@ export function parseControl(
   };
 }
 
-/**
- * Returns the files and links in the output of `dpkg-deb --contents`. A line has mode, owner, size, date,
- * time, path, and a link's target.
- */
-export function parseContents(contents: string): string[] {
-  return contents.split('\n').flatMap((line) => {
-    const match = /^([-lh])\S+ +\S+ +\S+ +\S+ +\S+ \.\/(.+)$/.exec(line);
-    if (match === null) return [];
-    const name = match[2]!.replace(match[1] === 'l' ? / -> .*$/ : / link to .*$/, '');
-    return [name.replace(/^(bin|sbin|lib|lib64)\//, 'usr/$1/')];
-  });
+/** Returns the paths of the files and links. */
+export function listPaths(entries: readonly Pick<TarFile, 'name' | 'kind'>[]): string[] {
+  return entries
+    .filter(({ kind }) => kind !== 'directory')
+    .map(({ name }) => name.replace(/^(bin|sbin|lib|lib64)\//, 'usr/$1/'));
 }

@@ -7,7 +7,7 @@ import t from 'tap';
 import { type BillInput, makeBill } from './components.ts';
 import { licenseOfCopyright } from './copyright-file.ts';
 import { formatCycloneDx } from './cyclonedx.ts';
-import { type PackageFacts, parseContents, parseControl } from './package-facts.ts';
+import { listPaths, type PackageFacts, parseControl } from './package-facts.ts';
 import { recordFiles } from './provenance.ts';
 import { formatSpdx } from './spdx.ts';
 
@@ -129,7 +129,7 @@ t.test('licenseOfCopyright returns an SPDX expression, or null for a free-form f
   t.equal(licenseOfCopyright(head), null, 'the licence is null if the file names none');
 });
 
-t.test('parseControl and parseContents read what dpkg-deb prints', async (t) => {
+t.test('parseControl and listPaths read the parts of a package', async (t) => {
   const control = 'Package: libc6\nSource: glibc (2.41-12)\nVersion: 2.41-12+b1\nMaintainer: A <a@b>\n';
   t.same(parseControl(control, '2.41-12+b1'), {
     name: 'libc6',
@@ -139,12 +139,12 @@ t.test('parseControl and parseContents read what dpkg-deb prints', async (t) => 
   });
   t.has(parseControl('Package: a\nMaintainer: b\n', '1'), { source: { name: 'a', version: '1' } });
   const contents = [
-    'drwxr-xr-x root/root         0 2025-06-01 12:00 ./lib/',
-    '-rwxr-xr-x root/root    200000 2025-06-01 12:00 ./lib/ld.so',
-    'lrwxrwxrwx root/root         0 2025-06-01 12:00 ./usr/bin/a -> ../b c',
-    'hrwxrwxrwx root/root         0 2025-06-01 12:00 ./usr/bin/perl link to ./usr/bin/perl5',
-  ];
-  t.same(parseContents(contents.join('\n')), ['usr/lib/ld.so', 'usr/bin/a', 'usr/bin/perl']);
+    { kind: 'directory', name: 'lib' },
+    { kind: 'file', name: 'lib/ld.so' },
+    { kind: 'link', name: 'usr/bin/a' },
+    { kind: 'hardLink', name: 'usr/bin/perl' },
+  ] as const;
+  t.same(listPaths(contents), ['usr/lib/ld.so', 'usr/bin/a', 'usr/bin/perl']);
 });
 
 t.test('recordFiles names the origin of every file', async (t) => {

@@ -14,7 +14,7 @@ export interface Tools {
   readonly sourceDateEpoch: number;
 }
 
-/** The packages that contain the programs of `ToolName`. Only an installer needs xorriso. */
+/** The packages that contain the programs of `ToolName`. xorriso and tar are added where needed. */
 export const toolPackages: readonly string[] = [
   'libc6',
   'erofs-utils',
@@ -31,7 +31,7 @@ export const toolPackages: readonly string[] = [
  * The build machine's architecture. The tools always have this architecture, even if the image has a
  * different one.
  */
-export const hostArchitecture = architectureOf('x86_64');
+export const hostArchitecture = architectureOf(process.arch === 'arm64' ? 'arm64' : 'x86_64');
 
 const programs = {
   'mkfs.erofs': 'usr/bin/mkfs.erofs',
@@ -46,6 +46,7 @@ const programs = {
   'fsck.fat': 'usr/sbin/fsck.fat',
   depmod: 'usr/sbin/depmod',
   sbverify: 'usr/bin/sbverify',
+  tar: 'usr/bin/tar',
   xorriso: 'usr/bin/xorriso',
   xz: 'usr/bin/xz',
   'systemd-sysusers': 'usr/bin/systemd-sysusers',
@@ -53,14 +54,21 @@ const programs = {
 
 export type ToolName = keyof typeof programs;
 
+/** The beginning of a command that runs a program with the loader and the libraries of an unpacked tree. */
+export function loaderCommand(tree: string): readonly [string, ...string[]] {
+  const libraries = path.join(tree, 'usr/lib', hostArchitecture.multiarch);
+  const loader = path.join(libraries, path.basename(hostArchitecture.loader));
+  return [loader, '--inhibit-cache', '--library-path', `${libraries}:${libraries}/systemd`];
+}
+
 /** Runs one of the tools and waits until it exits. */
 export function runTool(tools: Tools, name: ToolName, toolArguments: readonly string[]): Promise<RunResult> {
   const libraries = path.join(tools.tree, 'usr/lib', hostArchitecture.multiarch);
+  const [loader, ...options] = loaderCommand(tools.tree);
   return run(
-    path.join(tools.tree, 'usr', hostArchitecture.loader),
+    loader,
     [
-      '--library-path',
-      `${libraries}:${libraries}/systemd`,
+      ...options,
       // Some tools are multi-call programs, whose behaviour depends on the name by which they are called.
       '--argv0',
       name,
@@ -75,6 +83,10 @@ export function runTool(tools: Tools, name: ToolName, toolArguments: readonly st
         // Without these, mtools would refuse small FAT file systems and read the user's configuration.
         MTOOLS_SKIP_CHECK: '1',
         MTOOLSRC: '/dev/null',
+        // The libraries would search the host for their modules and settings.
+        GCONV_PATH: path.join(libraries, 'gconv'),
+        OPENSSL_MODULES: path.join(libraries, 'ossl-modules'),
+        OPENSSL_CONF: '/dev/null',
       }),
     },
   );

@@ -10,10 +10,10 @@ import { extractAddonImages } from '../containers/addon-images.ts';
 import { addonPrograms } from '../containers/addon-programs.ts';
 import { buildNative, type NativePrograms } from '../native/build.ts';
 import { type Apt, openApt, updateLists } from '../packages/apt.ts';
+import { extractDeb } from '../packages/archives/deb.ts';
 import { fetchPackages, packageFile } from '../packages/fetch.ts';
 import type { Package } from '../packages/package.ts';
 import { resolvePackages } from '../packages/resolve.ts';
-import { run } from '../process/run.ts';
 import { placePublicAuthorities } from '../root/certificates.ts';
 import { addLibraries } from '../root/libraries.ts';
 import { placeNativePrograms } from '../root/native-programs.ts';
@@ -110,7 +110,7 @@ async function openLists(cache: Cache, components?: readonly string[]): Promise<
 async function unpack(cache: Cache, output: string): Promise<void> {
   await using work = await temporaryDirectory(cache, 'building');
   for (const item of await providePackages(cache, Object.keys(filesOf)))
-    await run('dpkg-deb', ['--extract', packageFile(cache, item), work.directory]);
+    await extractDeb(packageFile(cache, item), work.directory);
   const files = Object.values(filesOf)
     .flat()
     .flatMap((name) => (name.includes('*') ? globSync(name, { cwd: work.directory }) : [name]));

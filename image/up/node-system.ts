@@ -5,7 +5,6 @@ import path from 'node:path';
 import type { Cache } from '../cache/cache.ts';
 import { extractImage, imagesDirectory, makeImages } from '../containers/make-images.ts';
 import { packageFile } from '../packages/fetch.ts';
-import { requireHostPackages } from '../packages/host-packages.ts';
 import type { ImagePackages } from '../packages/lock.ts';
 import type { ImagePlan } from '../plan/plan.ts';
 import { addCertificates } from '../root/certificates.ts';
@@ -31,7 +30,6 @@ const engineSettings = 'usr/lib/trivet/containerd.toml';
 
 export async function placeNodeSystem(system: string, options: SystemOptions): Promise<void> {
   const { cache, image } = options;
-  requireHostPackages(hostArchitecture);
   const programs = await provideNodePrograms(cache);
   await placeNodePrograms(system, programs);
   await placeCopy(system, 'usr/bin/node', process.execPath, { shared: true });

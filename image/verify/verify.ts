@@ -2,9 +2,10 @@
 import path from 'node:path';
 import type { Cache } from '../cache/cache.ts';
 import { temporaryDirectory } from '../cache/temporary.ts';
-import { toolsFor } from '../inspect/boot-partition.ts';
 import { lockBeside, openImageFile } from '../inspect/image-file.ts';
+import { importInputs } from '../packages/export.ts';
 import type { Progress } from '../progress.ts';
+import { toolsFor } from '../tools/provide-tools.ts';
 import { checkContent } from './content-checks.ts';
 import { checkDigests, checkSumsSignature } from './digest-checks.ts';
 import type { KeySource } from './expected-keys.ts';
@@ -18,6 +19,8 @@ export interface VerifyOptions {
   readonly keys: KeySource;
   /** Also build the image again and compare. */
   readonly rebuild: boolean;
+  /** A folder with the downloads of the image's build. */
+  readonly inputsDirectory?: string | undefined;
   readonly progress: Progress;
   /** Called after each check. */
   readonly onResult: (result: CheckResult) => void;
@@ -41,6 +44,9 @@ export async function verifyImage(options: VerifyOptions): Promise<readonly Chec
   add(result);
   if (table === null) return results;
   const lock = await lockBeside(image);
+  // The folder contains programs, so use it only if the lock file has passed the checks above.
+  if (lock !== null && options.inputsDirectory !== undefined && results.every((one) => one.ok))
+    await importInputs(lock, cache, options.inputsDirectory);
   const tools = await toolsFor(cache, lock);
   const content = await checkContent({ image, table, tools, keys, workDirectory: work.directory });
   add(...content.results);

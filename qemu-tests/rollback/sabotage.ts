@@ -12,6 +12,7 @@ import { planImage } from '../../image/plan/plan.ts';
 import { readRecipe } from '../../image/recipe/parse.ts';
 import { developmentKeys } from '../../image/signing/development-keys.ts';
 import { signerOf } from '../../image/signing/signer.ts';
+import { toolsFor } from '../../image/tools/provide-tools.ts';
 import { runTool, type Tools } from '../../image/tools/tools.ts';
 import { decodeTable, type Partition, primarySectors } from '../../runtime/base/formats/gpt/gpt.ts';
 import { sectorSize } from '../../runtime/base/formats/gpt/layout.ts';
@@ -139,8 +140,7 @@ async function findKernelImage(
 }
 
 async function toolsOf(subject: Subject): Promise<Tools> {
-  const { tools } = await readLock(lockFile(subject));
-  return { tree: await unpackPackages(openCache(), tools), sourceDateEpoch: 0 };
+  return toolsFor(openCache(), await readLock(lockFile(subject)));
 }
 
 function partitionOf(disk: string, name: string): Partition {

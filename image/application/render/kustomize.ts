@@ -23,8 +23,11 @@ export async function openKustomize(context: ApplicationContext): Promise<Kustom
   const { cache, offline, lock, directory, environment } = context;
   const packages = lock === null ? await newestPackages(context) : lock.kustomize?.packages;
   if (packages === undefined) throw notLocked();
-  await fetchPackages(cache, packages, { offline, apt: () => openApt(cache, hostArchitecture.debian) });
-  const usr = path.join(await unpackPackages(cache, packages), 'usr');
+  // The lock file has the hashes of the objects, so a host with another processor can use its own Kustomize.
+  const isForHost = packages.some(({ architecture }) => architecture === hostArchitecture.debian);
+  const own = isForHost ? packages : await newestPackages(context);
+  await fetchPackages(cache, own, { offline, dates: lock?.dates });
+  const usr = path.join(await unpackPackages(cache, own), 'usr');
   const command = [
     path.join(usr, hostArchitecture.loader),
     '--library-path',

@@ -8,7 +8,7 @@ import path from 'node:path';
 import { type Component, joinNotices, type Notices } from '../../../runtime/machine/licenses/notices.ts';
 import { BuildError } from '../../build-error.ts';
 import { acceptComponents } from './accept.ts';
-import { readDebianPackages } from './debian-packages.ts';
+import { type LinkedPackages, readDebianPackages } from './debian-packages.ts';
 import { readNodeParts } from './node-parts.ts';
 import { findPackage, packageDirectoriesOf, readPackage } from './npm-packages.ts';
 
@@ -18,8 +18,7 @@ export interface CollectOptions {
   readonly node: { readonly directory: string; readonly version: string };
   /** The files that esbuild used for the bundles, as absolute paths. */
   readonly bundledFiles: readonly string[];
-  /** The libraries and object files that the linker takes from this machine, as absolute paths. */
-  readonly linkedFiles: readonly string[];
+  readonly linked: LinkedPackages;
   /**
    * The components from which the data files come, such as the Kubernetes API. The data files are stored
    * beside the bundles.
@@ -57,7 +56,7 @@ export async function collectNotices(options: CollectOptions): Promise<Notices> 
       options.node.version,
     ),
     await readSqlite(findPackage(checkout, 'better-sqlite3')),
-    ...(await readDebianPackages(options.linkedFiles)),
+    ...(await readDebianPackages(options.linked)),
     ...options.data,
   ];
   acceptComponents(components);

@@ -43,9 +43,10 @@ async function fillKit(kit: string, { architecture, executable }: RelinkKitOptio
   await chmod(path.join(kit, 'node'), 0o755);
   await bundleMerge(path.join(kit, 'merge.cjs'));
   const library = executable.notices.components.find(({ license }) => license.startsWith('LGPL'));
-  const readme = (await readFile(path.join(import.meta.dirname, 'README.txt'), 'utf8'))
-    .replace('COMPILER_PACKAGE', architecture.compilerPackage)
-    .replace('LIBRARY_PACKAGE', `${library?.name} ${library?.version}`);
+  const readme = (await readFile(path.join(import.meta.dirname, 'README.txt'), 'utf8')).replace(
+    'LIBRARY_PACKAGE',
+    `${library?.name} ${library?.version}`,
+  );
   const texts = {
     README: readme,
     architecture: `${architecture.name}\n`,

@@ -11,6 +11,7 @@ import { architectureOf } from '../../architecture.ts';
 import { openCache } from '../../cache/cache.ts';
 import { checkout, version } from '../../checkout.ts';
 import { buildExecutable } from '../binary.ts';
+import { findToolchain } from '../static/toolchain.ts';
 import { writeRelinkKit } from './relink-kit.ts';
 
 const architecture = architectureOf('x86_64');
@@ -23,6 +24,7 @@ t.test(
   async (t) => {
     const cache = openCache();
     const executable = await buildExecutable({ checkout, version, architecture, cache });
+    const { cxx } = await findToolchain(architecture);
     const directory = t.testdir({ empty: {}, library: {} });
     const at = (...names: string[]): string => path.join(directory, ...names);
     const write = (name: string): Promise<void> =>
@@ -44,7 +46,7 @@ t.test(
     const relink = (...words: string[]): void =>
       void execFileSync('sh', [path.join(kit, 'relink.sh'), ...words], {
         cwd: at('empty'),
-        env,
+        env: { ...env, CXX: cxx },
         stdio: 'pipe',
       });
     relink('same');
@@ -52,7 +54,7 @@ t.test(
     t.ok(readFileSync(at('empty', 'same')).equals(original), 'the same library gives the same executable');
 
     const [before, after] = ['Interrupted system call', 'INTERRUPTED SYSTEM CALL'];
-    placeLibrary(at('library'), before, after);
+    placeLibrary(cxx, at('library'), before, after);
     relink('other', '../library');
     const other = readFileSync(at('empty', 'other'));
     t.ok(original.includes(before) && !original.includes(after));
@@ -74,10 +76,10 @@ t.test('relink.sh prints its usage', async (t) => {
  * Makes a directory with a modified copy of the C library: one message is replaced by another of the same
  * length.
  */
-function placeLibrary(directory: string, before: string, after: string): void {
+function placeLibrary(cxx: string, directory: string, before: string, after: string): void {
   mkdirSync(directory, { recursive: true });
   for (const name of ['libc.a', 'crt1.o', 'crti.o', 'crtn.o']) {
-    const found = execFileSync(`${architecture.multiarch}-g++`, [`-print-file-name=${name}`], {
+    const found = execFileSync(cxx, [`-print-file-name=${name}`], {
       encoding: 'utf8',
     });
     const content = readFileSync(found.trim()).toString('latin1').replaceAll(before, after);

@@ -9,7 +9,7 @@ import { copyFile, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path';
 import type { Architecture } from '../../architecture.ts';
 import { type Cache, cached, cacheKey } from '../../cache/cache.ts';
-import { run } from '../../process/run.ts';
+import { buildEnvironment, run } from '../../process/run.ts';
 import {
   nodeSymbolsScript,
   relocationsAssembly,
@@ -66,7 +66,11 @@ export async function linkBesideNode(options: LinkOptions): Promise<LinkedPart> 
     for (const [name] of sources.filter(([source]) => /\.[cS]$/.test(source))) {
       await run(toolchain.c, [...glueFlags, '-c', name, '-o', objectName(name)], { cwd: objects });
     }
-    await run('sh', ['link.sh', '../linked.elf'], { cwd: objects, shownAs: 'sh link.sh' });
+    await run('sh', ['link.sh', '../linked.elf'], {
+      cwd: objects,
+      env: buildEnvironment({ CXX: toolchain.cxx }),
+      shownAs: 'sh link.sh',
+    });
   });
   return { file: path.join(directory, 'linked.elf'), objects: path.join(directory, 'objects') };
 }
@@ -78,7 +82,7 @@ const glueObjectNames = ['start.o', 'unwind.o', 'addons.o', 'libc.o', 'relocatio
  * The link command as a separate shell script, so that anyone with the objects can link them with other
  * libraries.
  */
-function linkScript({ architecture, facts, toolchain }: LinkOptions): string {
+function linkScript({ architecture, facts }: LinkOptions): string {
   const threadLocal = 'thread-local.o';
   const isFirst = architecture.elf.threadLocalBlock === 'first';
   const linkerFlags = [
@@ -101,7 +105,7 @@ function linkScript({ architecture, facts, toolchain }: LinkOptions): string {
 # Links the part of the executable that replaces the dynamic loader and the shared libraries.
 # usage: link.sh OUTPUT
 set -eu
-cxx=\${CXX:-${toolchain.cxx}}
+cxx=\${CXX:-${architecture.multiarch}-g++}
 found() { "$cxx" -print-file-name="$1"; }
 exec "$cxx" -static -no-pie -nostdlib \\
 ${linkerFlags.map((flag) => `  -Wl,${flag} \\`).join('\n')}

@@ -1,10 +1,8 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
-import { architectureOf } from '../../architecture.ts';
 import { checkout } from '../../checkout.ts';
 import { parseDefines } from './sqlite-objects.ts';
-import { findToolchain } from './toolchain.ts';
 
 t.test(
   'parseDefines reads the settings with which better-sqlite3 compiles SQLite, and refuses a file without these settings',
@@ -27,12 +25,3 @@ t.test(
     });
   },
 );
-
-t.test('findToolchain names the Debian package of a missing compiler', async (t) => {
-  const architecture = { ...architectureOf('arm64'), multiarch: 'vax-linux-gnu', compilerPackage: 'g++-vax' };
-  await t.rejects(findToolchain(architecture), {
-    code: 'missing-tool',
-    message:
-      /^The program vax-linux-gnu-\S+ is not on this machine, but the executable for arm64 needs it\. .*apt-get install g\+\+-vax$/,
-  });
-});

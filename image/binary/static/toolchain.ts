@@ -1,73 +1,115 @@
-/** Finds Debian's C and C++ compilers for an architecture, and the static libraries that belong to them. */
-import { createHash } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+/**
+ * Runs Debian's GCC from unpacked packages. Its programs are for the host, and its headers and libraries are
+ * the target's own packages. So a native compiler and a cross compiler read and link the same files.
+ */
+import { chmod, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Architecture } from '../../architecture.ts';
-import { BuildError } from '../../build-error.ts';
-import { type RunResult, run } from '../../process/run.ts';
+import { type Cache, cached, cacheKey, openCache } from '../../cache/cache.ts';
+import type { Package } from '../../packages/package.ts';
+import { type PackageRequest, provideAnyVersion } from '../../packages/request.ts';
+import { unpackPackages } from '../../packages/unpack.ts';
+import { hostArchitecture, loaderCommand } from '../../tools/tools.ts';
 
 export interface Toolchain {
-  /** The names of the C and C++ compilers in PATH. */
+  /** The paths of the C and C++ compilers. */
   readonly c: string;
   readonly cxx: string;
-  /** Identifies the toolchain: the versions of its programs, and the digests of `linkedFiles`. */
-  readonly identity: readonly string[];
-  /** The paths of the linked libraries and start files on this machine. */
-  readonly linkedFiles: readonly string[];
+  /** Changes with the packages, and with the way in which their programs are started. */
+  readonly identity: string;
+  /** The packages whose code gets into programs, and the directory with their files. */
+  readonly linked: { readonly tree: string; readonly packages: readonly Package[] };
 }
 
-/** The libraries and object files that the linker gets by name; the compiler knows their paths. */
-const linkedLibraries = ['libstdc++.a', 'libm.a', 'libgcc.a', 'libgcc_eh.a', 'libc.a'];
-const startFiles = ['crt1.o', 'crti.o', 'crtbeginT.o', 'crtend.o', 'crtn.o'];
+export interface ToolchainPackages {
+  readonly compiler: readonly Package[];
+  readonly libraries: readonly Package[];
+}
 
-/** @throws BuildError `missing-tool`, naming the Debian package to install. */
-export async function findToolchain(architecture: Architecture): Promise<Toolchain> {
-  const c = `${architecture.multiarch}-gcc`;
-  const cxx = `${architecture.multiarch}-g++`;
-  const versions = await Promise.all([
-    ask(architecture, c, '--version'),
-    ask(architecture, cxx, '--version'),
-    ask(architecture, `${architecture.multiarch}-ld`, '--version'),
-  ]);
-  const linkedFiles = await Promise.all(
-    [...linkedLibraries, ...startFiles].map((name) => findFile(architecture, cxx, name)),
+const gccVersion = 14;
+const linkedNames = ['libc6-dev', `libgcc-${gccVersion}-dev`, `libstdc++-${gccVersion}-dev`];
+
+export function compilerRequest(host: Architecture, target: Architecture): PackageRequest {
+  return {
+    architecture: host.debian,
+    names: [`g++-${gccVersion}-${target.multiarch.replace('_', '-')}`],
+    // Leave out the libraries for the target, and the sanitizers.
+    keeps: (name) => !/-(cross|dev)$|san\d+$/.test(name),
+  };
+}
+
+export function librariesRequest(target: Architecture): PackageRequest {
+  // The last two packages have the licence texts of the others.
+  const names = [...linkedNames, 'linux-libc-dev', `gcc-${gccVersion}-base`, 'base-files'];
+  return { architecture: target.debian, names, keeps: (name) => names.includes(name) };
+}
+
+/** Provides a toolchain for work without a lock file. It needs the network only the first time. */
+export async function findToolchain(target: Architecture, cache = openCache()): Promise<Toolchain> {
+  return openToolchain(cache, target, {
+    compiler: await provideAnyVersion(cache, compilerRequest(hostArchitecture, target)),
+    libraries: await provideAnyVersion(cache, librariesRequest(target)),
+  });
+}
+
+/** The packages must be in the cache. */
+export async function openToolchain(
+  cache: Cache,
+  target: Architecture,
+  { compiler, libraries }: ToolchainPackages,
+): Promise<Toolchain> {
+  const programs = await unpackPackages(cache, compiler);
+  const tree = await unpackPackages(cache, libraries);
+  // The scripts find the cache by their own path, because containers can mount it in different places.
+  const inScript = (directory: string): string => `$cache/${path.relative(cache.directory, directory)}`;
+  const scripts = Object.entries(commandsOf(target, inScript(programs), inScript(tree))).map(
+    // The caller's options come first, so that its directories are searched first.
+    ([name, [program = '', ...options]]) =>
+      [name, scriptOf([...loaderCommand(inScript(programs)), program, '$@', ...options])] as const,
   );
-  const digests = await Promise.all(linkedFiles.map(digestOf));
-  return { c, cxx, identity: [...versions.map(firstLine), ...digests], linkedFiles };
+  const identity = cacheKey(scripts);
+  const directory = await cached(cache, 'compilers', identity, async (output) => {
+    for (const [name, text] of scripts) {
+      await writeFile(path.join(output, name), text);
+      await chmod(path.join(output, name), 0o755);
+    }
+  });
+  const linked = { tree, packages: libraries.filter(({ name }) => linkedNames.includes(name)) };
+  return { c: path.resolve(directory, 'gcc'), cxx: path.resolve(directory, 'g++'), identity, linked };
 }
 
-async function ask(architecture: Architecture, program: string, question: string): Promise<string> {
-  try {
-    return (await run(program, [question])).stdout;
-  } catch (error) {
-    if (!(error instanceof BuildError) || error.code !== 'missing-tool') throw error;
-    throw missing(architecture, `The program ${program} is not on this machine`);
-  }
+/** The compilers, and the programs that they start. GCC finds the scripts for those through `-B`. */
+function commandsOf(target: Architecture, programs: string, root: string): Record<string, readonly string[]> {
+  const { multiarch } = target;
+  const kind = target.name === hostArchitecture.name ? 'gcc' : 'gcc-cross';
+  const internal = `${programs}/usr/libexec/${kind}/${multiarch}/${gccVersion}`;
+  const prefix = `${programs}/usr/bin/${multiarch}`;
+  const [runtime, include] = [`${root}/usr/lib/gcc/${multiarch}/${gccVersion}`, `${root}/usr/include`];
+  const cxxHeaders = [`${include}/c++/${gccVersion}`, `${include}/${multiarch}/c++/${gccVersion}`];
+  const options = [
+    ...['$here', runtime, `${root}/usr/lib/${multiarch}`].map((directory) => `-B${directory}/`),
+    `--sysroot=${root}`,
+    `-ffile-prefix-map=${root}=`,
+    '-fno-use-linker-plugin',
+    // A cross compiler would also search the host's headers.
+    '-nostdinc',
+    ...[`${runtime}/include`, `${include}/${multiarch}`, include].map((name) => `-isystem${name}`),
+  ];
+  return {
+    gcc: [`${prefix}-gcc-${gccVersion}`, ...options],
+    'g++': [`${prefix}-g++-${gccVersion}`, ...cxxHeaders.map((name) => `-isystem${name}`), ...options],
+    cc1: [`${internal}/cc1`],
+    cc1plus: [`${internal}/cc1plus`],
+    collect2: [`${internal}/collect2`],
+    as: [`${prefix}-as`],
+    ld: [`${prefix}-ld.bfd`],
+  };
 }
 
-async function findFile(architecture: Architecture, cxx: string, name: string): Promise<string> {
-  const { stdout }: RunResult = await run(cxx, [`-print-file-name=${name}`]);
-  const file = stdout.trim();
-  // The compiler returns the bare name if it does not find the file.
-  if (!path.isAbsolute(file) || !existsSync(file)) {
-    throw missing(architecture, `The library ${name} for ${architecture.name} is not on this machine`);
-  }
-  return file;
-}
-
-async function digestOf(file: string): Promise<string> {
-  const digest = createHash('sha256').update(await readFile(file));
-  return `${path.basename(file)} ${digest.digest('hex')}`;
-}
-
-function missing(architecture: Architecture, what: string): BuildError {
-  return new BuildError(
-    'missing-tool',
-    `${what}, but the executable for ${architecture.name} needs it. Install Debian's package: apt-get install ${architecture.compilerPackage}`,
-  );
-}
-
-function firstLine(text: string): string {
-  return text.split('\n')[0] ?? '';
+function scriptOf(words: readonly string[]): string {
+  return `#!/bin/sh
+here=\${0%/*}
+cache=\${here%/*/*}
+exec ${words.map((word) => `"${word}"`).join(' ')}
+`;
 }

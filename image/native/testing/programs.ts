@@ -1,20 +1,12 @@
 /** Provides the native programs for this machine, under the names that they have in the image. */
 import { symlinkSync } from 'node:fs';
 import path from 'node:path';
-import { type Architecture, architectureNames, architectureOf } from '../../architecture.ts';
 import { openCache } from '../../cache/cache.ts';
+import { hostArchitecture } from '../../tools/tools.ts';
 import { buildNative, type NativePrograms } from '../build.ts';
 
 export async function buildForHost(): Promise<NativePrograms> {
-  return buildNative({ cache: openCache(), architecture: hostArchitecture() });
-}
-
-export function hostArchitecture(): Architecture {
-  const name = architectureNames.find((each) =>
-    architectureOf(each).nodePackage.endsWith(`-${process.arch}`),
-  );
-  if (name === undefined) throw new Error(`no programs can be built for ${process.arch}`);
-  return architectureOf(name);
+  return buildNative({ cache: openCache(), architecture: hostArchitecture });
 }
 
 /** Creates links to `native` in the directory, one for each job. */

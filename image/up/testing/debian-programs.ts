@@ -2,8 +2,8 @@
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { cached, cacheKey, openCache } from '../../cache/cache.ts';
+import { extractDeb } from '../../packages/archives/deb.ts';
 import { packageFile } from '../../packages/fetch.ts';
-import { run } from '../../process/run.ts';
 import { hostArchitecture } from '../../tools/tools.ts';
 import { providePackages } from '../node-programs.ts';
 
@@ -21,6 +21,6 @@ export function debianFiles(...packages: readonly string[]): Promise<string> {
   return cached(cache, 'test-programs', cacheKey(packages), async (output) => {
     await mkdir(output, { recursive: true });
     for (const item of await providePackages(cache, [...packages, 'libc6']))
-      await run('dpkg-deb', ['--extract', packageFile(cache, item), output]);
+      await extractDeb(packageFile(cache, item), output);
   });
 }

@@ -18,6 +18,7 @@ export const bootSector = {
   sectors: { offset: 32, type: 'u32' },
   sectorsPerTable: { offset: 36, type: 'u32' },
   rootCluster: { offset: 44, type: 'u32' },
+  infoSector: { offset: 48, type: 'u16' },
   kind: { offset: 82, type: 'bytes8' },
   endMark: { offset: 510, type: 'u16' },
 } as const satisfies Layout;
