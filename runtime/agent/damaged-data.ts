@@ -4,10 +4,12 @@
  * the node's files are set aside, and it starts again as a blank node that can only join a cluster. The
  * exception is a damaged node that is the only member: it keeps its files.
  */
-import { existsSync } from 'node:fs';
+
+import { existsSync, rmSync } from 'node:fs';
 import { BackgroundFiles } from '../base/files/background-files.ts';
-import { writeFileDurably } from '../base/files/durable.ts';
+import { readTextIfPresent, writeFileDurably } from '../base/files/durable.ts';
 import { openAddressKeeper } from '../cluster/address-keeper.ts';
+import { formerNameFile, nodeNameFile } from '../config/member-file.ts';
 import type { DamagedError } from '../datastore/recovery.ts';
 import { joinsOnlyFile, setAside } from './data-directory.ts';
 
@@ -43,6 +45,10 @@ function giveUpIdentity(dataDirectory: string, why: 'damaged' | 'replaced'): str
     joinsOnlyFile(dataDirectory),
     'The data of this node was set aside once: it joins a cluster, and never starts one.\n',
   );
+  // A damaged node needs a new name, because its old entry stays in the list of members.
+  const name = why === 'replaced' ? readTextIfPresent(nodeNameFile(dataDirectory)) : null;
+  if (name === null) rmSync(formerNameFile(dataDirectory), { force: true });
+  else writeFileDurably(formerNameFile(dataDirectory), name);
   return setAside(dataDirectory, why, true);
 }
 

@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { makeDirectoryDurably, readTextIfPresent, writeFileDurably } from '../base/files/durable.ts';
 import { imageHostName } from '../config/machine/state-file.ts';
-import { memberFile, nodeNameFile } from '../config/member-file.ts';
+import { formerNameFile, memberFile, nodeNameFile } from '../config/member-file.ts';
 import { DamagedError } from '../datastore/recovery.ts';
 import { nodeIdOf } from '../peers/trust.ts';
 import type { NodeId } from '../raft/types.ts';
@@ -54,10 +54,11 @@ export function loadIdentity(dataDirectory: string, configuredName: string | und
 
 /**
  * Returns the name that a member has had until now. Objects of the Kubernetes API refer to a node by its
- * name, so a new host name must not rename the node.
+ * name, so neither a new host name nor a recovery may rename the node.
  */
 function keptName(dataDirectory: string): string | null {
-  return existsSync(memberFile(dataDirectory)) ? readTextIfPresent(nodeNameFile(dataDirectory)) : null;
+  const isMember = existsSync(memberFile(dataDirectory));
+  return readTextIfPresent(isMember ? nodeNameFile(dataDirectory) : formerNameFile(dataDirectory));
 }
 
 function keepName(dataDirectory: string, name: string): void {

@@ -18,6 +18,11 @@ export function nodeNameFile(dataDirectory: string): string {
   return path.join(dataDirectory, 'identity', 'name');
 }
 
+/** The name of a node that joins its recovered cluster. Volumes refer to it, so the node keeps it. */
+export function formerNameFile(dataDirectory: string): string {
+  return path.join(dataDirectory, 'former-name');
+}
+
 /** The configuration from `trivet join`. */
 export function joinFile(dataDirectory: string): string {
   return path.join(dataDirectory, 'join.yaml');

@@ -85,6 +85,11 @@ t.test('a survivor without a quorum starts a new cluster on request, and the oth
   }
   const healed = await untilHighlyAvailable(nodes);
   t.equal(healed.clusterId, alone.clusterId);
+  t.strictSame(
+    healed.nodes.map(({ name }) => name).sort(),
+    before.nodes.map(({ name }) => name).sort(),
+    'all nodes keep the names to which their volumes refer',
+  );
   t.equal(await c.get('after'), 'recovery');
 });
 
