@@ -33,7 +33,8 @@ setHelp(cli, 'Trivet: from a recipe to a highly available Kubernetes cluster', [
   { title: 'A cluster on this computer', commands: localClusterCommands },
   { title: 'Build and write images', commands: [...builderCommands, completion] },
   {
-    title: 'Clusters and machines (use --server ADDRESS for a machine, or --socket PATH after "trivet boot")',
+    title:
+      'Clusters and machines (they find a local cluster; for a site, use --server ADDRESS or --cluster NAME)',
     commands: deviceCommands,
   },
 ]);

@@ -9,20 +9,36 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { messageOf } from '../../runtime/base/message-of.ts';
 import { askAccess } from '../../runtime/cli/kubeconfig.ts';
 import { openSession } from '../../runtime/cli/remote-session.ts';
+import { type ApiAccess, ask, requireSuccess } from '../../runtime/cluster/operator/api-request.ts';
 import { publishDashboardPorts } from '../../runtime/cluster/operator/dashboard-addresses.ts';
 import { formatKubeconfig } from '../../runtime/cluster/operator/kubeconfig.ts';
 import { writePrivate } from '../../runtime/cluster/operator/merge-kubeconfig.ts';
 import { operatorDirectory, operatorKeyFile } from '../../runtime/cluster/operator/operator-key.ts';
+import type { MachineView } from '../qemu/lab/cluster-watch.ts';
 import { findForward } from '../qemu/lab/find-forward.ts';
-import type { Gateway } from '../qemu/lab/gateway.ts';
+import type { Forward, Gateway } from '../qemu/lab/gateway.ts';
 import type { Lab } from '../qemu/lab/lab.ts';
 import { askStatus } from '../qemu/lab/observe.ts';
 import type { Machine } from '../qemu/machine/machine.ts';
+import { optionFor } from '../up/announcement.ts';
 
 const againMilliseconds = 2_000;
+const laterMilliseconds = 30_000;
+
+export interface AccessOptions {
+  /** The name for `--cluster`; null if commands cannot find the cluster. */
+  readonly name: string | null;
+  /** The port that leads to the API of any machine; null if the recipe switches the API off. */
+  readonly apiPort: number | null;
+}
 
 export class BootAccess {
   readonly kubeconfig: string;
+  readonly #options: AccessOptions;
+  /** Whether `open` has succeeded, and no later write is in progress. */
+  #isOpen = false;
+  /** The ports of all machines that have been members, by the names of their nodes. */
+  #members = new Map<string, Forward>();
   readonly #lab: Lab;
   readonly #gateway: Gateway;
   /**
@@ -32,7 +48,8 @@ export class BootAccess {
    */
   readonly #keys: string;
 
-  constructor(lab: Lab, gateway: Gateway) {
+  constructor(lab: Lab, gateway: Gateway, options: AccessOptions) {
+    this.#options = options;
     this.#lab = lab;
     this.#gateway = gateway;
     this.kubeconfig = path.join(lab.directory, 'kubeconfig');
@@ -40,8 +57,8 @@ export class BootAccess {
   }
 
   /**
-   * Waits until all machines are members or wait for approval, and writes the kubeconfig. Returns a text for
-   * the user.
+   * Waits until all machines are members or wait for approval, and until their API serves. Writes the
+   * kubeconfig, and returns a text for the user.
    */
   async open(signal: AbortSignal): Promise<string> {
     try {
@@ -52,13 +69,17 @@ export class BootAccess {
     }
     for (let problem = ''; !signal.aborted; await pause(againMilliseconds)) {
       try {
-        const servers = await this.#write(signal);
+        const servers = await this.#write();
+        this.#isOpen = true;
+        const { name } = this.#options;
         return [
           '',
           'The cluster is reachable from this computer:',
-          `  export KUBECONFIG=${this.kubeconfig}`,
-          '  kubectl get nodes',
-          `  trivet status --keys ${this.#keys} --server ${servers[0]?.address}`,
+          ...(name === null
+            ? []
+            : [`  trivet status${optionFor(name)}`, `  trivet kubeconfig --merge${optionFor(name)}`]),
+          `For kubectl in one terminal only: export KUBECONFIG=${this.kubeconfig}`,
+          `The key for --server: --keys ${this.#keys}`,
           `Addresses for --server: ${servers.map(({ name, address }) => `${name} ${address}`).join(', ')}`,
           '',
         ].join('\n');
@@ -72,12 +93,23 @@ export class BootAccess {
     return '';
   }
 
+  /** Adds machines that have joined later to the kubeconfig and to the dashboard's addresses. */
+  follow(views: readonly MachineView[]): void {
+    const isNew = ({ status }: MachineView) =>
+      status?.self.state === 'member' && !this.#members.has(status.self.name);
+    if (!this.#isOpen || !views.some(isNew)) return;
+    this.#isOpen = false;
+    void this.#write()
+      .catch(() => pause(laterMilliseconds, undefined, { ref: false }))
+      .finally(() => (this.#isOpen = true));
+  }
+
   /**
    * Returns the addresses of the machines for `--server`, members first. Rejects until every machine is a
    * member or waits for a person's approval.
    */
-  async #write(signal: AbortSignal): Promise<readonly { readonly name: string; readonly address: string }[]> {
-    const members = await findMembers(this.#lab.machines);
+  async #write(): Promise<readonly { readonly name: string; readonly address: string }[]> {
+    const members = await findMembers(this.#lab.machines.filter(({ isRunning }) => isRunning));
     const forwards = await Promise.all(members.map((machine) => findForward(this.#gateway, machine)));
     const accesses = [];
     // Ask the machines one after another: the first answer stores the cluster's identity beside the key, and
@@ -93,18 +125,29 @@ export class BootAccess {
       accesses.push(await askAccess({ ...session, say: () => {} }, server));
     }
     const [{ answerer, own }] = accesses as [(typeof accesses)[0]];
-    const nodes = accesses.map((access, i) => ({
-      name: access.answerer.name,
-      host: '127.0.0.1',
-      port: forwards[i]?.apiPort ?? 0,
-    }));
-    writePrivate(this.kubeconfig, formatKubeconfig({ ...own, cluster: answerer.cluster, nodes }));
-    const pages = new Map(nodes.map(({ name }, i) => [name, forwards[i]?.dashboardPort ?? 0]));
-    // Do not wait for this, because the API starts later, and a recipe can switch it off.
-    void repeat(() => publishDashboardPorts({ ...own, node: nodes[0]! }, pages), signal);
+    const all = new Map([
+      ...this.#members,
+      ...accesses.map((one, i) => [one.answerer.name, forwards[i]!] as const),
+    ]);
+    const at = (name: string, port: number) => ({ name, host: '127.0.0.1', port });
+    const { apiPort } = this.#options;
+    if (apiPort !== null) {
+      const apis = members.map(({ name }, i) => ({ ...own, node: at(name, forwards[i]!.apiPort) }));
+      for (const api of apis) await requireServing(api);
+      await publishDashboardPorts(
+        apis[0]!,
+        new Map([...all].map(([name, one]) => [name, one.dashboardPort])),
+      );
+    }
+    const nodes = [...all].map(([name, forward]) => at(name, forward.apiPort));
+    const floating = apiPort === null ? null : at('any machine', apiPort);
+    writePrivate(this.kubeconfig, formatKubeconfig({ ...own, cluster: answerer.cluster, nodes, floating }));
+    this.#members = all;
     // Do not look up waiting machines by address, because members may know an address that is not forwarded.
     // Instead, take all forwarded ports that do not belong to a member.
-    const waiting = this.#gateway.forwards.filter((forward) => !forwards.includes(forward));
+    const waiting = this.#gateway.forwards
+      .slice(0, this.#lab.machines.length)
+      .filter((forward) => !forwards.includes(forward));
     return [
       ...forwards.map(({ peerPort }, i) => ({ name: members[i]?.name ?? '', peerPort })),
       ...waiting.map(({ peerPort }) => ({ name: 'waiting machine', peerPort })),
@@ -112,15 +155,9 @@ export class BootAccess {
   }
 }
 
-/** Repeats `attempt` until it succeeds. */
-async function repeat(attempt: () => Promise<void>, signal: AbortSignal): Promise<void> {
-  while (!signal.aborted) {
-    try {
-      return await attempt();
-    } catch {
-      await pause(againMilliseconds, undefined, { ref: false });
-    }
-  }
+/** kubectl begins with discovery, and takes a failure there for a missing type of resource. */
+async function requireServing(api: ApiAccess): Promise<void> {
+  for (const file of ['/readyz', '/apis/apps/v1']) requireSuccess(await ask(api, 'GET', file));
 }
 
 /** Rejects unless every machine is a member or is waiting for a person's approval. */

@@ -2,16 +2,27 @@
  * `trivet boot IMAGE`: starts virtual machines with one image on a private network, and shows the cluster
  * that they form.
  */
+
 import { readFileSync } from 'node:fs';
+import { dnsLabelSchema } from '../../runtime/config/schema.ts';
 import { BuildError } from '../build-error.ts';
-import { ClusterWatch, type MachineView } from '../qemu/lab/cluster-watch.ts';
+import type { MachineView } from '../qemu/lab/cluster-watch.ts';
+import { floatingAddress } from '../qemu/lab/gateway.ts';
 import { defaultMemoryMebibytes, Lab } from '../qemu/lab/lab.ts';
 import { LiveView } from '../qemu/lab/live-view.ts';
 import { openImage } from '../qemu/machine/image.ts';
 import { readRecipeBeside } from '../recipe/recipe-beside.ts';
-import { formatListener, type PublishedPort } from '../up/published-ports.ts';
+import { optionFor } from '../up/announcement.ts';
+import {
+  type FloatingPorts,
+  formatFloating,
+  formatListener,
+  type PublishedPort,
+} from '../up/published-ports.ts';
 import { BootAccess } from './boot-access.ts';
+import { readKeptMachines, recordMachines, stampImage } from './boot-directory.ts';
 import { publishPorts } from './boot-ports.ts';
+import { BootSite } from './boot-site.ts';
 import { type BootOptions, planBoot } from './plan-boot.ts';
 
 export interface BootCommandOptions extends Omit<BootOptions, 'nodes'> {
@@ -26,7 +37,9 @@ export interface BootCommandOptions extends Omit<BootOptions, 'nodes'> {
 /** The running machines, and the ways to them. */
 interface Site {
   readonly lab: Lab;
+  readonly machines: BootSite;
   readonly access: BootAccess;
+  readonly floating: FloatingPorts;
   readonly ports: readonly PublishedPort[];
 }
 
@@ -41,29 +54,63 @@ const overheadMebibytes = 200;
 
 /** Runs until Ctrl-C. Rejects if the machines cannot be started, or when all of them have crashed. */
 export async function bootCommand(options: BootCommandOptions): Promise<void> {
-  const nodes = readNumber('--nodes', options.nodes, defaultNodes, [1, maxNodes]);
+  const wanted = readNumber('--nodes', options.nodes, defaultNodes, [1, maxNodes]);
   const memoryMebibytes = readNumber('--memory', options.memory, defaultMemoryMebibytes, [
     minMemoryMebibytes,
     maxMemoryMebibytes,
   ]);
   const image = openImage(options.image);
-  const plan = planBoot({ ...options, nodes }, image, readRecipeBeside(image.file));
+  const images = options.directory === undefined ? [] : [...readKeptMachines(options.directory, image.file)];
+  const kept = images.length;
+  const nodes = kept > 0 && options.nodes === undefined ? kept : Math.max(wanted, kept);
+  const recipe = readRecipeBeside(image.file);
+  const plan = planBoot({ ...options, nodes }, image, recipe);
+  const resumed =
+    kept === 0
+      ? []
+      : [`All machines of the earlier run (${kept}) start again. Their disks keep their data and size.`];
   checkMemory(nodes, memoryMebibytes);
   const interrupted = untilInterrupted();
   const lab = Lab.open({
     image,
     memoryMebibytes,
     direct: options.direct,
+    isResumed: kept > 0,
     ...(options.directory === undefined ? {} : { directory: options.directory }),
   });
+  const start = async (file: string, expected: number) => {
+    const own = openImage(file);
+    const { diskBytes, firmwareStrings } = planBoot(
+      { ...options, nodes: expected },
+      own,
+      readRecipeBeside(file),
+    );
+    const keepsDisk = lab.machines.length < kept;
+    const machine = await lab.addMachine({ image: own, diskBytes, firmwareStrings, keepsDisk });
+    if (!keepsDisk) images.push(stampImage(file));
+    recordMachines(lab.directory, images);
+    await machine.powerOn();
+    return machine;
+  };
+  const addMachine = async (file: string | null) => {
+    if (lab.machines.length >= maxNodes) throw new Error(`"trivet boot" runs at most ${maxNodes} machines.`);
+    checkMemory(1, memoryMebibytes);
+    // The machine expects all earlier ones, so that it does not start a second cluster.
+    return await start(file ?? image.file, lab.machines.length + 1);
+  };
   try {
-    const gateway = await lab.addGateway(nodes, null, plan.gateway);
+    const gateway = await lab.addGateway(maxNodes, null, plan.gateway);
     await using published = await publishPorts(plan.published, gateway, lab.directory);
-    const { ports } = published;
-    await lab.startMachines(nodes, { diskBytes: plan.diskBytes, firmwareStrings: plan.firmwareStrings });
-    (options.json ? process.stderr : process.stdout).write(`${plan.notices.join('\n')}\n\n`);
-    if (!options.json) process.stdout.write(describe(lab, ports));
-    await follow({ lab, access: new BootAccess(lab, gateway), ports }, options.json, interrupted);
+    while (lab.machines.length < nodes) await start(images[lab.machines.length]?.file ?? image.file, nodes);
+    await using machines = new BootSite({ lab, gateway, published, addMachine });
+    await machines.announce(dnsLabelSchema.safeParse(recipe?.cluster?.name).data ?? 'local');
+    const apiPort = recipe?.agent?.api?.enabled === false ? null : published.apiPort;
+    const access = new BootAccess(lab, gateway, { name: machines.name, apiPort });
+    const floating = { address: floatingAddress, httpPort: gateway.httpPort, httpsPort: gateway.httpsPort };
+    const site = { lab, machines, access, floating, ports: published.ports };
+    (options.json ? process.stderr : process.stdout).write(`${[...resumed, ...plan.notices].join('\n')}\n\n`);
+    if (!options.json) process.stdout.write(describe(site));
+    await follow(site, options.json, interrupted);
   } finally {
     await lab.close();
   }
@@ -100,15 +147,20 @@ function untilInterrupted(): Promise<void> {
   });
 }
 
-function describe(lab: Lab, ports: Site['ports']): string {
-  const [first] = lab.machines;
+function describe({ lab, ports, floating, machines: { name: cluster } }: Site): string {
+  const choice = cluster === null ? ` --socket ${lab.machines[0]?.adminSocket}` : optionFor(cluster);
   const machines = lab.machines.map(
     ({ name, console: log, adminSocket }) => `${name}  console ${log.file}  socket ${adminSocket}\n`,
   );
   return [
     ...machines,
-    `\nTry them:   trivet status --socket ${first?.adminSocket}\n`,
-    ...ports.map((one) => `Published:  ${formatListener(one)} leads to port ${one.nodePort}\n`),
+    `\nTry them:   trivet status${choice}\n`,
+    ...(cluster === null ? [] : [`Power:      trivet machines off n1${choice}\n`]),
+    ...ports.map(
+      (one) =>
+        `Published:  ${formatListener(one)} leads to port ${one.nodePort} of ${one.target ?? 'the machines'}\n`,
+    ),
+    `${formatFloating(floating)}\n`,
     'Stop them:  Ctrl-C\n\n',
   ].join('');
 }
@@ -127,9 +179,12 @@ async function follow(site: Site, json: boolean, interrupted: Promise<void>): Pr
   const ended = new AbortController();
   // The text is empty if the user stopped the machines before the cluster was ready.
   if (!json) void access.open(ended.signal).then((text) => text !== '' && view.say(text));
-  const watch = new ClusterWatch(lab.machines, (views) => {
+  const look = (): void => {
+    const views = site.machines.refresh();
+    access.follow(views);
     for (const machine of lab.machines) {
-      if (!machine.hasCrashed || reported.has(machine.name)) continue;
+      if (machine.isRunning) reported.delete(machine.name);
+      if (!machine.hasFailed || reported.has(machine.name)) continue;
       reported.add(machine.name);
       process.stderr.write(`\n${machine.report()}\n\n`);
     }
@@ -142,16 +197,14 @@ async function follow(site: Site, json: boolean, interrupted: Promise<void>): Pr
         if (text !== '') process.stdout.write(`${formatJson(site, views, seconds)}\n`);
       });
     }
-  });
-  // Redraw every second, so that the elapsed time advances even if no machine answers.
-  const clock = json ? undefined : setInterval(() => view.show(watch.views), 1000);
-  if (!json) view.show(watch.views);
+  };
+  const clock = setInterval(look, 1000);
+  look();
   try {
     await Promise.race([interrupted, allEnded.promise]);
   } finally {
     ended.abort();
     clearInterval(clock);
-    watch.stop();
   }
 }
 
@@ -163,7 +216,11 @@ function isComplete(views: readonly MachineView[]): boolean {
 }
 
 /** One line of JSON, which is printed when the cluster is complete. */
-function formatJson({ lab, access, ports }: Site, views: readonly MachineView[], seconds: number): string {
+function formatJson(
+  { lab, machines, access, ports, floating }: Site,
+  views: readonly MachineView[],
+  seconds: number,
+): string {
   return JSON.stringify({
     secondsToHighAvailability: views.length < minAvailableNodes ? null : Math.round(seconds * 10) / 10,
     machines: lab.machines.map((machine, index) => ({
@@ -173,7 +230,9 @@ function formatJson({ lab, access, ports }: Site, views: readonly MachineView[],
       socket: machine.adminSocket,
     })),
     kubeconfig: access.kubeconfig,
+    cluster: machines.name,
     ports,
+    floating,
     status: views[0]?.status ?? null,
   });
 }

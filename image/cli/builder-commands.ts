@@ -94,12 +94,15 @@ export const builderCommands: readonly Command[] = [
       ['--online', 'Let the machines reach registries, and everything else that this computer reaches'],
       [
         '-p, --publish <ports>',
-        'Forward a port of this computer to a node port: [[ADDRESS:]PORT:]NODE-PORT[/udp]; may be repeated',
+        'Forward a port of this computer to a node port: [[ADDRESS:]PORT:]NODE-PORT[/udp][@FLOATING-ADDRESS]; may be repeated',
       ],
       ['--disk <size>', 'Disk of each machine, such as 20G (default: 4G more than the image)'],
       ['--direct', 'Load the kernel without firmware and boot loader, which is quicker'],
       ['--memory <mebibytes>', 'Memory of each machine (default: 512)'],
-      ['--dir <directory>', 'Keep disks and console logs in this directory (default: a temporary one)'],
+      [
+        '--dir <directory>',
+        'Keep disks and console logs in this directory, and start the machines that it has (default: a temporary one)',
+      ],
       [
         '--json',
         'Print one line of JSON when the cluster is highly available, or has formed with one or two machines',

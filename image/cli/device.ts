@@ -10,7 +10,6 @@ import { openCache } from '../cache/cache.ts';
 import { checkout, version } from '../checkout.ts';
 import { Progress } from '../progress.ts';
 import { hostArchitecture } from '../tools/tools.ts';
-import { withLocalCluster } from '../up/default-cluster.ts';
 
 /**
  * Whether the runtime handles this command line. The runtime also handles `--version`, which prints its
@@ -29,10 +28,9 @@ export async function runDeviceCommand(words: readonly string[]): Promise<number
   // The command `licenses` needs the executable, because the licences are collected during its build.
   const needsExecutable = words[0] === 'licenses' && !words.includes('--help') && !words.includes('-h');
   if (needsExecutable) return await run(await provideExecutable(), words);
-  const all = withLocalCluster(words, (text) => process.stderr.write(`trivet: ${text}\n`));
   // Pass on this process's Node options, because they let Node load the TypeScript files of an installed npm
   // package.
-  return await run(process.execPath, [...process.execArgv, path.join(checkout, 'runtime/main.ts'), ...all]);
+  return await run(process.execPath, [...process.execArgv, path.join(checkout, 'runtime/main.ts'), ...words]);
 }
 
 /** Builds the executable for this machine, unless the builder's cache has it. Returns its path. */

@@ -7,16 +7,16 @@ export const localClusterCommands: readonly Command[] = [
     takes: '[recipe]',
     summary: 'Start a throw-away cluster on this computer, without virtual machines',
     details:
-      'The command returns when pods can run, and makes the cluster the current context of kubectl. The images, manifests and settings of RECIPE apply. Pods need root: without root, only the Kubernetes API starts.',
+      'The command returns when pods can run, and makes the cluster the current context of kubectl. The images, manifests and settings of RECIPE apply. If the cluster runs already, its nodes restart with the recipe’s next version, and keep their data. Pods need root: without root, only the Kubernetes API starts.',
     options: [
-      ['--nodes <n>', 'Number of nodes', 1],
+      ['--nodes <n>', 'Number of nodes (default: 1)'],
       [
         '--name <name>',
         'Name of the cluster; clusters with different names run side by side (default: local)',
       ],
       [
         '-p, --publish <ports>',
-        'Forward a port of this computer to a node port or host port: [[ADDRESS:]PORT:]NODE-PORT[/udp]; may be repeated',
+        'Forward a port of this computer to a node port or host port: [[ADDRESS:]PORT:]NODE-PORT[/udp][@FLOATING-ADDRESS]; may be repeated',
       ],
       ['--offline', 'Give nodes and pods no way out of the cluster’s network'],
       ['--api-only', 'Start only the Kubernetes API, as without root'],
@@ -30,7 +30,7 @@ export const localClusterCommands: readonly Command[] = [
       const { upCommand } = await import('./up.ts');
       return upCommand({
         recipe: input.args[0],
-        nodes: input.count('nodes', 1),
+        nodes: input.text('nodes') === undefined ? undefined : input.count('nodes', 1),
         name: input.text('name'),
         publish: input.texts('publish'),
         offline: input.flag('offline'),
@@ -40,6 +40,25 @@ export const localClusterCommands: readonly Command[] = [
         json: input.flag('json'),
       });
     },
+  },
+  {
+    name: 'machines',
+    takes: '[operation] [...machines]',
+    summary: 'Cut the power of a machine of "trivet up" or "trivet boot", switch it on, or add one',
+    operations: {
+      '': 'Show the machines',
+      'off MACHINE…': 'Cut the power, without a shutdown',
+      'on MACHINE…': 'Switch on again, with the same disk',
+      add: 'Start a further machine with a blank disk',
+    },
+    options: [
+      ['--image <file>', 'For add, with "trivet boot": the machine’s image (default: that of "trivet boot")'],
+      ['--cluster <name>', 'A local cluster that "trivet clusters" lists; needed if several run'],
+      ['--json', 'Print JSON'],
+    ],
+    examples: ['trivet machines off node-2', 'trivet machines add'],
+    place: 'workstation',
+    run: async (input) => (await import('./machines.ts')).machinesCommand(input),
   },
   {
     name: 'down',

@@ -1,10 +1,15 @@
 /** Decides how `trivet boot` sets up its machines and their router, and what it tells the user. Pure. */
 import { BuildError } from '../build-error.ts';
-import { type GatewayOptions, hostAddress } from '../qemu/lab/gateway.ts';
+import { floatingAddress, type GatewayOptions, hostAddress, networkRange } from '../qemu/lab/gateway.ts';
 import type { BootImage } from '../qemu/machine/image.ts';
 import type { RecipeBeside } from '../recipe/recipe-beside.ts';
 import { maxNodes as maxExpected } from '../up/cluster-plan.ts';
-import { formatListener, type PublishedPort, parsePublishedPort } from '../up/published-ports.ts';
+import {
+  formatListener,
+  type PublishedPort,
+  parsePublishedPort,
+  validateTargets,
+} from '../up/published-ports.ts';
 import { chooseDiskBytes, diskWarnings } from './disk-size.ts';
 
 export interface BootOptions {
@@ -38,6 +43,7 @@ const onlineNotice = `The machines are online, and contact the servers that the 
 export function planBoot(options: BootOptions, image: Image, recipe: RecipeBeside | null): BootPlan {
   const diskBytes = chooseDiskBytes('--disk', options.disk, image.sizeBytes);
   const published = options.publish.map(parsePublishedPort);
+  validateTargets(published, { range: networkRange, floating: floatingAddress });
   const udp = published.find(({ protocol }) => protocol === 'udp');
   if (udp !== undefined && !options.online)
     throw new BuildError(

@@ -1,17 +1,27 @@
-/** `trivet up`: starts a throw-away cluster on this computer, and says how to use it. */
-import { writeFileSync } from 'node:fs';
+/** `trivet up`: starts a throw-away cluster on this computer or updates it, and says how to use it. */
+
 import path from 'node:path';
+import { isRunning } from '../../runtime/base/process-identity.ts';
 import { BuildError } from '../build-error.ts';
 import { findRecipe } from '../recipe/find-recipe.ts';
-import { contextName, maxNodes, pathsOf } from '../up/cluster-plan.ts';
-import { clustersDirectory, readClusterName } from '../up/cluster-record.ts';
+import { isAnnouncedTo, optionFor } from '../up/announcement.ts';
+import { addresses, contextName, maxNodes, pathsOf } from '../up/cluster-plan.ts';
+import { clustersDirectory, readClusterName, readRecord } from '../up/cluster-record.ts';
 import { launchCluster } from '../up/launch-cluster.ts';
-import { formatListener, type PublishedPort, parsePublishedPort } from '../up/published-ports.ts';
+import {
+  type FloatingPorts,
+  formatFloating,
+  formatListener,
+  type PublishedPort,
+  parsePublishedPort,
+  validateTargets,
+} from '../up/published-ports.ts';
+import { updateCluster } from '../up/update-cluster.ts';
 import { findKubeconfig, sudoUser, useOwnHome } from '../up/user-kubeconfig.ts';
 
 export interface UpOptions {
   readonly recipe: string | undefined;
-  readonly nodes: number;
+  readonly nodes: number | undefined;
   readonly name: string | undefined;
   readonly publish: readonly string[];
   readonly offline: boolean;
@@ -32,6 +42,7 @@ export interface UpReport {
   readonly nodes: readonly { readonly name: string; readonly api: string; readonly server: string }[];
   readonly keys: string;
   readonly ports: readonly PublishedPort[];
+  readonly floating: FloatingPorts | null;
   readonly network: string | null;
   readonly logs: string;
   /** Options, fields of the recipe, and settings of the image that have no effect. */
@@ -42,12 +53,13 @@ const ofEveryImage = 'the image’s kernel modules and machine-wide sysctls (suc
 
 export async function upCommand(options: UpOptions): Promise<void> {
   const name = readClusterName(options.name);
-  if (options.nodes > maxNodes)
+  if ((options.nodes ?? 1) > maxNodes)
     throw new BuildError(
       'usage',
       `--nodes ${options.nodes}: it must be a whole number from 1 to ${maxNodes}.`,
     );
   const ports = options.publish.map(parsePublishedPort);
+  validateTargets(ports, addresses);
   const recipeFile = options.recipe === undefined ? null : findRecipe(options.recipe);
   const isApiOnly = options.apiOnly || process.geteuid?.() !== 0;
   const say = (text: string): void => void process.stderr.write(`${text}\n`);
@@ -55,23 +67,24 @@ export async function upCommand(options: UpOptions): Promise<void> {
     say('Without root, only the Kubernetes API starts, and no pod runs. For pods, use: sudo trivet up');
   useOwnHome();
   const directory = path.join(clustersDirectory(), name);
-  const kubeconfig = findKubeconfig(options.kubeconfig);
-  const cluster = await launchCluster({
-    name,
-    directory,
-    recipeFile,
-    isApiOnly,
-    nodes: isApiOnly ? 1 : options.nodes,
-    ports,
-    isOffline: options.offline,
-    kubeconfig,
-    limitSeconds: options.limitSeconds,
-    onStep: say,
-  });
-  const { keys, logs, server } = pathsOf(directory);
+  const record = readRecord(directory);
+  const running = recipeFile !== null && isRunning(record) ? record : null;
+  const kubeconfig = running?.kubeconfig ?? findKubeconfig(options.kubeconfig);
+  if (options.kubeconfig !== undefined && path.resolve(options.kubeconfig) !== kubeconfig.file)
+    throw new BuildError(
+      'usage',
+      `The cluster ${name} is running already, and is in ${kubeconfig.file}. Leave out --kubeconfig, and use: trivet kubeconfig --out FILE`,
+    );
+  const { nodes, offline: isOffline, limitSeconds } = options;
+  const shared = { name, directory, recipeFile, isApiOnly, ports, isOffline, limitSeconds, onStep: say };
+  const cluster = running
+    ? await updateCluster({ ...shared, nodes })
+    : await launchCluster({ ...shared, kubeconfig, nodes: isApiOnly ? 1 : (nodes ?? 1) });
+  const { keys, logs } = pathsOf(directory);
+  const apiOnly = cluster.network === null;
   const report: UpReport = {
     name,
-    apiOnly: isApiOnly,
+    apiOnly,
     seconds: Math.round(performance.now() / 100) / 10,
     kubeconfig: kubeconfig.file,
     context: contextName(name),
@@ -82,34 +95,39 @@ export async function upCommand(options: UpOptions): Promise<void> {
     })),
     keys,
     ports: cluster.ports,
+    floating: cluster.floating,
     network: cluster.network,
     logs,
-    skipped: [...cluster.skipped, ...(isApiOnly ? optionsForNodes(options) : [ofEveryImage])],
+    skipped: [...cluster.skipped, ...(apiOnly ? optionsForNodes(options) : [ofEveryImage])],
   };
-  writeFileSync(server, report.nodes[0]?.server ?? '');
   process.stdout.write(`${options.json ? JSON.stringify(report, null, 2) : formatReport(report)}\n`);
 }
 
 /** The given options that have no effect if only the API runs. */
-function optionsForNodes({ nodes, publish, offline }: UpOptions): readonly string[] {
+function optionsForNodes({ nodes = 1, publish, offline }: UpOptions): readonly string[] {
   const given = { '--nodes': nodes > 1, '--publish': publish.length > 0, '--offline': offline };
   return Object.entries(given).flatMap(([option, isGiven]) => (isGiven ? [option] : []));
 }
 
 function formatReport(report: UpReport): string {
   const { name, skipped } = report;
-  const trivet = sudoUser() === null ? 'trivet' : 'sudo trivet';
-  const keys = /^[\w./-]+$/.test(report.keys) ? report.keys : `'${report.keys.replaceAll("'", "'\\''")}'`;
+  const owner = sudoUser();
+  const trivet = owner === null ? 'trivet' : 'sudo trivet';
+  const asOwner = owner !== null && isAnnouncedTo(owner, report.context) ? 'trivet' : trivet;
+  const choice = optionFor(report.context);
   return [
     `The cluster ${name} is ready after ${report.seconds} s${report.apiOnly ? ', with the API alone' : ''}.`,
     '',
     `kubectl:    context ${report.context} in ${report.kubeconfig}`,
     ...report.ports.map(
-      (port) => `Published:  ${formatListener(port)} -> port ${port.nodePort} of the nodes`,
+      (port) =>
+        `Published:  ${formatListener(port)} -> port ${port.nodePort} of ${port.target ?? 'the nodes'}`,
     ),
+    ...(report.floating === null ? [] : [formatFloating(report.floating)]),
     ...(skipped.length === 0 ? [] : [`Skipped:    ${skipped.join(', ')}`]),
     `Logs:       ${report.logs}`,
-    `Status:     ${trivet} status --server ${report.nodes[0]?.server} --keys ${keys}`,
+    `Status:     ${asOwner} status${choice}`,
+    `Power:      ${trivet} machines off node-1${choice}`,
     `Remove it:  ${trivet} down --name ${name}`,
   ].join('\n');
 }

@@ -33,8 +33,8 @@ are 0 for done, 1 for failed, and 2 for wrong usage.
 
 Most commands for clusters and machines work on the machine itself, and from your computer with \`--server\`. With
 \`--server\`, they use your key as an operator. The machine's configuration must list the public half of this key; a build
-adds it to the image by default. To leave out \`--server\`, set the variable \`TRIVET_SERVER\`. The machine logs each of
-these requests with your name.
+adds it to the image by default. The machine logs each of these requests with your name. Without \`--server\`, a command
+[finds its cluster](cluster.md#which-cluster-a-command-uses).
 
 `;
 

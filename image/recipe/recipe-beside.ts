@@ -6,11 +6,14 @@ import { parse } from 'yaml';
 export interface RecipeBeside {
   readonly network?: { readonly wifi?: unknown };
   readonly cluster?: {
+    readonly name?: string;
     readonly secret?: unknown;
     readonly expect?: number;
     readonly enrolment?: { readonly nodes?: number; readonly serials?: readonly unknown[] };
   };
-  readonly agent?: Readonly<Partial<Record<'api' | 'peers', { readonly port?: number }>>>;
+  readonly agent?: Readonly<
+    Partial<Record<'api' | 'peers', { readonly port?: number; readonly enabled?: boolean }>>
+  >;
 }
 
 /** Returns null if there is no readable recipe. */

@@ -1,8 +1,8 @@
 import t from 'tap';
 import { configSchema } from '../../runtime/config/schema.ts';
 import { proxyEnvironment } from './agent-environment.ts';
-import { agentSettings, type ClusterPlan } from './cluster-plan.ts';
-import { formatListener, parsePublishedPort } from './published-ports.ts';
+import { addresses, agentSettings, type ClusterPlan } from './cluster-plan.ts';
+import { formatListener, parsePublishedPort, validateTargets } from './published-ports.ts';
 import { skippedFields } from './skipped-settings.ts';
 
 t.test('a local node keeps the settings of a recipe, but nothing that leads to the real site', async (t) => {
@@ -44,8 +44,18 @@ t.test('parsePublishedPort listens on loopback unless an address is given', asyn
     const port = parsePublishedPort(text);
     t.same([formatListener(port), port.nodePort], [listener, 80], text);
   }
-  for (const text of ['', '0', 'web', '70000:80', '80:70000', '1:2:3', '80/sctp', '80-90'])
+  for (const text of ['', '0', 'web', '70000:80', '80:70000', '1:2:3', '80/sctp', '80-90', '80@shop'])
     t.throws(() => parsePublishedPort(text), { exitCode: 2, message: /such as 8080:30080/ }, text);
+});
+
+t.test('a published port can lead only to an address in the network of the cluster', async (t) => {
+  const port = parsePublishedPort('53/udp@192.168.77.201');
+  t.has(port, { protocol: 'udp', nodePort: 53, target: '192.168.77.201' });
+  t.doesNotThrow(() => validateTargets([port], addresses));
+  t.throws(() => validateTargets([parsePublishedPort('80@192.0.2.200')], addresses), {
+    exitCode: 2,
+    message: /such as 192.168.77.200/,
+  });
 });
 
 t.test('proxyEnvironment keeps the traffic of the cluster away from the proxy', async (t) => {

@@ -14,6 +14,8 @@ export interface ClusterPlan {
   /** Whether the cluster's network has no way out. */
   readonly isOffline: boolean;
   readonly ports: readonly PublishedPort[];
+  /** The field `name` of the recipe; null without a recipe. */
+  readonly recipeName: string | null;
   /** The agent's configuration from the recipe. */
   readonly settings: Settings;
   readonly secret: string;
@@ -34,6 +36,8 @@ export const addresses = {
   /** slirp4netns answers at the second and third address of its range. */
   gateway: `${subnet}.2`,
   nameServer: `${subnet}.3`,
+  /** The first address for the addon `load-balancer`. */
+  floating: `${subnet}.200`,
   ofNode: (index: number): string => `${subnet}.${11 + index}`,
 } as const;
 
@@ -52,8 +56,8 @@ export function pathsOf(directory: string) {
     disks: path.join(directory, 'disks'),
     logs: path.join(directory, 'logs'),
     keys: path.join(directory, 'keys'),
-    /** The address of the first node, for `--server`. */
-    server: path.join(directory, 'server'),
+    /** The directory of the supervisor's socket. */
+    control: path.join(directory, 'control'),
     kubeconfig: path.join(directory, 'kubeconfig'),
   } as const;
 }
@@ -84,13 +88,12 @@ export const replacedSettings: readonly string[] = [
 /** Returns the configuration of the agent with this index. */
 export function agentSettings(plan: ClusterPlan, index: number): Record<string, object> {
   const kept = without(plan.settings, replacedSettings) as Record<string, object>;
-  const others = Array.from({ length: plan.nodes }, (_, other) => addresses.ofNode(other)).toSpliced(
-    index,
-    1,
-  );
+  // A node that is added later expects all earlier ones, so that it never starts a second cluster.
+  const expect = Math.max(plan.nodes, index + 1);
+  const others = Array.from({ length: expect }, (_, other) => addresses.ofNode(other)).toSpliced(index, 1);
   return {
     ...kept,
-    cluster: { ...kept.cluster, name: plan.name, secret: plan.secret, expect: plan.nodes },
+    cluster: { ...kept.cluster, name: plan.name, secret: plan.secret, expect },
     node: { ...kept.node, name: nodeName(index), ...(plan.isApiOnly ? { containers: 'off' } : {}) },
     discovery: { mdns: false, addresses: others },
     operators: [{ name: operatorName, key: plan.operatorKey }],

@@ -1,16 +1,13 @@
 /** Finds the local clusters of this user, and the process that supervises each of them. */
 
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
-import { readBootId } from '../../runtime/base/boot-id.ts';
+import { type ProcessRecord, recordProcess } from '../../runtime/base/process-identity.ts';
+import { stateDirectory } from '../../runtime/cli/clusters/running-clusters.ts';
 import { BuildError } from '../build-error.ts';
 import type { UserKubeconfig } from './user-kubeconfig.ts';
 
-export interface ClusterRecord {
-  readonly pid: number;
-  /** Tells the supervisor from a later process with the same id; see `identityOf`. */
-  readonly identity: string | null;
+export interface ClusterRecord extends ProcessRecord {
   /** The kubeconfig into which the cluster is merged. */
   readonly kubeconfig: UserKubeconfig;
 }
@@ -28,10 +25,7 @@ export function readClusterName(name = 'local'): string {
 }
 
 export function clustersDirectory(): string {
-  return path.resolve(
-    process.env.XDG_STATE_HOME || path.join(os.homedir(), '.local/state'),
-    'trivet/clusters',
-  );
+  return path.join(stateDirectory(), 'clusters');
 }
 
 /** Includes clusters that have failed or crashed. */
@@ -45,7 +39,7 @@ export function listClusters(): readonly string[] {
 }
 
 export function writeRecord(directory: string, pid: number, kubeconfig: UserKubeconfig): void {
-  const record: ClusterRecord = { pid, identity: identityOf(pid), kubeconfig };
+  const record: ClusterRecord = { ...recordProcess(pid), kubeconfig };
   writeFileSync(path.join(directory, recordFile), JSON.stringify(record), { flush: true });
 }
 
@@ -53,24 +47,6 @@ export function writeRecord(directory: string, pid: number, kubeconfig: UserKube
 export function readRecord(directory: string): ClusterRecord | null {
   try {
     return JSON.parse(readFileSync(path.join(directory, recordFile), 'utf8')) as ClusterRecord;
-  } catch {
-    return null;
-  }
-}
-
-export function isRunning(record: ClusterRecord | null): boolean {
-  return typeof record?.identity === 'string' && identityOf(record.pid) === record.identity;
-}
-
-/**
- * Returns the machine's boot id and the start time of the process (proc_pid_stat(5)); null if it has ended.
- */
-function identityOf(pid: number): string | null {
-  try {
-    const [state, ...fields] = readFileSync(`/proc/${pid}/stat`, 'utf8')
-      .replace(/^.*\) /s, '')
-      .split(' ');
-    return state === 'Z' ? null : `${readBootId()} ${fields[18]}`;
   } catch {
     return null;
   }

@@ -1,9 +1,11 @@
 /** Opens ports on this machine, and hands them to `port-relay.ts`. */
+
 import type { ChildProcess } from 'node:child_process';
 import dgram from 'node:dgram';
 import { once } from 'node:events';
 import net from 'node:net';
 import path from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../runtime/base/message-of.ts';
 import type { PrivateHost } from '../../runtime/base/private-host/private-host.ts';
 import { BuildError } from '../build-error.ts';
@@ -13,12 +15,16 @@ import { SupervisedProgram } from './supervised-program.ts';
 
 export interface Forward extends PublishedPort {
   readonly hosts: RelayTarget['hosts'];
+  /** Default: 0. */
+  readonly patienceMilliseconds?: RelayTarget['patienceMilliseconds'];
 }
 
 export interface ForwardedPorts {
   readonly relay: SupervisedProgram;
   /** The port on this machine for each forward, in the same order. */
   readonly ports: readonly number[];
+  /** Takes the same forwards with other `hosts` or another `nodePort`. Open connections stay. */
+  readonly redirect: (forwards: readonly Forward[]) => void;
 }
 
 const relayProgram = path.join(import.meta.dirname, 'port-relay.ts');
@@ -30,14 +36,16 @@ export async function forwardPorts(
   logFile: string,
 ): Promise<ForwardedPorts> {
   const ports = forwards.map(({ port }) => port);
+  let targets = forwards.map(targetOf);
+  let running: ChildProcess | undefined;
   const opened = Promise.withResolvers<void>();
   const handOver = async (child: ChildProcess): Promise<void> => {
+    running = child;
     for (const [index, forward] of forwards.entries()) {
       // After a restart of the relay, open the same ports as before.
       const socket = await listen({ ...forward, port: ports[index] ?? 0 });
       ports[index] = (socket.address() as net.AddressInfo).port;
-      const target: RelayTarget = { hosts: forward.hosts, port: forward.nodePort };
-      await new Promise((resolve) => child.send(target, socket, resolve));
+      await new Promise((resolve) => child.send(targets[index]!, socket, resolve));
       socket.close();
     }
   };
@@ -63,7 +71,17 @@ export async function forwardPorts(
     await relay.stop();
     throw error;
   }
-  return { relay, ports };
+  const redirect: ForwardedPorts['redirect'] = (next) => {
+    const before = targets;
+    targets = next.map(targetOf);
+    for (const target of targets)
+      if (!isDeepStrictEqual(target, before[target.id])) running?.send(target, () => {});
+  };
+  return { relay, ports, redirect };
+}
+
+function targetOf({ hosts, nodePort, patienceMilliseconds = 0 }: Forward, id: number): RelayTarget {
+  return { id, hosts, port: nodePort, patienceMilliseconds };
 }
 
 export async function listen(listener: PublishedPort): Promise<net.Server | dgram.Socket> {

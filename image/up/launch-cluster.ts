@@ -1,15 +1,17 @@
 /**
  * Starts a local cluster in the background: claims its name, prepares it, and hands it to `supervisor.ts`.
  */
+
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { messageOf } from '../../runtime/base/message-of.ts';
+import { isRunning } from '../../runtime/base/process-identity.ts';
 import { BuildError } from '../build-error.ts';
 import { checkMachine } from './check-machine.ts';
 import { pathsOf } from './cluster-plan.ts';
-import { isRunning, readRecord, writeRecord } from './cluster-record.ts';
+import { readRecord, writeRecord } from './cluster-record.ts';
 import { type ClusterOptions, prepareCluster } from './prepare-cluster.ts';
 import { endCluster, lockClusters, removeCluster } from './remove-cluster.ts';
 import type { ReadyCluster, SupervisorAnswer, SupervisorRequest } from './supervisor.ts';
@@ -46,7 +48,7 @@ export async function launchCluster({
   });
   try {
     onStep(`Starting ${plan.nodes === 1 ? 'one node' : `${plan.nodes} nodes`}.`);
-    supervisor.send({ plan, limitSeconds } satisfies SupervisorRequest, () => {});
+    supervisor.send({ plan, limitSeconds, owner: kubeconfig.owner } satisfies SupervisorRequest, () => {});
     const answer = await answered;
     if ('failure' in answer) throw new Error(answer.failure);
     supervisor.disconnect();
@@ -70,7 +72,7 @@ async function claimName(
   if (isRunning(readRecord(directory)))
     throw new BuildError(
       'local-cluster',
-      `The cluster ${name} is running already. Remove it with "trivet down --name ${name}", or start another one with --name.`,
+      `The cluster ${name} is running already. Name its recipe to apply the next version, remove it with "trivet down --name ${name}", or start another one with --name.`,
     );
   if (!isApiOnly) checkMachine(path.dirname(directory));
   if (existsSync(directory)) await removeCluster(directory);

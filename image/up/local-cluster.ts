@@ -3,32 +3,34 @@
  * ends when it is closed, or when this process ends in any way.
  */
 
-import path from 'node:path';
-import { dashboard } from '../../runtime/config/addons/dashboard.ts';
-import { apiPort, type ClusterPlan, pathsOf, peerPort } from './cluster-plan.ts';
-import { anyPort, forwardPorts } from './forwarded-ports.ts';
+import { type ClusterPlan, maxNodes } from './cluster-plan.ts';
+import { type NodeEndpoint, openClusterPorts } from './cluster-ports.ts';
+import type { PowerRequests } from './control-socket.ts';
 import { LocalNetwork } from './local-network.ts';
 import { LocalNode } from './local-node.ts';
-import type { PublishedPort } from './published-ports.ts';
+import type { FloatingPorts, PublishedPort } from './published-ports.ts';
 import type { SupervisedProgram } from './supervised-program.ts';
-
-/** The ports on 127.0.0.1 that lead to a node. */
-export interface NodeEndpoint {
-  readonly name: string;
-  readonly apiPort: number;
-  readonly peerPort: number;
-  /** Missing if the node runs directly on this machine. */
-  readonly dashboardPort?: number;
-}
 
 export interface StartedCluster extends AsyncDisposable {
   readonly endpoints: readonly NodeEndpoint[];
+  /** The ports for nodes that may be added later. */
+  readonly reserved?: readonly NodeEndpoint[];
   /** The published ports, with the numbers that they got. */
   readonly ports: readonly PublishedPort[];
   readonly programs: () => readonly SupervisedProgram[];
 }
 
-export interface LocalCluster extends StartedCluster {
+/** A cluster whose supervisor takes requests. */
+export interface ControlledCluster extends StartedCluster, PowerRequests {
+  /** A port on 127.0.0.1 that leads to the API of any node that answers. */
+  readonly apiPort: number;
+  readonly floating: FloatingPorts | null;
+  readonly isOn: (node: string) => boolean;
+  /** Restarts the nodes that are on, with new settings. */
+  readonly restart: (settings: ClusterPlan['settings'], whileOff: () => void) => Promise<void>;
+}
+
+export interface LocalCluster extends ControlledCluster {
   readonly nodes: readonly LocalNode[];
   readonly network: LocalNetwork;
 }
@@ -44,33 +46,42 @@ export async function startCluster(plan: ClusterPlan): Promise<LocalCluster> {
   const nodes = Array.from({ length: plan.nodes }, (_, index) => new LocalNode(plan, index, network));
   starting.defer(() => allDone(nodes.map((node) => node.stop())));
   await allDone(nodes.map((node) => node.start()));
-  const forwards = [
-    ...plan.ports.map((port) => ({ ...port, hosts: nodes.map(({ address }) => address) })),
-    ...nodes.flatMap(({ address }) =>
-      [apiPort, peerPort, dashboard.settings.port.default].map((port) => ({
-        ...anyPort(port),
-        hosts: [address],
-      })),
-    ),
-  ];
-  const { relay, ports } = await forwardPorts(
-    network.host,
-    forwards,
-    path.join(pathsOf(plan.directory).logs, 'ports.log'),
-  );
+  const { relay, endpoints, follow, ...ports } = await openClusterPorts(plan, network, nodes);
   starting.defer(() => relay.stop());
   const started = starting.move();
-  const ofNodes = ports.slice(plan.ports.length);
+  let { settings } = plan;
+  const named = (name: string): LocalNode => {
+    const node = nodes.find((one) => one.name === name);
+    if (node === undefined) throw new Error(`There is no node ${name}.`);
+    return node;
+  };
   return {
+    ...ports,
     nodes,
     network,
-    endpoints: nodes.map(({ name }, index) => ({
-      name,
-      apiPort: ofNodes[3 * index]!,
-      peerPort: ofNodes[3 * index + 1]!,
-      dashboardPort: ofNodes[3 * index + 2]!,
-    })),
-    ports: plan.ports.map((published, index) => ({ ...published, port: ports[index]! })),
+    get endpoints() {
+      return endpoints.slice(0, nodes.length);
+    },
+    reserved: endpoints.slice(nodes.length),
+    isOn: (name) => named(name).isOn,
+    off: (name) => named(name).stop().finally(follow),
+    on: (name) => named(name).start().finally(follow),
+    async add() {
+      if (nodes.length >= maxNodes)
+        throw new Error(`A cluster of "trivet up" has at most ${maxNodes} nodes.`);
+      const node = new LocalNode({ ...plan, settings }, nodes.length, network);
+      nodes.push(node);
+      await node.start().finally(follow);
+      return node.name;
+    },
+    async restart(next, whileOff) {
+      const running = nodes.filter(({ isOn }) => isOn);
+      await allDone(running.map((node) => node.stop()));
+      whileOff();
+      settings = next;
+      for (const node of nodes) node.configure(settings);
+      await allDone(running.map((node) => node.start()));
+    },
     programs: () => [relay, ...wayOut, ...nodes.flatMap((node) => node.programs)],
     [Symbol.asyncDispose]: () => started.disposeAsync(),
   };

@@ -1,12 +1,15 @@
 /** One node of a local cluster: a private host that runs the helper, containerd, HAProxy and the agent. */
-import { existsSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
+
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { joinsOnlyFile } from '../../runtime/agent/data-directory.ts';
 import {
   killInside,
   type PrivateHost,
   runScript,
   startPrivateHost,
 } from '../../runtime/base/private-host/private-host.ts';
+import { memberFile } from '../../runtime/config/member-file.ts';
 import { recipeAuthorities } from '../root/certificates.ts';
 import { proxyEnvironment, unitEnvironment } from './agent-environment.ts';
 import {
@@ -47,6 +50,7 @@ export class LocalNode {
   /** The directory that the node has as `/var`. It keeps its files while the node is off. */
   readonly disk: string;
   readonly #plan: ClusterPlan;
+  readonly #index: number;
   readonly #network: LocalNetwork;
   readonly #programs = new Map<ProgramName, SupervisedProgram>();
   #host: PrivateHost | null = null;
@@ -57,10 +61,19 @@ export class LocalNode {
     this.disk = path.join(pathsOf(plan.directory).disks, this.name);
     this.#plan = plan;
     this.#network = network;
+    this.#index = index;
     mkdirSync(this.disk);
-    writeFileSync(path.join(this.disk, 'trivet.json'), JSON.stringify(agentSettings(plan, index), null, 2), {
-      mode: 0o600,
-    });
+    this.configure(plan.settings);
+  }
+
+  /** Replaces the settings from the recipe, for the agent's next start. */
+  configure(settings: ClusterPlan['settings']): void {
+    const text = JSON.stringify(agentSettings({ ...this.#plan, settings }, this.#index), null, 2);
+    writeFileSync(path.join(this.disk, 'trivet.json'), text, { mode: 0o600 });
+  }
+
+  get isOn(): boolean {
+    return this.#host !== null;
   }
 
   /** Throws if the node is off. */
@@ -99,12 +112,30 @@ export class LocalNode {
       const program = new SupervisedProgram(path.join(logs, `${this.name}-${name}.log`), (log) =>
         host.spawn(
           '/bin/sh',
-          ['-c', commands[name]],
+          ['-c', name === 'agent' ? this.#agentCommand() : commands[name]],
           ['ignore', log, log],
           name === 'agent' ? ofAgent : proxy,
         ),
       );
       this.#programs.set(name, program);
+    }
+  }
+
+  /**
+   * Only a new node is told its name. Later, the agent must keep the name by itself, as on a device, whose
+   * recipe has no `node.name`.
+   */
+  #agentCommand(): string {
+    const data = path.join(this.disk, 'lib/trivet');
+    if (!existsSync(memberFile(data)) && !existsSync(joinsOnlyFile(data))) return commands.agent;
+    try {
+      const settings = JSON.parse(readFileSync(path.join(this.disk, 'trivet.json'), 'utf8'));
+      delete settings.node.name;
+      writeFileSync(path.join(this.disk, 'unnamed.json'), JSON.stringify(settings), { mode: 0o600 });
+      return commands.agent.replace('trivet.json', 'unnamed.json');
+    } catch {
+      // A full disk must not end the whole cluster.
+      return commands.agent;
     }
   }
 

@@ -16,7 +16,8 @@ import { placeTree } from './node-programs.ts';
 import { placeNodeSystem } from './node-system.ts';
 import { skippedFields } from './skipped-settings.ts';
 
-export interface ClusterOptions extends Omit<ClusterPlan, 'settings' | 'secret' | 'operatorKey'> {
+export interface ClusterOptions
+  extends Omit<ClusterPlan, 'recipeName' | 'settings' | 'secret' | 'operatorKey'> {
   readonly recipeFile: string | null;
 }
 
@@ -52,6 +53,7 @@ export async function prepareCluster({ recipeFile, ...options }: ClusterOptions)
   return {
     plan: {
       ...options,
+      recipeName: recipeFile === null ? null : image.name,
       settings: parse(image.configuration) as ClusterPlan['settings'],
       secret: randomBytes(16).toString('hex'),
       operatorKey: provideOperatorKey(paths.keys).publicKey,

@@ -1,18 +1,15 @@
 /** Ends a local cluster and removes its files, whether it runs, has failed, or has crashed. */
+
 import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { removePrivateHost } from '../../runtime/base/private-host/private-host.ts';
+import { isRunning } from '../../runtime/base/process-identity.ts';
 import { takeTurn } from '../cache/turn.ts';
-import { pathsOf } from './cluster-plan.ts';
-import {
-  type ClusterRecord,
-  clustersDirectory,
-  isRunning,
-  readRecord,
-  recordFile,
-} from './cluster-record.ts';
+import { withdraw } from './announcement.ts';
+import { contextName, pathsOf } from './cluster-plan.ts';
+import { type ClusterRecord, clustersDirectory, readRecord, recordFile } from './cluster-record.ts';
 import { forgetCluster } from './user-kubeconfig.ts';
 
 /** A supervisor that takes longer to end is killed. */
@@ -35,7 +32,10 @@ export async function removeCluster(directory: string): Promise<void> {
 /** Ends all processes, and keeps only the logs and the record. */
 export async function endCluster(directory: string): Promise<void> {
   const record = readRecord(directory);
-  if (record !== null) await endSupervisor(record);
+  if (record !== null) {
+    await endSupervisor(record);
+    withdraw(contextName(path.basename(directory)), record.kubeconfig.owner);
+  }
   const { hosts, logs } = pathsOf(directory);
   const names = await readdir(hosts).catch(() => []);
   await Promise.all(names.map((name) => removePrivateHost(path.join(hosts, name))));

@@ -61,6 +61,7 @@ export class SupervisedProgram {
     clearTimeout(this.#timer);
     const child = this.#child;
     this.#child = null;
+    this.#earlyEnds = 0;
     if (child?.pid !== undefined)
       await Promise.all([new Promise((resolve) => child.once('exit', resolve)), kill(child)]);
   }

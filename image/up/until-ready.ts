@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import tls from 'node:tls';
 import { messageOf } from '../../runtime/base/message-of.ts';
-import { askAccess } from '../../runtime/cli/kubeconfig.ts';
+import { askAccess, type OperatorAccess } from '../../runtime/cli/kubeconfig.ts';
 import { openSession } from '../../runtime/cli/remote-session.ts';
 import { type ApiAccess, readFromApi } from '../../runtime/cluster/operator/api-request.ts';
 import { publishDashboardPorts } from '../../runtime/cluster/operator/dashboard-addresses.ts';
@@ -13,6 +13,7 @@ import { writePrivate } from '../../runtime/cluster/operator/merge-kubeconfig.ts
 import type { Node } from '../../runtime/kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { BuildError } from '../build-error.ts';
 import { type ClusterPlan, contextName, pathsOf, runsContainers } from './cluster-plan.ts';
+import type { NodeEndpoint } from './cluster-ports.ts';
 import type { StartedCluster } from './local-cluster.ts';
 
 const againMilliseconds = 100;
@@ -20,14 +21,39 @@ const answerMilliseconds = 10_000;
 /** The objects without which the API refuses a pod, or its node cannot start it. */
 const neededByPods = ['serviceaccounts/default', 'configmaps/kube-root-ca.crt', 'services/kubernetes'];
 
-/** @throws BuildError if a program fails, or if the cluster is not ready after `limitSeconds` */
+/**
+ * @param sharedApiPort the port for the kubeconfig's main context. Default: that of the first node.
+ * @throws BuildError if a program fails, or if the cluster is not ready after `limitSeconds`
+ */
 export async function untilReady(
   plan: ClusterPlan,
   cluster: StartedCluster,
   limitSeconds: number,
+  sharedApiPort?: number,
 ): Promise<void> {
+  const retry = retrying(cluster, limitSeconds);
+  const own = await retry(() => openApi(plan, cluster.endpoints[0]!));
+  const nodes = cluster.endpoints.map(({ name, apiPort }) => ({ name, host: '127.0.0.1', port: apiPort }));
+  for (const name of neededByPods)
+    await retry(() => readFromApi({ ...own, node: nodes[0]! }, `/api/v1/namespaces/default/${name}`));
+  const pages = new Map(
+    [...cluster.endpoints, ...(cluster.reserved ?? [])].flatMap(({ name, dashboardPort }) =>
+      dashboardPort ? [[name, dashboardPort]] : [],
+    ),
+  );
+  if (pages.size > 0) await retry(() => publishDashboardPorts({ ...own, node: nodes[0]! }, pages));
+  if (runsContainers(plan)) for (const node of nodes) await retry(() => requireReady({ ...own, node }));
+  const floating = sharedApiPort === undefined ? null : { ...own.node, port: sharedApiPort };
+  writePrivate(
+    pathsOf(plan.directory).kubeconfig,
+    formatKubeconfig({ ...own, cluster: contextName(plan.name), nodes, floating }),
+  );
+}
+
+/** Returns a function that repeats an attempt until it succeeds. All its calls share the time limit. */
+export function retrying(cluster: StartedCluster, limitSeconds: number) {
   const deadline = performance.now() + limitSeconds * 1000;
-  const retry = async <T>(attempt: () => Promise<T>): Promise<T> => {
+  return async <T>(attempt: () => Promise<T>): Promise<T> => {
     for (; ; await pause(againMilliseconds)) {
       const failure = cluster.programs().find((program) => program.failure !== null)?.failure;
       if (failure) throw new BuildError('local-cluster', `The cluster cannot start: ${failure}`);
@@ -40,27 +66,26 @@ export async function untilReady(
       }
     }
   };
-  const { keys, kubeconfig } = pathsOf(plan.directory);
-  const server = `127.0.0.1:${cluster.endpoints[0]?.peerPort}`;
-  const session = await openSession({ server, keys, cluster: undefined, fingerprint: undefined });
+}
+
+/** Gets the operator's certificate for the API of a node. */
+export async function openApi(
+  plan: ClusterPlan,
+  { name, apiPort, peerPort }: NodeEndpoint,
+): Promise<ApiAccess & OperatorAccess['own']> {
   // Ask only a member, because a blank node would log a warning about the operator's connection.
-  await retry(() => requireMember(cluster.endpoints[0]?.apiPort));
-  const { own } = await retry(() => askAccess({ ...session, say: () => {} }, server));
-  const nodes = cluster.endpoints.map(({ name, apiPort }) => ({ name, host: '127.0.0.1', port: apiPort }));
-  for (const name of neededByPods)
-    await retry(() => readFromApi({ ...own, node: nodes[0]! }, `/api/v1/namespaces/default/${name}`));
-  const pages = new Map(
-    cluster.endpoints.flatMap(({ name, dashboardPort }) => (dashboardPort ? [[name, dashboardPort]] : [])),
-  );
-  if (pages.size > 0) await retry(() => publishDashboardPorts({ ...own, node: nodes[0]! }, pages));
-  if (runsContainers(plan)) for (const node of nodes) await retry(() => requireReady({ ...own, node }));
-  writePrivate(kubeconfig, formatKubeconfig({ ...own, cluster: contextName(plan.name), nodes }));
+  await requireMember(apiPort);
+  const server = `127.0.0.1:${peerPort}`;
+  const { keys } = pathsOf(plan.directory);
+  const session = await openSession({ server, keys, cluster: undefined, fingerprint: undefined });
+  const { own } = await askAccess({ ...session, say: () => {} }, server);
+  return { ...own, node: { name, host: '127.0.0.1', port: apiPort } };
 }
 
 /**
  * A node opens the port of the API when it has become a member. Nothing is sent, so any certificate will do.
  */
-async function requireMember(port: number | undefined): Promise<void> {
+async function requireMember(port: number): Promise<void> {
   const socket = tls.connect({ host: '127.0.0.1', port, rejectUnauthorized: false });
   try {
     await once(socket, 'secureConnect', { signal: AbortSignal.timeout(answerMilliseconds) });

@@ -52,6 +52,10 @@ t.test('a cluster runs a recipe, and leaves nothing behind', withNodes, async (t
     t.same(await until('the pod answers over UDP', () => resolver.resolve4('shop')), ['192.0.2.9']);
     const status = await trivet('status', '--server', report.nodes[1]!.server, '--keys', report.keys);
     t.match(status.out, /node-1/);
+    t.match(await trivet('status', '--node', 'node-2'), {
+      out: /this node: node-2 /,
+      err: /using the local/,
+    });
   });
 
   await t.test('the machine keeps its settings, and the report lists them', async (t) => {
@@ -62,6 +66,10 @@ t.test('a cluster runs a recipe, and leaves nothing behind', withNodes, async (t
 
   await t.test('a name or port in use is refused, and the logs stay', async (t) => {
     t.match(await trivet('up', '--offline', '--name', name), { code: 1, err: /is running already/ });
+    t.match(await trivet('up', shop, '--offline', '--name', name, '-p', '81'), {
+      code: 2,
+      err: /--publish cannot change/,
+    });
     const failed = await trivet('up', '--offline', '--name', other, '-p', `${web}:80`);
     t.match(failed, { code: 1, err: /the port is in use.*\nThe logs are in / });
     t.ok(readdirSync(path.join(clusters, other, 'logs')).includes('node-1-agent.log'));

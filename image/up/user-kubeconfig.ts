@@ -4,11 +4,12 @@ import path from 'node:path';
 import {
   mergeKubeconfig,
   removeFromKubeconfig,
+  usersIn,
   usualKubeconfig,
 } from '../../runtime/cluster/operator/merge-kubeconfig.ts';
 import { contextName, operatorName } from './cluster-plan.ts';
 
-interface User {
+export interface User {
   readonly uid: number;
   readonly gid: number;
 }
@@ -32,8 +33,11 @@ export function useOwnHome(): void {
 /** @param chosen the value of `--kubeconfig` */
 export function findKubeconfig(chosen: string | undefined): UserKubeconfig {
   const owner = sudoUser();
-  const home = (): string => (owner === null ? os.homedir() : asUser(owner, () => os.userInfo().homedir));
-  return { file: path.resolve(chosen ?? usualKubeconfig({ ...process.env, HOME: home() })), owner };
+  return { file: path.resolve(chosen ?? usualKubeconfig({ ...process.env, HOME: homeOf(owner) })), owner };
+}
+
+export function homeOf(owner: User | null): string {
+  return owner === null ? os.homedir() : asUser(owner, () => os.userInfo().homedir);
 }
 
 export function addCluster({ file, owner }: UserKubeconfig, text: string): void {
@@ -44,7 +48,18 @@ export function forgetCluster({ file, owner }: UserKubeconfig, name: string): vo
   asUser(owner, () => removeFromKubeconfig(file, `${operatorName}@${contextName(name)}`));
 }
 
-function asUser<T>(user: User | null, work: () => T): T {
+/** Removes the entries that `trivet kubeconfig --merge` may have added for a cluster that has ended. */
+export function forgetContext({ file, owner }: UserKubeconfig, context: string): void {
+  try {
+    asUser(owner, () => {
+      for (const user of usersIn(file)) if (user.endsWith(`@${context}`)) removeFromKubeconfig(file, user);
+    });
+  } catch {
+    // Nothing can have been merged into a file that cannot be read or written.
+  }
+}
+
+export function asUser<T>(user: User | null, work: () => T): T {
   if (user === null) return work();
   const gid = process.getegid?.() ?? 0;
   process.setegid?.(user.gid);

@@ -1,12 +1,16 @@
 /** Runs `trivet boot` like a user, and ends it with Ctrl-C. */
-import { spawn } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { promisify } from 'node:util';
 import t from 'tap';
 import { waitUntil } from '../../image/qemu/lab/wait.ts';
 import { stageImage } from './testing/stage.ts';
 
-t.setTimeout(300_000);
+t.setTimeout(1_800_000);
 const limitSeconds = 120;
 
 t.test('trivet boot shows its machines and leaves nothing behind after Ctrl-C', async (t) => {
@@ -32,6 +36,36 @@ t.test('trivet boot shows its machines and leaves nothing behind after Ctrl-C', 
   t.match(output, /All machines are off\.\n$/);
   t.strictSame(machineProcesses(path.dirname(socket)), []);
   t.notOk(existsSync(path.dirname(socket)), 'the directory with the files of the machines is removed');
+});
+
+t.test('trivet boot outlives its machines, and starts those of a directory again', async (t) => {
+  const { file } = await stageImage();
+  const directory = mkdtempSync(path.join(tmpdir(), 'trivet-'));
+  t.teardown(() => rmSync(directory, { recursive: true }));
+  const env = { ...process.env, XDG_STATE_HOME: directory, KUBECONFIG: path.join(directory, 'own') };
+  const start = (...words: string[]) =>
+    promisify(execFile)(process.execPath, ['image/main.ts', ...words], { env });
+  const trivet = async (line: string) => (await start(...line.split(' '))).stdout;
+  const words = ['boot', file, '--direct', '--json', '--dir', directory];
+  const boot = async (...more: string[]) => {
+    const running = start(...words, ...more);
+    t.teardown(() => void running.child.kill('SIGKILL'));
+    await Promise.race([once(running.child.stdout!, 'data'), running]);
+    return () => running.child.kill('SIGINT') && running;
+  };
+  const endFirst = await boot('--nodes', '1');
+  await trivet('kv put soup tomato');
+  await t.rejects(start(...words), /its machines are running/);
+  await trivet('shutdown --force');
+  await waitUntil({ what: 'n1 is off', limitSeconds, pauseMilliseconds: 3_000 }, async () =>
+    /n1 +off/.exec(await trivet('machines')),
+  );
+  await t.rejects(trivet('status'), /is off. Switch it on: trivet machines on n1/);
+  await endFirst();
+  const endSecond = await boot();
+  t.match(await trivet('kv get soup'), 'tomato');
+  await endSecond();
+  await t.rejects(trivet('machines'), /No cluster runs/);
 });
 
 /** Returns the QEMU processes that have a disk in the directory. */

@@ -171,7 +171,7 @@ function unreachableMessage(socketPath: string, error: NodeJS.ErrnoException): s
     return `No agent answers at ${socketPath}: nodes run only on Linux, so use --server ADDRESS.`;
   if (error.code === 'EACCES') return `No permission to use ${socketPath}: run this as root.`;
   if (error.code === 'ENOENT' || error.code === 'ECONNREFUSED') {
-    return `No agent answers at ${socketPath}: is it running (systemctl status trivet), or is --socket wrong?`;
+    return `No agent answers at ${socketPath}: is it running (systemctl status trivet), or is --socket wrong? For another machine, add --server ADDRESS.`;
   }
   return `Cannot connect to ${socketPath}: ${error.message}`;
 }

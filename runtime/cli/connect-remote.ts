@@ -1,8 +1,10 @@
 /** Connects a command to a remote node. The command then works as if it ran on that node. */
+
 import { AdminClient, AdminError } from '../admin/client.ts';
 import { openRelay } from '../cluster/operator/session.ts';
 import { alpn } from '../peers/alpn.ts';
-import { explain, isTemporary, openSession, type RemoteOptions } from './remote-session.ts';
+import { explain, isTemporary } from './remote-errors.ts';
+import { openSession, type RemoteOptions } from './remote-session.ts';
 import { CommandError } from './words/command-error.ts';
 
 /**

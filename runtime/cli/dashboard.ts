@@ -13,7 +13,7 @@ import { type DashboardLinks, linksPath } from '../admin/dashboard.ts';
 import { messageOf } from '../base/message-of.ts';
 import { parseEndpoint } from '../peers/address-book.ts';
 import { type Endpoint, formatEndpoint } from '../peers/endpoint.ts';
-import { defaultSocket, remoteOf } from './commands/reach-node.ts';
+import { defaultSocket, localClusterOf, remoteOf } from './commands/reach-node.ts';
 import { chooseEndpoint, formatLinks, readAddress } from './dashboard-link.ts';
 import { grafanaDataSource } from './grafana-source.ts';
 import type { Input } from './words/command.ts';
@@ -55,7 +55,10 @@ async function printDataSource(agent: AgentAddress, input: Input): Promise<void>
 /** The host of `--server`, if the machine there is the one that answers. */
 function askedHost(input: Input): string | undefined {
   const remote = remoteOf(input);
-  return remote === null || remote.node !== undefined ? undefined : parseEndpoint(remote.server, 0)?.host;
+  if (localClusterOf(input)) return '127.0.0.1';
+  return remote?.server === undefined || remote.node !== undefined
+    ? undefined
+    : parseEndpoint(remote.server, 0)?.host;
 }
 
 function explainOld(error: unknown): never {
@@ -68,10 +71,15 @@ async function askLinks(agent: AgentAddress, input: Input): Promise<DashboardLin
   if (user === '') throw usageError('--user needs a name, such as alice.');
   if (user === undefined && groups.length > 0) throw usageError('--group needs a user: add --user NAME.');
   const has = (...options: string[]) => options.some((option) => input.text(option) !== undefined);
-  if (has('kubeconfig', 'context') && has('server', 'socket', 'node'))
-    throw usageError('A kubeconfig names its own node: leave out --server, --socket and --node.');
-  if (has('kubeconfig', 'context') || (remote === null && !has('socket') && !existsSync(defaultSocket)))
-    return await askWithKubectl(input);
+  if (has('kubeconfig', 'context') && has('server', 'socket', 'node', 'cluster'))
+    throw usageError('A kubeconfig names its own node: leave out --server, --socket, --node and --cluster.');
+  // kubectl's context comes before a site that is only remembered.
+  const hasNode =
+    remote?.server !== undefined ||
+    has('socket', 'cluster', 'keys', 'node') ||
+    existsSync(defaultSocket) ||
+    localClusterOf(input) !== undefined;
+  if (has('kubeconfig', 'context') || !hasNode) return await askWithKubectl(input);
   const links = await askAgent(agent, 'dashboard.links', { user, groups }).catch(explainOld);
   return { ...links, askedHost: askedHost(input) };
 }
@@ -89,7 +97,7 @@ async function askWithKubectl(input: Input): Promise<DashboardLinks> {
     const { code, stderr = '' } = error as { readonly code?: unknown; readonly stderr?: string };
     const cause = code === 'ENOENT' ? 'kubectl is not installed' : stderr.trim() || messageOf(error);
     throw new CommandError(
-      `No link was issued for your kubeconfig: ${cause.replace(/\p{Cc}/gu, ' ')}\nAs an operator, name a node: trivet dashboard --server ADDRESS`,
+      `No link was issued for your kubeconfig: ${cause.replace(/\p{Cc}/gu, ' ')}\nAs an operator, name a node: trivet dashboard --server ADDRESS, or --cluster NAME`,
     );
   }
 }

@@ -10,7 +10,9 @@ import { formatKubeconfig, type KubeconfigNode } from '../cluster/operator/kubec
 import { mergeKubeconfig, usualKubeconfig, writePrivate } from '../cluster/operator/merge-kubeconfig.ts';
 import type { Answerer, SessionOptions } from '../cluster/operator/session.ts';
 import { defaultPeerPort, parseEndpoint } from '../peers/address-book.ts';
+import { formatEndpoint } from '../peers/endpoint.ts';
 import { nodeAddresses } from '../peers/node-addresses.ts';
+import type { RunningCluster } from './clusters/running-clusters.ts';
 import { connectRemote } from './connect-remote.ts';
 import { ask, openSession, type RemoteOptions } from './remote-session.ts';
 import { CommandError, usageError } from './words/command-error.ts';
@@ -30,6 +32,7 @@ export interface KubeconfigOptions extends RemoteOptions {
   readonly revoke: string | undefined;
 }
 
+const usualApiPort = 6443;
 /** The time limit for connecting to a node's API port. */
 const reachMilliseconds = 3_000;
 const certificateSchema: z.ZodType<OperatorCertificate> = z.object({
@@ -48,14 +51,19 @@ export interface OperatorAccess {
 export async function kubeconfigCommand(options: KubeconfigOptions): Promise<void> {
   checkOptions(options);
   const session = await openSession(options);
-  const { answerer, own } = await askAccess(session, options.server);
-  const nodes = await findNodes(session, answerer, options.apiPort);
-  const floating = await findFloating(session, answerer, options.apiPort);
+  const { answerer, own } = await askAccess(session, options.server ?? formatEndpoint(session.server));
+  const cluster = session.local?.name ?? answerer.cluster;
+  const { nodes, floating } = session.local
+    ? forwardedNodes(session.local, options.apiPort)
+    : {
+        nodes: await findNodes(session, answerer, options.apiPort),
+        floating: await findFloating(session, answerer, options.apiPort),
+      };
   const node = floating ?? (nodes[0] as KubeconfigNode);
   const { user, revoke, role } = options;
   if (revoke !== undefined) {
     await revokeAccess({ node, ...own }, revoke).catch(asCommandError);
-    process.stdout.write(`${revoke} has no rights in the cluster ${answerer.cluster} any more.\n`);
+    process.stdout.write(`${revoke} has no rights in the cluster ${cluster} any more.\n`);
     return;
   }
   const sign = async (params: AdminParams<'certificate'>): Promise<AdminResult<'certificate'>> => {
@@ -70,11 +78,11 @@ export async function kubeconfigCommand(options: KubeconfigOptions): Promise<voi
     user === undefined
       ? own
       : await grantAccess({ node, ...own }, { user, role }, sign).catch(asCommandError);
-  const text = formatKubeconfig({ ...access, cluster: answerer.cluster, nodes, floating });
+  const text = formatKubeconfig({ ...access, cluster, nodes, floating });
   const file = save(text, options);
   const who = user === undefined ? '' : ` for ${user}, with the role ${role}`;
   process.stderr.write(
-    `trivet: ${file ?? 'the kubeconfig'} is valid${who} for the cluster ${answerer.cluster} until its CA changes (trivet ca rotate, or the removal of a node). It contains ${nodes.length === 1 ? 'one node' : `${nodes.length} nodes, each as a context`}; kubectl uses ${node.name}.\n`,
+    `trivet: ${file ?? 'the kubeconfig'} is valid${who} for the cluster ${cluster} until its CA changes (trivet ca rotate, or the removal of a node). It contains ${nodes.length === 1 ? 'one node' : `${nodes.length} nodes, each as a context`}; kubectl uses ${node.name}.\n`,
   );
 }
 
@@ -121,6 +129,16 @@ function save(text: string, { out, isMerged }: KubeconfigOptions): string | null
 
 function asCommandError(error: Error): never {
   throw new CommandError(error.message);
+}
+
+/** The nodes of a local cluster are reached through ports of this computer. */
+function forwardedNodes({ name, machines, apiPort }: RunningCluster, chosenPort: number) {
+  if (chosenPort !== usualApiPort) throw usageError(`The ports of ${name} are known: leave out --api-port.`);
+  const host = '127.0.0.1';
+  return {
+    nodes: machines.flatMap(({ name, ports }) => (ports ? { name, host, port: ports.apiPort } : [])),
+    floating: { name: 'any machine that answers', host, port: apiPort },
+  };
 }
 
 /**

@@ -90,13 +90,9 @@ export async function openLog(agent: AgentAddress): Promise<LogSource> {
     return {
       ask: (params) =>
         answerLogs({ dataDirectory }, params).catch((refusal: Error & { readonly code?: string }) => {
-          throw refusal.code === 'notPossible' ? noDevice(error) : refusal;
+          throw refusal.code === 'notPossible' ? new CommandError(error.message) : refusal;
         }),
       close: () => {},
     };
   }
-}
-
-function noDevice({ message }: Error): CommandError {
-  return new CommandError(`${message} For the log of another machine, add --server ADDRESS.`);
 }

@@ -2,20 +2,26 @@
  * `trivet update install FILE --server ADDRESS`: lets a remote machine read an update file from this computer
  * and install it.
  */
+
 import { type FileHandle, open } from 'node:fs/promises';
 import path from 'node:path';
-import { connectAdmin } from '../admin/client.ts';
+import { askAgent } from '../admin/client.ts';
+import type { SystemStatus } from '../admin/protocol.ts';
 import { openRelay } from '../cluster/operator/session.ts';
 import { offerUpdate } from '../machine/updates/offered-update.ts';
 import { alpn } from '../peers/alpn.ts';
+import { awaitTrial } from './await-trial.ts';
 import { connectRemote } from './connect-remote.ts';
-import { explain, openSession, type RemoteOptions } from './remote-session.ts';
+import { explain } from './remote-errors.ts';
+import { openSession, type RemoteOptions } from './remote-session.ts';
 import { CommandError } from './words/command-error.ts';
 
+/** @param waitSeconds how long to wait for the end of the trial; null to return after the installation */
 export async function offerUpdateCommand(
   file: string,
   remote: RemoteOptions,
   how: { readonly retry: boolean; readonly restart: boolean },
+  waitSeconds: number | null = null,
 ): Promise<void> {
   const handle = await open(file).catch((error: NodeJS.ErrnoException) => {
     const reason = error.code === 'ENOENT' ? 'there is no such file' : error.message;
@@ -25,7 +31,10 @@ export async function offerUpdateCommand(
     const { size, isFile } = await statOf(handle);
     if (!isFile)
       throw new CommandError(`${file} is not a file: name the .update file that trivet build wrote.`);
-    await requireImage(remote);
+    const before = await askSystem(remote);
+    // Such a machine has no service that reads the update.
+    if (before === null)
+      throw new CommandError(`${remote.server ?? remote.node ?? 'The machine'} does not run a Trivet image.`);
     const session = await openSession(remote);
     const socket = await openRelay(alpn.update, session).catch((error: Error) => {
       throw explain(error, session);
@@ -43,23 +52,18 @@ export async function offerUpdateCommand(
     } finally {
       socket.destroy();
     }
+    if (waitSeconds === null) return;
+    const { version, slot } = await awaitTrial(before, () => askSystem(remote), {
+      limitSeconds: waitSeconds,
+    });
+    tell(`The machine runs version ${version} in slot ${slot}, which has passed its trial.`);
   } finally {
     await handle.close();
   }
 }
 
-/**
- * Throws if the remote machine does not run a Trivet image, because it then has no service that reads the
- * update.
- */
-async function requireImage(remote: RemoteOptions): Promise<void> {
-  const client = await connectAdmin(() => connectRemote(remote));
-  try {
-    const system = await client.request('update.status');
-    if (system === null) throw new CommandError(`${remote.server} does not run a Trivet image.`);
-  } finally {
-    client.close();
-  }
+function askSystem(remote: RemoteOptions): Promise<SystemStatus | null> {
+  return askAgent(() => connectRemote(remote), 'update.status');
 }
 
 async function statOf(handle: FileHandle): Promise<{ readonly size: number; readonly isFile: boolean }> {

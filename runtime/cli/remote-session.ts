@@ -1,15 +1,21 @@
-/** Reads the options that name a remote node and the operator's key, and explains failed requests. */
+/** Reads the options that name a remote node and the operator's key, or finds the node. */
+import { AdminError } from '../admin/client.ts';
 import type { ClusterStatus } from '../admin/protocol.ts';
 import { operatorDirectory, readOperatorKey } from '../cluster/operator/operator-key.ts';
-import { type Answerer, askNode, describeKey, type SessionOptions } from '../cluster/operator/session.ts';
+import { type Answerer, askNode, type SessionOptions } from '../cluster/operator/session.ts';
 import { defaultPeerPort, parseEndpoint } from '../peers/address-book.ts';
-import { type Endpoint, formatEndpoint } from '../peers/endpoint.ts';
+import type { Endpoint } from '../peers/endpoint.ts';
 import { nodeAddresses } from '../peers/node-addresses.ts';
+import { readCandidates } from './clusters/candidates.ts';
+import { chooseCluster } from './clusters/choose-cluster.ts';
+import { findLocalServer, findSiteServer } from './clusters/find-server.ts';
+import type { RunningCluster } from './clusters/running-clusters.ts';
+import { explain, isTemporary } from './remote-errors.ts';
 import { CommandError, usageError } from './words/command-error.ts';
 
 export interface RemoteOptions {
-  /** HOST or HOST:PORT. */
-  readonly server: string;
+  /** HOST or HOST:PORT. Undefined: any machine of `cluster`, or of the default cluster. */
+  readonly server: string | undefined;
   readonly cluster: string | undefined;
   readonly fingerprint: string | undefined;
   /** The directory of the operator's key. */
@@ -17,24 +23,54 @@ export interface RemoteOptions {
   /** The member that gets the command. Default: the machine at `server`. */
   readonly node?: string | undefined;
   readonly isForOneMachine?: boolean;
+  /** The command changes nothing, so it needs to name neither a remembered site nor a machine. */
+  readonly isReading?: boolean;
 }
 
-/** Throws `CommandError` or `OperatorKeyError`. */
-export async function openSession(options: RemoteOptions): Promise<SessionOptions> {
-  const directory = options.keys ?? operatorDirectory();
-  const key = readOperatorKey(directory);
-  const { createSelfSigned } = await import('../cluster/certificates/certificates.ts');
+export interface Session extends SessionOptions {
+  /** Set if the cluster was found among those of `trivet up` and `trivet boot`. */
+  readonly local?: RunningCluster;
+}
+
+const say = (text: string): void => void process.stderr.write(`trivet: ${text}\n`);
+/** A command that connects several times stays with its cluster, even if the default changes meanwhile. */
+let chosenCluster: string | undefined;
+
+/** Throws `CommandError` or `OperatorKeyError`, or `AdminError` if another attempt may succeed. */
+export async function openSession(options: RemoteOptions): Promise<Session> {
+  if (options.server === undefined) return await findSession(options);
   const session: SessionOptions = {
+    ...(await openOperator(options.keys ?? operatorDirectory())),
     server: readServer(options.server),
-    directory,
-    key,
     cluster: readCluster(options.cluster),
     fingerprint: readFingerprint(options.fingerprint),
-    certificate: await createSelfSigned(key.privateKey, 'operator'),
-    say: (text) => process.stderr.write(`trivet: ${text}\n`),
   };
   const target = options.node === undefined ? session : await findMember(session, options.node);
   return { ...target, isForOneMachine: options.isForOneMachine };
+}
+
+async function findSession(options: RemoteOptions): Promise<Session> {
+  const { node, isForOneMachine, isReading = false } = options;
+  const candidates = readCandidates(options.keys);
+  const named = options.cluster ?? chosenCluster;
+  const name = chooseCluster(candidates, named, isReading);
+  const local = candidates.running.find((one) => one.name === name);
+  if (named === undefined) say(`using the ${local ? 'local cluster' : 'site'} ${name}`);
+  chosenCluster = name;
+  const operator = await openOperator(local?.keys ?? candidates.keys);
+  const { session, machine } = local
+    ? await findLocalServer(local, operator, options)
+    : await findSiteServer(name, operator, options);
+  if (isForOneMachine && isReading && node === undefined) say(`${machine} answers; --node chooses a machine`);
+  if (local) return { ...session, local };
+  return node === undefined || node === machine ? session : await findMember(session, node);
+}
+
+async function openOperator(directory: string): Promise<Omit<SessionOptions, 'server'>> {
+  const key = readOperatorKey(directory);
+  const { createSelfSigned } = await import('../cluster/certificates/certificates.ts');
+  const certificate = await createSelfSigned(key.privateKey, 'operator');
+  return { directory, key, certificate, cluster: null, fingerprint: null, say };
 }
 
 /** Asks the server for the own address of a member. */
@@ -81,22 +117,7 @@ function readFingerprint(text: string | undefined): string | null {
   throw usageError('--fingerprint must be 64 hexadecimal digits, as the node shows them on its console.');
 }
 
-/** Whether another attempt may succeed. */
-export function isTemporary(error: Error & { readonly code?: string }): boolean {
-  return error.name === 'DialError' || (error.name === 'RpcError' && error.code !== 'unknownOperator');
-}
-
-/** Returns an error for the user. */
-export function explain(error: Error & { readonly code?: string }, session: SessionOptions): Error {
-  const where = formatEndpoint(session.server);
-  if (error.name === 'RpcError') {
-    const key = error.code === 'unknownOperator' ? ` ${describeKey(session.key)}` : '';
-    return new CommandError(`${where}: ${error.message}${key}`);
-  }
-  return new CommandError(error.message);
-}
-
-/** Sends one request over its own connection. Throws an error for the user. */
+/** Sends one request over its own connection. Throws `AdminError` if another attempt may succeed. */
 export async function ask(
   method: 'status' | 'certificate',
   session: SessionOptions,
@@ -104,6 +125,7 @@ export async function ask(
   try {
     return await askNode(method, session);
   } catch (error) {
-    throw explain(error as Error, session);
+    const explained = explain(error as Error, session);
+    throw isTemporary(error as Error) ? new AdminError('unreachable', explained.message) : explained;
   }
 }

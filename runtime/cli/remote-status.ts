@@ -1,7 +1,9 @@
 /** `trivet status --server`: asks a remote node. It works with nodes of every version. */
+
 import type { ClusterStatus } from '../admin/protocol.ts';
-import { type Answerer, askNode, type SessionOptions } from '../cluster/operator/session.ts';
-import { ask, explain, isTemporary, openSession, type RemoteOptions } from './remote-session.ts';
+import type { Answerer } from '../cluster/operator/session.ts';
+import { isTemporary } from './remote-errors.ts';
+import { ask, openSession, type RemoteOptions } from './remote-session.ts';
 import { formatStatus } from './status.ts';
 import { CommandError } from './words/command-error.ts';
 
@@ -13,16 +15,17 @@ export interface RemoteStatusOptions extends RemoteOptions {
 }
 
 const pauseMilliseconds = 1_000;
+/** A slow machine gets this many times as long for its own work as it has needed for an answer. */
+const restFactor = 2;
 
 /**
  * Prints the cluster's status and, without `json`, the key of the node that answered. With `waitHa`, first
  * waits until the cluster is highly available, even if the node does not answer yet.
  */
 export async function remoteStatusCommand(options: RemoteStatusOptions): Promise<void> {
-  const session = await openSession(options);
   const { answerer, answer } = options.waitHa
-    ? await waitForHa(session, options.timeout)
-    : await ask('status', session);
+    ? await waitForHa(options, options.timeout)
+    : await ask('status', await openSession(options));
   const status = answer as ClusterStatus;
   process.stdout.write(
     options.json ? `${JSON.stringify(status, null, 2)}\n` : formatStatus(status) + formatAnswerer(answerer),
@@ -38,19 +41,21 @@ export async function remoteStatusCommand(options: RemoteStatusOptions): Promise
  * waiting would not help, for example because the server is not trusted or the operator is unknown.
  */
 async function waitForHa(
-  session: SessionOptions,
+  remote: RemoteOptions,
   seconds: number,
 ): Promise<{ answerer: Answerer; answer: unknown }> {
   const deadline = performance.now() + seconds * 1000;
   for (;;) {
     const left = deadline - performance.now();
     try {
-      const answered = await askNode('status', session);
+      const answered = await ask('status', await openSession(remote));
       if ((answered.answer as ClusterStatus).highAvailability || left <= 0) return answered;
     } catch (error) {
-      if (!isTemporary(error as Error) || left <= 0) throw explain(error as Error, session);
+      if (!isTemporary(error as Error) || left <= 0) throw error;
     }
-    await new Promise((resolve) => setTimeout(resolve, Math.min(pauseMilliseconds, Math.max(0, left))));
+    const leftNow = deadline - performance.now();
+    const rest = Math.max(pauseMilliseconds, restFactor * (left - leftNow));
+    await new Promise((resolve) => setTimeout(resolve, Math.min(rest, Math.max(0, leftNow))));
   }
 }
 

@@ -5,6 +5,7 @@
 import type { AgentAddress } from '../admin/client.ts';
 import { type LogsOptions, openLog, printLogs } from './logs.ts';
 
+export { clustersCommand } from './clusters/clusters-command.ts';
 export { connectRemote } from './connect-remote.ts';
 export { kubeconfigCommand } from './kubeconfig.ts';
 export { offerUpdateCommand } from './offer-update.ts';

@@ -67,3 +67,12 @@ t.test('formatStatus shows the reason and the warnings', async (t) => {
   t.match(text, 'reason:    Two of three.\n');
   t.match(text, 'warning:   Careful.\n');
 });
+
+t.test('formatStatus shows the address at which operators reach the leader', async (t) => {
+  const leader = {
+    ...node('a', 'voter', true),
+    address: '169.254.1.1:7443',
+    hosts: ['169.254.1.1', '192.0.2.7'],
+  };
+  t.match(formatStatus({ ...status, nodes: [leader] }), 'leader:    a  192.0.2.7:7443\n');
+});

@@ -1,6 +1,8 @@
 /** `trivet status`: prints the cluster's status as text or JSON. */
+
 import { type AdminClient, connectAdmin } from '../admin/client.ts';
 import type { ClusterStatus, NodeRole, NodeStatus } from '../admin/protocol.ts';
+import { serverAddresses } from '../peers/node-addresses.ts';
 import { formatSystem } from './system-lines.ts';
 import { CommandError } from './words/command-error.ts';
 
@@ -51,7 +53,7 @@ export function formatStatus(status: ClusterStatus): string {
     formatAvailability(status),
     `cluster:   ${status.clusterName}${status.clusterId ? ` (${status.clusterId})` : ''}`,
     `this node: ${status.self.name} (${status.self.id}), ${status.self.state}`,
-    `leader:    ${leader ? `${leader.name}  ${leader.address}` : 'none'}`,
+    `leader:    ${leader ? `${leader.name}  ${serverAddresses(leader)[0] ?? leader.address}` : 'none'}`,
     `voters:    ${formatNodes(status, 'voter')}`,
     `standbys:  ${formatNodes(status, 'standby')}`,
     `spares:    ${formatNodes(status, 'spare')}`,

@@ -35,6 +35,12 @@ export function dialAsOperator(
   endpoint: Endpoint,
   { privateKey, certificate }: { readonly privateKey: string; readonly certificate: string },
   protocol: AlpnProtocol = alpn.operator,
+  signal?: AbortSignal,
 ): Promise<tls.TLSSocket> {
-  return connect(endpoint, protocol, { key: privateKey, cert: certificate, minVersion: 'TLSv1.3' });
+  return connect(endpoint, protocol, {
+    key: privateKey,
+    cert: certificate,
+    minVersion: 'TLSv1.3',
+    ...(signal && { signal }),
+  });
 }

@@ -21,6 +21,8 @@ export const hostAddress = `${network}.1`;
 const webServer = `${network}.2`;
 /** DHCP never gives out this address, so the addon `load-balancer` can use it. */
 export const floatingAddress = `${network}.200`;
+/** The network is large, because a port scan needs a thousand addresses on the machines' link. */
+export const networkRange = `${network}.0/16`;
 const relay = path.join(import.meta.dirname, 'relay-connection.ts');
 const retryPauseMilliseconds = 200;
 const openingLimitMilliseconds = 10_000;
@@ -38,31 +40,37 @@ export interface Forward {
   /** Forwarded to the node port 30080. */
   readonly pagePort: number;
   readonly dashboardPort: number;
+  /** One for each entry of the option `published`. */
+  readonly publishedPorts: readonly number[];
 }
 
 export interface GatewayOptions {
   /** The machines get a default route and a name server, and reach what the host reaches. */
   readonly isOnline?: boolean;
-  /** Further ports to forward, to the machine with the first address. */
-  readonly published?: readonly { readonly protocol: 'tcp' | 'udp'; readonly nodePort: number }[];
+  /** Further ports to forward, to each machine or to the address `target`. */
+  readonly published?: readonly {
+    readonly protocol: 'tcp' | 'udp';
+    readonly nodePort: number;
+    readonly target?: string;
+  }[];
   /** The ports on which the machines listen, if they are not the usual ones. */
   readonly apiPort?: number | undefined;
   readonly peerPort?: number | undefined;
 }
 
-type HostPorts = Pick<Gateway, 'forwards' | 'httpsPort' | 'publishedPorts'>;
+type HostPorts = Pick<Gateway, 'forwards' | 'httpsPort' | 'httpPort'>;
 
 export class Gateway {
   readonly forwards: readonly Forward[];
   /** The port of the host's loopback that is forwarded to port 443 of `floatingAddress`. */
   readonly httpsPort: number;
-  /** The port of the host's loopback for each entry of the option `published`. */
-  readonly publishedPorts: readonly number[];
+  /** The same for port 80. */
+  readonly httpPort: number;
   readonly #process: ChildProcess;
   readonly #ended: Promise<void>;
 
-  private constructor(process: ChildProcess, { forwards, httpsPort, publishedPorts }: HostPorts) {
-    this.publishedPorts = publishedPorts;
+  private constructor(process: ChildProcess, { forwards, httpsPort, httpPort }: HostPorts) {
+    this.httpPort = httpPort;
     this.httpsPort = httpsPort;
     this.#process = process;
     this.forwards = forwards;
@@ -81,15 +89,18 @@ export class Gateway {
     webPort: number | null,
     options: GatewayOptions,
   ): Promise<Gateway> {
-    const [httpsPort = 0, ...free] = await freePorts(4 * count + 1 + (options.published?.length ?? 0));
+    const { published = [] } = options;
+    const free = [...(await freePorts((4 + published.length) * count + 2))];
+    const next = (): number => free.pop() as number;
     const forwards = Array.from({ length: count }, (_, i) => ({
       address: `${network}.${firstHost + i}`,
-      peerPort: free[4 * i] as number,
-      apiPort: free[4 * i + 1] as number,
-      pagePort: free[4 * i + 2] as number,
-      dashboardPort: free[4 * i + 3] as number,
+      peerPort: next(),
+      apiPort: next(),
+      pagePort: next(),
+      dashboardPort: next(),
+      publishedPorts: published.map(next),
     }));
-    const hostPorts = { forwards, httpsPort, publishedPorts: free.slice(4 * count) };
+    const hostPorts = { forwards, httpsPort: next(), httpPort: next() };
     const { program } = boardOf('x86_64');
     // `setpriv` ends QEMU when this process ends, as it does for the machines.
     const words = ['--pdeathsig', 'KILL', program, ...gatewayArguments(socket, hostPorts, webPort, options)];
@@ -117,25 +128,27 @@ export class Gateway {
 
 function gatewayArguments(
   socket: string,
-  { forwards, httpsPort, publishedPorts }: HostPorts,
+  { forwards, httpsPort, httpPort }: HostPorts,
   webPort: number | null,
   { isOnline = false, published = [], ...listening }: GatewayOptions,
 ): readonly string[] {
-  const options = forwards.flatMap(({ address, peerPort, apiPort, pagePort, dashboardPort }) => [
-    `hostfwd=tcp:127.0.0.1:${peerPort}-${address}:${listening.peerPort || ports.peer}`,
-    `hostfwd=tcp:127.0.0.1:${apiPort}-${address}:${listening.apiPort || ports.api}`,
-    `hostfwd=tcp:127.0.0.1:${pagePort}-${address}:${ports.page}`,
-    `hostfwd=tcp:127.0.0.1:${dashboardPort}-${address}:${ports.dashboard}`,
-  ]);
+  const options = forwards.flatMap(
+    ({ address, peerPort, apiPort, pagePort, dashboardPort, publishedPorts }) => [
+      `hostfwd=tcp:127.0.0.1:${peerPort}-${address}:${listening.peerPort || ports.peer}`,
+      `hostfwd=tcp:127.0.0.1:${apiPort}-${address}:${listening.apiPort || ports.api}`,
+      `hostfwd=tcp:127.0.0.1:${pagePort}-${address}:${ports.page}`,
+      `hostfwd=tcp:127.0.0.1:${dashboardPort}-${address}:${ports.dashboard}`,
+      ...published.map(
+        ({ protocol, nodePort, target = address }, i) =>
+          `hostfwd=${protocol}:127.0.0.1:${publishedPorts[i]}-${target}:${nodePort}`,
+      ),
+    ],
+  );
   const outside = [
     `user,id=outside,restrict=${isOnline ? 'off' : 'on'},ipv6=off`,
-    // The network is large, because a port scan needs a thousand addresses on the machines' link.
-    `net=${network}.0/16,host=${hostAddress},dhcpstart=${network}.${firstHost}`,
+    `net=${networkRange},host=${hostAddress},dhcpstart=${network}.${firstHost}`,
     ...options,
-    ...published.map(
-      ({ protocol, nodePort }, i) =>
-        `hostfwd=${protocol}:127.0.0.1:${publishedPorts[i]}-${network}.${firstHost}:${nodePort}`,
-    ),
+    `hostfwd=tcp:127.0.0.1:${httpPort}-${floatingAddress}:80`,
     `hostfwd=tcp:127.0.0.1:${httpsPort}-${floatingAddress}:443`,
     // The network stack starts this command for each connection.
     ...(webPort === null

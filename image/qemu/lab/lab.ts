@@ -3,7 +3,7 @@
  * directory is removed when the lab closes. Even if the lab is never closed, the machines' processes end when
  * this process ends.
  */
-import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { BootImage } from '../machine/image.ts';
@@ -19,6 +19,8 @@ export interface LabOptions {
    * directory, which `close` removes unless `keepFiles` is true.
    */
   readonly directory?: string;
+  /** The machines in `directory` are from an earlier run that has ended, and are used again. */
+  readonly isResumed?: boolean;
   readonly direct?: boolean;
   readonly memoryMebibytes?: number;
 }
@@ -26,7 +28,7 @@ export interface LabOptions {
 export interface AddMachineOptions
   extends Pick<
     MachineOptions,
-    'endsAtRestart' | 'hasHotPlugSlot' | 'tpmDirectory' | 'diskBus' | 'secureBoot'
+    'keepsDisk' | 'endsAtRestart' | 'hasHotPlugSlot' | 'tpmDirectory' | 'diskBus' | 'secureBoot'
   > {
   /** The machine boots this image instead of the lab's. */
   readonly image?: BootImage;
@@ -73,7 +75,7 @@ export class Lab {
 
   /** Throws `MachineError`. */
   static open(options: LabOptions): Lab {
-    return new Lab(options, openDirectory(options.directory));
+    return new Lab(options, openDirectory(options));
   }
 
   get machines(): readonly Machine[] {
@@ -144,11 +146,15 @@ export class Lab {
   }
 }
 
-function openDirectory(wanted: string | undefined): string {
+function openDirectory({ directory: wanted, isResumed }: LabOptions): string {
   // The path is short, because the path of a Unix socket in this directory is limited to 107 bytes.
   if (wanted === undefined) return mkdtempSync(path.join(tmpdir(), 'trivet-'));
   const directory = path.resolve(wanted);
-  if (existsSync(path.join(directory, 'n1.qcow2'))) {
+  if (isResumed) {
+    // A run that was killed has left its sockets.
+    for (const name of readdirSync(directory))
+      if (/^(n\d+|router)\.(net|sock)$/.test(name)) rmSync(path.join(directory, name));
+  } else if (existsSync(path.join(directory, 'n1.qcow2'))) {
     throw new MachineError(
       'diskFailed',
       `${wanted} holds the machines of an earlier run: remove it, or name another directory.`,

@@ -1,6 +1,7 @@
 import t from 'tap';
 import type { ClusterStatus } from '../../../runtime/admin/protocol.ts';
 import type { MachineView } from './cluster-watch.ts';
+import type { Forward } from './gateway.ts';
 import { LiveView, renderView } from './live-view.ts';
 
 const blank: ClusterStatus = {
@@ -54,6 +55,23 @@ t.test('renderView shows the state of each machine and of the cluster', async (t
     'high-availability: yes  (survives the loss of 1)',
   ]);
 });
+
+t.test(
+  'renderView shows an address that works, and does not take a slow member for a new machine',
+  async (t) => {
+    const machine = {
+      name: 'n1',
+      isRunning: true,
+      hasAnswered: true,
+      forward: { peerPort: 4711 } as Forward,
+    };
+    t.equal(renderView([{ ...machine, status: member }])[0], 'n1  trivet-a1  voter, leader  127.0.0.1:4711');
+    t.strictSame(renderView([{ ...machine, status: null }]), [
+      'n1  no answer: busy or restarting',
+      'cluster: no answer',
+    ]);
+  },
+);
 
 t.test('LiveView writes a line for every change if the output is not a terminal', async (t) => {
   let text = '';

@@ -2,7 +2,7 @@
  * Shows how the cluster forms. On a terminal, a few lines are redrawn in place. Elsewhere, every change gets
  * a new line. Rendering is pure, and only `LiveView` writes.
  */
-import type { ClusterStatus } from '../../../runtime/admin/protocol.ts';
+import { serverAddresses } from '../../../runtime/peers/node-addresses.ts';
 import type { MachineView } from './cluster-watch.ts';
 
 /** Returns one line for each machine, and one for the cluster. */
@@ -10,22 +10,27 @@ export function renderView(machines: readonly MachineView[]): string[] {
   return [...machines.map(renderMachine), renderCluster(machines)];
 }
 
-function renderMachine({ name, isRunning, status }: MachineView): string {
-  return `${name}  ${describeMachine(isRunning, status)}`;
+function renderMachine(machine: MachineView): string {
+  return `${machine.name}  ${describeMachine(machine)}`;
 }
 
-function describeMachine(isRunning: boolean, status: ClusterStatus | null): string {
+function describeMachine({ isRunning, status, hasAnswered, forward }: MachineView): string {
   if (!isRunning) return 'off';
-  if (status === null) return 'booting';
+  if (status === null) return hasAnswered ? 'no answer: busy or restarting' : 'booting';
   const self = status.nodes.find((node) => node.id === status.self.id);
   if (!self) return `${status.self.name}  waiting: ${status.reason ?? 'no member yet'}`;
   const leads = status.leader === self.id ? ', leader' : '';
-  return `${self.name}  ${self.role}${leads}  ${self.address}`;
+  const address = forward ? `127.0.0.1:${forward.peerPort}` : (serverAddresses(self)[0] ?? self.address);
+  return `${self.name}  ${self.role}${leads}  ${address}`;
 }
 
 function renderCluster(machines: readonly MachineView[]): string {
   const status = machines.find((machine) => machine.status?.clusterId)?.status;
-  if (!status) return 'cluster: none yet';
+  if (!status) {
+    const isUnknown =
+      machines.every((one) => !one.status) || machines.some((one) => one.hasAnswered && !one.status);
+    return isUnknown ? 'cluster: no answer' : 'cluster: none yet';
+  }
   if (!status.highAvailability) return `high-availability: no  ${status.reason ?? ''}`.trimEnd();
   return `high-availability: yes  (survives the loss of ${status.survives})`;
 }

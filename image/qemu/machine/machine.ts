@@ -47,6 +47,8 @@ export interface MachineOptions {
    * Either that machine must be off, or the file must have been written by `save`.
    */
   readonly copyOfDisk?: string;
+  /** The machine's disk is in `directory` already. */
+  readonly keepsDisk?: boolean;
   /**
    * The file in which `save` has stored the memory of another machine. The first power-on resumes from this
    * memory. This needs the disk that was saved together with the memory, and the same devices.
@@ -134,6 +136,7 @@ export class Machine {
   /** The saved memory from which the next power-on continues. */
   #savedMemory: string | null;
   #command = '';
+  #exitCode: number | null = null;
   #running: Running | null = null;
   /**
    * The reason why the process is expected to end. If the process ends while this is null, it has crashed.
@@ -168,7 +171,7 @@ export class Machine {
     try {
       await machine.#relay.listen();
       if (options.copyOfDisk !== undefined) copyFileSync(options.copyOfDisk, machine.#file('qcow2'));
-      else {
+      else if (!options.keepsDisk) {
         await createOverlay({
           imageFile: options.image.file,
           overlayFile: machine.#file('qcow2'),
@@ -210,6 +213,11 @@ export class Machine {
   /** True if QEMU has ended by itself after the machine was switched on. */
   get hasCrashed(): boolean {
     return this.#running === null && this.#command !== '' && this.#expectedEnd === null;
+  }
+
+  /** Like `hasCrashed`, but false if the guest has switched itself off. */
+  get hasFailed(): boolean {
+    return this.hasCrashed && this.#exitCode !== 0;
   }
 
   /**
@@ -426,6 +434,7 @@ export class Machine {
         resolve();
       });
       child.on('close', (code, signal) => {
+        this.#exitCode = code;
         this.console.powerOff(this.#expectedEnd ?? `QEMU ended by itself: ${signal ?? code}`);
         resolve();
       });

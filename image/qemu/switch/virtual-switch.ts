@@ -3,10 +3,12 @@
  * (`-netdev stream`). The sockets exist before the machines start and stay after they end. Tests can cut
  * links, and delay or lose frames. A port with a full queue loses frames, like on a real switch.
  */
+
 import { rmSync } from 'node:fs';
 import net from 'node:net';
 import path from 'node:path';
 import { addressesOf, type FrameError, FrameReader, isGroupAddress } from './frames.ts';
+import { leaseIn } from './leases.ts';
 
 /** A frame is lost if it would make the queue of its port longer than this. */
 const fullQueueBytes = 1024 * 1024;
@@ -64,6 +66,8 @@ export class VirtualSwitch {
   readonly #learned = new Map<string, Port>();
   /** Pairs of ports between which no frames are sent. */
   readonly #partitions = new Set<string>();
+  /** The last address from DHCP, by the name of the port. */
+  readonly #leases = new Map<string, string>();
   readonly #delayed = new Set<NodeJS.Timeout>();
 
   constructor(options: SwitchOptions) {
@@ -77,6 +81,8 @@ export class VirtualSwitch {
    */
   async addPort(name: string, { getsMulticast = true } = {}): Promise<string> {
     const socketPath = path.join(this.#directory, `${name}.net`);
+    // The port stays open if its first machine could not be created.
+    if (this.#ports.has(name)) return socketPath;
     if (Buffer.byteLength(socketPath) > maxSocketPathBytes) {
       throw new SwitchError(
         'pathTooLong',
@@ -146,6 +152,11 @@ export class VirtualSwitch {
     this.#port(name).loss = share;
   }
 
+  /** The address that DHCP has given to the machine at this port. */
+  leaseOf(name: string): string | undefined {
+    return this.#leases.get(name);
+  }
+
   counters(name: string): PortCounters {
     const { received, sent, lost } = this.#port(name);
     return { received, sent, lost };
@@ -200,6 +211,9 @@ export class VirtualSwitch {
     }
     const { destination, source } = addressesOf(frame);
     if (!isGroupAddress(source)) this.#learned.set(source, from);
+    const lease = leaseIn(frame);
+    const client = lease && this.#learned.get(lease.card);
+    if (client) this.#leases.set(client.name, lease.address);
     const known = isGroupAddress(destination) ? undefined : this.#learned.get(destination);
     const targets = known ? [known] : this.#ports.values();
     const isMulticast = isGroupAddress(destination) && destination !== broadcastAddress;

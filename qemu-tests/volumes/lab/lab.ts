@@ -1,7 +1,7 @@
 /**
  * Starts a cluster of three user-mode Linux machines. It ends when it is closed, or when this process ends.
  */
-import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync } from 'node:fs';
 import path from 'node:path';
 import { checkout } from '../../../image/checkout.ts';
 import { run } from '../../../image/process/run.ts';
@@ -76,7 +76,6 @@ export async function startLab(directory: string, recipeFile = busyboxRecipe): P
     peerPort: ports[2 * index + 1]!,
   }));
   const server = `127.0.0.1:${ports[1]}`;
-  writeFileSync(paths.server, server);
   const started = starting.move();
   const closing = { [Symbol.asyncDispose]: () => started.disposeAsync() };
   return {

@@ -1,6 +1,7 @@
 /**
  * Reads the options that name a repository, and gets its password. The operator's key stays on this computer.
  */
+
 import { readFileSync } from 'node:fs';
 import type { AdminClient } from '../../admin/client.ts';
 import { messageOf } from '../../base/message-of.ts';
@@ -9,6 +10,7 @@ import { type Repository, repositorySchema } from '../../cluster/backup/reposito
 import { operatorDirectory, readOperatorKey } from '../../cluster/operator/operator-key.ts';
 import { parseDisk, validateRepository } from '../../config/addons/backup.ts';
 import { readAwsProfile } from '../aws-profile.ts';
+import { localClusterOf } from '../commands/reach-node.ts';
 import type { Input } from '../words/command.ts';
 import { CommandError, usageError } from '../words/command-error.ts';
 import { noLimit } from './connection.ts';
@@ -47,7 +49,9 @@ export async function withPassword(
   input: Input,
 ): Promise<Repository> {
   if (repository.password !== '') return repository;
-  const { privateKey, file } = readOperatorKey(input.text('keys') ?? operatorDirectory());
+  const { privateKey, file } = readOperatorKey(
+    input.text('keys') ?? localClusterOf(input)?.keys ?? operatorDirectory(),
+  );
   const password = openAsOperator(await client.request('restore.keys', { repository }, noLimit), privateKey);
   if (password !== null) return { ...repository, password };
   throw new CommandError(

@@ -3,7 +3,15 @@
 import { statusCommand } from '../status.ts';
 import type { Command } from '../words/command.ts';
 import { usageError } from '../words/command-error.ts';
-import { agentOf, machineOf, nodeOptions, remoteOf, remoteOptions, socketOf } from './reach-node.ts';
+import {
+  agentOf,
+  hasOwnAgent,
+  machineOf,
+  nodeOptions,
+  remoteOf,
+  remoteOptions,
+  socketOf,
+} from './reach-node.ts';
 
 const json = ['--json', 'Print JSON'] as const;
 
@@ -29,6 +37,29 @@ export const clusterCommands: readonly Command[] = [
       if (remote === null) return statusCommand({ socket: socketOf(input), ...how });
       const { remoteStatusCommand } = await import('../remote.ts');
       return remoteStatusCommand({ ...remote, ...how });
+    },
+  },
+  {
+    name: 'clusters',
+    takes: '[operation] [name]',
+    summary: 'Show the clusters that commands reach without --server, and choose the default',
+    details:
+      'A site is remembered after the first command with --server. A command that changes it needs --cluster NAME.',
+    operations: {
+      '': 'Show the local clusters, and the remembered sites with their addresses',
+      'use NAME': 'Make this cluster the default; local clusters still come before sites',
+      'forget NAME': 'Forget the addresses and the CA of a site',
+    },
+    options: [
+      json,
+      ['--keys <dir>', 'The directory of the operator’s key, beside which sites are remembered'],
+    ],
+    examples: ['trivet clusters', 'trivet clusters use kitchen'],
+    place: 'workstation',
+    run: async (input) => {
+      const ownAgent = hasOwnAgent() ? 'the agent of this machine' : null;
+      const { clustersCommand } = await import('../remote.ts');
+      return clustersCommand(input, process.env.TRIVET_SERVER ? 'TRIVET_SERVER' : ownAgent);
     },
   },
   {

@@ -27,9 +27,20 @@ t.test(
 
 t.test('a command finds its node by --server, --socket or TRIVET_SERVER', async (t) => {
   const environment = { TRIVET_SERVER: 'elsewhere' };
-  t.equal(remoteOf(new Input([], {}), {}), null);
+  t.equal(remoteOf(new Input([], {}), {}, true), null);
   t.match(remoteOf(new Input([], {}), environment), { server: 'elsewhere' });
   t.match(remoteOf(new Input([], { server: 'here' }), environment), { server: 'here' });
   t.equal(remoteOf(new Input([], { socket: '/s' }), environment), null, '--socket wins over the variable');
-  t.throws(() => remoteOf(new Input([], { cluster: 'x' }), {}), { message: /add --server/ });
+  t.throws(() => remoteOf(new Input([], { cluster: 'x', socket: '/s' }), {}), { message: /add --server/ });
+});
+
+t.test('TRIVET_SERVER and an installed agent come before clusters that are not named', async (t) => {
+  const keys = t.testdir({ 'known-clusters': { 'shop.json': '' } });
+  const find = (options: Record<string, string>, server: string, isNode: boolean) =>
+    remoteOf(new Input([], options), { TRIVET_SERVER: server }, isNode);
+  t.hasStrict(find({ keys }, '', false), { server: undefined, keys });
+  t.throws(() => find({ keys }, '', true), { message: /add --server/ });
+  t.hasStrict(find({ cluster: 'shop' }, '', true), { server: undefined, cluster: 'shop' });
+  t.hasStrict(find({ cluster: 'shop' }, 'there', true), { server: 'there', cluster: 'shop' });
+  t.hasStrict(find({ cluster: 'shop.boot' }, 'there', false), { server: undefined });
 });

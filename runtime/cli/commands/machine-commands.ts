@@ -6,6 +6,7 @@ import { usageError } from '../words/command-error.ts';
 import { agentOf, machineOf, nodeOptions, remoteOf } from './reach-node.ts';
 
 const json = ['--json', 'Print JSON'] as const;
+const trialLimitSeconds = 3_600;
 
 export const machineCommands: readonly Command[] = [
   {
@@ -117,6 +118,7 @@ export const machineCommands: readonly Command[] = [
     options: [
       ['--retry', 'Install a version again although it has failed its trial (install, now)'],
       ['--no-restart', 'Do not restart into the new version (install)'],
+      ['--wait', 'Wait up to an hour until the new version has passed or failed its trial (install)'],
       ['--json', 'Print JSON (status, now, pause, resume, pin, unpin)'],
       ...nodeOptions,
     ],
@@ -129,15 +131,25 @@ export const machineCommands: readonly Command[] = [
       const [operation = '', file] = input.args;
       const remote = remoteOf(input);
       const how = { retry: input.flag('retry'), restart: input.flag('restart') };
+      const waits = input.flag('wait');
+      if (waits && (operation !== 'install' || remote === null || !how.restart))
+        throw usageError(
+          '--wait follows another machine through its restart: use it with "install FILE --server ADDRESS", without --no-restart.',
+        );
       const { isRolloutOperation, rolloutCommand } = await import('../rollout.ts');
       if (isRolloutOperation(operation))
         return rolloutCommand(operation, file, { agent: agentOf(input), json: input.flag('json'), ...how });
       if (remote !== null && operation === 'install') {
         if (file === undefined) throw usageError('Usage: trivet update install FILE --server ADDRESS');
         const { offerUpdateCommand } = await import('../remote.ts');
-        return offerUpdateCommand(file, { ...remote, isForOneMachine: true }, how);
+        return offerUpdateCommand(
+          file,
+          { ...remote, isForOneMachine: true },
+          how,
+          waits ? trialLimitSeconds : null,
+        );
       }
-      if (remote !== null && operation !== 'status')
+      if ((remote?.server ?? remote?.cluster ?? remote?.node) !== undefined && operation !== 'status')
         throw usageError(`update ${operation} works only on the machine itself.`);
       const { updateCommand } = await import('../update.ts');
       return updateCommand(operation, file, { agent: machineOf(input), json: input.flag('json'), ...how });

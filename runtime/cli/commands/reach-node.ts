@@ -2,21 +2,30 @@
  * The options that select a command's node: the node on this machine, or a remote node. A remote node needs
  * the operator's key.
  */
+import { existsSync } from 'node:fs';
 import type { AgentAddress } from '../../admin/client.ts';
+import { installPaths } from '../../machine/install/paths.ts';
+import { readCandidates } from '../clusters/candidates.ts';
+import { defaultCluster, namesOf } from '../clusters/choose-cluster.ts';
+import { isReading } from '../clusters/reading-commands.ts';
+import type { RunningCluster } from '../clusters/running-clusters.ts';
 import type { RemoteOptions } from '../remote-session.ts';
 import type { Input, Option } from '../words/command.ts';
 import { usageError } from '../words/command-error.ts';
 
 export const defaultSocket = '/run/trivet/trivet.sock';
 
-/** The options of a remote node. They need `--server`, or the variable `TRIVET_SERVER`. */
+/** The options of a remote node. */
 export const remoteOptions: readonly Option[] = [
   [
     '--server <address>',
     'The address of a remote node, HOST or HOST:PORT. Needs the operator’s key (default: TRIVET_SERVER)',
   ],
-  ['--node <name>', 'Send the command to this member of the server’s cluster'],
-  ['--cluster <name>', 'The name under which this computer remembers the cluster'],
+  ['--node <name>', 'Send the command to this member of the cluster'],
+  [
+    '--cluster <name>',
+    'A cluster that "trivet clusters" lists. With --server: the name under which to remember it',
+  ],
   ['--fingerprint <sha256>', 'The fingerprint of the remote node’s key, as shown on its console'],
   ['--keys <dir>', 'The directory of the operator’s key (default: ./keys, or ~/.config/trivet)'],
 ];
@@ -26,18 +35,44 @@ export const nodeOptions: readonly Option[] = [
   ...remoteOptions,
 ];
 
-/** Returns the options for a remote node. Null if the command is for the node on this machine. */
-export function remoteOf(input: Input, environment: NodeJS.ProcessEnv = process.env): RemoteOptions | null {
-  const [cluster, fingerprint, keys] = ['cluster', 'fingerprint', 'keys'].map((name) => input.text(name));
-  const usual = input.text('socket') === undefined ? environment.TRIVET_SERVER : undefined;
+/** Whether this machine is a node, even if its agent is stopped. */
+export function hasOwnAgent(): boolean {
+  return [defaultSocket, installPaths.imageFacts, installPaths.record].some((file) => existsSync(file));
+}
+
+/**
+ * Returns the options for a remote node. Null if the command is for the node on this machine. Options come
+ * first, then `TRIVET_SERVER`, then this machine's own agent, and then the clusters of `trivet clusters`.
+ */
+export function remoteOf(
+  input: Input,
+  environment: NodeJS.ProcessEnv = process.env,
+  isNode = hasOwnAgent(),
+): RemoteOptions | null {
+  const [cluster, fingerprint, keys, node, socket] = ['cluster', 'fingerprint', 'keys', 'node', 'socket'].map(
+    (name) => input.text(name),
+  );
+  // Only the names of local clusters have a dot. Another name says which site must answer at TRIVET_SERVER.
+  const usual = socket === undefined && !cluster?.includes('.') ? environment.TRIVET_SERVER : undefined;
   const server = input.text('server') ?? (usual || undefined);
-  const node = input.text('node');
-  if (server !== undefined)
-    return { server, cluster, fingerprint, keys, ...(node !== undefined && { node }) };
-  if (node !== undefined) throw usageError('--node is for a remote node: add --server ADDRESS.');
-  if (cluster !== undefined || fingerprint !== undefined || keys !== undefined)
-    throw usageError('--cluster, --fingerprint and --keys are for a remote node: add --server ADDRESS.');
-  return null;
+  const remote = { server, cluster, fingerprint, keys, ...(node !== undefined && { node }) };
+  if (server !== undefined) return remote;
+  if (fingerprint !== undefined) throw usageError('--fingerprint is for one address: add --server ADDRESS.');
+  const given = ['cluster', 'keys', 'node'].find((name) => input.text(name) !== undefined);
+  if (socket !== undefined || (isNode && cluster === undefined)) {
+    if (given === undefined) return null;
+    throw usageError(`--${given} is for a remote node: add --server ADDRESS.`);
+  }
+  if (given === undefined && namesOf(readCandidates(keys)).length === 0) return null;
+  return { ...remote, isReading: isReading(input) };
+}
+
+/** Returns the cluster of `trivet up` or `trivet boot` that the command is for, if any. */
+export function localClusterOf(input: Input): RunningCluster | undefined {
+  const remote = remoteOf(input);
+  if (remote === null || remote.server !== undefined) return undefined;
+  const candidates = readCandidates(remote.keys);
+  return candidates.running.find(({ name }) => name === (remote.cluster ?? defaultCluster(candidates)));
 }
 
 export function agentOf(input: Input, { isForOneMachine = false } = {}): AgentAddress {

@@ -9,7 +9,7 @@ export function addCommands(cli: CAC, commands: readonly Command[]): void {
     for (const [flags, meaning, usual] of [...options, ...internalOptions]) {
       command.option(flags, meaning, usual === undefined ? {} : { default: usual });
     }
-    command.action(() => run(new Input(cli.args, cli.options)));
+    command.action(() => run(new Input(cli.args, cli.options, name)));
   }
 }
 

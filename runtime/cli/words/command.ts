@@ -41,16 +41,19 @@ export type Option = readonly [flags: string, meaning: string, usual?: string | 
 /** The arguments and options that the user typed, as text. */
 export class Input {
   readonly args: readonly string[];
+  /** The name of the command. */
+  readonly command: string;
   readonly #options: Readonly<Record<string, unknown>>;
 
   /** @param options by their names in camel case; options with a default always have a value */
-  constructor(args: readonly string[], options: Readonly<Record<string, unknown>>) {
+  constructor(args: readonly string[], options: Readonly<Record<string, unknown>>, command = '') {
+    this.command = command;
     this.args = args;
     this.#options = options;
   }
 
   without(name: string): Input {
-    return new Input(this.args, { ...this.#options, [name]: undefined });
+    return new Input(this.args, { ...this.#options, [name]: undefined }, this.command);
   }
 
   flag(name: string): boolean {

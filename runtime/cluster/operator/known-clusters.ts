@@ -13,6 +13,11 @@ const knownSchema = z.object({
   ca: z.string().includes('BEGIN CERTIFICATE'),
   /** Addresses at which nodes of the cluster have answered, as `host:port`. */
   servers: z.array(z.string()),
+  /**
+   * The addresses that the cluster has last reported. Unlike `servers`, they do not reserve an address for
+   * this cluster, because many sites use the same private addresses.
+   */
+  members: z.array(z.string()).optional(),
 });
 
 export interface KnownCluster extends z.infer<typeof knownSchema> {
@@ -48,10 +53,25 @@ export class KnownClusters {
     return namesIn(this.#directory).map((name) => this.#read(name));
   }
 
+  /** Throws `KnownClusterError`. */
+  find(name: string): KnownCluster | undefined {
+    return namesIn(this.#directory).includes(name) ? this.#read(name) : undefined;
+  }
+
   /** Replaces the file of the cluster atomically. Throws `KnownClusterError`. */
-  save({ name, clusterName, clusterId, ca, servers }: Omit<KnownCluster, 'file'>): void {
+  save({ name, clusterName, clusterId, ca, servers, members }: Omit<KnownCluster, 'file'>): void {
     const file = this.fileOf(name);
-    const text = JSON.stringify({ clusterName, clusterId, ca, servers: servers.slice(-maxServers) }, null, 2);
+    const text = JSON.stringify(
+      {
+        clusterName,
+        clusterId,
+        ca,
+        servers: servers.slice(-maxServers),
+        members: members?.slice(0, maxServers),
+      },
+      null,
+      2,
+    );
     try {
       mkdirSync(this.#directory, { recursive: true, mode: 0o700 });
       writeFileSync(`${file}.${process.pid}`, `${text}\n`, { mode: 0o600 });

@@ -67,6 +67,11 @@ export function removeFromKubeconfig(file: string, user: string): void {
   writePrivate(file, stringify(after, { lineWidth: 0 }));
 }
 
+/** Returns the names of the file's users. Throws `KubeconfigError`. */
+export function usersIn(file: string): readonly string[] {
+  return readKubeconfig(file).users?.map(({ name }) => name) ?? [];
+}
+
 /** Replaces a file atomically. Only its owner can read it. Throws `KubeconfigError`. */
 export function writePrivate(file: string, text: string): void {
   const temporary = `${file}.${process.pid}`;

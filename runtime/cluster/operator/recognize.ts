@@ -37,9 +37,9 @@ export function recognize(
       return { kind: 'refused', reason };
     }
     const isNew = !each.servers.includes(server);
-    const { name, clusterName, clusterId } = each;
+    const { file: _, ...before } = each;
     const servers = isNew ? [...each.servers, server] : each.servers;
-    const next = { name, clusterName, clusterId, ca, servers };
+    const next = { ...before, ca, servers };
     return { kind: 'known', cluster: next, isChanged: isNew || ca !== each.ca };
   }
   return meet(meeting, known, fileOf);

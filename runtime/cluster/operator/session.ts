@@ -2,10 +2,11 @@
  * Sends requests to a node as an operator. Before the first request, verifies the node and records its
  * cluster as known.
  */
+
 import type { TLSSocket } from 'node:tls';
 import * as z from 'zod';
 import type { OperatorHello } from '../../admin/protocol.ts';
-import type { alpn } from '../../peers/alpn.ts';
+import { alpn } from '../../peers/alpn.ts';
 import type { DialError } from '../../peers/dial.ts';
 import { type Endpoint, formatEndpoint } from '../../peers/endpoint.ts';
 import { memberFrameLimitBytes } from '../../peers/frames.ts';
@@ -15,6 +16,7 @@ import { fingerprintOf } from '../../peers/trust.ts';
 import { KnownClusters } from './known-clusters.ts';
 import { type OperatorKey, operatorFingerprint } from './operator-key.ts';
 import { recognize } from './recognize.ts';
+import { lacksMembers, rememberMembers } from './remember-members.ts';
 import { authorityFingerprint, validateServer } from './validate-server.ts';
 
 const maxBundleCharacters = 262_144;
@@ -49,6 +51,8 @@ export interface SessionOptions {
   readonly key: OperatorKey;
   /** A certificate for the key, in PEM. */
   readonly certificate: string;
+  /** Closes the connection. */
+  readonly signal?: AbortSignal;
   /** Shows the user a message, which consists of whole sentences. */
   readonly say: (text: string) => void;
 }
@@ -87,7 +91,9 @@ export async function askNode(
 ): Promise<{ readonly answerer: Answerer; readonly answer: unknown }> {
   const { answerer, request, close } = await openNode(options);
   try {
-    return { answerer, answer: await request(method) };
+    const answer = await request(method);
+    if (method === 'status') rememberMembers(options, answerer, answer);
+    return { answerer, answer };
   } finally {
     close();
   }
@@ -100,7 +106,12 @@ export async function askNode(
  */
 export async function openNode(options: SessionOptions): Promise<NodeSession> {
   const { server, key, certificate } = options;
-  const socket = await dialAsOperator(server, { privateKey: key.privateKey, certificate });
+  const socket = await dialAsOperator(
+    server,
+    { privateKey: key.privateKey, certificate },
+    alpn.operator,
+    options.signal,
+  );
   const leaf = socket.getPeerX509Certificate();
   const client = new RpcClient(socket, memberFrameLimitBytes);
   try {
@@ -134,7 +145,10 @@ export async function openRelay(
   protocol: typeof alpn.administration | typeof alpn.update,
   options: SessionOptions,
 ): Promise<TLSSocket> {
-  const { answerer, close } = await openNode(options);
+  const { answerer, request, close } = await openNode(options);
+  // The command may be the repair of a node that cannot report its status.
+  if (lacksMembers(options, answerer))
+    rememberMembers(options, answerer, await request('status').catch(() => null));
   close();
   const { server, key, certificate } = options;
   const socket = await dialAsOperator(server, { privateKey: key.privateKey, certificate }, protocol).catch(

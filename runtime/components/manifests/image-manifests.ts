@@ -16,7 +16,7 @@ import { factsIn, type SystemFacts } from '../rollout/system-facts.ts';
 import { chooseList } from './choose-list.ts';
 import { limits } from './fetch/limits.ts';
 import { imageInventory } from './inventory.ts';
-import { type ManifestList, objectsIn, readListText } from './manifest-list.ts';
+import { type ManifestList, objectsIn, readListText, recipeOrigin } from './manifest-list.ts';
 import { openStoredList } from './stored-list.ts';
 
 export interface OwnManifests {
@@ -61,7 +61,7 @@ export function imageManifestsReader(
   // The nodes of `trivet up` run no image, but all have the manifests of the same recipe.
   const ofRecipe =
     !own.isImage && existsSync(own.file)
-      ? { origin: 'the recipe', objects: readOrReport(own.file, log) }
+      ? { origin: recipeOrigin(own.file), objects: readOrReport(own.file, log) }
       : null;
   return async (nodes) => {
     const { name, version, manifests: hash } = chooseList(factsOf(nodes)) ?? {};

@@ -38,3 +38,8 @@ export function hashOfManifests(file: string, sources: readonly ManifestSource[]
   const hash = createHash('sha256').update(readListText(file)).update(JSON.stringify(sources));
   return hash.digest('hex').slice(0, hashLength);
 }
+
+/** The origin of the list in a cluster of `trivet up`. It changes with the list, like a version. */
+export function recipeOrigin(file: string): string {
+  return `the recipe (${hashOfManifests(file, [])})`;
+}

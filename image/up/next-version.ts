@@ -1,0 +1,93 @@
+/**
+ * Switches a running local cluster to the next version of its recipe. As on a device, the nodes restart with
+ * new read-only files and keep their disks, and return to the old files if they do not start.
+ */
+import { existsSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+import path from 'node:path';
+import { messageOf } from '../../runtime/base/message-of.ts';
+import { type ApiAccess, readFromApi } from '../../runtime/cluster/operator/api-request.ts';
+import {
+  imageInventory,
+  isAllApplied,
+  namespace,
+  problemsIn,
+} from '../../runtime/components/manifests/inventory.ts';
+import {
+  manifestsFile,
+  objectsIn,
+  readListText,
+  recipeOrigin,
+} from '../../runtime/components/manifests/manifest-list.ts';
+import type { ApiObject } from '../../runtime/kubernetes/api/objects/object-bytes.ts';
+import { stringAt } from '../../runtime/kubernetes/api/objects/read-path.ts';
+import { type ClusterPlan, pathsOf } from './cluster-plan.ts';
+import type { ControlledCluster } from './local-cluster.ts';
+import { openApi, retrying } from './until-ready.ts';
+
+export interface NextVersion {
+  /** A directory in the cluster's directory, with the new read-only files. */
+  readonly system: string;
+  readonly settings: ClusterPlan['settings'];
+  readonly limitSeconds: number;
+}
+
+/** Returns a line for each object of the manifests that is not applied yet. */
+export async function applyVersion(
+  plan: ClusterPlan,
+  cluster: ControlledCluster,
+  next: NextVersion,
+): Promise<readonly string[]> {
+  const { system, logs } = pathsOf(plan.directory);
+  const opened = new Map<string, ApiAccess>();
+  const read = async (file: string): Promise<unknown> => {
+    const running = cluster.endpoints.filter(({ name }) => cluster.isOn(name));
+    const answers = running.map(async (endpoint) => {
+      const api = opened.get(endpoint.name) ?? (await openApi(plan, endpoint));
+      opened.set(endpoint.name, api);
+      return await readFromApi(api, file);
+    });
+    return await Promise.any(answers).catch((error: AggregateError) =>
+      Promise.reject(error.errors[0] ?? new Error('all nodes are off')),
+    );
+  };
+  const requireApi = () => read('/api/v1/namespaces/default');
+  await requireApi().catch((error: unknown) => {
+    throw new Error(
+      `Nothing was changed, because the cluster does not answer (${messageOf(error)}). Switch its nodes on: see "trivet machines".`,
+    );
+  });
+  // The switch keeps running from the first files, so those stay.
+  const first = `${system}-first`;
+  const previous = existsSync(first) ? mkdtempSync(`${system}-`) : first;
+  const exchange = (away: string, from: string) => (): void => {
+    renameSync(system, away);
+    renameSync(from, system);
+  };
+  try {
+    await cluster.restart(next.settings, exchange(previous, next.system));
+    const retry = retrying(cluster, next.limitSeconds);
+    await retry(requireApi);
+    const problems = await retry(() => requireManifests(path.join(system, manifestsFile), read));
+    if (previous !== first) rmSync(previous, { recursive: true });
+    return problems;
+  } catch (cause) {
+    await cluster.restart(plan.settings, exchange(next.system, previous));
+    throw new Error(
+      `${messageOf(cause)}\nThe nodes start the previous version again. The logs are in ${logs}`,
+      { cause },
+    );
+  }
+}
+
+/** Rejects until the cluster has tried to apply every object of this file. */
+async function requireManifests(
+  file: string,
+  read: (path: string) => Promise<unknown>,
+): Promise<readonly string[]> {
+  if (objectsIn(readListText(file)).length === 0) return [];
+  const inventory = (await read(`/api/v1/namespaces/${namespace}/configmaps/${imageInventory}`)) as ApiObject;
+  const problems = problemsIn(inventory);
+  const isNew = stringAt(inventory, 'data', 'origin') === recipeOrigin(file);
+  if (isNew && (isAllApplied(inventory) || problems.length > 0)) return problems;
+  throw new Error('the new manifests are not applied yet');
+}
