@@ -8,6 +8,7 @@ const member = 'Run it on the Linux machine itself';
 const remedies = new Map([
   ['up', virtualMachine],
   ['down', virtualMachine],
+  ['machines', virtualMachine],
   ['boot', `${virtualMachine}, or import the image into your own hypervisor`],
   ['flash', 'Write the .raw.zst file with Raspberry Pi Imager, or the .raw file with balenaEtcher'],
   ...['build', 'binary', 'recipe check', 'inspect', 'verify', 'prepare-installer', 'licenses'].map(
