@@ -106,6 +106,8 @@ function openShell(t: Test, home: string) {
   const type = (text: string, prefix: readonly string[] = []) => {
     const script = `. "$0"\n${text}\ncode=$?; { declare -f; printf 'cd %q\\n' "$PWD"; } >"$0"; exit $code`;
     const child = spawn('setpriv', ['--pdeathsig', 'TERM', ...prefix, 'bash', '-c', script, at('shell')], {
+      // With a terminal, the launcher would leave Ctrl-C to it.
+      detached: true,
       cwd: home,
       env,
       stdio: ['ignore', 'pipe', 'pipe'],
