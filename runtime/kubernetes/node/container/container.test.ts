@@ -138,7 +138,7 @@ t.test('securityOf hides parts of /proc from containers, unless they are privile
     seccomp: { profileType: 0 },
     namespaceOptions: { network: 0, pid: 1 },
   });
-  t.ok(of({}).maskedPaths.includes('/proc/kcore'));
+  for (const file of ['/proc/kcore', '/proc/interrupts']) t.ok(of({}).maskedPaths.includes(file));
   t.match(of({ securityContext: { privileged: true } }), { maskedPaths: empty, seccomp: { profileType: 1 } });
   const ofPod = { securityContext: { runAsUser: 5, fsGroup: 7, runAsNonRoot: true } };
   t.match(of({}, ofPod), { runAsUser: { value: 5 }, supplementalGroups: [7] });

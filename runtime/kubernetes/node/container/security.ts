@@ -23,6 +23,7 @@ const profiles: Readonly<Record<string, number>> = { RuntimeDefault: 0, Unconfin
 const maskedPaths = [
   '/proc/asound',
   '/proc/acpi',
+  '/proc/interrupts',
   '/proc/kcore',
   '/proc/keys',
   '/proc/latency_stats',

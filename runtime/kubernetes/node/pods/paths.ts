@@ -25,6 +25,8 @@ export interface PodPaths {
   readonly volume: (name: string) => string;
   /** The path at which the node mounts the `subPath` of a volume for a container. */
   readonly part: (container: string, mount: number) => string;
+  /** The directory with the following three kinds of files. */
+  readonly runs: string;
   /** The file into which a container can write why it ends (`terminationMessagePath`). */
   readonly terminationMessage: (container: string, restarts: number) => string;
   /** This file exists if the node has ended a run in order to start a new one. */
@@ -38,8 +40,10 @@ export function podPathsOf({ pods, logs, kubelet }: PodDirectories, { metadata }
   const directory = path.join(pods, uid);
   const volumes = path.join(directory, 'volumes');
   const parts = path.join(directory, 'parts');
+  const runs = path.join(directory, 'containers');
   return {
     directory,
+    runs,
     logs: path.join(logs, `${namespace}_${name}_${uid}`),
     published: path.join(kubelet, 'pods', uid),
     admittedMark: path.join(directory, 'admitted'),
@@ -47,12 +51,9 @@ export function podPathsOf({ pods, logs, kubelet }: PodDirectories, { metadata }
     volumeDirectories: [parts, volumes],
     volume: (volume) => path.join(volumes, volume),
     part: (container, mount) => path.join(parts, container, String(mount)),
-    terminationMessage: (container, restarts) =>
-      path.join(directory, 'containers', container, String(restarts)),
-    supersededMark: (container, restarts) =>
-      path.join(directory, 'containers', container, `${restarts}.superseded`),
-    restartMark: (container, restarts) =>
-      path.join(directory, 'containers', container, `${restarts}.restart`),
+    terminationMessage: (container, restarts) => path.join(runs, container, String(restarts)),
+    supersededMark: (container, restarts) => path.join(runs, container, `${restarts}.superseded`),
+    restartMark: (container, restarts) => path.join(runs, container, `${restarts}.restart`),
   };
 }
 

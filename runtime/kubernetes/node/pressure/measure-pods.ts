@@ -103,7 +103,8 @@ async function volumesOf(
   for (const { name, emptyDir } of pod.spec?.volumes ?? [])
     if (emptyDir !== undefined && !emptyDir.medium)
       volumes.set(name, await measurePath(ask, paths.volume(name)));
-  return volumes;
+  // Containers can write to /etc/hosts and to their termination logs too (CVE-2020-8557).
+  return volumes.set('', (await measurePath(ask, paths.hostsFile)) + (await measurePath(ask, paths.runs)));
 }
 
 /** Returns 0 if the path cannot be measured, so that one pod's files cannot prevent all evictions. */
