@@ -42,6 +42,7 @@ const maxWaitMilliseconds = 15_000;
 
 export function openApiMiddleware(options: ApiMiddlewareOptions): {
   readonly around: Around;
+  readonly aroundRefusals: Around;
   readonly metrics: readonly Metric[];
   readonly close: () => Promise<void>;
 } {
@@ -69,6 +70,7 @@ export function openApiMiddleware(options: ApiMiddlewareOptions): {
   const around = [requests.around, ...audited, aroundRequests(control, counts), requests.aroundWork];
   return {
     around: nested(around),
+    aroundRefusals: nested(audited),
     metrics: [...requests.metrics, ...flows.metrics, events],
     close: async () => {
       stopFollowing();

@@ -96,6 +96,7 @@ export function openServer(components: NodeComponents, keys: () => ApiKeys, serv
     documents: access.issuerDocuments,
     version: kubernetesVersion(),
     ownAddress: () => `127.0.0.1:${config.api.port}`,
+    aroundRefusals: middleware.aroundRefusals,
     around: nested([middleware.around, dashboardLinks(components.runner, access.authenticate)]),
     onFault,
   });

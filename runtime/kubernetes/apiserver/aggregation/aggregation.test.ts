@@ -463,3 +463,13 @@ t.test('requests are no longer forwarded after the APIService is deleted', async
   t.equal((await ask('GET', below)).code, 404);
   t.equal((await ask('GET', `/apis/${group}`)).code, 404);
 });
+
+t.test('a redirect of an extension server does not reach the client', async (t) => {
+  const { ask, extension, available } = await open(t);
+  await available('True');
+  extension.fault = 302;
+  const { code, headers } = await ask('GET', below);
+  t.strictSame([code, headers.location], [502, undefined]);
+  extension.fault = 304;
+  t.equal((await ask('GET', below)).code, 304);
+});

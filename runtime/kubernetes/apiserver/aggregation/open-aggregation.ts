@@ -6,6 +6,7 @@
 import type { Store } from '../../../datastore/store.ts';
 import type { UserInfo } from '../../api/user.ts';
 import type { HttpAnswer, HttpRequest } from '../http/exchange.ts';
+import type { RequestInfo } from '../request/request-info.ts';
 import { proxyRequest } from './proxy.ts';
 import { openRemoteDiscovery, type RemoteVersion } from './remote-discovery.ts';
 import { followRemoteServices, type RemoteService } from './remote-services.ts';
@@ -18,7 +19,7 @@ export interface Aggregation {
    * `serve` does not check permissions.
    * @throws ApiError
    */
-  readonly serve: (request: HttpRequest, user: UserInfo) => Promise<HttpAnswer> | null;
+  readonly serve: (request: HttpRequest, user: UserInfo, info: RequestInfo) => Promise<HttpAnswer> | null;
   /** Whether a connection for this path may be upgraded to another protocol. */
   readonly upgrades: (path: string) => boolean;
   /** The discovery data of all extension servers. */
@@ -44,20 +45,21 @@ export function openAggregation(options: AggregationOptions): Aggregation {
   const others = (): readonly RemoteService[] =>
     services.all().filter(({ group, version }) => !options.isBuiltIn(group, version));
   const discovery = openRemoteDiscovery({ services: { all: others }, caller });
-  const serviceOf = (path: string): RemoteService | null => {
-    const named = groupVersionOf(path);
+  const serviceOf = (named: readonly [group: string, version: string] | null): RemoteService | null => {
     const service = named === null ? null : services.of(...named);
     return service === null || options.isBuiltIn(service.group, service.version) ? null : service;
   };
   return {
     caller,
-    serve: (request, user) => {
-      const service = serviceOf(request.path);
+    serve: (request, user, info) => {
+      const service = serviceOf(
+        info.kind === 'resource' ? [info.group, info.version] : groupVersionOf(info.path),
+      );
       if (service === null) return null;
       const onUnreachable = (): void => options.onUnreachable?.(`${service.version}.${service.group}`);
       return proxyRequest({ caller, onUnreachable }, service, user, request);
     },
-    upgrades: (path) => serviceOf(path) !== null,
+    upgrades: (path) => serviceOf(groupVersionOf(path)) !== null,
     versions: discovery.versions,
     swagger: wholeSwagger(discovery.versions),
     close: () => {

@@ -37,7 +37,11 @@ export async function proxyRequest(
   const forwarded = ['X-Forwarded-Host', host, 'X-Forwarded-Proto', 'https'];
   const headers = [...headersToPassOn(request), ...from, ...forwarded, 'X-Forwarded-Uri', request.path];
   try {
-    return await passRequest(way.caller, service, user, { request, headers, signal: late.signal });
+    const answer = await passRequest(way.caller, service, user, { request, headers, signal: late.signal });
+    if (answer.code < 300 || answer.code > 399 || answer.headers.location === undefined) return answer;
+    // Clients would follow the redirect, and send their credential there (CVE-2022-3172).
+    if (typeof answer.body === 'function') await answer.body(() => {}, AbortSignal.abort()).catch(() => {});
+    return textAnswer(502, 'the extension server has answered with a redirect, which is not passed on\n');
   } catch (error) {
     if (error instanceof ApiError) throw error;
     if (!request.signal.aborted) way.onUnreachable();

@@ -1,6 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
+import { allowMasters } from '../authorization/authorizer.ts';
+import { noAdmission } from '../handlers/admission.ts';
 import { registry } from '../handlers/testing/open-kind.ts';
 import { openServer } from '../http/testing/open-server.ts';
 import { type RequestInfo, readRequest } from '../request/request-info.ts';
@@ -156,4 +158,49 @@ t.test('openAuditFile deletes the oldest files, and reports lost lines', async (
   broken.write('x');
   await broken.close();
   t.match(faults, [/^audit events lost so far: 1 /]);
+});
+
+t.test('the audit log has failed sign-ins and refused impersonation', async (t) => {
+  const file = path.join(t.testdir(), 'audit.log');
+  const policy = {
+    rules: [rule('Metadata')],
+    omitStages: ['RequestReceived' as const],
+    omitManagedFields: true,
+  };
+  const audit = openAudit({
+    file,
+    maxBytes: 1e6,
+    maxFiles: 1,
+    registry,
+    nowMilliseconds: Date.now,
+    onFault: t.fail,
+    policy,
+  });
+  const { ask } = await openServer(t, {
+    aroundRefusals: audit.around,
+    access: {
+      authenticate: async ({ headers }) =>
+        headers.authorization
+          ? { kind: 'refused', why: 'wrong' }
+          : { kind: 'user', user: jane, audiences: [] },
+      authorizer: async () => allowMasters,
+      admission: () => noAdmission,
+    },
+  });
+  await ask('GET', '/api/v1/secrets', { headers: { authorization: 'Bearer mistyped' } });
+  await ask('GET', '/api/v1/secrets', { headers: { 'impersonate-user': 'root' } });
+  await audit.close();
+  const text = readFileSync(file, 'utf8');
+  const events = text
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line));
+  t.strictSame(
+    events.map(({ user, responseStatus }) => [user.username, responseStatus.code]),
+    [
+      ['', 401],
+      ['jane', 403],
+    ],
+  );
+  t.notMatch(text, 'mistyped');
 });

@@ -4,11 +4,10 @@
  * pkg/endpoints/handlers/responsewriters/errors.go) Pure.
  */
 
-import { type FieldSelector, parseFieldSelector } from '../../api/selectors/field-selector.ts';
-import { SelectorError } from '../../api/selectors/label-selector.ts';
+import type { FieldSelector } from '../../api/selectors/field-selector.ts';
 import { ApiError } from '../../api/status.ts';
 import type { UserInfo } from '../../api/user.ts';
-import type { RequestInfo } from '../request/request-info.ts';
+import { type RequestInfo, readFields } from '../request/request-info.ts';
 
 /**
  * Describes a request for a resource, or any other permission that is checked, such as the right to
@@ -77,14 +76,4 @@ function sentenceOf(attributes: Attributes): string {
   const what = subresource === '' ? resource : `${resource}/${subresource}`;
   const where = namespace === '' ? 'at the cluster scope' : `in the namespace ${quote(namespace)}`;
   return `${start} resource ${quote(what)} in API group ${quote(group)} ${where}`;
-}
-
-/** An invalid selector is ignored here. The handler of the list reports it. */
-function readFields(text: string): FieldSelector {
-  try {
-    return parseFieldSelector(text);
-  } catch (error) {
-    if (!(error instanceof SelectorError)) throw error;
-    return [];
-  }
 }

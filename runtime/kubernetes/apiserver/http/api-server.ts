@@ -7,12 +7,9 @@ import type { Store } from '../../../datastore/store.ts';
 import { ApiError } from '../../api/status.ts';
 import type { UserInfo } from '../../api/user.ts';
 import type { Aggregation } from '../aggregation/open-aggregation.ts';
-import type { Identity } from '../authentication/authenticate.ts';
-import { fromHeaderText, readHeaders } from '../authentication/headers.ts';
+import { fromHeaderText } from '../authentication/headers.ts';
 import type { IssuerDocument } from '../authentication/token-keys.ts';
 import { type Attributes, attributesOf, forbiddenRequest } from '../authorization/attributes.ts';
-import type { Authorizer } from '../authorization/authorizer.ts';
-import { impersonate } from '../authorization/impersonation.ts';
 import { warningsOfQuery } from '../differences/option-warnings.ts';
 import type { Admission } from '../handlers/admission.ts';
 import type { ApiRequest, Service } from '../handlers/api-request.ts';
@@ -25,21 +22,19 @@ import { openWatch } from '../handlers/watch.ts';
 import type { HealthMeter } from '../metrics/health-metrics.ts';
 import type { WriteMetrics } from '../metrics/write-metrics.ts';
 import { type RequestInfo, type ResourceRequest, readRequest } from '../request/request-info.ts';
-import type { Around } from './around.ts';
+import { type Around, nested } from './around.ts';
 import { checkRoute, methodNotAllowed, methods, noSuchResource } from './check-route.ts';
 import { inTime } from './deadline.ts';
 import { discover } from './discovery-routes.ts';
 import type { HttpAnswer, HttpHandler, HttpRequest } from './exchange.ts';
 import { type HealthCheck, healthPaths, serveHealth } from './health-routes.ts';
+import { type CallerChecks, identifyCaller } from './identify-caller.ts';
 import { serveOpenApi } from './openapi-routes.ts';
 import { compressed, errorAnswer, rawJsonAnswer, textAnswer } from './plain-answers.ts';
 import type { MayUpgrade } from './serve-http1.ts';
 import { serveStatusPage, statusPaths } from './status-pages.ts';
 
-export interface Access {
-  readonly authenticate: (request: HttpRequest) => Promise<Identity>;
-  /** Resolves when this node has read the RBAC rules. */
-  readonly authorizer: () => Promise<Authorizer>;
+export interface Access extends CallerChecks {
   /** @param annotate adds an annotation to the audit event */
   readonly admission: (user: UserInfo, annotate: (key: string, value: string) => void) => Admission;
 }
@@ -84,6 +79,8 @@ export interface ApiServerOptions extends Service {
   readonly serving?: { readonly obstacle: string | null; readonly lost: AbortSignal };
   /** Middleware for requests from the network. */
   readonly around: Around;
+  /** Middleware for requests whose credential or impersonation is refused. Default: none. */
+  readonly aroundRefusals?: Around;
   /** Called with unexpected errors, to log them. */
   readonly onFault: (error: unknown, request: HttpRequest) => void;
 }
@@ -111,11 +108,17 @@ export function apiServer(options: ApiServerOptions): ApiServer {
       const auditId = auditIdOf(asked);
       const request = { ...asked, rawHeaders: withAuditId(asked.rawHeaders, auditId) };
       const answer = await answered(request, async () => {
-        const { asker, user } = await userOf(options.access, request);
+        // This one reading of the path is authorized, audited and served.
         const info = infoOf(request);
         if (info === null) return undecodable();
+        const { asker, user, refusal } = await identifyCaller(options.access, request, info);
         const annotations: Record<string, string> = {};
-        return await options.around({ auditId, request, info, asker, user, annotations }, (seen) =>
+        const surrounded = { auditId, request, info, asker, user, annotations };
+        if (refusal !== null)
+          return await (options.aroundRefusals ?? nested([]))(surrounded, async () =>
+            failed(options, request, refusal),
+          );
+        return await options.around(surrounded, (seen) =>
           answered(seen, () =>
             inTime(seen, info, () => answerFor(options, seen, info, { user, annotations })),
           ),
@@ -161,34 +164,6 @@ function failed({ registry, onFault }: ApiServerOptions, request: HttpRequest, e
   return errorAnswer(registry, new ApiError('InternalError', why), request);
 }
 
-interface Asker {
-  readonly asker: UserInfo;
-  readonly user: UserInfo;
-}
-
-/**
- * Returns the user who has sent the request (`asker`), and the user whom they impersonate (`user`). Without
- * impersonation, both are the same.
- * @throws ApiError (401, 403)
- */
-async function userOf(access: Access, request: HttpRequest): Promise<Asker> {
-  const identity = await access.authenticate(request);
-  if (identity.kind === 'refused') throw new ApiError('Unauthorized', 'Unauthorized');
-  const { user: asker } = identity;
-  if (!Object.keys(request.headers).some((name) => name.startsWith('impersonate-')))
-    return { asker, user: asker };
-  const info = infoOf(request);
-  const wanted = info === null ? undefined : attributesOf(asker, info, request.query);
-  const impersonation = impersonate(
-    asker,
-    readHeaders(request.rawHeaders),
-    await access.authorizer(),
-    wanted,
-  );
-  if (impersonation.kind === 'refused') throw impersonation.error;
-  return { asker, user: impersonation.kind === 'user' ? impersonation.user : asker };
-}
-
 async function answerFor(
   options: ApiServerOptions,
   request: HttpRequest,
@@ -201,7 +176,7 @@ async function answerFor(
   await authorize(access, asked, annotations);
   // A WebSocket begins with GET, but does more than read.
   if (since(35) && opensSession(info)) await authorize(access, { ...asked, verb: 'create' }, annotations);
-  const elsewhere = options.aggregation?.serve(request, user) ?? null;
+  const elsewhere = options.aggregation?.serve(request, user, info) ?? null;
   if (elsewhere !== null) return await elsewhere;
   if (info.kind === 'nonResource') return await answerPath(options, request);
   const served = await answerResource(options, request, info, { user, annotations });

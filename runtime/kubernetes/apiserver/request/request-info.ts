@@ -2,6 +2,8 @@
  * Finds the verb, resource, namespace and name of a request from its method, path and query. Authorization,
  * audit and flow control use them. (k8s.io/apiserver/pkg/endpoints/request/requestinfo.go) Pure.
  */
+import { type FieldSelector, parseFieldSelector, requiredValue } from '../../api/selectors/field-selector.ts';
+import { SelectorError } from '../../api/selectors/label-selector.ts';
 import { readFlag } from './flags.ts';
 
 export type Verb =
@@ -136,8 +138,20 @@ function refine(ref: ResourceRef, verb: Verb, query: URLSearchParams): ResourceR
   return { ...ref, verb: watches ? 'watch' : 'list', name };
 }
 
-function nameOfSelector(selector: string): string {
-  return /(?:^|,)metadata\.name==?([a-z0-9]([-a-z0-9.:]*[a-z0-9])?)(?:,|$)/i.exec(selector)?.[1] ?? '';
+/** Uses the parser of the handlers, so that they select the object that is authorized. */
+function nameOfSelector(text: string): string {
+  const name = requiredValue(readFields(text), 'metadata.name') ?? '';
+  return /^\.\.?$|[/%]/.test(name) ? '' : name;
+}
+
+/** An invalid selector is ignored here. The handler of the list reports it. */
+export function readFields(text: string): FieldSelector {
+  try {
+    return parseFieldSelector(text);
+  } catch (error) {
+    if (!(error instanceof SelectorError)) throw error;
+    return [];
+  }
 }
 
 function decodeParts(path: string): readonly string[] | null {

@@ -6,9 +6,8 @@
 import type { Aggregation } from '../../apiserver/aggregation/open-aggregation.ts';
 import { readPlainResources } from '../../apiserver/aggregation/plain-resources.ts';
 import type { RemoteVersion } from '../../apiserver/aggregation/remote-discovery.ts';
-import type { HttpHandler } from '../../apiserver/http/exchange.ts';
 import { jsonAnswer } from '../../apiserver/http/plain-answers.ts';
-import type { MetricsApiOptions } from './serve-metrics.ts';
+import type { MetricsApiOptions, MetricsHandler } from './serve-metrics.ts';
 
 const [group, version] = ['metrics.k8s.io', 'v1beta1'];
 const prefix = `/apis/${group}/${version}`;
@@ -36,16 +35,18 @@ export function withMetricsApi<Inner extends Pick<Aggregation, 'serve' | 'versio
   inner: Inner,
   options: MetricsApiOptions,
 ): Inner {
-  let handler: Promise<HttpHandler> | null = null;
-  const serveOwn: HttpHandler = async (request) => {
-    if (request.method === 'GET' && request.path.length <= prefix.length + 1)
-      return jsonAnswer(200, resourceList);
+  let handler: Promise<MetricsHandler> | null = null;
+  const serveOwn: MetricsHandler = async (request, info) => {
+    if (info.kind === 'nonResource' && info.verb === 'get') return jsonAnswer(200, resourceList);
     handler ??= import('./serve-metrics.ts').then(({ metricsHandler }) => metricsHandler(options));
-    return (await handler)(request);
+    return (await handler)(request, info);
   };
-  const serve: Aggregation['serve'] = (request, user) => {
-    const isMetrics = request.path === prefix || request.path.startsWith(`${prefix}/`);
-    return inner.serve(request, user) ?? (isMetrics ? serveOwn(request) : null);
+  const serve: Aggregation['serve'] = (request, user, info) => {
+    const isMetrics =
+      info.kind === 'resource'
+        ? info.group === group && info.version === version
+        : [prefix, `${prefix}/`].includes(info.path);
+    return inner.serve(request, user, info) ?? (isMetrics ? serveOwn(request, info) : null);
   };
   const versions = (): readonly RemoteVersion[] => {
     const all = inner.versions();

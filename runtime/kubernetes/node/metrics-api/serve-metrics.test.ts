@@ -1,4 +1,5 @@
 import t from 'tap';
+import { readRequest } from '../../apiserver/request/request-info.ts';
 import { apiClient } from '../../client/api-client.ts';
 import { resources } from '../../client/object-ref.ts';
 import { namespaceOf, openCluster, root } from '../../controllers/testing/open-cluster.ts';
@@ -35,7 +36,9 @@ t.test('metricsHandler serves the nodes that answer, and asks each once', async 
     limitMilliseconds: 10,
   });
   const user = apiClient({
-    server: { handleAs: (_, request) => handle(request) },
+    server: {
+      handleAs: (_, request) => handle(request, readRequest(request.method, request.path, request.query)!),
+    },
     user: root,
     userAgent: 'test',
   });

@@ -9,9 +9,9 @@ import type { JsonObject } from '../../api/schemas/protobuf/json-value.ts';
 import type { Registry } from '../../api/schemas/registry.ts';
 import { ApiError } from '../../api/status.ts';
 import { metadataOnly, writeAnswer } from '../../apiserver/handlers/answer.ts';
-import type { HttpHandler, HttpRequest } from '../../apiserver/http/exchange.ts';
+import type { HttpAnswer, HttpRequest } from '../../apiserver/http/exchange.ts';
 import { type AnswerForm, chooseForm } from '../../apiserver/request/accept.ts';
-import { type ResourceRequest, readRequest } from '../../apiserver/request/request-info.ts';
+import type { RequestInfo, ResourceRequest } from '../../apiserver/request/request-info.ts';
 import { includedObjects, makeTable } from '../../apiserver/tables/table.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { pathOf, resources } from '../../client/object-ref.ts';
@@ -30,7 +30,9 @@ export interface MetricsApiOptions {
 /** A node's report, or its failure, serves all requests for this long. */
 const reuseMilliseconds = 3_000;
 
-export function metricsHandler(options: MetricsApiOptions): HttpHandler {
+export type MetricsHandler = (request: HttpRequest, authorized: RequestInfo) => Promise<HttpAnswer>;
+
+export function metricsHandler(options: MetricsApiOptions): MetricsHandler {
   const share = sharedResults<NodeUsage | null>(() => reuseMilliseconds);
   const measure = async (object: ApiObject, isNode: boolean): Promise<ApiObject | null> => {
     const node = isNode ? (object.metadata.name ?? '') : stringAt(object, 'spec', 'nodeName');
@@ -38,8 +40,8 @@ export function metricsHandler(options: MetricsApiOptions): HttpHandler {
     const report = await share(node, () => askNode(options, node));
     return report && (isNode ? describeNode : describePod)(object, report);
   };
-  return async (request) => {
-    const info = validateRequest(request);
+  return async (request, authorized) => {
+    const info = validateRequest(authorized);
     const form = chooseForm(request.headers.accept, {
       encodings: ['json', 'yaml'],
       transformations: ['Table', info.verb === 'get' ? 'PartialObjectMetadata' : 'PartialObjectMetadataList'],
@@ -71,9 +73,8 @@ function askNode({ client, limitMilliseconds = 4_000 }: MetricsApiOptions, name:
   return within(limitMilliseconds, asking.then(nodeUsageSchema.parse)).catch(() => null);
 }
 
-function validateRequest({ method, path, query }: HttpRequest): ResourceRequest {
-  const info = readRequest(method, path, query);
-  if (info?.kind !== 'resource' || !exists(info))
+function validateRequest(info: RequestInfo): ResourceRequest {
+  if (info.kind !== 'resource' || !exists(info))
     throw new ApiError('NotFound', 'the server could not find the requested resource', {});
   if (info.verb === 'get' || info.verb === 'list') return info;
   throw new ApiError('MethodNotAllowed', `metrics support only get and list, not ${info.verb}`, {});

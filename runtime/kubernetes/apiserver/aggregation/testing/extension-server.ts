@@ -78,6 +78,7 @@ export async function openExtensionServer(t: Test, options: ExtensionOptions): P
       response.writeHead(code, { 'content-type': 'application/json', 'x-own': 'yes' });
       response.end(JSON.stringify(object));
     };
+    if (state.fault === 302) response.setHeader('location', 'http://elsewhere.test/');
     if (state.fault !== null)
       return send(state.fault, { kind: 'Status', apiVersion: 'v1', code: state.fault });
     const { pathname, searchParams } = new URL(url, 'https://own');

@@ -16,7 +16,7 @@ import { openCustomKinds } from '../../custom-resources/custom-kinds.ts';
 import { settleDefinitions } from '../../custom-resources/settle-definitions.ts';
 import { noAdmission } from '../../handlers/admission.ts';
 import { realDependencies } from '../../handlers/dependencies.ts';
-import { openKinds } from '../../handlers/kinds.ts';
+import { type Kinds, openKinds } from '../../handlers/kinds.ts';
 import { registry } from '../../handlers/testing/open-kind.ts';
 import { convertStored } from '../../kinds/convert.ts';
 import { strategyOf } from '../../kinds/strategies.ts';
@@ -52,7 +52,7 @@ interface Reply {
 export async function openServer(
   t: Test,
   more: Partial<ApiServerOptions> = {},
-  withStore: (store: Store) => Partial<ApiServerOptions> = () => ({}),
+  withStore: (store: Store, kinds: Kinds) => Partial<ApiServerOptions> = () => ({}),
 ) {
   const store = more.store ?? (await openSoloStore(t, t.testdir(), { compactEvery: 1_000_000 })).store;
   const faults: unknown[] = [];
@@ -94,7 +94,7 @@ export async function openServer(
       admission: () => noAdmission,
     },
     ...more,
-    ...withStore(store),
+    ...withStore(store, kinds),
   });
   const listener = await openListener({
     address: '127.0.0.1',
