@@ -35,7 +35,7 @@ function hookOf(pod: Pod, moment: string, ofVelero: string): Hook | null {
   const command = /^\[\s*"/.test(text) ? parseList(text) : isOwn ? ['sh', '-c', text] : [text];
   if (command === null) throw invalid(pod, key, 'a command, or a JSON list of texts');
   const timeout = annotations[`${prefix}timeout`] ?? (isOwn ? '10m' : '30s');
-  const timeoutSeconds = [...timeout.matchAll(/(\d+)([hms])/g)].reduce(
+  const timeoutSeconds = [...timeout.matchAll(/(?<!\d)(\d+)([hms])/g)].reduce(
     (sum, [, count, unit]) => sum + Number(count) * unitSeconds[unit!]!,
     0,
   );

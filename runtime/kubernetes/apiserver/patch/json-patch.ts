@@ -2,11 +2,12 @@
  * Applies a JSON patch (RFC 6902), with at most as many operations as kube-apiserver allows. Pure: does not
  * change the document.
  */
+import { JsonBudget, maxExpandedBytes } from '../../api/objects/json-budget.ts';
 import { isSameJson, type JsonValue } from '../../api/schemas/protobuf/json-value.ts';
 
 /**
  * `malformed`: the patch is invalid. `inapplicable`: the patch does not fit the document. `tooLarge`: the
- * patch has too many operations.
+ * patch has too many operations, or copies too much.
  */
 export class PatchError extends Error {
   override readonly name = 'PatchError';
@@ -46,7 +47,9 @@ export function applyJsonPatch(document: JsonValue, patch: unknown): JsonValue {
   }
   // The document is wrapped in a root object, so that a patch can also replace it completely.
   const root: { [name: string]: MutableJson } = { '': structuredClone(document) as MutableJson };
-  for (const [index, operation] of patch.entries()) applyOperation(root, readOperation(operation, index));
+  const copies = new JsonBudget();
+  for (const [index, operation] of patch.entries())
+    applyOperation(root, readOperation(operation, index), copies);
   return root[''] as JsonValue;
 }
 
@@ -81,7 +84,11 @@ function readOperation(given: unknown, index: number): Operation {
   }
 }
 
-function applyOperation(root: { [name: string]: MutableJson }, operation: Operation): void {
+function applyOperation(
+  root: { [name: string]: MutableJson },
+  operation: Operation,
+  copies: JsonBudget,
+): void {
   const { op, path } = operation;
   switch (op) {
     case 'add':
@@ -102,6 +109,11 @@ function applyOperation(root: { [name: string]: MutableJson }, operation: Operat
       }
       break;
     case 'copy':
+      if (!copies.spend(get(root, operation.from)))
+        throw new PatchError(
+          'tooLarge',
+          `the copy operations of a JSON patch may add ${maxExpandedBytes} bytes: send the values themselves`,
+        );
       add(root, path, structuredClone(get(root, operation.from)));
       break;
     case 'move':

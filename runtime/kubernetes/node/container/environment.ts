@@ -14,7 +14,7 @@ import type {
 } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { ConfigError } from './config-error.ts';
 import { fieldValue, type PodContext, resourceValue } from './downward-api.ts';
-import { expand } from './expansion.ts';
+import { expand, TextBudget } from './expansion.ts';
 import { withPodLimits } from './resources.ts';
 import { serviceVariables } from './service-variables.ts';
 
@@ -40,16 +40,19 @@ export function environmentOf(
     pod.spec?.enableServiceLinks ?? true,
   );
   const result = new Map(links);
+  const budget = new TextBudget();
+  const set = (name: string, value: string): void => void result.set(budget.spend(name), budget.spend(value));
   for (const { prefix = '', configMapRef, secretRef } of container.envFrom ?? []) {
     const values =
       configMapRef !== undefined
         ? textsOfConfigMap(sources, configMapRef.name ?? '', configMapRef.optional)
         : textsOfSecret(sources, secretRef?.name ?? '', secretRef?.optional);
-    for (const [key, value] of values ?? []) if (isName(prefix + key)) result.set(prefix + key, value);
+    for (const key of values?.keys() ?? [])
+      if (isName(prefix + key)) set(prefix + key, values?.get(key) ?? '');
   }
   for (const variable of container.env ?? []) {
     const value = valueOfVariable(pod, container, variable, sources, around, result);
-    if (value !== null) result.set(variable.name, value);
+    if (value !== null) set(variable.name, value);
   }
   return result;
 }
@@ -100,21 +103,29 @@ function valueOfVariable(
   throw new ConfigError(`couldn't find key ${key} in ${kind} ${pod.metadata?.namespace ?? ''}/${name}`);
 }
 
-type Texts = ReadonlyMap<string, string>;
+/** Values are decoded only when they are read, because thousands of variables can name one large object. */
+interface Texts {
+  readonly keys: () => readonly string[];
+  readonly get: (key: string) => string | undefined;
+}
 
 function textsOfConfigMap({ configMap }: PodSources, name: string, optional = false): Texts | null {
   const found = configMap(name);
-  if (found !== null) return new Map(Object.entries(found.data ?? {}));
+  if (found !== null) return textsOf(found, (text) => text);
   if (optional) return null;
   throw new ConfigError(`configmap "${name}" not found`);
 }
 
 function textsOfSecret({ secret }: PodSources, name: string, optional = false): Texts | null {
   const found = secret(name);
-  if (found !== null) {
-    const decode = (text: string): string => Buffer.from(text, 'base64').toString('utf8');
-    return new Map(Object.entries(found.data ?? {}).map(([key, text]) => [key, decode(text)]));
-  }
+  if (found !== null) return textsOf(found, (text) => Buffer.from(text, 'base64').toString('utf8'));
   if (optional) return null;
   throw new ConfigError(`secret "${name}" not found`);
+}
+
+function textsOf({ data = {} }: ConfigMap | Secret, decode: (text: string) => string): Texts {
+  return {
+    keys: () => Object.keys(data),
+    get: (key) => (Object.hasOwn(data, key) ? decode(data[key]!) : undefined),
+  };
 }

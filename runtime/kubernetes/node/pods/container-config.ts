@@ -4,7 +4,7 @@
  */
 
 import type { Container, Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
-import { expand } from '../container/expansion.ts';
+import { expandAll } from '../container/expansion.ts';
 import { hugePageLimits, type Machine, resourcesOf, withPodLimits } from '../container/resources.ts';
 import { type SecurityOptions, securityOf } from '../container/security.ts';
 import type { CriDraft } from '../engine/cri-messages.ts';
@@ -43,8 +43,8 @@ export function containerConfig(start: ContainerStart): CriDraft<'ContainerConfi
   return {
     metadata: { name, attempt: restarts },
     image: { image: image.id, userSpecifiedImage: container.image },
-    command: command.map((word) => expand(word, environment)),
-    args: args.map((word) => expand(word, environment)),
+    command: expandAll(command, environment),
+    args: expandAll(args, environment),
     workingDir,
     envs: [...environment].map(([key, value]) => ({ key, value })),
     mounts: mountsOf(start),

@@ -2,7 +2,7 @@
 import net from 'node:net';
 import { messageOf } from '../../../base/message-of.ts';
 import type { HTTPGetAction, Probe } from '../../api/schemas/generated/types/api-core-v1.ts';
-import { expand } from '../container/expansion.ts';
+import { expandAll } from '../container/expansion.ts';
 import type { CriClient } from '../engine/cri-client.ts';
 import { CriError } from '../engine/cri-error.ts';
 import { getHttp } from './get-http.ts';
@@ -51,7 +51,7 @@ async function askCommand(
 ): Promise<string | null> {
   // Only literal values are inserted. A variable with `valueFrom` is empty here, as it is for the kubelet.
   const variables = new Map((container.env ?? []).map(({ name, value = '' }) => [name, value]));
-  const cmd = command.map((word) => expand(word, variables));
+  const cmd = expandAll(command, variables);
   try {
     const { exitCode, stdout, stderr } = await engine.execSync({ containerId, cmd, timeout });
     if (exitCode === 0) return null;
