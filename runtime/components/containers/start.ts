@@ -83,6 +83,7 @@ function nodeOptionsOf(context: ComponentContext): NodeOptions {
     observe: () => nodeOf(context.observeNode()),
     registries: () => config().registries,
     blocked: () => blockedOf(config()),
+    managementPorts: [config().api.port, config().peers.port],
     localCopy: {
       files: copyFilesOf(context),
       isWanted: () => isCopyWanted(config().localCopy, members.ownRole()),

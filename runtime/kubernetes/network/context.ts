@@ -23,6 +23,8 @@ export interface NetworkContext {
    * false.
    */
   readonly sharesServiceRange?: () => boolean;
+  /** The TCP ports of the API and of the peers. Default: none. */
+  readonly managementPorts?: readonly number[];
   readonly informers: Informers;
   readonly services: ServiceIndex;
   /** The pods of this node, for their host ports. Default: none. */

@@ -6,6 +6,7 @@
 
 import { readTunnelName, saveTunnelName, tunnelKeyFile } from '../../base/files/tunnel-files.ts';
 import type { ApiClient } from '../client/api-client.ts';
+import { eventRecorder } from '../client/machinery/record-events.ts';
 import { type Blocking, type BlockingOptions, runBlocking } from './blocking/run-blocking.ts';
 import type { NetworkContext } from './context.ts';
 import { type BackupTransport, followBackupServer } from './dns/backup-server.ts';
@@ -69,6 +70,7 @@ export function runNetwork(options: NetworkOptions): RunningNetwork {
   const blocking = runBlocking(context);
   runServices({
     ...context,
+    tell: eventRecorder({ ...options, client: options.api, component: 'trivet-network' }),
     probed: members.probed,
     dnsBackup: followBackupServer(context, dns.backup),
   });

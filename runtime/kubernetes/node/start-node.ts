@@ -77,6 +77,7 @@ export interface NodeOptions {
   /** The setting in force. */
   readonly registries: () => readonly Registry[];
   readonly blocked: NetworkOptions['blocked'];
+  readonly managementPorts: readonly number[];
   /** The sysctls that pods may set besides the safe ones. */
   readonly allowedSysctls: readonly string[];
   /** The IDs of the keys whose service account tokens the API accepts. */
@@ -366,6 +367,7 @@ async function connect(
     members,
     ask,
     blocked: options.blocked,
+    managementPorts: options.managementPorts,
     dataDirectory: path.dirname(paths.pods),
     dns: { sockets: inheritedSockets(process.env, process.pid) },
     clock,

@@ -39,7 +39,7 @@ function elementsOfPod(family: Family, pod: Pod): readonly Entry[] {
 }
 
 /** Returns no ports for a pod with `hostNetwork`, because it listens on the host's ports itself. */
-function hostPortsOf({ spec }: Pod): readonly ContainerPort[] {
+export function hostPortsOf({ spec }: Pod): readonly ContainerPort[] {
   if (spec === undefined || spec.hostNetwork === true) return [];
   const containers = [...(spec.initContainers ?? []), ...spec.containers];
   return containers.flatMap(({ ports = [] }) => ports).filter(({ hostPort }) => hostPort);

@@ -117,6 +117,44 @@ t.test('Services work between simulated machines', { skip: whyNoMachines() }, as
     t.match(await outside.get('192.168.77.1:30001'), /refused/, 'other ports stay closed');
   });
 
+  await t.test('no Service and no host port takes the ports of the API and the peers', async (t) => {
+    for (const port of [6443, 7443]) await first.serve('agent', '', port);
+    const ports = [6443, 7443, 8088].map((port) => ({ name: `p${port}`, port }));
+    await first.serve('host', '', 8088);
+    const containers = [
+      { name: 'c', image: 'i', ports: [7443, 8089].map((hostPort) => ({ containerPort: 8080, hostPort })) },
+    ];
+    await client.create(
+      resources.pods,
+      object('Pod', 'greedy', { spec: { nodeName: 'node-1', containers } }),
+    );
+    const ref = { ...resources.pods, namespace: 'default', name: 'greedy', subresource: 'status' };
+    await client.patch(ref, {
+      kind: 'merge',
+      body: { status: { phase: 'Running', podIP: a, podIPs: [{ ip: a }] } },
+    });
+    const { address } = await createService(client, 'greedy', { externalIPs: ['192.168.77.1'], ports });
+    await until(
+      'the other ports are taken',
+      async () =>
+        /^a .*refused/s.test(
+          `${await outside.get('192.168.77.1:8089')}${await second.get('192.168.77.1:8088')}`,
+        ),
+      30,
+    );
+    for (const from of [outside, first, second])
+      for (const port of [6443, 7443]) t.match(await from.get(`192.168.77.1:${port}`), /^agent /);
+    t.match(
+      await first.get(address.replace(':80', ':6443')),
+      /refused/,
+      'the cluster IP does not lead to the node',
+    );
+    await until('both have an event', async () => {
+      const { items } = await client.list({ ...resources.events, namespace: 'default' });
+      return items.filter(({ reason }) => reason === 'PortReserved').length === 2;
+    });
+  });
+
   await t.test('a host port leads to the pod on that node', async (t) => {
     const containers = [{ name: 'c', image: 'i', ports: [{ containerPort: 8080, hostPort: 8081 }] }];
     await client.create(resources.pods, object('Pod', 'a', { spec: { nodeName: 'node-1', containers } }));

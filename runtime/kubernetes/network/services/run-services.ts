@@ -9,7 +9,8 @@ import type { TunnelName } from '../../../base/cluster-network.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { stringsAt } from '../../api/objects/read-path.ts';
-import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { Pod, Service } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { RecordEvent } from '../../client/machinery/record-events.ts';
 import { openWorkQueue } from '../../client/machinery/work-queue.ts';
 import { keyOf, resources } from '../../client/object-ref.ts';
 import { normalRange } from '../addresses.ts';
@@ -22,6 +23,7 @@ import type { Viewpoint } from './choose-endpoints.ts';
 import { dnsBackupElements } from './dns-rules.ts';
 import { serveHealthChecks } from './health-checks.ts';
 import { hasHostPorts, hostPortElements } from './host-ports.ts';
+import { conflictOfPod, conflictOfService, managementKeys } from './management-ports.ts';
 import { linkElements, podRangeElements, serviceRangeElements } from './node-elements.ts';
 import { proxyMetrics } from './proxy-metrics.ts';
 import { openServiceTable } from './service-table.ts';
@@ -36,6 +38,7 @@ const rules = 'rules';
 
 export interface ServicesOptions extends NetworkContext {
   readonly tunnel: TunnelName;
+  readonly tell: RecordEvent;
   readonly dnsBackup: BackupServer;
   /** Resolves when `members` is reliable. Until then, the rules of the agent's previous run stay. */
   readonly probed: Promise<void>;
@@ -67,6 +70,11 @@ export function runServices(options: ServicesOptions): void {
     const localPods = pods?.lister.all() ?? [];
     const keys = [...changed];
     changed.clear();
+    tellConflicts(
+      options,
+      all,
+      keys.flatMap((key) => services.service(key) ?? []),
+    );
     for (const table of tables) {
       table.put('(nodes)', podRangeElements(table.family, podRanges));
       table.put('(service ranges)', serviceRangeElements(table.family, serviceNetworks(options)));
@@ -116,6 +124,7 @@ export function runServices(options: ServicesOptions): void {
   options.dnsBackup.listen(() => queue.add(rules));
   pods?.listen(({ old, next }) => {
     if (hasHostPorts((next ?? old) as Pod)) queue.add(rules);
+    if (next && !old) tellConflict(options, next, conflictOfPod(next, options.managementPorts ?? []));
   });
   void (async () => {
     while (!signal.aborted) {
@@ -125,22 +134,44 @@ export function runServices(options: ServicesOptions): void {
   })();
 }
 
-function openTable({ serviceRanges, tunnel }: ServicesOptions, { family, nodeAddress }: NodeRange) {
+/** Each node reports only the conflicts with its own addresses. */
+function tellConflicts(
+  options: ServicesOptions,
+  nodes: readonly ApiObject[],
+  services: readonly Service[],
+): void {
+  const own = nodes.filter((node) => keyOf(node) === options.nodeName);
+  const keys = managementKeys(own, options.managementPorts ?? []);
+  for (const service of services) tellConflict(options, service, conflictOfService(service, keys));
+}
+
+function tellConflict({ tell }: ServicesOptions, about: Pod | Service, message: string | null): void {
+  if (message !== null) void tell(about as ApiObject, { type: 'Warning', reason: 'PortReserved', message });
+}
+
+function openTable(
+  { serviceRanges, tunnel, managementPorts = [] }: ServicesOptions,
+  { family, nodeAddress }: NodeRange,
+) {
   const own = serviceRanges.filter((range) => normalRange(range)?.family === family);
   const [service] = dnsAddressesOf(own);
   // The DNS server listens only on an IPv4 address.
   const dns = service === undefined || family !== 'ip' ? null : { service, listener: dnsListener };
-  return { family, dns, ...openServiceTable({ family, nodeAddress, dns, tunnel }) };
+  return { family, dns, ...openServiceTable({ family, nodeAddress, dns, tunnel, managementPorts }) };
 }
 
 interface View extends Viewpoint {
-  /** A text that changes whenever the zone or the lost machines change. */
+  /** A text that changes whenever the zone, the lost machines or the nodes' addresses change. */
   readonly key: string;
 }
 
-function viewOf({ nodeName, members }: NetworkContext, nodes: readonly ApiObject[]): View {
+function viewOf(
+  { nodeName, members, managementPorts = [] }: NetworkContext,
+  nodes: readonly ApiObject[],
+): View {
   const { isLost, key } = lostMachines(nodes, nodeName, members);
   const own = nodes.find((node) => keyOf(node) === nodeName);
   const zone = own?.metadata.labels?.[zoneLabel] ?? '';
-  return { nodeName, zone, isLost, key: `${zone} ${key}` };
+  const keys = managementKeys(nodes, managementPorts);
+  return { nodeName, zone, isLost, managementKeys: keys, key: `${zone} ${key} ${[...keys].sort()}` };
 }

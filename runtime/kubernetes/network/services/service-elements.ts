@@ -98,7 +98,9 @@ function elementsOfPort(
   const shared = { affinitySeconds, hasEndpoints: anywhere.length > 0 };
   const end = `${protocol.toLowerCase()} . ${port}`;
   const keysOf = (addresses: readonly string[]) =>
-    addressesIn(family, addresses).map((address) => `${address} . ${end}`);
+    addressesIn(family, addresses)
+      .map((address) => `${address} . ${end}`)
+      .filter((key) => !view.managementKeys?.has(key));
   const balanced = loadBalancerAddresses(service);
   const external = keysOf([...(spec.externalIPs ?? []), ...balanced]);
   return [
@@ -191,7 +193,7 @@ function affinityOf({ spec }: Service): number | null {
 }
 
 /** Returns the addresses of load balancers that pass packets on without changing their destination. */
-function loadBalancerAddresses({ status }: Service): readonly string[] {
+export function loadBalancerAddresses({ status }: Service): readonly string[] {
   return (status?.loadBalancer?.ingress ?? [])
     .filter(({ ipMode }) => ipMode !== 'Proxy')
     .map(({ ip }) => ip ?? '');

@@ -20,6 +20,8 @@ export interface ServiceFacts {
   readonly dns: DnsAddresses | null;
   /** The interface that leads to the pods of other nodes. */
   readonly tunnel: string;
+  /** TCP ports of this node that are never forwarded or refused. Default: none. */
+  readonly managementPorts?: readonly number[];
 }
 
 export const table = 'trivet-services';
@@ -130,13 +132,17 @@ function declarations(family: Family): string {
 }
 
 function rules(facts: ServiceFacts): string {
-  const { family, nodeAddress, tunnel } = facts;
+  const { family, nodeAddress, tunnel, managementPorts = [] } = facts;
   const service = `${family} daddr . meta l4proto . th dport`;
   const loopback = family === 'ip' ? '127.0.0.0/8' : '::1';
   const isNodePort = `fib daddr type local ${family} daddr != ${loopback}`;
   const isOutside = `${family} saddr != @pod-ranges`;
   // Matches packets that have ports. `nft` requires this condition for the translation of a port.
   const ported = 'meta l4proto { tcp, udp, sctp }';
+  const spareOwnPorts =
+    managementPorts.length === 0
+      ? ''
+      : `tcp dport { ${managementPorts.join(', ')} } fib daddr type local return`;
   const dns = dnsRules(facts.dns, nodeAddress, tunnel);
   return `table ${family} ${table} {
   chain translate {
@@ -145,6 +151,7 @@ function rules(facts: ServiceFacts): string {
   }
 ${positions().join('\n')}
   chain incoming {
+    ${spareOwnPorts}
 ${dns.translated}
     meta mark set ${family} saddr . ${service} map @clients jump translate
     ${isOutside} ${service} vmap @services-outside
@@ -153,6 +160,7 @@ ${dns.translated}
     ${isNodePort} meta l4proto . th dport vmap @node-services
   }
   chain outgoing {
+    ${spareOwnPorts}
 ${dns.translated}
     meta mark set ${family} saddr . ${service} map @clients jump translate
     ${service} vmap @services
@@ -160,6 +168,7 @@ ${dns.translated}
   }
   chain sources {
     iifname != { "lo", ${podLinkElements}, "${tunnel}" } ${family} saddr @pod-ranges drop
+    ${spareOwnPorts}
     ct state new ${service} @restricted ${service} . ${family} saddr != @allowed-sources drop
   }
   chain translated {
@@ -173,6 +182,7 @@ ${dns.translated}
   }
   chain done {
     ct status dnat goto translated
+    ${spareOwnPorts}
     ${service} @refused goto refuse
     ${isNodePort} meta l4proto . th dport @node-refused goto refuse
     ${family} daddr @service-ranges ${family} daddr != @handed-over fib daddr type != local goto refuse

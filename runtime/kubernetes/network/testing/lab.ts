@@ -103,6 +103,7 @@ export async function startLab(t: Test, options: LabOptions = {}): Promise<Lab> 
       nodeName: name,
       podRanges,
       serviceRanges: [usualRanges.services],
+      managementPorts: [6443, 7443],
       sharesServiceRange: () => isShared,
       api: isReadOnly ? { ...client, patch: () => new Promise(() => {}) } : client,
       blocked: () => blocked?.()?.flatMap((entry) => readDestinations(entry, 7443) ?? []) ?? null,

@@ -12,8 +12,8 @@ function explain(pods: readonly Pod[], images: readonly object[]): Promise<strin
     engine: engine as unknown as CriClient,
     pods: () => pods,
     directories: { pods: directory, logs: directory, kubelet: directory },
-    ask: async ({ path }: { path: string }) => ({
-      bytes: path.includes('/volumes/') ? 2 ** 28 : 0,
+    ask: async (request: object) => ({
+      bytes: JSON.stringify(request).includes('/volumes/') ? 2 ** 28 : 0,
     }),
     volumeReader: { find: async () => null },
     tell: () => {},

@@ -1,0 +1,43 @@
+/**
+ * Keeps Services and host ports off the ports of the API and of the peers (CVE-2020-8554). A machine has no
+ * shell, so nobody could delete an object that has taken them. `service-rules.ts` protects this node's own
+ * addresses. This file protects its connections to the other nodes, and explains conflicts. Pure.
+ */
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { listAt, stringAt } from '../../api/objects/read-path.ts';
+import type { Pod, Service } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { normalAddress } from '../addresses.ts';
+import { hostPortsOf } from './host-ports.ts';
+import { loadBalancerAddresses } from './service-elements.ts';
+
+/** Returns the keys of nftables for these TCP ports at all addresses of the nodes. */
+export function managementKeys(nodes: readonly ApiObject[], ports: readonly number[]): ReadonlySet<string> {
+  const addresses = nodes.flatMap((node) =>
+    listAt(node, 'status', 'addresses').map((one) => stringAt(one, 'address')),
+  );
+  return new Set(addresses.flatMap((address) => ports.flatMap((port) => keyOf(address, port) ?? [])));
+}
+
+/** Returns a sentence if the Service names one of the keys. */
+export function conflictOfService(service: Service, keys: ReadonlySet<string>): string | null {
+  const addresses = [...(service.spec?.externalIPs ?? []), ...loadBalancerAddresses(service)];
+  for (const { port, protocol = 'TCP' } of service.spec?.ports ?? []) {
+    const address = protocol === 'TCP' && addresses.find((one) => keys.has(keyOf(one, port) ?? ''));
+    if (address) return `Port ${port} of ${address} ${ending}`;
+  }
+  return null;
+}
+
+export function conflictOfPod(pod: Pod, ports: readonly number[]): string | null {
+  const found = hostPortsOf(pod).find(
+    ({ hostPort = 0, protocol = 'TCP' }) => protocol === 'TCP' && ports.includes(hostPort),
+  );
+  return found ? `The host port ${found.hostPort} ${ending}` : null;
+}
+
+const ending = 'is not forwarded, because operators and other nodes need it. Choose another port.';
+
+function keyOf(address: string, port: number): string | null {
+  const text = normalAddress(address)?.text;
+  return text === undefined ? null : `${text} . tcp . ${port}`;
+}
