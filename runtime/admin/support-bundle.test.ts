@@ -2,7 +2,8 @@ import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
-import { packBundle, withoutSecretValues } from './support-bundle.ts';
+import type { AdminClient } from './client.ts';
+import { collectParts, packBundle, withoutSecretValues } from './support-bundle.ts';
 
 t.test('withoutSecretValues removes all credentials of machines and people', async (t) => {
   const hex = '0123456789abcdef0123456789abcdef';
@@ -35,4 +36,14 @@ t.test('tar reads a support bundle', async (t) => {
   );
   const read = spawnSync('tar', ['-xzOf', file, 'support-a/agent.log'], { encoding: 'utf8' });
   t.match(read, { status: 0, stdout: 'Grüße\n', stderr: '' });
+});
+
+t.test('collectParts keeps only the hosts of the URLs in the configuration', async (t) => {
+  const urls = ['https://ntfy.test/topic?sig=a"b', 'http://me:word@proxy.test:3128', 'smtp://mail.test'];
+  const parts = await collectParts({ request: async () => ({ text: '', urls }) } as unknown as AdminClient);
+  t.strictSame(JSON.parse(parts.find(({ name }) => name === 'configuration.json')!.text).urls, [
+    'https://ntfy.test/(removed)',
+    'http://proxy.test:3128',
+    'smtp://mail.test',
+  ]);
 });

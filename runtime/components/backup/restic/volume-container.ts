@@ -88,7 +88,8 @@ export async function startVolumeContainer(
 
 export async function removeVolumeContainer(engine: CriClient): Promise<void> {
   const { items } = await engine.listPodSandbox({ filter: { labelSelector: labels } });
-  for (const { id: podSandboxId } of items) {
+  // A user's pod can have the same label, but never this UID.
+  for (const { id: podSandboxId } of items.filter(({ metadata }) => metadata?.uid === name)) {
     await engine.stopPodSandbox({ podSandboxId });
     await engine.removePodSandbox({ podSandboxId });
   }
