@@ -47,6 +47,8 @@ export interface UpReport {
   readonly logs: string;
   /** Options, fields of the recipe, and settings of the image that have no effect. */
   readonly skipped: readonly string[];
+  /** What the nodes take from this computer, and a device must get from its recipe or its site. */
+  readonly borrowed: readonly string[];
 }
 
 const ofEveryImage = 'the image’s kernel modules and machine-wide sysctls (such as vm.max_map_count)';
@@ -99,6 +101,7 @@ export async function upCommand(options: UpOptions): Promise<void> {
     network: cluster.network,
     logs,
     skipped: [...cluster.skipped, ...(apiOnly ? optionsForNodes(options) : [ofEveryImage])],
+    borrowed: cluster.borrowed,
   };
   process.stdout.write(`${options.json ? JSON.stringify(report, null, 2) : formatReport(report)}\n`);
 }
@@ -125,6 +128,7 @@ function formatReport(report: UpReport): string {
     ),
     ...(report.floating === null ? [] : [formatFloating(report.floating)]),
     ...(skipped.length === 0 ? [] : [`Skipped:    ${skipped.join(', ')}`]),
+    `Borrowed:   this computer’s ${report.borrowed.join(', ')}`,
     `Logs:       ${report.logs}`,
     `Status:     ${asOwner} status${choice}`,
     `Power:      ${trivet} machines off node-1${choice}`,

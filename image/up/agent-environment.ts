@@ -1,6 +1,7 @@
 /** The environment variables for the programs of a local node. */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
+import type { ClusterPlan } from './cluster-plan.ts';
 
 const unitFile = path.join(import.meta.dirname, '../units/system/trivet.service');
 const privateRanges = '10.0.0.0/8,172.16.0.0/12,192.168.0.0/16,127.0.0.0/8,localhost,.svc,.cluster.local';
@@ -24,4 +25,14 @@ export function proxyEnvironment(own: NodeJS.ProcessEnv): Record<string, string>
     ...Object.fromEntries(proxies),
     NO_PROXY: [read('NO_PROXY'), privateRanges].filter(Boolean).join(','),
   };
+}
+
+/** Names what the nodes take from this computer. */
+export function listBorrowed(
+  { isApiOnly, isOffline }: Pick<ClusterPlan, 'isApiOnly' | 'isOffline'>,
+  own: NodeJS.ProcessEnv,
+): readonly string[] {
+  if (isApiOnly) return ['files', 'network', 'authorities'];
+  const proxy = Object.keys(proxyEnvironment(own)).length > 0 ? ['proxy'] : [];
+  return ['kernel', 'devices', 'clock', ...(isOffline ? [] : ['name server', ...proxy])];
 }

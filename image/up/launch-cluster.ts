@@ -9,6 +9,7 @@ import path from 'node:path';
 import { messageOf } from '../../runtime/base/message-of.ts';
 import { isRunning } from '../../runtime/base/process-identity.ts';
 import { BuildError } from '../build-error.ts';
+import { listBorrowed } from './agent-environment.ts';
 import { checkMachine } from './check-machine.ts';
 import { pathsOf } from './cluster-plan.ts';
 import { readRecord, writeRecord } from './cluster-record.ts';
@@ -27,6 +28,7 @@ export interface LaunchOptions extends ClusterOptions {
 export interface LaunchedCluster extends ReadyCluster {
   /** The fields of the recipe that have no effect. */
   readonly skipped: readonly string[];
+  readonly borrowed: readonly string[];
 }
 
 /** Resolves when pods can run. After a failure, only the logs remain. */
@@ -55,7 +57,7 @@ export async function launchCluster({
     supervisor.unref();
     await using _lock = await lockClusters();
     addCluster(kubeconfig, readFileSync(paths.kubeconfig, 'utf8'));
-    return { ...answer.ready, skipped };
+    return { ...answer.ready, skipped, borrowed: listBorrowed(plan, process.env) };
   } catch (cause) {
     if (!existsSync(directory))
       throw new BuildError('local-cluster', 'The cluster was removed while it started.');

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { BuildError } from '../build-error.ts';
+import { listBorrowed } from './agent-environment.ts';
 import { pathsOf } from './cluster-plan.ts';
 import { controlAt } from './control-socket.ts';
 import type { LaunchedCluster, LaunchOptions } from './launch-cluster.ts';
@@ -51,7 +52,7 @@ export async function updateCluster({
     onStep('Restarting the nodes. They keep their data.');
     const problems = await ask('apply', { system: pathsOf(next).system, settings, limitSeconds });
     for (const problem of problems) onStep(`Not applied yet: ${problem}`);
-    return { ...ready, skipped: prepared.skipped };
+    return { ...ready, skipped: prepared.skipped, borrowed: listBorrowed(plan, process.env) };
   } finally {
     rmSync(next, { recursive: true, force: true });
   }

@@ -1,7 +1,6 @@
 # The recipe of the tests' local clusters.
+extends: ../../../recipes/cloud-x86_64.yaml
 name: busybox
-architecture: x86_64
-target: cloud
 images:
   - name: busybox
     debian: [busybox-static]
