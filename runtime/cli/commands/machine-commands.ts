@@ -123,7 +123,7 @@ export const machineCommands: readonly Command[] = [
       ...nodeOptions,
     ],
     examples: [
-      'trivet update install trivet-usb-x86_64-0.3.0.update --server 192.0.2.11',
+      'trivet update install trivet-usb-x86_64-0.4.0.update --server 192.0.2.11',
       'trivet update now --server 192.0.2.11',
     ],
     place: 'node',
