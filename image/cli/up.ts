@@ -47,7 +47,7 @@ export interface UpReport {
   readonly logs: string;
   /** Options, fields of the recipe, and settings of the image that have no effect. */
   readonly skipped: readonly string[];
-  /** What the nodes take from this computer, and a device must get from its recipe or its site. */
+  /** The parts of this computer that the nodes use. */
   readonly borrowed: readonly string[];
 }
 

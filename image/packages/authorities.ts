@@ -1,4 +1,6 @@
-/** Does the work of the installation script of ca-certificates, which joins the package's files to a bundle. */
+/**
+ * Does the work of the installation script of ca-certificates, which joins the package's files to a bundle.
+ */
 
 export const authorityFiles = {
   sources: 'usr/share/ca-certificates/mozilla',

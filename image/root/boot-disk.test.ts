@@ -1,4 +1,6 @@
-/** Runs the initrd's search for the boot disk in this machine's shell, with files in place of sysfs and disks. */
+/**
+ * Runs the initrd's search for the boot disk in this machine's shell, with files in place of sysfs and disks.
+ */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';

@@ -7,7 +7,9 @@ import { authorityFiles, joinAuthorities } from '../packages/authorities.ts';
 import { placeLink, placeText } from './place.ts';
 
 const { bundle } = authorityFiles;
-/** Node has the public authorities built in. So the agent reads only this file, which saves time and memory. */
+/**
+ * Node has the public authorities built in. So the agent reads only this file, which saves time and memory.
+ */
 export const recipeAuthorities = 'usr/local/share/ca-certificates/recipe.crt';
 const agentDropIn = 'usr/lib/systemd/system/trivet.service.d/certificates.conf';
 

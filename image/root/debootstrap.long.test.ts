@@ -30,7 +30,8 @@ t.test(
       run(process.execPath, 'image/main.ts', 'build', 'recipes/cloud-x86_64.yaml', '--out', out, '--json'),
     );
     const records: FileRecord[] = JSON.parse(readFileSync(path.join(out, files.files), 'utf8'));
-    // The builder makes initrd and module index itself. The kernel's name can also be unknown without security updates.
+    // The builder makes initrd and module index itself. The kernel's name can also be unknown without
+    // security updates.
     const names = (await readLock(path.join(out, files.lock))).base
       .map(({ name }) => name)
       .filter((name) => !/^linux-|initramfs|dracut/.test(name));

@@ -1,4 +1,4 @@
-/** What users do first with a site: enable the addons, serve a page with HTTPS, and restore a claim. */
+/** The first steps with a site: enable the addons, serve a page with HTTPS, and restore a claim. */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';

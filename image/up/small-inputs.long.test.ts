@@ -1,4 +1,6 @@
-/** Small inputs that could expand to gigabytes, sent to an agent whose cgroup has a memory limit of 400 MB. */
+/**
+ * Small inputs that could expand to gigabytes, sent to an agent whose cgroup has a memory limit of 400 MB.
+ */
 import { readFileSync } from 'node:fs';
 import t from 'tap';
 import { parse } from 'yaml';
@@ -14,7 +16,10 @@ t.setTimeout(timeout);
 const times = <Item>(length: number, make: (index: number) => Item): Item[] =>
   Array.from({ length }, (_, index) => make(index));
 const agent = `$(dirname $(grep -l 'trivet[.]cjs' /proc/[0-9]*/cmdline))`;
-/** The cgroup counts only memory that the agent gets later. So the test also checks the peak of all its memory. */
+/**
+ * The cgroup counts only memory that the agent gets later. So the test also checks the peak of all its
+ * memory.
+ */
 const limitAgent = `top=/sys/fs/cgroup file=memory.max
 [ -e $top/cgroup.procs ] || top=$top/memory file=memory.limit_in_bytes
 mkdir $top/agent; echo 400000000 >$top/agent/$file; basename ${agent} | tee $top/agent/cgroup.procs`;

@@ -49,7 +49,9 @@ function flash(name: string): string {
 
 type Attached = readonly [file: string, device: string];
 
-/** The lab's own disk comes first. It is one more disk with the same image, unless no device has a boot index. */
+/**
+ * The lab's own disk comes first. It is one more disk with the same image, unless no device has a boot index.
+ */
 async function bootBeside(
   t: Test,
   disks: readonly Attached[],

@@ -45,7 +45,9 @@ export function pairIn(secret: ApiObject | null): KeyPair {
   return { chain: read('tls.crt'), key: read('tls.key') };
 }
 
-/** Use this for every chain that is passed on, because a user's file may have the key beside the certificates. */
+/**
+ * Use this for every chain that is passed on, because a user's file may have the key beside the certificates.
+ */
 export function onlyCertificates(chain: string): string {
   return splitBundle(chain)
     .map((certificate) => `${certificate.trim()}\n`)

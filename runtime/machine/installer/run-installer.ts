@@ -102,7 +102,9 @@ function refuse({ tell }: InstallerHost, reason: string): false {
   return false;
 }
 
-/** The firmware finds the boot partition by its GUID, and must not take a stick with the same image for it. */
+/**
+ * The firmware finds the boot partition by its GUID, and must not take a stick with the same image for it.
+ */
 function withOwnGuids({ partitions }: InstallerManifest['table']): InstallerManifest['table'] {
   return {
     diskGuid: crypto.randomUUID(),

@@ -1,6 +1,8 @@
 /** Limits the JSON that a small input may expand to, by copies in a patch or by aliases in YAML. Pure. */
 
-/** As many bytes as a request's body may have. (k8s.io/apiserver/pkg/server/config.go, JSONPatchMaxCopyBytes) */
+/**
+ * As many bytes as a request's body may have. (k8s.io/apiserver/pkg/server/config.go, JSONPatchMaxCopyBytes)
+ */
 export const maxExpandedBytes = 3 * 2 ** 20;
 /** An empty list or object is short as text, but not in memory. */
 const containerBytes = 16;

@@ -23,7 +23,9 @@ export function missingRules(
 ): readonly PolicyRule[] {
   const missing: PolicyRule[] = [];
   let comparisons = 0;
-  /** Chooses a value for each field in turn. `rules` are the indexes of the owned rules that allow all so far. */
+  /**
+   * Chooses a value for each field in turn. `rules` are the indexes of the owned rules that allow all so far.
+   */
   const search = (part: PolicyRule, [field, ...rest]: readonly Field[], rules: readonly number[]): void => {
     if (field === undefined) {
       if (rules.length === 0) missing.push(part);

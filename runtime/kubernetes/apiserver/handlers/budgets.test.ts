@@ -1,4 +1,6 @@
-/** Small requests that could expand. `image/up/small-inputs.long.test.ts` measures an agent's memory for them. */
+/**
+ * Small requests that could expand. `image/up/small-inputs.long.test.ts` measures an agent's memory for them.
+ */
 import t from 'tap';
 import { missingRules } from '../authorization/covers.ts';
 import { applyJsonPatch } from '../patch/json-patch.ts';

@@ -6,7 +6,10 @@ import { bytesOf } from '../container/resources.ts';
 export interface PodDiskUse {
   /** The size of each container's writable layer and logs together, by the container's name. */
   readonly containers: ReadonlyMap<string, number>;
-  /** The size of each `emptyDir` volume that is on the disk, by the volume's name. '' has the pod's other files. */
+  /**
+   * The size of each `emptyDir` volume that is on the disk, by the volume's name. '' has the pod's other
+   * files.
+   */
   readonly volumes: ReadonlyMap<string, number>;
 }
 
