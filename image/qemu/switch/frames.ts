@@ -9,7 +9,7 @@ export const minFrameBytes = 14;
 /** QEMU's own limit (NET_BUFSIZE): 64 KiB for segmentation offload, and room for headers. */
 export const maxFrameBytes = 4096 + 65_536;
 
-const lengthBytes = 4;
+export const lengthBytes = 4;
 
 /** The stream contains something that cannot be a frame, so the start of the next frame is unknown. */
 export class FrameError extends Error {

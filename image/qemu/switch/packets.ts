@@ -60,11 +60,12 @@ export function encodeUdp(
   own: Host,
   to: Host,
   ports: { readonly from: number; readonly to: number },
+  payload = Buffer.alloc(0),
 ): Buffer {
-  const datagram = Buffer.alloc(8);
+  const datagram = Buffer.concat([Buffer.alloc(8), payload]);
   datagram.writeUInt16BE(ports.from, 0);
   datagram.writeUInt16BE(ports.to, 2);
-  datagram.writeUInt16BE(8, 4);
+  datagram.writeUInt16BE(datagram.length, 4);
   return encodeIpv4(own, to, protocols.udp, datagram);
 }
 

@@ -7,7 +7,7 @@
 import { rmSync } from 'node:fs';
 import net from 'node:net';
 import path from 'node:path';
-import { addressesOf, type FrameError, FrameReader, isGroupAddress } from './frames.ts';
+import { addressesOf, type FrameError, FrameReader, isGroupAddress, lengthBytes } from './frames.ts';
 import { leaseIn } from './leases.ts';
 
 /** A frame is lost if it would make the queue of its port longer than this. */
@@ -211,7 +211,7 @@ export class VirtualSwitch {
     }
     const { destination, source } = addressesOf(frame);
     if (!isGroupAddress(source)) this.#learned.set(source, from);
-    const lease = leaseIn(frame);
+    const lease = leaseIn(frame.subarray(lengthBytes));
     const client = lease && this.#learned.get(lease.card);
     if (client) this.#leases.set(client.name, lease.address);
     const known = isGroupAddress(destination) ? undefined : this.#learned.get(destination);
