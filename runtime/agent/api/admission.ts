@@ -9,6 +9,7 @@ import { type ApiObject, decodeFromStore } from '../../kubernetes/api/objects/ob
 import type { Registry } from '../../kubernetes/api/schemas/registry.ts';
 import { openAdmission } from '../../kubernetes/apiserver/admission/open-admission.ts';
 import type { Plugin } from '../../kubernetes/apiserver/admission/plugin.ts';
+import { paramAccess } from '../../kubernetes/apiserver/admission/policies/param-access.ts';
 import type { FindParams } from '../../kubernetes/apiserver/admission/policies/params.ts';
 import type { QuotaStore } from '../../kubernetes/apiserver/admission/resource-quota.ts';
 import type { Authorizer } from '../../kubernetes/apiserver/authorization/authorizer.ts';
@@ -52,7 +53,7 @@ export function openApiAdmission(options: ApiAdmissionOptions): {
     authorizer,
     evictAfterSeconds,
     hasLoadBalancer: options.hasLoadBalancer,
-    more,
+    more: [...more, paramAccess({ reads, kinds, authorizer })],
     quotas: quotaStore(kinds),
     findParams: findParams(kinds),
     shapeOf: (resource, { apiVersion, kind }) => {

@@ -1,5 +1,5 @@
 /**
- * Reads the organizations from a certificate request. Supports only the parts of DER that certificate
+ * Reads the subject of a certificate request. Supports only the parts of DER that certificate
  * requests need. (RFC 2986, X.690) Pure.
  */
 
@@ -9,11 +9,20 @@ interface Element {
 }
 
 const organization = Buffer.from([0x55, 0x04, 0x0a]);
+const commonName = Buffer.from([0x55, 0x04, 0x03]);
 const [objectIdentifier, set, sequence] = [0x06, 0x31, 0x30];
 const bmpString = 0x1e;
 
 /** Returns null if the bytes are not a certificate request. */
 export function organizationsOf(request: Uint8Array): readonly string[] | null {
+  return valuesOf(request, organization);
+}
+
+export function commonNamesOf(request: Uint8Array): readonly string[] | null {
+  return valuesOf(request, commonName);
+}
+
+function valuesOf(request: Uint8Array, attribute: Buffer): readonly string[] | null {
   const [outer] = readElements(request) ?? [];
   const [info] = outer?.tag === sequence ? (readElements(outer.content) ?? []) : [];
   const [, subject] = info?.tag === sequence ? (readElements(info.content) ?? []) : [];
@@ -24,7 +33,7 @@ export function organizationsOf(request: Uint8Array): readonly string[] | null {
   for (const pair of sets.flatMap(({ content }) => readElements(content) ?? [])) {
     const [type, value] = readElements(pair.content) ?? [];
     if (type?.tag !== objectIdentifier || value === undefined) return null;
-    if (organization.equals(type.content)) found.push(textOf(value));
+    if (attribute.equals(type.content)) found.push(textOf(value));
   }
   return found;
 }

@@ -9,6 +9,8 @@ import { isSameJson, type JsonValue } from '../../api/schemas/protobuf/json-valu
 import { conflict, notFound } from '../../api/status.ts';
 import { groups } from '../../api/user.ts';
 import { podReferences } from '../authorization/pod-references.ts';
+import { readPem } from '../kinds/certificates/pem.ts';
+import { commonNamesOf } from './certificate-subject.ts';
 import { forbiddenLabels } from './node-labels.ts';
 import { type Asked, type Plugin, refuse } from './plugin.ts';
 import type { Reads } from './reads.ts';
@@ -39,6 +41,7 @@ const rules: Readonly<Record<string, Rule>> = {
   nodes: checkNode,
   persistentvolumeclaims: checkClaim,
   serviceaccounts: checkToken,
+  'certificatesigningrequests.certificates.k8s.io': checkCertificateRequest,
   'leases.coordination.k8s.io': checkLease,
   'csinodes.storage.k8s.io': (asked, node) =>
     nameOf(asked) === node ? null : 'can only access CSINode with the same name as the requesting node',
@@ -65,6 +68,13 @@ async function checkPod(asked: Asked, node: string, reads: Reads): Promise<strin
       if (nodeOf(old) !== node) {
         return `node ${q} can only update pod status for pods with spec.nodeName set to itself`;
       }
+      if (
+        !isSame(
+          listAt(old, 'status', 'resourceClaimStatuses'),
+          listAt(object, 'status', 'resourceClaimStatuses'),
+        )
+      )
+        return `node ${q} cannot update resource claim statuses`;
       return isSame(old?.metadata.labels, object?.metadata.labels)
         ? null
         : `node ${q} cannot update labels through pod status`;
@@ -176,8 +186,6 @@ const volumeState: ReadonlySet<string> = new Set([
   'conditions',
   'allocatedResources',
   'allocatedResourceStatuses',
-  'currentVolumeAttributesClassName',
-  'modifyVolumeStatus',
 ]);
 
 async function checkToken(asked: Asked, node: string, reads: Reads): Promise<string | null> {
@@ -194,6 +202,15 @@ async function checkToken(asked: Asked, node: string, reads: Reads): Promise<str
     throw conflict({ group: '', resource: 'pods' }, name, why);
   }
   return nodeOf(pod) === node ? null : 'node requested token bound to a pod scheduled on a different node';
+}
+
+const signersOfNodes = ['kubernetes.io/kube-apiserver-client-kubelet', 'kubernetes.io/kubelet-serving'];
+
+function checkCertificateRequest({ operation, object, user }: Asked): string | null {
+  if (operation !== 'CREATE' || !signersOfNodes.includes(stringAt(object, 'spec', 'signerName'))) return null;
+  const [block] = readPem(stringAt(object, 'spec', 'request'));
+  const isOwn = block !== undefined && isSame(commonNamesOf(block.bytes), [user.name]);
+  return isOwn ? null : `can only create a node CSR with CN=${user.name}`;
 }
 
 function checkLease(asked: Asked, node: string): string | null {

@@ -9,6 +9,7 @@ import { planList } from '../storage/list-plan.ts';
 import type { StoredObject } from '../storage/object-store.ts';
 import { answerList, answerObject, type Pieces } from './answer.ts';
 import { type ApiRequest, answerOptionsOf, belowOf, formOf, type Service } from './api-request.ts';
+import { checkBody } from './check-body.ts';
 import { createObject } from './create.ts';
 import { deleteObject } from './delete.ts';
 import { readDeleteOptions } from './delete-options.ts';
@@ -117,6 +118,7 @@ async function update(service: Service, kind: ServedKind, request: Served): Prom
   const form = formOf(request, kind);
   const options = readWriteOptions(request.query, request.userAgent, 'UpdateOptions', null);
   const object = readObject(service, kind, request);
+  checkBody(kind, object, request.info);
   const change = (): JsonObject => object as JsonObject;
   const wanted = { ...callerOf(request), ...options, ...targetOf(request), change };
   try {
@@ -128,7 +130,9 @@ async function update(service: Service, kind: ServedKind, request: Served): Prom
     if (!creates || !(error instanceof ApiError) || error.reason !== 'NotFound') throw error;
     await request.authorizeCreate();
     const named = { ...wanted, nameInPath: wanted.name };
-    const stored = await createObject(kind, namespace, object, named, service.dependencies);
+    // Only the name in the path was authorized, so `generateName` must not choose another.
+    const created = { ...object, metadata: { ...object.metadata, name: wanted.name } };
+    const stored = await createObject(kind, namespace, created, named, service.dependencies);
     return answered(service, kind, request, form, stored, 201);
   }
 }

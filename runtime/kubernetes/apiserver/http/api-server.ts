@@ -154,7 +154,7 @@ function infoOf({ method, path, query }: HttpRequest): RequestInfo | null {
 }
 
 function undecodable(): HttpAnswer {
-  return textAnswer(400, 'the path cannot be decoded\n');
+  return textAnswer(400, 'the path cannot be decoded, or has an empty segment\n');
 }
 
 function failed({ registry, onFault }: ApiServerOptions, request: HttpRequest, error: unknown): HttpAnswer {

@@ -68,7 +68,7 @@ const namespaceSubresources = new Set(['status', 'finalize']);
 /**
  * Parses a request.
  * @param path without the query, percent-encoded as it was received
- * @returns null if the path cannot be decoded
+ * @returns null if the path cannot be decoded, or has an empty segment outside of a proxy's own part
  */
 export function readRequest(method: string, path: string, query: URLSearchParams): RequestInfo | null {
   const parts = decodeParts(path);
@@ -83,6 +83,7 @@ export function readRequest(method: string, path: string, query: URLSearchParams
   const [head = '', ...tail] = rest;
   const isOldWatch = head === 'watch' && tail.length > 0;
   const ref = readResourceRef(isOldWatch ? tail : rest);
+  if (path.includes('//') && !(ref.subresource === 'proxy' && /^(\/[^/]+)+\/proxy\//.test(path))) return null;
   const forced = isOldWatch ? 'watch' : null;
   return {
     kind: 'resource',
@@ -132,8 +133,8 @@ function readResourceRef(parts: readonly string[]): ResourceRef {
 function refine(ref: ResourceRef, verb: Verb, query: URLSearchParams): ResourceRef & { verb: Verb } {
   if (ref.name !== '') return { ...ref, verb };
   if (verb === 'delete') return { ...ref, verb: 'deletecollection' };
-  if (verb !== 'get' && verb !== 'watch') return { ...ref, verb };
-  const watches = verb === 'watch' || readFlag(query, 'watch');
+  if (verb !== 'get') return { ...ref, verb };
+  const watches = readFlag(query, 'watch');
   const name = nameOfSelector(query.get('fieldSelector') ?? '');
   return { ...ref, verb: watches ? 'watch' : 'list', name };
 }
