@@ -18,6 +18,8 @@ export interface UpstreamOptions {
   readonly directory: string;
   /** The servers accept this client's certificate. */
   readonly client: ApiTarget;
+  /** Further options of kube-apiserver. */
+  readonly options?: readonly string[];
   readonly say: (line: string) => void;
 }
 
@@ -59,13 +61,14 @@ function writeSharedFiles({ directory, client }: UpstreamOptions): readonly stri
 }
 
 function startServer(
-  { program, directory, say }: UpstreamOptions,
+  { program, directory, options = [], say }: UpstreamOptions,
   { endpoint }: Member,
   port: number,
   shared: readonly string[],
 ): ChildProcess {
   const words = [
     ...shared,
+    ...options,
     `--etcd-servers=http://${endpoint}`,
     `--cert-dir=${path.join(directory, `api-${port}`)}`,
     `--secure-port=${port}`,
