@@ -2,10 +2,15 @@
  * The running machines of `trivet boot`. Keeps their description for other commands current, and leads the
  * published ports to a machine that answers.
  */
+import { statSync } from 'node:fs';
 import path from 'node:path';
 import { messageOf } from '../../runtime/base/message-of.ts';
 import { listRunning } from '../../runtime/cli/clusters/running-clusters.ts';
-import { operatorDirectory, readOperatorKey } from '../../runtime/cluster/operator/operator-key.ts';
+import {
+  type OperatorKey,
+  operatorDirectory,
+  readOperatorKey,
+} from '../../runtime/cluster/operator/operator-key.ts';
 import { ClusterWatch, type MachineView } from '../qemu/lab/cluster-watch.ts';
 import { chooseEntrance } from '../qemu/lab/entrance.ts';
 import type { Forward, Gateway } from '../qemu/lab/gateway.ts';
@@ -14,7 +19,7 @@ import type { Machine } from '../qemu/machine/machine.ts';
 import { Announcement } from '../up/announcement.ts';
 import { type PowerRequests, serveControl } from '../up/control-socket.ts';
 import { lockClusters } from '../up/remove-cluster.ts';
-import { findKubeconfig, forgetContext, sudoUser } from '../up/user-kubeconfig.ts';
+import { findKubeconfig, forgetContext, sudoUser, type User } from '../up/user-kubeconfig.ts';
 import type { OpenPorts } from './boot-ports.ts';
 
 export interface SiteParts {
@@ -53,7 +58,10 @@ export class BootSite implements AsyncDisposable {
     try {
       await using _lock = await lockClusters();
       const name = freeName(clusterName);
-      this.#announcement = this.#closing.use(new Announcement(name, readKey(), sudoUser()));
+      const key = readKey();
+      this.#announcement = this.#closing.use(
+        new Announcement(name, key?.privateKey ?? null, recipientOf(key)),
+      );
       this.#closing.defer(() => forgetContext(findKubeconfig(undefined), name));
       this.refresh();
     } catch (error) {
@@ -134,10 +142,20 @@ function freeName(clusterName: string): string {
 }
 
 /** The power switches work without a key. `BootAccess` tells the user that the key is missing. */
-function readKey(): string | null {
+function readKey(): OperatorKey | null {
   try {
-    return readOperatorKey(operatorDirectory()).privateKey;
+    return readOperatorKey(operatorDirectory());
   } catch {
     return null;
   }
+}
+
+/** The key opens real sites too, so the user who ran sudo gets a copy only of that user's own key. */
+function recipientOf(key: OperatorKey | null): User | null {
+  const user = sudoUser();
+  if (user === null || key === null || statSync(key.file).uid === user.uid) return user;
+  process.stderr.write(
+    `warning: ${key.file} is another user's key: use sudo for commands to these machines.\n`,
+  );
+  return null;
 }
