@@ -59,7 +59,7 @@ export async function findSiteServer(
   const addresses = new Set([...typed.slice(0, 1), ...members, ...typed]);
   const found = await askServers(
     [...addresses].flatMap((address) => parseEndpoint(address, defaultPeerPort) ?? []),
-    { ...operator, cluster: name },
+    { ...operator, cluster: name, isRemembered: true },
     `No machine of ${name} answers. If its addresses have changed, add --server ADDRESS once.`,
   );
   requireClearMachine(

@@ -9,6 +9,8 @@ import { authorityFingerprint, type Claims, followAuthority } from './validate-s
 export interface Meeting {
   /** The server's address as the user typed it. */
   readonly server: string;
+  /** The address comes from the cluster's record instead, and is not reserved for the cluster. */
+  readonly isRemembered?: boolean | undefined;
   /** The name that the user gives the cluster; null if the user gives none. */
   readonly cluster: string | null;
   readonly leaf: X509Certificate;
@@ -36,7 +38,7 @@ export function recognize(
       const reason = `it belongs to the cluster that is known here as ${each.name} (${each.file}), not ${cluster}`;
       return { kind: 'refused', reason };
     }
-    const isNew = !each.servers.includes(server);
+    const isNew = !meeting.isRemembered && !each.servers.includes(server);
     const { file: _, ...before } = each;
     const servers = isNew ? [...each.servers, server] : each.servers;
     const next = { ...before, ca, servers };

@@ -38,6 +38,8 @@ const answerMilliseconds = 60_000;
 
 export interface SessionOptions {
   readonly server: Endpoint;
+  /** The address comes from the cluster's record, and nobody has typed it. */
+  readonly isRemembered?: boolean;
   /** The name that the user gives the cluster; null to use the cluster's own name. */
   readonly cluster: string | null;
   /** The fingerprint that the node's key must have, as 64 hexadecimal digits; null for any. */
@@ -188,7 +190,7 @@ function decide(
   where: string,
   leaf: NonNullable<Parameters<typeof validateServer>[0]>,
   hello: OperatorHello,
-  { cluster, fingerprint, directory, say }: SessionOptions,
+  { cluster, fingerprint, directory, say, isRemembered }: SessionOptions,
 ): Answerer {
   const answerer = { name: hello.name, fingerprint: fingerprintOf(leaf.publicKey) };
   const refuse = (reason: string): never => {
@@ -210,6 +212,7 @@ function decide(
   if (hello.clusterId === null) return refuse('it shows a CA, but not the ID of its cluster.');
   const meeting = {
     server: where,
+    isRemembered,
     cluster,
     leaf,
     ca: verdict.ca,

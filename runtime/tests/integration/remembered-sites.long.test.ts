@@ -27,6 +27,11 @@ t.test('a site is remembered with all its addresses', async (t) => {
   t.match(await run('recover --cluster test'), { code: 2, err: /add --node with one of / });
   const { name } = (await last.status()).self;
   t.match((await run(`status --node ${name}`)).out, `this node: ${name} `);
+  t.strictSame(
+    new KnownClusters(keys).find('test')?.servers,
+    [first.address],
+    'only the typed address is reserved, so another site may use the others',
+  );
 
   await Promise.all(nodes.slice(1).map((node) => node.stop('SIGKILL')));
   const blank = (await makeNodes(t, { size: 3, more }))[0]!;
