@@ -140,6 +140,7 @@ const cases: readonly (readonly [what: string, readonly Disk[], Firmware, RegExp
   ],
   ['boots after a loader from the network', [nvme], { path: `${pci('061f')} 030b0400` }, /^nvme0n1/],
   ['boots with a damaged entry', [nvme], { path: '01010000' }, /^nvme0n1/],
+  ['boots with a truncated node for the PCI root', [nvme], { path: '02010400' }, /^nvme0n1/],
   ['prefers the used disk to a new copy', [nvme, { ...stick, hasData }], { path: shortPath }, /^sdc/],
   [
     'refuses to guess between two used disks',
