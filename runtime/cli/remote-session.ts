@@ -85,7 +85,9 @@ async function findMember(session: SessionOptions, node: string): Promise<Sessio
       `--node ${node}: there is no such member. Use one of: ${nodes.map(({ name }) => name).join(', ') || answerer.name}.`,
     );
   if (seen === null) throw new CommandError(`The address of ${node} is not known: name it with --server.`);
-  const host = nodeAddresses(seen.host, member.hosts ?? [])[0] ?? seen.host;
+  // The server's own host is known to be reachable. A member on loopback may listen nowhere else.
+  const others = seen.host === session.server.host ? [] : (member.hosts ?? []);
+  const host = nodeAddresses(seen.host, others)[0] ?? seen.host;
   // The fingerprint was that of the first server. The cluster's CA vouches for the member.
   return { ...session, node, server: { ...seen, host }, cluster: answerer.cluster, fingerprint: null };
 }

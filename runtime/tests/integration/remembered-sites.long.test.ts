@@ -12,7 +12,7 @@ t.test('a site is remembered with all its addresses', async (t) => {
   const { home, publicKey, keys } = makePerson(t, 'home');
   const more = { operators: [{ name: 'ada', key: publicKey }] };
   const nodes = await makeNodes(t, { size: 3, more });
-  const [first, , last] = [nodes[0]!, nodes[1]!, nodes[2]!];
+  const first = nodes[0]!;
   const run = (line: string) => trivet(home, ...line.split(' '));
   for (const node of nodes) node.start();
   await until('the cluster has formed', async () => (await first.status()).highAvailability, 120);
@@ -25,8 +25,10 @@ t.test('a site is remembered with all its addresses', async (t) => {
   t.match(await run('kv get soup'), { code: 0, out: 'tomato', err: /using the site test/ });
   t.has(await run('kv put soup lentil --cluster test'), { code: 0, err: '' });
   t.match(await run('recover --cluster test'), { code: 2, err: /add --node with one of / });
-  const { name } = (await last.status()).self;
-  t.match((await run(`status --node ${name}`)).out, `this node: ${name} `);
+  for (const node of nodes.slice(1)) {
+    const { name } = (await node.status()).self;
+    t.match((await run(`status --node ${name}`)).out, `this node: ${name} `);
+  }
   t.strictSame(
     new KnownClusters(keys).find('test')?.servers,
     [first.address],
