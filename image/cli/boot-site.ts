@@ -19,7 +19,7 @@ import type { Machine } from '../qemu/machine/machine.ts';
 import { Announcement } from '../up/announcement.ts';
 import { type PowerRequests, serveControl } from '../up/control-socket.ts';
 import { lockClusters } from '../up/remove-cluster.ts';
-import { findKubeconfig, forgetContext, sudoUser, type User } from '../up/user-kubeconfig.ts';
+import { findKubeconfig, forgetContext, sudoUser, type User, useOwnState } from '../up/user-kubeconfig.ts';
 import type { OpenPorts } from './boot-ports.ts';
 
 export interface SiteParts {
@@ -56,6 +56,7 @@ export class BootSite implements AsyncDisposable {
   async announce(clusterName: string): Promise<void> {
     this.#closing.use(await serveControl(this.#controlDirectory, this.#requests()));
     try {
+      useOwnState();
       await using _lock = await lockClusters();
       const name = freeName(clusterName);
       const key = readKey();

@@ -30,6 +30,11 @@ export function useOwnHome(): void {
   if (sudoUser() !== null) process.env.HOME = os.userInfo().homedir;
 }
 
+/** Like `useOwnHome`, but only for the records of running clusters. The user's key is still found. */
+export function useOwnState(): void {
+  if (sudoUser() !== null) process.env.XDG_STATE_HOME ||= path.join(os.userInfo().homedir, '.local/state');
+}
+
 /** @param chosen the value of `--kubeconfig` */
 export function findKubeconfig(chosen: string | undefined): UserKubeconfig {
   const owner = sudoUser();
