@@ -281,7 +281,11 @@ t.test('an ambiguous path is refused and not forwarded', async (t) => {
   await available('True');
   for (const more of ['/one%2Fstatus', '/one/../two', '/one/%2e%2e/two', '//one', '/a%5Cb']) {
     const answer = await ask('GET', `${below}${more}`);
-    t.match(answer, { code: 400, text: /a slash within a segment/ }, more);
+    t.match(
+      answer,
+      { code: 400, text: more === '//one' ? /empty segment/ : /a slash within a segment/ },
+      more,
+    );
   }
   t.notOk(extension.asked.some(({ url }) => url.startsWith(below)));
   t.equal((await ask('GET', `${below}/one`)).code, 200);
