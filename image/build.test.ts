@@ -19,9 +19,12 @@ import t from 'tap';
 import { isLongRun } from '../runtime/testing/long-run.ts';
 import { openCache } from './cache/cache.ts';
 import { checkout } from './checkout.ts';
+import { fitsSlot } from './disk/partitions.ts';
 import type { BuildReport } from './report.ts';
 import type { FileRecord } from './sbom/provenance.ts';
 
+/** The slots of machines with a released cloud-x86_64 never grow. */
+const releasedSlotBytes = 192 * 2 ** 20;
 const cache = openCache().directory;
 /** The second build runs as this unprivileged user if the test runs as root. */
 const otherUser = 65534;
@@ -179,7 +182,8 @@ t.test(
       );
     }
     if (isLongRun) t.ok(first.sha256.iso, 'the installer is among the equal files');
-    else t.ok(first.sizesBytes.zst < 135e6, 'the download stays below 135 MB');
+    else t.ok(fitsSlot(releasedSlotBytes, first.sizesBytes.root), 'the update fits released machines');
+    t.comment(`The download has ${first.sizesBytes.zst} bytes.`);
     const records = JSON.parse(readFileSync(firstFile(first.files.files), 'utf8')) as FileRecord[];
     t.match(
       records.find((record) => record.path === '/usr/lib/systemd/systemd')?.origin,
