@@ -102,7 +102,7 @@ export async function buildImage(options: BuildOptions): Promise<BuildReport> {
     () => provideInputs({ plan, cache, lockFile, offline, warn: say }),
     (value) => `${devicePackages(value.lock).length} packages, ${value.fetched} fetched`,
   );
-  for (const warning of await warnAboutPackages(cache, plan, inputs.lock)) progress.warn(warning);
+  for (const warning of await warnAboutPackages(cache, parsed.recipe, inputs.lock)) progress.warn(warning);
   if (exportDirectory !== undefined)
     await progress.stage(
       'export',

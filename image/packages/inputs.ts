@@ -107,9 +107,6 @@ async function resolveAll(options: InputOptions): Promise<InputLock> {
     plan.extraPackages.length === 0
       ? base
       : await resolvePackages(target, cache, [...plan.basePackages, ...plan.extraPackages]);
-  const bare = (await resolvePackages(target, cache, barePackages)).filter(({ name }) =>
-    barePackages.includes(name),
-  );
   const images: ImagePackages[] = [];
   for (const { name, debian } of plan.images)
     if (debian !== undefined)
@@ -118,7 +115,7 @@ async function resolveAll(options: InputOptions): Promise<InputLock> {
   return {
     format: 1,
     image: { name: plan.name, version: plan.version, architecture: plan.architecture.name },
-    base: [...base, ...packagesBeyond(bare, base)],
+    base: [...base, ...(await resolveBare(base, options))],
     extra: [...packagesBeyond(all, base)],
     images,
     hosts: await resolveHosts(options),
@@ -126,6 +123,17 @@ async function resolveAll(options: InputOptions): Promise<InputLock> {
     dates,
     npm: await readNpmInputs(checkout, plan.architecture),
   };
+}
+
+/** Returns the packages of `barePackages` that `base` lacks, without their dependencies. */
+async function resolveBare(
+  base: readonly Package[],
+  { plan, cache, offline }: InputOptions,
+): Promise<Package[]> {
+  const names = barePackages.filter((name) => !base.some((item) => item.name === name));
+  if (names.length === 0) return [];
+  const all = await resolveRequest(cache, { architecture: plan.architecture.debian, names }, offline);
+  return all.filter(({ name }) => names.includes(name));
 }
 
 /** Also resolves the programs for the other kind of host, so that the lock file works there too. */
@@ -165,7 +173,10 @@ async function takeFrom(file: string, options: InputOptions): Promise<InputLock>
       'lock',
       `The lock file ${file} lacks the packages for the recipe's installer: build once without --lock.`,
     );
-  const { node: _node, kernel: _kernel, ...inputs } = lock;
+  const bare = await resolveBare(lock.base, options);
+  for (const { name } of bare)
+    options.warn(`${file} does not pin ${name}, which images need, so Debian's current one is used`);
+  const { node: _node, kernel: _kernel, ...inputs } = { ...lock, base: [...lock.base, ...bare] };
   const locked = lock.hosts[hostArchitecture.name];
   if (locked !== undefined && locked.compiler.length > 0) return { ...inputs, image };
   options.warn(

@@ -1,6 +1,6 @@
 /** Warns about the recipe's Debian packages that differ from an installation by apt. */
 import type { Cache } from '../cache/cache.ts';
-import type { ImagePlan } from '../plan/plan.ts';
+import type { Recipe } from '../recipe/schema.ts';
 import { readControlFiles } from './archives/deb.ts';
 import { packageFile } from './fetch.ts';
 import type { InputLock } from './inputs.ts';
@@ -9,10 +9,10 @@ import { findScriptEffects, type ScriptContext } from './script-effects.ts';
 
 export async function warnAboutPackages(
   cache: Cache,
-  plan: ImagePlan,
+  recipe: Recipe,
   lock: InputLock,
 ): Promise<readonly string[]> {
-  const warnings = plan.extraPackages
+  const warnings = recipe.packages
     .filter((name) => isAmong(lock.base, name) && !isAmong(lock.extra, name))
     .map(
       (name) =>
@@ -31,11 +31,11 @@ export async function warnAboutPackages(
         );
     }
   };
-  await check('packages', wantedOf(lock.extra, plan.extraPackages), {
-    files: plan.files.map(({ path }) => path),
+  await check('packages', wantedOf(lock.extra, recipe.packages), {
+    files: recipe.files.map(({ path }) => path),
     createsAccounts: true,
   });
-  for (const { name, debian = [], files = [] } of plan.images) {
+  for (const { name, debian = [], files = [] } of recipe.images) {
     const packages = lock.images.find((image) => image.name === name)?.packages ?? [];
     await check(`image ${name}`, wantedOf(packages, debian), {
       files: files.map(({ path }) => path),
