@@ -18,7 +18,7 @@ import { warnAboutPackages } from './package-warnings.ts';
 t.setTimeout(900_000);
 
 const parsed = parseRecipe(
-  `{ name: a, architecture: x86_64, target: cloud, packages: [mawk, iproute2, openssl],
+  `{ name: a, architecture: x86_64, target: cloud, packages: [original-awk, iproute2, openssl],
      images: [{ name: b, debian: [ca-certificates], command: [/usr/bin/openssl] }] }`,
   'the test',
 );
@@ -28,7 +28,10 @@ const { lock, extraTree } = await provideInputs({ ...options, lockFile: null });
 
 t.test('the build warns about packages that differ from an installation', async (t) => {
   const warnings = await warnAboutPackages(cache, parsed.recipe, lock);
-  t.match(warnings, [/iproute2 belongs to the base system/, /mawk .* create the link \/usr\/bin\/awk/]);
+  t.match(warnings, [
+    /iproute2 belongs to the base system/,
+    /original-awk .* create the link \/usr\/bin\/awk/,
+  ]);
   t.equal(warnings.length, 2);
   t.ok(existsSync(`${extraTree}/usr/bin/openssl`), 'a dependency of ca-certificates is still added whole');
 });
