@@ -47,7 +47,7 @@ function untilPage(port: number | undefined, text: string): Promise<unknown> {
 }
 
 root.test('a running cluster takes commands', { ...withNodes, timeout }, async (t) => {
-  const { up, trivet, kubectl, kubeconfig } = openWorkstation(t);
+  const { up, trivet, kubectl, kubeconfig, clusters } = openWorkstation(t);
   const succeed = async (line: string): Promise<string> => {
     const { code, out, err } = await trivet(...line.split(' '));
     if (code !== 0) throw new Error(`${line}: ${out}${err}`);
@@ -95,6 +95,10 @@ root.test('a running cluster takes commands', { ...withNodes, timeout }, async (
 
   await succeed('machines off node-2 node-3');
   await until('the node continues alone', () => succeed('recover --node node-1 --confirm local'), 180);
+  // The recovered cluster has a new CA. The message names the file that the user must remove.
+  const pinned = path.join(clusters, '../running/local.trivet/known-clusters/local.json');
+  await until('the new CA is refused', async () => (await trivet('status')).err.includes(pinned), 180);
+  rmSync(pinned);
   // Together, the two would continue the old cluster.
   await succeed('machines on node-2');
   await until(
