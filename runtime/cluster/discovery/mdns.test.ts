@@ -1,6 +1,6 @@
 /**
  * Tests multicast DNS with real sockets on loopback. For IPv6, see
- * `runtime/tests/process-faults/moves.test.ts`.
+ * `runtime/tests/process-faults/moves.long.test.ts`.
  */
 import { createSocket, type Socket } from 'node:dgram';
 import { decode, encode, type Packet } from 'dns-packet';

@@ -1,7 +1,7 @@
 /**
  * `node moves.ts STORY`: runs real agents in their own network namespaces, and changes the agents' addresses.
  * The cluster's list of members and the nodes' disks then have wrong addresses, so only discovery can bring
- * the nodes together again. The stories are described in `moves.test.ts`.
+ * the nodes together again. The stories are described in `moves.long.test.ts`.
  */
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
