@@ -114,7 +114,7 @@ await t.test(
     await start();
     await putKey(machine, 'story/secret', written);
     ({ id, name } = await askInfo(machine));
-    t.equal(countOf(/A recovery key of the data partition was made/), 1);
+    t.equal(countOf(/A recovery key for the data partition was created/), 1);
     await machine.powerOff();
     const data = offsetOf(findPartition(machine.diskFile, 'data'));
     t.same(
@@ -149,7 +149,7 @@ await t.test('the machine opens its data by itself, also on a larger disk', asyn
     'the identity of the machine is unchanged',
   );
   t.equal(
-    countOf(/A recovery key of the data partition was made/),
+    countOf(/A recovery key for the data partition was created/),
     1,
     'the machine makes no second recovery key',
   );
@@ -177,7 +177,7 @@ await t.test('the recovery key opens the data, and from then on the current TPM 
     [id, name],
     'the identity of the machine is unchanged',
   );
-  await waitForConsole(machine, /A recovery key of the data partition was made/, 60);
+  await waitForConsole(machine, /A recovery key for the data partition was created/, 60);
   await machine.powerOff();
   t.notOk(
     readFileSync(machine.diskFile).includes(firstKey.trim()),
