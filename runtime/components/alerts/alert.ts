@@ -19,6 +19,7 @@ export interface Alert extends Problem {
 const alertSchema = z.object({
   key: z.string(),
   kind: z.enum(problemKinds),
+  subject: z.string().default(''),
   severity: z.enum(['critical', 'warning', 'info']),
   title: z.string(),
   advice: z.string(),

@@ -4,6 +4,10 @@ export interface Problem {
   /** Stays the same for as long as the problem lasts, even if its texts change. */
   readonly key: string;
   readonly kind: ProblemKind;
+  /** The thing that has the problem, such as `Deployment shop/web`. */
+  readonly subject: string;
+  /** Set if a server outside of the site cannot be reached. Such a problem says nothing about a version. */
+  readonly isOfUplink?: boolean;
   /** `info` is never sent as an alert. */
   readonly severity: 'critical' | 'warning' | 'info';
   /** One sentence that describes the problem. */
@@ -42,7 +46,17 @@ export function problemOf(
   fields: Pick<Problem, 'title'> & Partial<Omit<Problem, 'key' | 'kind'>>,
 ): Problem {
   const key = `${kind}/${subject}`;
-  return { key, kind, severity: 'warning', advice: '', command: '', nodes: [], namespace: '', ...fields };
+  return {
+    key,
+    kind,
+    subject,
+    severity: 'warning',
+    advice: '',
+    command: '',
+    nodes: [],
+    namespace: '',
+    ...fields,
+  };
 }
 
 /** Sorts the most serious problem first. */

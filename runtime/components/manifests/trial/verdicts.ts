@@ -1,0 +1,69 @@
+/**
+ * The trial of a list of manifests, as other components see it. They read and write these keys of the
+ * trial's ConfigMap, and never its `state`.
+ */
+import * as z from 'zod';
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
+import type { ObjectRef } from '../../../kubernetes/client/object-ref.ts';
+import { inventoryRef } from '../inventory.ts';
+
+/** Every trial's ConfigMap has this label. Its key `images` has a line for each image that it may need. */
+export const trialLabel = 'trivet/trial';
+
+const verdictSchema = z.object({
+  /** For an image: its name, a space, and its version. */
+  origin: z.string(),
+  /**
+   * `undone`: the previous manifests are back. `postponed`: the same, but the version may be innocent, and is
+   * tried again later. `stopped`: it has failed, and must not be undone.
+   */
+  outcome: z.enum(['trial', 'passed', 'undoing', 'undone', 'postponed', 'stopped']),
+  /** Full sentences: what the trial waits for, or why it has failed. */
+  reason: z.string(),
+});
+export type Verdict = z.infer<typeof verdictSchema>;
+
+const requestSchema = z.object({
+  /** Each id is carried out once. */
+  id: z.string(),
+  /** `retry` forgets the failures of this origin, or of all if it is ''. */
+  action: z.enum(['undo', 'retry']),
+  origin: z.string(),
+  reason: z.string(),
+  /** An operator's consent to undo a release that forbids it, or whose Jobs have run. */
+  force: z.boolean().optional(),
+});
+export type TrialRequest = z.infer<typeof requestSchema>;
+
+export function trialRef(inventory: string): ObjectRef {
+  return inventoryRef(`trial.${inventory}`);
+}
+
+/** Returns the verdicts on the current version, on the one on trial, and on the last ones that failed. */
+export function verdictsIn(trial: ApiObject | null): readonly Verdict[] {
+  return readKey(trial, 'verdicts', z.array(verdictSchema)) ?? [];
+}
+
+export function requestIn(trial: ApiObject | null): TrialRequest | null {
+  return readKey(trial, 'request', requestSchema);
+}
+
+/** Rejects with `ApiError`. Its reason is `NotFound` if the list has never had manifests. */
+export async function sendRequest(
+  client: ApiClient,
+  inventory: string,
+  request: TrialRequest,
+): Promise<void> {
+  const body = { data: { request: JSON.stringify(request) } };
+  await client.patch(trialRef(inventory), { kind: 'merge', body });
+}
+
+export function readKey<Value>(trial: ApiObject | null, key: string, schema: z.ZodType<Value>): Value | null {
+  try {
+    return schema.parse(JSON.parse(stringAt(trial, 'data', key)));
+  } catch {
+    return null;
+  }
+}
