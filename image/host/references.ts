@@ -4,12 +4,14 @@
  *
  *   node image/host/references.ts
  */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
 import { settableFields } from '../../runtime/config/cluster-settings.ts';
 import { configSchema } from '../../runtime/config/schema.ts';
 import { recipeFields } from '../recipe/schema.ts';
+import { withProblemCodes } from './problem-codes.ts';
 import { formatTable } from './tables.ts';
 
 const checkout = path.resolve(import.meta.dirname, '../..');
@@ -63,6 +65,8 @@ ${generated}
 
 ${formatSections({ ...fields, ...shared }, ['name', 'architecture', 'target'])}`;
   },
+  'docs/troubleshooting.md': () =>
+    withProblemCodes(readFileSync(path.join(checkout, 'docs/troubleshooting.md'), 'utf8')),
   'docs/settings.md': () => `# All settings of a machine
 
 These are the fields of \`trivet.yaml\`. [configuration.md](configuration.md) lists the other places for them. In the

@@ -7,6 +7,7 @@ import type { ClusterStatus } from '../admin/protocol.ts';
 import type { AdminHandlers } from '../admin/server.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Log } from '../base/logging/log.ts';
+import type { Problem } from '../base/problems/problem.ts';
 import type { ClusterRanges } from '../cluster/network/ranges-record.ts';
 import type { LiveConfig } from '../config/live-config.ts';
 import type { Store } from '../datastore/store.ts';
@@ -64,6 +65,10 @@ export interface RunningComponent {
   readonly lead?: (context: ControllerContext, server: Server) => void;
   /** Called after each change of `context.config()`. */
   readonly onConfig?: () => void;
+  /** Returns the problems that this node knows. It is called every few seconds, so it must be cheap. */
+  readonly problems?: () => readonly Problem[];
+  /** Reads problems from the API, with the same result on every node. Not called without a quorum. */
+  readonly clusterProblems?: () => Promise<readonly Problem[]>;
   /** Returns full sentences about this node for `trivet status`. */
   readonly warnings?: () => readonly string[];
   /** Reads more such sentences from the API. Not called without a quorum. */

@@ -1,7 +1,10 @@
 /** An alert is a problem that has lasted long enough. It is stored until all receivers know of its end. */
+
 import * as z from 'zod';
+import type { ProblemCode } from '../../base/problems/catalogue.ts';
+import { problemKinds } from '../../base/problems/entry.ts';
+import type { Problem } from '../../base/problems/problem.ts';
 import type { AddonsConfig } from '../../config/addons/list.ts';
-import { type Problem, problemKinds } from '../problems/problem.ts';
 
 export type AlertSettings = NonNullable<AddonsConfig['alerts']>;
 export type AlertState = 'firing' | 'resolved';
@@ -19,6 +22,8 @@ export interface Alert extends Problem {
 const alertSchema = z.object({
   key: z.string(),
   kind: z.enum(problemKinds),
+  code: z.custom<ProblemCode>((code) => typeof code === 'string').default('StatusWarning'),
+  isHealth: z.boolean().default(false),
   subject: z.string().default(''),
   severity: z.enum(['critical', 'warning', 'info']),
   title: z.string(),

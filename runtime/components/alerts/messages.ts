@@ -1,7 +1,7 @@
 /** Writes a group of alerts in the format of each receiver. Pure. */
 import { hash } from 'node:crypto';
 import { timeOf } from '../../base/clock.ts';
-import { bySeverity } from '../problems/problem.ts';
+import { bySeverity } from '../../base/problems/problem.ts';
 import { type Alert, stateOf } from './alert.ts';
 
 export interface Notification {

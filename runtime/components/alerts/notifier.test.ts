@@ -1,7 +1,7 @@
 import t from 'tap';
 import { realClock } from '../../base/clock.ts';
+import { problemOf } from '../../base/problems/problem.ts';
 import { addonSettings } from '../../config/addons/list.ts';
-import { problemOf } from '../problems/problem.ts';
 import { statusOf } from '../problems/testing/statuses.ts';
 import { type AlertSettings, parseAlerts, stateOf } from './alert.ts';
 import { Notifier, type NotifierOptions } from './notifier.ts';

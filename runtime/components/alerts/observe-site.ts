@@ -1,6 +1,7 @@
 /** Lists the site's problems, and holds those that are unknown now, or only follow from another one. Pure. */
+
+import type { Problem } from '../../base/problems/problem.ts';
 import { applicationProblems, type Workloads } from '../problems/application-problems.ts';
-import type { Problem } from '../problems/problem.ts';
 import type { Statuses } from '../problems/read-statuses.ts';
 import { statusProblems } from '../problems/status-problems.ts';
 import type { Observation } from './plan-alerts.ts';

@@ -1,5 +1,5 @@
 /** Decides when an alert begins and ends. Pure. */
-import { bySeverity, type Problem } from '../problems/problem.ts';
+import { bySeverity, type Problem } from '../../base/problems/problem.ts';
 import { type Alert, alertOf } from './alert.ts';
 
 export interface Observation {

@@ -1,7 +1,7 @@
 import t from 'tap';
+import { problemOf } from '../../base/problems/problem.ts';
 import { alerts } from '../../config/addons/alerts.ts';
 import { addonSettings } from '../../config/addons/list.ts';
-import { problemOf } from '../problems/problem.ts';
 import { alertOf } from './alert.ts';
 import { findReceivers, type Receiver } from './receivers.ts';
 import { send } from './send.ts';

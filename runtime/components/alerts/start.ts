@@ -1,13 +1,13 @@
 /** Starts the addon `alerts`. One node watches the site, and every node watches itself. */
 
 import { randomUUID } from 'node:crypto';
+import { problemOf } from '../../base/problems/problem.ts';
 import { within } from '../../base/within.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import { jsonAnswer } from '../../kubernetes/apiserver/http/plain-answers.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { perform } from '../../kubernetes/client/writes.ts';
 import type { ComponentContext, NodeServices, RunningComponent, Server } from '../component.ts';
-import { problemOf } from '../problems/problem.ts';
 import { readStatuses } from '../problems/read-statuses.ts';
 import { componentClient } from '../runner/rights.ts';
 import { type Alert, alertOf } from './alert.ts';

@@ -1,7 +1,7 @@
 /** Lets a node report by itself when the cluster cannot do so for it. */
 import { pause } from '../../base/clock.ts';
+import { type Problem, problemOf } from '../../base/problems/problem.ts';
 import type { ComponentContext } from '../component.ts';
-import { type Problem, problemOf } from '../problems/problem.ts';
 import { statusProblems, warningsOf } from '../problems/status-problems.ts';
 import type { LocalRecord } from './local-record.ts';
 import { type Notifier, type NotifierOptions, roundMilliseconds } from './notifier.ts';

@@ -1,5 +1,5 @@
 /** The answers that the node sends to the page. A part is null if the user may not see it. */
-import type { Problem } from '../problems/problem.ts';
+import type { Problem } from '../../base/problems/problem.ts';
 
 export type Tone = 'good' | 'warning' | 'critical' | 'neutral';
 

@@ -1,4 +1,6 @@
 /** Finds the applications that do not run, and says why. Pure. */
+
+import { bySeverity, type Problem, problemOf } from '../../base/problems/problem.ts';
 import type {
   DaemonSet,
   Deployment,
@@ -6,7 +8,6 @@ import type {
 } from '../../kubernetes/api/schemas/generated/types/api-apps-v1.ts';
 import type { CronJob, Job } from '../../kubernetes/api/schemas/generated/types/api-batch-v1.ts';
 import type { Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
-import { bySeverity, type Problem, problemOf } from './problem.ts';
 
 export interface Workloads {
   readonly deployments: readonly Deployment[];

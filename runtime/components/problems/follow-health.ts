@@ -1,9 +1,10 @@
 /** Gives trials and rollouts the problems that visitors of the site can notice. */
+
+import type { Problem } from '../../base/problems/problem.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import type { NodeServices } from '../component.ts';
 import { applicationProblems } from './application-problems.ts';
 import { followWorkloads } from './follow-workloads.ts';
-import type { Problem } from './problem.ts';
 
 /**
  * Returns the problems of all nodes without any delay, so it includes parts that are only starting. Null

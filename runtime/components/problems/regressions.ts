@@ -2,7 +2,7 @@
  * The rule for all updates: what worked before must keep working, and what was broken before does not count.
  * Trials, the step to the next machine, and waves use it. Pure.
  */
-import type { Problem } from './problem.ts';
+import type { Problem } from '../../base/problems/problem.ts';
 
 /** The worst severity of each subject that had a problem before an update. */
 export type Baseline = Readonly<Record<string, 'critical' | 'warning'>>;

@@ -1,6 +1,6 @@
 /** Turns what `trivet status` says on each node into one list of problems. Pure. */
 import type { ClusterStatus } from '../../admin/protocol.ts';
-import { bySeverity, type Problem, problemOf } from './problem.ts';
+import { bySeverity, type Problem, problemOf } from '../../base/problems/problem.ts';
 
 /** A warning that several nodes show becomes one problem. */
 export function statusProblems(own: ClusterStatus, others: readonly ClusterStatus[]): readonly Problem[] {

@@ -3,6 +3,7 @@
 import { setMaxListeners } from 'node:events';
 import type { AddonStatus } from '../../admin/addons.ts';
 import { type AdminCall, AdminRefusal, dispatch } from '../../admin/server.ts';
+import { sentencesOf } from '../../base/problems/problem.ts';
 import type { MetricPage } from '../../kubernetes/apiserver/metrics/metric-page.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import type { PageFolder } from '../../kubernetes/node/connections/agent-pages.ts';
@@ -76,7 +77,7 @@ export class ComponentRunner {
   }
 
   warnings(): readonly string[] {
-    const own = this.#runs().flatMap(({ scope, running }) => scope.attempt(() => running.warnings?.()) ?? []);
+    const own = this.#runs().flatMap(({ scope, running }) => scope.attempt(() => warningsOf(running)) ?? []);
     return [...this.#supervisors.flatMap((supervisor) => supervisor.failure() ?? []), ...own];
   }
 
@@ -86,7 +87,7 @@ export class ComponentRunner {
       return { state: supervisor?.hasStopped === false ? 'stopping' : 'disabled', problems: [], details: [] };
     const { scope, running } = supervisor.current.value ?? {};
     const awaited = scope?.attempt(() => running?.waitsFor?.());
-    const warnings = scope?.attempt(() => running?.warnings?.()) ?? [];
+    const warnings = scope?.attempt(() => warningsOf(running ?? {})) ?? [];
     const problems = [...new Set([supervisor.failure() ?? [], awaited ?? [], warnings].flat())];
     const details = scope?.attempt(() => running?.details?.()) ?? [];
     if (awaited) return { state: 'waiting', problems, details };
@@ -97,7 +98,12 @@ export class ComponentRunner {
   /** Reads the warnings of one component, or of all. Rejects if the API does not answer. */
   async clusterWarnings(name?: string): Promise<readonly string[]> {
     const runs = name === undefined ? this.#runs() : [this.#named(name)?.current.value ?? []].flat();
-    const reads = runs.map(({ scope, running }) => scope.run(() => running.clusterWarnings?.() ?? []));
+    const reads = runs.map(({ scope, running }) =>
+      scope.run(async () => [
+        ...((await running.clusterWarnings?.()) ?? []),
+        ...((await running.clusterProblems?.()) ?? []).map(sentencesOf),
+      ]),
+    );
     return (await Promise.all(reads)).flat();
   }
 
@@ -190,4 +196,8 @@ export class ComponentRunner {
     if (lease === 'workloads') this.#workloads.follow((term) => leadInScope(term, term.server), run.signal);
     else await this.#elect(name, leadInScope, run.signal);
   }
+}
+
+function warningsOf({ warnings, problems }: RunningComponent): readonly string[] {
+  return [...(warnings?.() ?? []), ...(problems?.() ?? []).map(sentencesOf)];
 }

@@ -4,12 +4,12 @@ import { readFileSync } from 'node:fs';
 import t, { type Test } from 'tap';
 import { freePorts } from '../../../image/qemu/lab/free-ports.ts';
 import { debianPrograms } from '../../../image/up/testing/debian-programs.ts';
+import { problemOf } from '../../base/problems/problem.ts';
 import { type Alert, alertOf } from '../../components/alerts/alert.ts';
 import { webhookMessage } from '../../components/alerts/messages.ts';
 import type { Receiver } from '../../components/alerts/receivers.ts';
 import { send } from '../../components/alerts/send.ts';
 import { openReceiver } from '../../components/alerts/testing/receiver.ts';
-import { problemOf } from '../../components/problems/problem.ts';
 import { until } from '../../testing/until.ts';
 
 t.setTimeout(600_000);

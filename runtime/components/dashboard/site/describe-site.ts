@@ -1,12 +1,12 @@
 /** Describes the site for one user: problems, machines, applications and volumes. Pure. */
 import type { NodeStatus } from '../../../admin/protocol.ts';
+import { bySeverity, type Problem, problemOf } from '../../../base/problems/problem.ts';
 import type { Node } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { defaultPeerPort, parseEndpoint } from '../../../peers/address-book.ts';
 import { formatEndpoint } from '../../../peers/endpoint.ts';
 import { nodeAddresses } from '../../../peers/node-addresses.ts';
 import { applicationProblems } from '../../problems/application-problems.ts';
-import { bySeverity, type Problem, problemOf } from '../../problems/problem.ts';
 import { statusProblems } from '../../problems/status-problems.ts';
 import { describeVolumes } from '../../volumes/describe-volumes.ts';
 import type { MachineView, SiteView, State } from '../views.ts';

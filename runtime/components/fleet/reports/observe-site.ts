@@ -1,6 +1,7 @@
 /** Collects the state of the site for its report. */
 import type { ClusterStatus } from '../../../admin/protocol.ts';
 import { servedRelease } from '../../../base/kubernetes-release.ts';
+import { bySeverity } from '../../../base/problems/problem.ts';
 import { parseLabels } from '../../../config/addons/fleet.ts';
 import { addonSettings } from '../../../config/addons/list.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
@@ -17,7 +18,6 @@ import {
 } from '../../manifests/inventory.ts';
 import { reportedSources } from '../../manifests/source-status.ts';
 import { applicationProblems, type Workloads } from '../../problems/application-problems.ts';
-import { bySeverity } from '../../problems/problem.ts';
 import type { Statuses } from '../../problems/read-statuses.ts';
 import { statusProblems } from '../../problems/status-problems.ts';
 import { readStored } from '../../rollout/stored-state.ts';

@@ -1,5 +1,5 @@
 /** One problem: what is wrong, what to do, and the command for it. */
-import type { Problem } from '../../../problems/problem.ts';
+import type { Problem } from '../../../../base/problems/problem.ts';
 import type { ApplicationName } from '../../views.ts';
 import { linkTo } from '../format.ts';
 import { Command } from './blocks.tsx';

@@ -1,0 +1,36 @@
+/** An entry of the catalogue of problems. */
+
+export type Severity = 'critical' | 'warning' | 'info';
+
+/** The values of the label `alertname`. Never add one, because version 0.3.0 drops such stored alerts. */
+export const problemKinds = [
+  'NoQuorum',
+  'MachineOffline',
+  'MachineUnwatched',
+  'NotHighlyAvailable',
+  'UnplannedRestart',
+  'StatusWarning',
+  'ApplicationDown',
+  'ApplicationDegraded',
+  'CronJobFailed',
+  'Test',
+] as const;
+
+export type ProblemKind = (typeof problemKinds)[number];
+
+export interface Entry {
+  /** The meaning and the remedy, as Markdown for `docs/troubleshooting.md`. */
+  readonly help: string;
+  /** Default: `warning`. */
+  readonly severity?: Severity;
+  /** Whether visitors can notice it, or a release can cause it. */
+  readonly isHealth?: true;
+  /** How long it must last before people see it, because a normal start causes it too. Default: 0. */
+  readonly delaySeconds?: number;
+  /** A harmless command that shows more. */
+  readonly command?: string;
+  /** Default: `StatusWarning`. */
+  readonly kind?: ProblemKind;
+}
+
+export type Entries = Readonly<Record<string, Entry>>;
