@@ -32,7 +32,8 @@ type Rotation = { action: 'status' | 'rotate' | 'retire' };
  */
 export interface AdminMethods {
   ping: { params: Empty; result: Empty };
-  status: { params: Empty; result: ClusterStatus };
+  /** Only full operators get the logs of containers. */
+  status: { params: { withLogs?: boolean }; result: ClusterStatus };
   logs: {
     params: {
       unit?: string | undefined;

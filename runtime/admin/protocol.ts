@@ -3,6 +3,7 @@
  * console device. A console is a single stream that may also carry unrelated output. Therefore every answer
  * has the id of its request. A line is skipped unless it is JSON and has the id of a known request.
  */
+import type { Problem } from '../base/problems/problem.ts';
 
 export interface AdminRequest {
   readonly id: string;
@@ -70,6 +71,8 @@ export interface ClusterStatus {
   readonly features?: readonly string[];
   /** Problems that a person should know about and act on, in full sentences. */
   readonly warnings: readonly string[];
+  /** The warnings as data, and the problems that `nodes`, `reason` and `system` show. Missing before 0.4.0. */
+  readonly problems?: readonly Problem[];
   /**
    * The system status of the answering node; null if that node does not run a Trivet image. The other nodes'
    * systems are not included.
@@ -312,6 +315,8 @@ export interface NodeStatus {
   readonly problem?: string | null;
   /** False if the node answers but cannot store data. Such a node does not count for high availability. */
   readonly stores?: boolean;
+  /** Set if `problem` is a lack of space. */
+  readonly isDiskFull?: boolean;
   readonly appliedIndex: number;
   /** How many log entries the node is behind the leader. */
   readonly lag: number;

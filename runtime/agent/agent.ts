@@ -20,6 +20,8 @@ import {
 import { makeDirectoryDurably, readTextIfPresent, writeFileDurably } from '../base/files/durable.ts';
 import { createLog, isWarning, type Log } from '../base/logging/log.ts';
 import { messageOf } from '../base/message-of.ts';
+import { problemOf, sentencesOf, thisNode } from '../base/problems/problem.ts';
+import { listedProblems } from '../base/problems/sentences.ts';
 import { isComplete } from '../config/layers.ts';
 import { type ConfigPaths, type LoadedConfig, loadConfig } from '../config/load.ts';
 import { explainOtherSystems } from '../machine/disks/other-systems.ts';
@@ -126,11 +128,13 @@ class Running {
     const config = new ConfigReporter(() => this.#loaded, paths);
     this.#system = new SystemMethods(async () => await this.#ask('status'), {
       report: () => config.report(),
-      warnings: () => [
-        ...config.warnings(),
-        ...explainRestart(this.#loaded.config.dataDirectory),
-        ...explainOtherSystems(),
-        ...this.#syslogWarnings(),
+      problems: () => [
+        ...listedProblems('SettingNotInForce', thisNode, config.warnings()),
+        ...explainRestart(this.#loaded.config.dataDirectory).map((text) =>
+          problemOf('UnplannedRestart', thisNode, text),
+        ),
+        ...listedProblems('OtherSystemFound', thisNode, explainOtherSystems()),
+        ...this.#syslogWarnings().map((text) => problemOf('LogNotForwarded', 'Log system', text)),
       ],
     });
   }
@@ -145,7 +149,7 @@ class Running {
 
   /** Returns warnings about this machine and its configuration, for the log at the start. */
   warnings(): readonly string[] {
-    return this.#system.warnings();
+    return this.#system.problems().map(sentencesOf);
   }
 
   readonly #handlers: AdminHandlers = {
@@ -195,7 +199,7 @@ class Running {
     const isNode = isComplete(config) && isComplete(base);
     this.#work = isNode
       ? await startNode({ ...config, base, settings: loaded.settings }, this.#systemd, this.#logging, {
-          askStatus: () => this.answer(localCall('status')),
+          askStatus: () => this.answer(localCall('status', { withLogs: true })),
           fail: this.#ended.reject,
           onEnrolled: () => forgetSecrets(loaded, this.#paths.bootPartition, log),
         })

@@ -2,9 +2,11 @@
  * The three modes of an agent: running a cluster node, waiting to learn which cluster to join, and pausing
  * while its configuration changes.
  */
+
 import type { ClusterStatus } from '../admin/protocol.ts';
 import { type AdminCall, AdminRefusal, dispatch } from '../admin/server.ts';
 import type { Log } from '../base/logging/log.ts';
+import { withoutLogs } from '../base/problems/sentences.ts';
 import type { ConfigInForce } from '../config/cluster-settings.ts';
 import type { LoadedConfig } from '../config/load.ts';
 import { realClock } from '../datastore/clock.ts';
@@ -65,7 +67,7 @@ export async function startNode(
   const serving = new ServingCondition({ clock: realClock, probe: () => askStore(core.store) });
   const api = new ApiPort(config, core.store, log, {
     view: async () => (await core.request('status', {})) as ClusterStatus,
-    status: async () => (await askStatus()) as ClusterStatus,
+    status: async () => withoutLogs((await askStatus()) as ClusterStatus),
     signCertificate: (order) => signCertificate(core, order),
     serving,
   });
@@ -87,7 +89,7 @@ export async function startNode(
         if (ofMachine !== null) return await ofMachine;
       }
       const answer = await core.request(method, params, { emit, signal });
-      return method === 'status' ? await withWarnings(answer as ClusterStatus, api) : answer;
+      return method === 'status' ? await withProblems(answer as ClusterStatus, api) : answer;
     },
     stop: async () => {
       // Close the API first, so that its controllers can still release their lease.
@@ -103,14 +105,14 @@ export async function startNode(
   };
 }
 
-/** Adds the warnings of the API and the node agent to a member's status. */
-async function withWarnings(status: ClusterStatus, api: ApiPort): Promise<ClusterStatus> {
+/** Adds the problems of the API and the node agent to a member's status. */
+async function withProblems(status: ClusterStatus, api: ApiPort): Promise<ClusterStatus> {
   if (status.self.state !== 'member') return status;
   const failingComponents = api.failingComponents();
   return {
     ...status,
     ...(failingComponents.length > 0 && { failingComponents }),
-    warnings: [...status.warnings, ...(await api.warnings(status.leader !== null))],
+    ...(await api.problems(status)),
   };
 }
 

@@ -3,6 +3,7 @@
 import { type AdminClient, connectAdmin } from '../admin/client.ts';
 import type { ClusterStatus, NodeRole, NodeStatus } from '../admin/protocol.ts';
 import { serverAddresses } from '../peers/node-addresses.ts';
+import { formatProblems } from './problem-lines.ts';
 import { formatSystem } from './system-lines.ts';
 import { CommandError } from './words/command-error.ts';
 
@@ -34,7 +35,7 @@ export async function statusCommand(options: StatusOptions): Promise<void> {
 }
 
 async function fetchStatus(client: AdminClient): Promise<ClusterStatus> {
-  return await client.request('status');
+  return await client.request('status', { withLogs: true });
 }
 
 async function waitForHa(client: AdminClient, seconds: number): Promise<ClusterStatus> {
@@ -59,7 +60,7 @@ export function formatStatus(status: ClusterStatus): string {
     `spares:    ${formatNodes(status, 'spare')}`,
     ...(status.system ? formatSystem(status.system) : []),
     ...(status.reason ? [`reason:    ${status.reason}`] : []),
-    ...status.warnings.map((warning) => `warning:   ${warning}`),
+    ...formatProblems(status),
   ];
   return `${lines.join('\n')}\n`;
 }

@@ -4,6 +4,9 @@
  */
 
 import type { ApiKeysAnswer, AuthorityAnswer, ClusterStatus } from '../admin/protocol.ts';
+import type { Problem } from '../base/problems/problem.ts';
+import { problemOf } from '../base/problems/problem.ts';
+import { listedProblems } from '../base/problems/sentences.ts';
 import type { Store } from '../datastore/store.ts';
 import { RpcError } from '../peers/rpc.ts';
 import type { NodeId, RaftStatus } from '../raft/types.ts';
@@ -69,7 +72,7 @@ export interface LeaderDutiesOptions {
   readonly ownAddress: () => string;
   /** The datastore with the objects of the Kubernetes API. */
   readonly objects: Store;
-  readonly warnings: () => readonly string[];
+  readonly problems: () => readonly Problem[];
 }
 
 export class LeaderDuties {
@@ -228,13 +231,12 @@ export class LeaderDuties {
   /** The cluster's status as far as this node knows it. It is complete on the leader. */
   status(): ClusterStatus {
     const status = this.#status.status({
-      ofNode: this.#options.warnings(),
+      ofNode: this.#options.problems(),
       ofLeader: () => [
-        ...this.#duties.problems,
-        ...this.#roles.problems,
-        ...this.#ranges.warnings(),
-        ...this.#release.warnings(),
-        ...this.team.warnings(),
+        ...listedProblems('DutyFailing', 'Cluster', [...this.#duties.problems, ...this.#roles.problems]),
+        ...listedProblems('RangesConflict', 'Cluster', this.#ranges.warnings()),
+        ...this.#release.warnings().map((text) => problemOf('KubernetesReleaseWaits', 'Cluster', text)),
+        ...this.team.problems(),
       ],
     });
     return { ...status, hasMembersBefore040: this.team.outdated().length > 0 };

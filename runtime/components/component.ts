@@ -122,6 +122,10 @@ export interface NodeServices {
   readonly members: FollowedMembers;
   /** Returns what `trivet status` shows on this node. It works without a quorum. */
   readonly status: () => Promise<ClusterStatus>;
+  /** Returns the present problems of this node's components, without delays. */
+  readonly nodeProblems: () => readonly Problem[];
+  /** The same for all nodes, with `clusterProblems`. Resolves with null while they are unknown. */
+  readonly componentProblems: (maxAgeMilliseconds: number) => Promise<readonly Problem[] | null>;
   /** Returns what `trivet addons` shows. */
   readonly addons: () => Promise<AddonsAnswer>;
   /** Null while this machine runs no node agent. Unlike `use`, it never restarts the caller. */

@@ -61,6 +61,7 @@ export const components: readonly Component[] = [
     ],
     load: () => import('./backup/addon/start.ts'),
   },
+  { name: 'problems', lease: 'workloads', load: () => import('./problems/start.ts') },
   { name: 'autoscaler', load: () => import('./autoscaler/start.ts') },
   {
     name: 'cluster-address',

@@ -16,6 +16,8 @@ export interface DiskProblem {
   readonly text: string;
   /** False if the disk cannot store new data. Such a node does not count for high availability. */
   readonly stores: boolean;
+  /** Set if free space is the remedy. */
+  readonly isFull?: true;
 }
 
 /**
@@ -28,17 +30,21 @@ const minSyncs = 8;
 
 export function decideDiskHealth(disk: DiskObservation): DiskProblem | null {
   if (disk.isFull)
-    return { text: 'The disk is full: nothing can be stored until space is free again.', stores: false };
+    return {
+      text: 'The disk is full: nothing can be stored until space is free again.',
+      stores: false,
+      isFull: true,
+    };
   if (disk.isLow) {
     const text =
       'The disk is nearly full: new data is refused until space is free again. Delete what is not needed, or make the disk larger.';
-    return { text, stores: false };
+    return { text, stores: false, isFull: true };
   }
   if (disk.waitingMilliseconds >= silentMilliseconds)
     return { text: 'The disk does not answer: replace it if this continues.', stores: false };
   if (!isMostlySlow(disk.syncMilliseconds)) return null;
   return {
-    text: 'The disk is very slow: a write takes more than a second. Replace the disk if this continues.',
+    text: 'Writes are very slow: each takes more than a second. The processor or the disk is overloaded, or the disk is failing. If this continues on an idle machine, test the disk: trivet check-hardware.',
     stores: true,
   };
 }

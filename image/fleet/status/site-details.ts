@@ -39,6 +39,7 @@ function reportDetails(report: Report, ageSeconds: number): readonly Detail[] {
       ],
     ],
     ['Machines', report.machines.map(describeMachine)],
+    ['Applications', report.applications?.map(describeApplication) ?? []],
     ['Updates', updates ? describeUpdates(updates) : []],
     ['Addons', [list(...report.addons.map(({ name, state }) => `${name} (${state})`))]],
     [
@@ -56,6 +57,11 @@ function reportDetails(report: Report, ageSeconds: number): readonly Detail[] {
     ],
     ['Notes', report.problems.filter(({ severity }) => severity === 'info').map(({ title }) => title)],
   ];
+}
+
+function describeApplication({ name, images, running }: NonNullable<Report['applications']>[number]): string {
+  const wanted = `${name}: ${list(...images)}`;
+  return list(...running) === list(...images) ? wanted : `${wanted} (runs ${list(...running) || 'nothing'})`;
 }
 
 function describeMachine({

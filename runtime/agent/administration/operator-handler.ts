@@ -48,7 +48,7 @@ export function serveOperator(
           ...(isFloatingHost(socket.localAddress) && { isFloating: true }),
         };
       case 'status':
-        return handler.status();
+        return role === 'full' ? handler.status() : withoutLogs((await handler.status()) as Warned);
       case 'certificate':
         return handler.certificate(key);
       default:

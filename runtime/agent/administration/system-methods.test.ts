@@ -35,7 +35,7 @@ function stage(problem: string | null = null) {
     device,
     methods: new SystemMethods(
       async () => status,
-      { report: () => config, warnings: () => configWarnings(config) },
+      { report: () => config, problems: () => configWarnings(config) },
       device.paths,
     ),
   };
@@ -99,7 +99,7 @@ t.test('SystemMethods refuses a restart without --force if the cluster would los
       nodes: [voter('a', true), voter('b', true), voter('c', isThirdOnline)],
       self: { id: 'a', name: 'node-a', state: 'member' },
     }) as unknown as ClusterStatus;
-  const config = { report: () => null as never, warnings: () => [] };
+  const config = { report: () => null as never, problems: () => [] };
   const methods = (isThirdOnline: boolean) =>
     new SystemMethods(async () => member(isThirdOnline), config, device.paths);
   const ask = async (isThirdOnline: boolean, params: Record<string, unknown>): Promise<unknown> =>

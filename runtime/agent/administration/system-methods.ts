@@ -10,6 +10,10 @@ import type { AdminResult } from '../../admin/methods.ts';
 import type { ClusterStatus, ResetAnswer } from '../../admin/protocol.ts';
 import { type AdminHandlers, AdminRefusal } from '../../admin/server.ts';
 import { writeFileDurably } from '../../base/files/durable.ts';
+import type { Problem } from '../../base/problems/problem.ts';
+import { problemIf, reportedBy, sentencesOf } from '../../base/problems/problem.ts';
+import { problemsOfStatus, withoutLogs } from '../../base/problems/sentences.ts';
+import { slotProblems } from '../../components/problems/status-problems.ts';
 import { diskPaths } from '../../machine/disks/disk-paths.ts';
 import { type DevicePaths, devicePaths } from '../../machine/updates/device.ts';
 import { readSystemStatus } from '../../machine/updates/status.ts';
@@ -27,15 +31,19 @@ const powerParams = z.object({
 const developmentKeys =
   'This image has development keys, which everybody has: create your own keys (trivet keys create), build the image again with them, and write it to the machine again.';
 
+interface MachineReporter extends Pick<ConfigReporter, 'report'> {
+  readonly problems: () => readonly Problem[];
+}
+
 export class SystemMethods {
   readonly #askStatus: () => Promise<ClusterStatus>;
-  readonly #config: Pick<ConfigReporter, 'report' | 'warnings'>;
+  readonly #config: MachineReporter;
   readonly #paths: DevicePaths;
 
   /** @param askStatus returns the cluster's status, without the part about the machine */
   constructor(
     askStatus: () => Promise<ClusterStatus>,
-    config: Pick<ConfigReporter, 'report' | 'warnings'>,
+    config: MachineReporter,
     paths: DevicePaths = devicePaths,
   ) {
     this.#askStatus = askStatus;
@@ -44,7 +52,8 @@ export class SystemMethods {
   }
 
   readonly handlers: AdminHandlers = {
-    status: () => this.status(),
+    status: async ({ withLogs }, { role = 'full' }) =>
+      withLogs === true && role === 'full' ? await this.status() : withoutLogs(await this.status()),
     'config.show': () => this.#config.report(),
     'update.status': () => readSystemStatus(this.#paths),
     'system.reset': (params) => this.#reset(resetParams.safeParse(params).data?.confirm ?? null),
@@ -52,17 +61,27 @@ export class SystemMethods {
     'system.services': () => listServices(),
   };
 
-  /** Returns full sentences, for the log at the start and for `status`. */
-  warnings(): readonly string[] {
+  /** Returns the machine's problems, for the log at the start and for `status`. */
+  problems(): readonly Problem[] {
     const system = readSystemStatus(this.#paths);
-    return [...(system?.keys === 'development' ? [developmentKeys] : []), ...this.#config.warnings()];
+    return [
+      ...problemIf('DevelopmentKeys', 'System', system?.keys === 'development' && developmentKeys),
+      ...this.#config.problems(),
+    ];
   }
 
   /** The cluster's status together with the part about the machine. */
   async status(): Promise<ClusterStatus> {
     const status = await this.#askStatus();
     const system = readSystemStatus(this.#paths);
-    return { ...status, warnings: [...status.warnings, ...this.warnings()], system };
+    const own = this.problems();
+    const added = [...own, ...slotProblems(system)].map((one) => reportedBy(status.self.name, one));
+    return {
+      ...status,
+      warnings: [...status.warnings, ...own.map(sentencesOf)],
+      problems: [...problemsOfStatus(status), ...added],
+      system,
+    };
   }
 
   async #changePower(order: z.infer<typeof powerParams> | null): Promise<AdminResult<'system.power'>> {

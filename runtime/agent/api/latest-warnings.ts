@@ -5,20 +5,20 @@
  */
 import { within } from '../../base/within.ts';
 
-export class LatestWarnings {
-  readonly #read: () => Promise<readonly string[]>;
+export class LatestWarnings<Warning> {
+  readonly #read: () => Promise<readonly Warning[]>;
   readonly #limitMilliseconds: number;
-  #latest: readonly string[] = [];
+  #latest: readonly Warning[] = [];
   /** Callers share the running read, so that reads do not pile up on a slow machine. */
   #reading: Promise<void> | null = null;
 
-  constructor(read: () => Promise<readonly string[]>, limitMilliseconds: number) {
+  constructor(read: () => Promise<readonly Warning[]>, limitMilliseconds: number) {
     this.#read = read;
     this.#limitMilliseconds = limitMilliseconds;
   }
 
   /** Never rejects. */
-  async get(): Promise<readonly string[]> {
+  async get(): Promise<readonly Warning[]> {
     this.#reading ??= this.#refresh();
     await within(this.#limitMilliseconds, this.#reading);
     return this.#latest;

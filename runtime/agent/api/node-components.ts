@@ -5,9 +5,12 @@
 
 import { once } from 'node:events';
 import { realClock } from '../../base/clock.ts';
+import { reportedBy } from '../../base/problems/problem.ts';
 import { listAddons } from '../../components/addons/serve-addons.ts';
 import type { NodeServices, Server } from '../../components/component.ts';
 import { components } from '../../components/list.ts';
+import { Collector } from '../../components/problems/collector.ts';
+import { problemSources } from '../../components/problems/sources.ts';
 import { ComponentRunner, type Elect } from '../../components/runner/component-runner.ts';
 import { trackWrites } from '../../kubernetes/client/machinery/last-writes.ts';
 import { standForLeader, type Term } from '../../kubernetes/client/machinery/leader.ts';
@@ -64,6 +67,8 @@ export function startComponents(options: Options, metricsPort: () => number | nu
       );
     },
     addons: () => listAddons({ runner, services }),
+    nodeProblems: () => runner.problems().map((one) => reportedBy(services.nodeName() ?? '', one)),
+    componentProblems: (maxAgeMilliseconds) => collector.read(maxAgeMilliseconds),
     runningNode: node,
     reportNode: () => api?.reportNode(),
     tokenKeyIds: () => api?.tokenKeyIds() ?? [],
@@ -72,6 +77,10 @@ export function startComponents(options: Options, metricsPort: () => number | nu
   };
   const candidate = openCandidate(services);
   const runner = new ComponentRunner(components, services, electWith(services, candidate));
+  const collector: Collector = new Collector({
+    clock: services.clock,
+    sources: () => problemSources(services, runner),
+  });
   runner.update();
   const probed = (member: Member): Member =>
     member.isOnline ? member : { ...member, isRestarting: node()?.isRunning(member.name) ?? false };

@@ -5,15 +5,19 @@
 
 import { isIP } from 'node:net';
 import { hostname } from 'node:os';
+import type { ClusterStatus } from '../../admin/protocol.ts';
 import { type AdminCall, AdminRefusal, dispatch } from '../../admin/server.ts';
 import { type Release, servedRelease, serveRelease } from '../../base/kubernetes-release.ts';
 import type { Log } from '../../base/logging/log.ts';
+import { problemOf, thisNode } from '../../base/problems/problem.ts';
+import type { Warned } from '../../base/problems/sentences.ts';
 import { within } from '../../base/within.ts';
 import { apiServiceAddress } from '../../cluster/certificates/api-names.ts';
 import { certificateThread } from '../../cluster/certificates/thread.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import type { ClusterRanges } from '../../cluster/network/ranges-record.ts';
 import { components } from '../../components/list.ts';
+import { showProblems } from '../../components/problems/show-problems.ts';
 import { type FollowedMembers, followMembers } from '../../components/runner/members.ts';
 import type { ConfigInForce } from '../../config/cluster-settings.ts';
 import { type LiveConfig, liveConfig } from '../../config/live-config.ts';
@@ -81,7 +85,7 @@ export class ApiPort {
   readonly #certificate: ApiCertificate;
   readonly #metricsPort: MetricsPort;
   readonly #warnings = new LatestWarnings(
-    async () => (await this.#running?.warnings()) ?? [],
+    async () => (await this.#running?.problems()) ?? [],
     warningsMilliseconds,
   );
   readonly #closed = new AbortController();
@@ -245,15 +249,21 @@ export class ApiPort {
     return problem === '' ? { kind: 'started' } : { kind: 'failed', problem };
   }
 
-  /** Returns the warnings for `trivet status`. Without a leader, there are only those about this node. */
-  async warnings(hasLeader: boolean): Promise<readonly string[]> {
-    const ofApi = hasLeader ? await this.#warnings.get() : [];
-    return [
+  /** Returns the problems for `trivet status`. Without a leader, there are only those about this node. */
+  async problems(status: ClusterStatus): Promise<Warned> {
+    const runner = this.#components?.runner;
+    const hasLeader = status.leader !== null;
+    const [ofApi, due = []] = await Promise.all([
+      hasLeader ? this.#warnings.get() : [],
+      runner?.get('problems')?.due(hasLeader ? warningsMilliseconds : 0),
+    ]);
+    const found = [
       ...ofApi,
-      ...(this.#components?.runner.warnings() ?? []),
-      ...this.#metricsPort.warnings(),
-      ...this.#auditSyslog.warnings(),
+      ...(runner?.problems() ?? []),
+      ...this.#metricsPort.warnings().map((text) => problemOf('MetricsPortClosed', thisNode, text)),
+      ...this.#auditSyslog.warnings().map((text) => problemOf('LogNotForwarded', 'Log audit', text)),
     ];
+    return showProblems(status, found, due);
   }
 
   failingComponents(): readonly string[] {

@@ -1,5 +1,9 @@
 /** Starts the Kubernetes API of this node with its controllers, and gives it to the components. */
+
 import type { ClusterStatus } from '../../admin/protocol.ts';
+import type { Problem } from '../../base/problems/problem.ts';
+import { problemOf, thisNode } from '../../base/problems/problem.ts';
+import { listedProblems } from '../../base/problems/sentences.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import type { ClusterView } from '../../components/runner/members.ts';
 import { realClock as storeClock } from '../../datastore/clock.ts';
@@ -26,8 +30,8 @@ import { supportReport } from './support-reports.ts';
 export interface ApiService extends ApiServer {
   /** Answers a request to the port for metrics. */
   readonly handleMetricsPort: ApiServer['handle'];
-  /** Returns full sentences about failed updates, and about manifests and settings that are not applied. */
-  warnings(): Promise<readonly string[]>;
+  /** Returns problems such as failed updates, and manifests and settings that are not applied. */
+  problems(): Promise<readonly Problem[]>;
   /** Returns a part of the support bundle. */
   supportReport(part: unknown): Promise<string>;
   checkUpgrade(): Promise<UpgradeCheck>;
@@ -75,10 +79,10 @@ export function openApiService(options: ApiServiceOptions): ApiService {
         nodeIdOfClient(request.certificates()[0], components.services.credentials()) !== null;
       return isForwarded ? server.handle(request) : api.handleKubelet(request);
     },
-    warnings: async () => [
-      ...(await components.runner.clusterWarnings()),
-      ...api.warnings(),
-      ...settingsWarnings(dataDirectory, node),
+    problems: async () => [
+      ...(await components.runner.clusterProblems()),
+      ...api.warnings().map((text) => problemOf('AuditLogIncomplete', thisNode, text)),
+      ...listedProblems('SettingNotInForce', thisNode, settingsWarnings(dataDirectory, node)),
     ],
     supportReport: (part) =>
       supportReport({ client, dataDirectory, use: components.node()?.use() ?? null }, part),

@@ -9,6 +9,9 @@ import type { ClusterStatus, Formation, OperatorHello } from '../../admin/protoc
 import { AdminRefusal } from '../../admin/server.ts';
 import { makeDirectoryDurably } from '../../base/files/durable.ts';
 import type { Log } from '../../base/logging/log.ts';
+import type { Problem } from '../../base/problems/problem.ts';
+import { thisNode } from '../../base/problems/problem.ts';
+import { listedProblems } from '../../base/problems/sentences.ts';
 import { version } from '../../base/version.ts';
 import { certificateThread } from '../../cluster/certificates/thread.ts';
 import { type DataDirectoryLock, lockDataDirectory } from '../../cluster/data-directory-lock.ts';
@@ -225,7 +228,7 @@ export class Core implements AdminTarget {
   async status(): Promise<ClusterStatus> {
     const status = this.#member
       ? await this.#member.requests.status()
-      : composeBlankStatus(this.#config.cluster.name, this.identity, this.reason(), this.#warnings());
+      : composeBlankStatus(this.#config.cluster.name, this.identity, this.reason(), this.#problems());
     return { ...status, self: { ...status.self, fingerprint: this.#fingerprint } };
   }
 
@@ -273,7 +276,8 @@ export class Core implements AdminTarget {
       operators: this.#operators,
       onRefused: (address, kind, reason) => {
         // A member refuses its peers until it has opened its data. That is no reason for a warning.
-        const isExpected = this.#isOpeningMember && kind !== 'wrongSecret' && kind !== 'unknownKey';
+        const isArriving = this.#isOpeningMember || this.#forming.isJoining;
+ const isExpected = isArriving && kind !== 'wrongSecret' && kind !== 'unknownKey';
         if (!isExpected) this.#refusals.refused(plainAddress(address), kind, reason);
       },
     });
@@ -402,7 +406,7 @@ export class Core implements AdminTarget {
       },
       candidates: this.#candidates,
       onSearching: (searching) => this.#discovery?.setEager(searching),
-      warnings: () => this.#warnings(),
+      problems: () => this.#problems(),
       onRenewed: (credentials) => this.#setCredentials(credentials),
       onApiKeys: (keys) => this.#send({ type: 'apiKeys', keys }),
       onRanges: (ranges) => this.#send({ type: 'ranges', ranges }),
@@ -457,11 +461,15 @@ export class Core implements AdminTarget {
     return result;
   }
 
-  #warnings(): readonly string[] {
+  #problems(): readonly Problem[] {
     // A member needs discovery only while it has no leader, so report problems of discovery only then.
     const lost = this.#member !== null && this.#member.leader() === null;
     const problems = lost ? (this.#discovery?.problems() ?? []) : [];
-    return [...this.#forming.warnings(), ...this.#refusals.warnings(), ...problems];
+    return [
+      ...this.#forming.problems(),
+      ...listedProblems('ConnectionRefused', thisNode, this.#refusals.warnings()),
+      ...listedProblems('DiscoveryFailing', thisNode, problems),
+    ];
   }
 
   #tellStatus(): void {

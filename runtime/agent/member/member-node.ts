@@ -6,6 +6,8 @@
 import type { ClusterStatus } from '../../admin/protocol.ts';
 import { BackgroundFiles } from '../../base/files/background-files.ts';
 import { makeDirectoryDurably } from '../../base/files/durable.ts';
+import type { Problem } from '../../base/problems/problem.ts';
+import { problemIf, problemOf, thisNode } from '../../base/problems/problem.ts';
 import { version } from '../../base/version.ts';
 import { openAddressKeeper } from '../../cluster/address-keeper.ts';
 import { RenewableCredentials } from '../../cluster/certificates/renewable-credentials.ts';
@@ -190,7 +192,7 @@ export class MemberNode {
       ownReport: () => this.#reporter.report(),
       ownAddress: () => ownAddress.current(),
       objects: options.externalStore ?? context.store,
-      warnings: () => this.#warnings(),
+      problems: () => this.#problems(),
     });
     this.requests = new MemberRequests({
       apiKeys: () => this.#apiKeys.answer(),
@@ -321,17 +323,25 @@ export class MemberNode {
     await this.#storage.close();
   }
 
-  #copyWarning({ id, address, original }: Copy): string {
+  #copyProblem({ id, address, original }: Copy): Problem {
     const name = readMember(this.view, id)?.name ?? id;
-    return `Two machines have the identity of ${name}: one at ${original}, and one at ${address}, which is refused. A disk was copied: give one of the two machines a factory reset.`;
+    return problemOf(
+      'MemberCopied',
+      `Node ${name}`,
+      `Two machines have the identity of ${name}: one at ${original}, and one at ${address}, which is refused. A disk was copied: give one of the two machines a factory reset.`,
+    );
   }
 
-  #warnings(): readonly string[] {
+  #problems(): readonly Problem[] {
     const { diskProblem } = this.#context.replica;
     return [
-      ...(diskProblem === null ? [] : [`${this.#context.identity.name}: ${diskProblem.text}`]),
-      ...this.#instances.copies().map((copy) => this.#copyWarning(copy)),
-      ...this.#options.warnings(),
+      ...problemIf(
+        'MemberUnfit',
+        thisNode,
+        diskProblem && `${this.#context.identity.name}: ${diskProblem.text}`,
+      ),
+      ...this.#instances.copies().map((copy) => this.#copyProblem(copy)),
+      ...this.#options.problems(),
     ];
   }
 }

@@ -1,6 +1,7 @@
 /** The options of a member node. */
 
 import type { Log } from '../../base/logging/log.ts';
+import type { Problem } from '../../base/problems/problem.ts';
 import type { CertificateThread } from '../../cluster/certificates/thread.ts';
 import type { Candidates } from '../../cluster/discovery/candidates.ts';
 import type { EnrolAnswer } from '../../cluster/enrolment/enrolment.ts';
@@ -34,7 +35,7 @@ export interface MemberNodeOptions {
   readonly candidates: Candidates;
   /** Called with true if a peer is missing and discovery should search more often. */
   readonly onSearching: (searching: boolean) => void;
-  readonly warnings: () => readonly string[];
+  readonly problems: () => readonly Problem[];
   /** Called when the certificate was renewed. New connections must use the new certificate. */
   readonly onRenewed: (credentials: Credentials) => void;
   /** Called when the keys of the Kubernetes API are known, or were replaced. */

@@ -6,6 +6,7 @@
 
 import type * as z from 'zod';
 import type { ClusterStatus } from '../../admin/protocol.ts';
+import { problemsOfStatus, warnedOf } from '../../base/problems/sentences.ts';
 import { authorityParams } from '../../cluster/certificates/authority-rotation.ts';
 import { IssuedCertificates } from '../../cluster/certificates/issued-certificates.ts';
 import {
@@ -180,7 +181,7 @@ export class MemberRequests {
     if (leader === null || leader === identity.id) return own;
     try {
       const theirs = (await rpc.request(leader, 'cluster.status', {}, statusMilliseconds)) as ClusterStatus;
-      return { ...theirs, self: own.self, warnings: [...new Set([...theirs.warnings, ...own.warnings])] };
+      return { ...theirs, self: own.self, ...warnedOf([theirs, own].flatMap(problemsOfStatus)) };
     } catch {
       return own;
     }

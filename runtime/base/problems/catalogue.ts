@@ -2,10 +2,12 @@
  * All codes of problems. To add one, add a row to a file in `codes/`, and run `node image/host/references.ts`,
  * which writes its entry in `docs/troubleshooting.md`. Alert routes use the codes, so never rename one.
  */
+
 import { addonCodes } from './codes/addons.ts';
 import { applicationCodes } from './codes/applications.ts';
 import { clusterCodes } from './codes/cluster.ts';
 import { imageCodes } from './codes/images.ts';
+import { machineCodes } from './codes/machines.ts';
 import { manifestCodes } from './codes/manifests.ts';
 import { updateCodes } from './codes/updates.ts';
 import type { Entries, Entry } from './entry.ts';
@@ -16,6 +18,7 @@ export const catalogue = {
   ...imageCodes,
   ...updateCodes,
   ...clusterCodes,
+  ...machineCodes,
   ...addonCodes,
 } as const;
 

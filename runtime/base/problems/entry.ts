@@ -27,6 +27,8 @@ export interface Entry {
   readonly isHealth?: true;
   /** How long it must last before people see it, because a normal start causes it too. Default: 0. */
   readonly delaySeconds?: number;
+  /** Whether the loss of a machine can cause it. Its alert then waits, while the cluster repairs itself. */
+  readonly followsOffline?: true;
   /** A harmless command that shows more. */
   readonly command?: string;
   /** Default: `StatusWarning`. */

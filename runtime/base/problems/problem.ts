@@ -27,7 +27,9 @@ export interface Problem {
   /** '' unless it is about an application. */
   readonly namespace: string;
   /** When it began, in milliseconds since 1970. Only shown, because clocks can jump. Producers omit it. */
-  readonly since?: number;
+  readonly since?: number | undefined;
+  /** Replaces the delay of its code, for example if the cause is clearly no normal start. */
+  readonly delaySeconds?: number;
   /** The last lines of a failed container. Only operators who may read logs get them. */
   readonly log?: string;
   /** Replaces title and advice in alerts and reports. Set it if they can quote the values of a Secret. */
@@ -51,6 +53,41 @@ export function problemOf(
   const defaults = { kind, severity, isHealth, command, advice: '', nodes: [], namespace: '' };
   const fields = typeof content === 'string' ? headed(content) : content;
   return { key: `${code}/${subject}`, code, subject, ...defaults, ...fields };
+}
+
+/** Returns no problem if there is no text. */
+export function problemIf(
+  code: ProblemCode,
+  subject: string,
+  text: string | null | undefined | false,
+): readonly Problem[] {
+  return text ? [problemOf(code, subject, text)] : [];
+}
+
+/** Names the node that has found the problem, unless the problem names its machines itself. */
+export function reportedBy(node: string, problem: Problem): Problem {
+  const { code, key, subject, nodes } = problem;
+  const named = { ...problem, nodes: nodes.length > 0 ? nodes : [node] };
+  if (subject !== thisNode) return named;
+  return { ...named, subject: `Node ${node}`, key: key === `${code}/${subject}` ? `${key} ${node}` : key };
+}
+
+/** A problem that several nodes report becomes one. The most serious problem comes first. */
+export function joinProblems(problems: readonly Problem[]): readonly Problem[] {
+  return [...Map.groupBy(problems.toSorted(bySeverity), ({ key }) => key).values()].map((same) => ({
+    ...same[0]!,
+    nodes: [...new Set(same.flatMap(({ nodes }) => nodes))].sort(),
+  }));
+}
+
+export function withoutLog({ log: _, ...problem }: Problem): Problem {
+  return problem;
+}
+
+/** Returns the problem as it may leave the site. */
+export function redactProblem(problem: Problem): Problem {
+  const { redactedTitle: title, ...rest } = withoutLog(problem);
+  return title === undefined ? rest : { ...rest, title, advice: 'A support bundle has the reason.' };
 }
 
 /** Makes the first sentence the title. This affects only the layout: no decision depends on it. */

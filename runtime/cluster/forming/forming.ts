@@ -7,6 +7,8 @@
 
 import type { Log } from '../../base/logging/log.ts';
 import { messageOf } from '../../base/message-of.ts';
+import type { Problem } from '../../base/problems/problem.ts';
+import { problemOf } from '../../base/problems/problem.ts';
 import { plainAddress } from '../../peers/address-book.ts';
 import { DialError } from '../../peers/dial.ts';
 import { type Endpoint, formatEndpoint } from '../../peers/endpoint.ts';
@@ -92,6 +94,7 @@ const decided = new Set(['pending', 'removed', 'token', 'voucher']);
 
 export class Forming {
   readonly #options: FormingOptions;
+  #isJoining = false;
   #links: { readonly keys: SecretKeys; readonly links: EnrolmentLinks } | null = null;
   readonly #peers = new PeerTable();
   readonly #greeting = new Set<string>();
@@ -126,14 +129,22 @@ export class Forming {
     return this.#refused && this.#clusterId === null;
   }
 
-  /** Sentences about other clusters of this name that were heard lately. */
-  warnings(): string[] {
+  /** Whether a request to join is under way. Members may then dial this node before it has its certificate. */
+  get isJoining(): boolean {
+ return this.#isJoining;
+ }
+
+  /** Reports other clusters of this name that were heard lately. */
+  problems(): readonly Problem[] {
     const now = performance.now();
     return [...this.#otherClusters]
       .filter(([, { at }]) => now - at < 3 * calmGreetMilliseconds)
-      .map(
-        ([id, { name }]) =>
+      .map(([id, { name }]) =>
+        problemOf(
+          'SecondCluster',
+          `Cluster ${id}`,
           `Another cluster of the same name and secret is here (${id}, seen at ${name}): the two are not merged. Rename one (cluster.name), or wipe its nodes to let them join this one.`,
+        ),
       );
   }
 
@@ -317,7 +328,8 @@ export class Forming {
         this.#setReason([decision.reason, ...this.#strangers.sentences(now)].join(' '));
         break;
       case 'join':
-        await this.#join(decision.members);
+        this.#isJoining = true;
+        await this.#join(decision.members).finally(() => { this.#isJoining = false; });
         break;
       case 'found':
         if (this.#promiseStands(now))

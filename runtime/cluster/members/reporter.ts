@@ -100,6 +100,7 @@ export class Reporter {
       authority,
       apiKeys,
       problem: this.#lastWords ?? disk?.text ?? null,
+      ...(disk?.isFull && { isDiskFull: true }),
       stores: this.#lastWords === null && (disk?.stores ?? true),
       features: [...knownFeatures, ...releases.map(featureOf)],
       isOnTrial: this.#context.isOnTrial(),

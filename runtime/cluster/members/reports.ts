@@ -49,6 +49,7 @@ export const reportSchema = z.object({
   problem: z.string().max(500).nullable().default(null),
   /** False if the node cannot store new data, for example because its disk is full. */
   stores: z.boolean().default(true),
+  isDiskFull: z.boolean().optional(),
   /** The features that the node knows (`features.ts`). */
   features: z.array(z.string().max(63)).max(100).default([]),
   /** Whether the node's version is on trial: the machine may still return to the previous version. */

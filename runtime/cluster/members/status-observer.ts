@@ -2,6 +2,8 @@
 
 import type { ClusterStatus, NodeStatus } from '../../admin/protocol.ts';
 import { oldestRelease } from '../../base/kubernetes-release.ts';
+import type { Problem } from '../../base/problems/problem.ts';
+import { problemIf, problemOf, reportedBy } from '../../base/problems/problem.ts';
 import type { LogIndex, NodeId, RaftStatus } from '../../raft/types.ts';
 import { agreedTime, clockWarning } from '../agreed-time.ts';
 import { readApplicants } from '../enrolment/records.ts';
@@ -21,10 +23,10 @@ export interface StatusSources {
   readonly roster: () => readonly Member[];
 }
 
-export interface OwnWarnings {
-  readonly ofNode: readonly string[];
+export interface OwnProblems {
+  readonly ofNode: readonly Problem[];
   /** Returns the problems of the leader's duties. Called only if this node leads. */
-  readonly ofLeader: () => readonly string[];
+  readonly ofLeader: () => readonly Problem[];
 }
 
 export class StatusObserver {
@@ -43,7 +45,7 @@ export class StatusObserver {
   }
 
   /** The cluster's status as far as this node knows it. It is complete on the leader. */
-  status(warnings: OwnWarnings): ClusterStatus {
+  status(own: OwnProblems): ClusterStatus {
     const { replica, clusterName, clusterId, identity, settings } = this.#context;
     const status = replica.status();
     const clocks = this.#wallClocks(status);
@@ -59,11 +61,11 @@ export class StatusObserver {
       mayVote: this.#observer.candidates().length,
       time,
       features: readFeatures(replica.machine.view),
-      warnings: [
-        ...warnings.ofNode,
-        ...(status.role === 'leader' ? [...warnings.ofLeader(), ...this.#memberProblems()] : []),
-        ...this.#membershipWarnings(),
-        ...(time === null ? [] : this.#clockWarnings(time, clocks)),
+      problems: [
+        ...own.ofNode.map((one) => reportedBy(identity.name, one)),
+        ...(status.role === 'leader' ? [...own.ofLeader(), ...this.#memberProblems()] : []),
+        ...this.#membershipProblems(),
+        ...(time === null ? [] : this.#clockProblems(time, clocks)),
       ],
     });
   }
@@ -75,17 +77,17 @@ export class StatusObserver {
     return new Map([...others, [this.#context.identity.id, Date.now()]]);
   }
 
-  #clockWarnings(time: number, clocks: ReadonlyMap<NodeId, number>): readonly string[] {
+  #clockProblems(time: number, clocks: ReadonlyMap<NodeId, number>): readonly Problem[] {
     return this.#roster().flatMap(({ id, name }) => {
       const own = clocks.get(id);
-      return own === undefined ? [] : (clockWarning(name, time, own) ?? []);
+      return own === undefined ? [] : problemIf('WrongClock', `Node ${name}`, clockWarning(name, time, own));
     });
   }
 
   /**
-   * The problems that the other members have reported. Those of the leader itself are in `OwnWarnings`.
+   * The problems that the other members have reported. Those of the leader itself are in `OwnProblems`.
    */
-  #memberProblems(): string[] {
+  #memberProblems(): readonly Problem[] {
     const features = readFeatures(this.#context.replica.machine.view);
     const pods = readRelease(this.#context.replica.machine.view) === oldestRelease ? '' : ' and gets no pods';
     return this.#roster().flatMap(({ id, name, version }) => {
@@ -93,23 +95,30 @@ export class StatusObserver {
       if (id === this.#context.identity.id || report === null) return [];
       const outdated = `${name} runs version ${version}, which lacks features that this cluster uses: it holds no data${pods} until it is updated.`;
       return [
-        ...(report.problem === null ? [] : [`${name}: ${report.problem}`]),
-        ...(knowsAll(features, report) ? [] : [outdated]),
+        ...problemIf('MemberUnfit', `Node ${name}`, report.problem && `${name}: ${report.problem}`),
+        ...problemIf('MemberOutdated', `Node ${name}`, !knowsAll(features, report) && outdated),
       ];
     });
   }
 
-  #membershipWarnings(): string[] {
+  #membershipProblems(): readonly Problem[] {
     const { view } = this.#context.replica.machine;
     return [
-      ...readRemoving(view).map(
-        ({ name }) => `${name} is being removed: it stays a member until its seat has been handed over.`,
+      ...readRemoving(view).map(({ name }) =>
+        problemOf(
+          'MemberLeaving',
+          `Node ${name}`,
+          `${name} is being removed: it stays a member until its seat has been handed over.`,
+        ),
       ),
       ...readApplicants(view)
         .filter(({ approved }) => !approved)
-        .map(
-          ({ id, name, address }) =>
+        .map(({ id, name, address }) =>
+          problemOf(
+            'ApprovalNeeded',
+            `Applicant ${id}`,
             `${name} (${id}) at ${address} knows the enrolment secret and wants to join, but needs your approval: trivet nodes approve ${id}, or trivet nodes refuse ${id}.`,
+          ),
         ),
     ];
   }
@@ -132,6 +141,7 @@ export class StatusObserver {
         : isSelf || member.id === status.leader,
       problem: report?.problem ?? null,
       stores: report?.stores ?? true,
+      ...(report?.isDiskFull && { isDiskFull: true }),
       appliedIndex: applied,
       lag: Math.max(0, (status.commit as LogIndex) - applied),
       version: member.version,

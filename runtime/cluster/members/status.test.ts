@@ -30,7 +30,7 @@ function observe(nodes: NodeStatus[], leader: string | null = 'a'): StatusObserv
     mayVote: nodes.length,
     time: null,
     features: [],
-    warnings: [],
+    problems: [],
   };
 }
 

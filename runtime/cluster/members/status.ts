@@ -1,5 +1,8 @@
 /** Composes the cluster's status from what the answering node knows. Pure. */
+
 import type { ClusterStatus, NodeStatus } from '../../admin/protocol.ts';
+import type { Problem } from '../../base/problems/problem.ts';
+import { warnedOf } from '../../base/problems/sentences.ts';
 import type { NodeId } from '../../raft/types.ts';
 
 export interface StatusObservation {
@@ -15,7 +18,7 @@ export interface StatusObservation {
   readonly mayVote: number;
   readonly time: number | null;
   readonly features: readonly string[];
-  readonly warnings: readonly string[];
+  readonly problems: readonly Problem[];
 }
 
 /** The cluster's status as far as one member knows it. Only the leader knows all of it. */
@@ -37,7 +40,7 @@ export function composeStatus(observation: StatusObservation): ClusterStatus {
     self: { id: observation.self.id, name: observation.self.name, state: 'member' },
     time: observation.time,
     features: observation.features,
-    warnings: observation.warnings,
+    ...warnedOf(observation.problems),
   };
 }
 
@@ -46,7 +49,7 @@ export function composeBlankStatus(
   clusterName: string,
   self: { readonly id: string; readonly name: string },
   reason: string,
-  warnings: readonly string[],
+  problems: readonly Problem[],
 ): ClusterStatus {
   return {
     clusterName,
@@ -59,7 +62,7 @@ export function composeBlankStatus(
     nodes: [],
     // Copy only these fields, because the object may also contain the private key.
     self: { id: self.id, name: self.name, state: 'blank' },
-    warnings,
+    ...warnedOf(problems),
   };
 }
 
@@ -89,8 +92,7 @@ function explain(
   }
   if (unfit.length > 0) {
     const problems = unfit.map(({ name, problem }) => `${name} cannot store: ${problem ?? ''}`);
-    // Members report their problem only as a text.
-    const advice = unfit.every(({ problem }) => /disk is (nearly )?full/.test(problem ?? ''))
+    const advice = unfit.every(({ isDiskFull }) => isDiskFull)
       ? 'Free space there: the warnings in the status of that node say what fills its disk.'
       : 'Add a node, or repair the disk.';
     return `${problems.join(' ')} No standby can take the seat: the cluster does not survive the loss of another node. ${advice}`;
@@ -111,7 +113,7 @@ function explain(
     return `Only ${mayVote} of ${nodes.length} nodes may vote, and ${roles.voters} are needed: add ${roles.voters - mayVote} that may. Nodes that joined with a token for spares never vote. Nodes with an earlier version vote only after an update.`;
   const waiting = nodes.filter((node) => node.role !== 'voter' && !node.online).map((node) => node.name);
   if (waiting.length > 0) {
-    return `These nodes do not report, so they cannot vote yet: ${waiting.join(', ')}. Switch on those that are off. They vote when they have caught up.`;
+    return `These nodes are still starting, or are off: ${waiting.join(', ')}. They vote when they have caught up. If this lasts for minutes, check their power and network.`;
   }
   return 'New nodes are catching up before they vote; no action is needed.';
 }

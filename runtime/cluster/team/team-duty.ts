@@ -4,6 +4,8 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Problem } from '../../base/problems/problem.ts';
+import { problemOf } from '../../base/problems/problem.ts';
 import { partOf } from '../../config/cluster-settings.ts';
 import type { Operator } from '../../config/operators-schema.ts';
 import { emptyTeam, parseTeam, type TeamRecord, teamOf } from '../../config/team.ts';
@@ -62,15 +64,19 @@ export class TeamDuty {
     log.warn('the key of an operator has expired');
   }
 
-  warnings(): readonly string[] {
+  problems(): readonly Problem[] {
     const { team, settings } = this.#context.settings.now;
     const ignored = [
       ...(team.serial > 0 ? ['the changes of operators and colleagues'] : []),
       ...Object.keys(settings).filter((key) => partOf(key) === 'access'),
     ];
     if (ignored.length === 0) return [];
-    return this.outdated().map(
-      (name) => `${name} runs an earlier version, which ignores ${ignored.join(', ')}: update this machine.`,
+    return this.outdated().map((name) =>
+      problemOf(
+        'MemberOutdated',
+        `Node ${name}`,
+        `${name} runs an earlier version, which ignores ${ignored.join(', ')}: update this machine.`,
+      ),
     );
   }
 

@@ -7,6 +7,8 @@ import type { AddonStatus, AddonsAnswer } from '../../admin/addons.ts';
 import { checkParams } from '../../admin/check-params.ts';
 import { AdminRefusal } from '../../admin/server.ts';
 import { messageOf } from '../../base/message-of.ts';
+import type { Problem } from '../../base/problems/problem.ts';
+import { sentencesOf } from '../../base/problems/problem.ts';
 import { within } from '../../base/within.ts';
 import { addonNames, addonSettings } from '../../config/addons/list.ts';
 import { ApiError } from '../../kubernetes/api/status.ts';
@@ -45,7 +47,7 @@ export async function listAddons(node: Node): Promise<AddonsAnswer> {
   const others = known.filter(({ name }) => name !== nodeName());
   const [ofCluster, answers] = await Promise.all([
     Promise.all(
-      own.map(({ name }) => within(limitMilliseconds, node.runner.clusterWarnings(name)).catch(() => null)),
+      own.map(({ name }) => within(limitMilliseconds, node.runner.clusterProblems(name)).catch(() => null)),
     ),
     Promise.all(others.map(({ name, isOnline }) => (isOnline ? askNode(node.services, name) : null))),
   ]);
@@ -60,9 +62,9 @@ export async function listAddons(node: Node): Promise<AddonsAnswer> {
   };
 }
 
-function withProblems(status: AddonStatus, more: readonly string[]): AddonStatus {
+function withProblems(status: AddonStatus, more: readonly Problem[]): AddonStatus {
   const state = status.state === 'running' && more.length > 0 ? 'degraded' : status.state;
-  return { ...status, state, problems: [...status.problems, ...more] };
+  return { ...status, state, problems: [...status.problems, ...more.map(sentencesOf)] };
 }
 
 async function askNode({ server }: NodeServices, node: string): Promise<NodeReport | null> {

@@ -4,6 +4,7 @@ import * as z from 'zod';
 import type { ProblemCode } from '../../base/problems/catalogue.ts';
 import { problemKinds } from '../../base/problems/entry.ts';
 import type { Problem } from '../../base/problems/problem.ts';
+import { redactProblem } from '../../base/problems/problem.ts';
 import type { AddonsConfig } from '../../config/addons/list.ts';
 
 export type AlertSettings = NonNullable<AddonsConfig['alerts']>;
@@ -19,23 +20,25 @@ export interface Alert extends Problem {
   readonly isSilent: boolean;
 }
 
-const alertSchema = z.object({
-  key: z.string(),
-  kind: z.enum(problemKinds),
-  code: z.custom<ProblemCode>((code) => typeof code === 'string').default('StatusWarning'),
-  isHealth: z.boolean().default(false),
-  subject: z.string().default(''),
-  severity: z.enum(['critical', 'warning', 'info']),
-  title: z.string(),
-  advice: z.string(),
-  command: z.string(),
-  nodes: z.array(z.string()),
-  namespace: z.string(),
-  startsAt: z.number(),
-  endsAt: z.number().nullable(),
-  told: z.record(z.string(), z.enum(['firing', 'resolved'])),
-  isSilent: z.boolean(),
-});
+const alertSchema = z
+  .object({
+    key: z.string(),
+    kind: z.enum(problemKinds),
+    code: z.custom<ProblemCode>((code) => typeof code === 'string').optional(),
+    isHealth: z.boolean().default(false),
+    subject: z.string().default(''),
+    severity: z.enum(['critical', 'warning', 'info']),
+    title: z.string(),
+    advice: z.string(),
+    command: z.string(),
+    nodes: z.array(z.string()),
+    namespace: z.string(),
+    startsAt: z.number(),
+    endsAt: z.number().nullable(),
+    told: z.record(z.string(), z.enum(['firing', 'resolved'])),
+    isSilent: z.boolean(),
+  })
+  .transform((alert) => ({ ...alert, code: alert.code ?? alert.kind }));
 
 /** Leaves out damaged alerts, and the kinds of later versions. */
 export function parseAlerts(text: string): readonly Alert[] {
@@ -48,7 +51,8 @@ export function parseAlerts(text: string): readonly Alert[] {
 
 const maxTextCharacters = 600;
 
-export function alertOf(problem: Problem, startsAt: number): Alert {
+export function alertOf(found: Problem, startsAt: number): Alert {
+  const { since: _since, delaySeconds: _delay, ...problem } = redactProblem(found);
   const cut = (text: string): string => text.slice(0, maxTextCharacters).toWellFormed();
   const texts = { title: cut(problem.title), advice: cut(problem.advice), command: cut(problem.command) };
   return { ...problem, ...texts, startsAt: Math.round(startsAt), endsAt: null, told: {}, isSilent: false };

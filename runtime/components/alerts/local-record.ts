@@ -1,4 +1,5 @@
 /** Keeps what a node needs to report after a restart without a quorum: secret URLs, and its own alerts. */
+
 import path from 'node:path';
 import { within } from '../../base/within.ts';
 import { secretNameIn, urlSettings } from '../../config/addons/alerts.ts';
@@ -9,6 +10,7 @@ import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import { CopyFiles } from '../../kubernetes/node/local-copy/copy-files.ts';
 import type { ComponentContext } from '../component.ts';
 import { type Alert, parseAlerts } from './alert.ts';
+import type { StoredAlerts } from './notifier.ts';
 
 const limitMilliseconds = 5_000;
 
@@ -16,7 +18,7 @@ export class LocalRecord {
   readonly #context: ComponentContext;
   readonly #client: ApiClient;
   readonly #files: CopyFiles;
-  /** The URLs by the names of their settings, and `alerts`. */
+  /** The URLs by the names of their settings, `alerts` and `sightings`. */
   readonly #values: Map<string, string>;
   #writing: Promise<void> = Promise.resolve();
 
@@ -39,7 +41,12 @@ export class LocalRecord {
     return parseAlerts(this.#values.get('alerts') ?? '');
   }
 
-  keepAlerts(alerts: readonly Alert[]): Promise<void> {
+  get sightings(): string {
+    return this.#values.get('sightings') ?? '';
+  }
+
+  keepAlerts({ alerts, sightings }: StoredAlerts): Promise<void> {
+    this.#values.set('sightings', sightings);
     this.#values.set('alerts', JSON.stringify(alerts));
     return this.#save();
   }

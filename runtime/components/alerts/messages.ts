@@ -43,7 +43,10 @@ export function postedAlert({ site, clusterId }: Notification, alert: Alert) {
   return {
     labels: {
       alertname: kind,
-      severity,
+      // Routes that were written for version 0.3.0 expect this severity with this name.
+      severity: kind === 'StatusWarning' ? 'warning' : severity,
+      code: alert.code,
+      impact: severity,
       cluster: site,
       cluster_id: clusterId,
       // Receivers tell alerts apart only by their labels.
@@ -103,7 +106,7 @@ function paragraphOf(alert: Alert): string {
     headingOf(alert),
     advice,
     `${title} ${advice}`.includes(command) ? '' : `Command: ${command}`,
-    kind === 'StatusWarning' ? `Reported by ${nodes.join(', ')}.` : '',
+    kind === 'StatusWarning' && nodes.length > 0 ? `Reported by ${nodes.join(', ')}.` : '',
     endsAt === null ? `Since ${minute(startsAt)}.` : `From ${minute(startsAt)} to ${minute(endsAt)}.`,
   ];
   return lines.filter((line) => line !== '').join('\n');

@@ -1,3 +1,4 @@
+import type { Problem } from '../../base/problems/problem.ts';
 import t from 'tap';
 import { realClock } from '../../base/clock.ts';
 import { problemOf } from '../../base/problems/problem.ts';
@@ -10,7 +11,7 @@ import type { Observation } from './plan-alerts.ts';
 import { findReceivers } from './receivers.ts';
 
 const url = 'http://127.0.0.1/a';
-const site = (ofThird: readonly string[] | 'offline', ofFirst: readonly string[] = []) =>
+const site = (ofThird: readonly string[] | 'offline', ofFirst: readonly (string | Problem)[] = []) =>
   observeSite(
     ofThird === 'offline'
       ? { own: statusOf('node-1', ofFirst, ['node-3']), others: [] }
@@ -41,12 +42,12 @@ function open(more: Partial<AlertSettings> = {}) {
       return null;
     },
   };
-  let notifier = new Notifier(options, []);
+  let notifier = new Notifier(options, { alerts: [], sightings: '' });
   return {
     dead,
     notifier: () => notifier,
-    moveToAnotherNode: () => {
-      notifier = new Notifier(options, parseAlerts(JSON.stringify(notifier.alerts)));
+    moveToAnotherNode: (alerts = JSON.stringify(notifier.alerts)) => {
+      notifier = new Notifier(options, { alerts: parseAlerts(alerts), sightings: notifier.sightings });
     },
     /** Returns the messages of this time. */
     pass: async (seconds: number, observation: Observation) => {
@@ -120,4 +121,54 @@ t.test('thousands of broken applications leave room for a lost machine', async (
     'webhook firing node-3 is offline.',
   ]);
   t.ok(JSON.stringify(notifier().alerts).length < 100_000);
+});
+
+const only = (...problems: Problem[]): Observation => ({ problems, isHeld: () => false });
+
+t.test('the delay continues on a site that keeps restarting', async (t) => {
+  const { pass, moveToAnotherNode } = open();
+  const down = only(problemOf('ApplicationDown', 'Deployment a/b', { title: 'It is down.', namespace: 'a' }));
+  const sent = [];
+  for (let restarts = 0; restarts < 8; restarts++) {
+    sent.push(...(await pass(120, down)));
+    moveToAnotherNode();
+  }
+  t.same(sent, ['webhook firing It is down.']);
+});
+
+t.test('a firing alert is sent again with a new severity, and gets a new text silently', async (t) => {
+  const { pass, notifier } = open();
+  const offline = (severity: Problem['severity'], title: string) => only(problemOf('MachineOffline', 'Node a', { severity, title }));
+  t.same(await pass(300, offline('critical', 'A.')), ['webhook firing A.']);
+  t.same([await pass(40, offline('warning', 'B.')), await pass(40, offline('critical', 'A.'))], [[], []]);
+  t.same(await pass(300, offline('warning', 'B.')), ['webhook firing B.']);
+  t.same(await pass(700, offline('warning', 'C.')), []);
+  t.has(notifier().alerts, [{ severity: 'warning', title: 'C.' }]);
+});
+
+t.test('a dead machine holds other alerts only while the cluster repairs itself', async (t) => {
+  const { pass, moveToAnotherNode } = open({ ignore: ['MachineOffline'] });
+  await pass(600, site(['It is full.']));
+  const lost = site('offline', [problemOf('VolumeDegraded', 'PersistentVolume a', 'One copy.')]);
+  t.same(await pass(1_500, lost), []);
+  moveToAnotherNode();
+  t.same(await pass(1_000, lost), ['webhook resolved It is full.', 'webhook firing One copy.']);
+});
+
+t.test('an alert of version 0.3.0 continues, and routes for that version still match', async (t) => {
+  const { pass, moveToAnotherNode, notifier } = open();
+  await pass(600, site([], ['The volume a/b is unavailable.']));
+  moveToAnotherNode(JSON.stringify(notifier().alerts.map(({ code, subject, isHealth, ...rest }) => rest)));
+  const typed = problemOf('VolumeUnavailable', 'PersistentVolume a', 'The volume a/b is unavailable.');
+  t.same(await pass(900, site([], [typed])), ['webhook firing The volume a/b is unavailable.'], 'now critical');
+  const { alerts } = notifier();
+  t.has(postedAlert({ site: 's', clusterId: 'c', alerts }, alerts[0]!).labels, {
+    alertname: 'StatusWarning', severity: 'warning', node: 'node-1', code: 'VolumeUnavailable', impact: 'critical' });
+});
+
+t.test('alerts have no logs and no values of Secrets, and a receiver is not told of itself', async (t) => {
+  const { pass, notifier } = open({ ntfy: url });
+  const fields = { title: 'hunter2', advice: 'hunter2', log: 'hunter2', redactedTitle: 'Refused.' };
+  t.same(await pass(600, only(problemOf('AlertsNotDelivered', 'Receiver ntfy', fields))), ['webhook firing Refused.']);
+  t.notMatch(JSON.stringify(notifier().alerts), /hunter2/);
 });

@@ -1,8 +1,10 @@
 /** Keeps a list of alerts, and tells each receiver of each change until it has accepted it. */
+
 import type { Clock } from '../../base/clock.ts';
+import { formatSightings, parseSightings } from '../problems/sightings.ts';
 import { type Alert, type AlertSettings, stateOf } from './alert.ts';
 import { type AlertsPlan, type Observation, planAlerts } from './plan-alerts.ts';
-import { type Receiver, unreachable } from './receivers.ts';
+import type { Receiver } from './receivers.ts';
 
 export interface NotifierOptions {
   readonly settings: () => AlertSettings;
@@ -10,6 +12,12 @@ export interface NotifierOptions {
   /** Resolves with null, or with the failure. */
   readonly send: (receiver: Receiver, alerts: readonly Alert[]) => Promise<string | null>;
   readonly clock: Clock;
+}
+
+export interface StoredAlerts {
+  readonly alerts: readonly Alert[];
+  /** How long the problems have lasted (`sightings.ts`). */
+  readonly sightings: string;
 }
 
 interface Attempt {
@@ -33,29 +41,46 @@ export class Notifier {
   readonly #options: NotifierOptions;
   readonly #attempts = new Map<string, Attempt>();
   #plan: AlertsPlan;
+  #steppedAt: number | null = null;
 
-  constructor(options: NotifierOptions, stored: readonly Alert[]) {
+  constructor(options: NotifierOptions, { alerts, sightings }: StoredAlerts) {
     this.#options = options;
-    this.#plan = { alerts: stored, sightings: new Map() };
+    this.#plan = { alerts, sightings: parseSightings(sightings), changes: new Map() };
   }
 
   get alerts(): readonly Alert[] {
     return this.#plan.alerts;
   }
 
+  get sightings(): string {
+    return formatSightings(this.#plan.sightings);
+  }
+
+  /** Returns the failures by the kinds of their receivers. */
+  failing(): Readonly<Record<string, string>> {
+    const all = this.#options.receivers().map(({ id, kind }) => [kind, this.#attempts.get(id)?.failure]);
+    return Object.fromEntries(all.filter(([, failure]) => failure));
+  }
+
   failures(): readonly string[] {
-    return this.#options.receivers().flatMap(({ id }) => this.#attempts.get(id)?.failure ?? []);
+    return Object.values(this.failing());
   }
 
   /** Await it before the next call. Never rejects. */
-  async step({ problems, isHeld }: Observation): Promise<void> {
+  async step(observation: Observation): Promise<void> {
     const { clock, settings } = this.#options;
     const { ignore, delaySeconds } = settings();
-    const wanted = problems.filter(
-      ({ kind, title }) => !ignore.some((text) => `${kind} ${title}`.includes(text)),
+    const problems = observation.problems.filter(
+      ({ code, kind, title }) => !ignore.some((text) => text === code || `${kind} ${title}`.includes(text)),
     );
-    const times = { now: clock.now(), wallNow: clock.wallNow(), delayMilliseconds: delaySeconds * 1000 };
-    this.#plan = planAlerts(this.#plan, { problems: wanted, isHeld }, times);
+    const now = clock.now();
+    const times = {
+      elapsedSeconds: (now - (this.#steppedAt ?? now)) / 1000,
+      wallNow: clock.wallNow(),
+      delaySeconds,
+    };
+    this.#steppedAt = now;
+    this.#plan = planAlerts(this.#plan, { ...observation, problems }, times);
     const receivers = this.#options.receivers();
     const accepted = await Promise.all(receivers.map((receiver) => this.#tell(receiver)));
     const alerts = this.alerts
@@ -93,7 +118,7 @@ export class Notifier {
 
 /** Only the other receivers hear that a receiver fails. */
 function isNew(alert: Alert, receiver: Receiver): boolean {
-  if (receiver.kind === 'heartbeat' || alert.isSilent || alert.title.startsWith(unreachable(receiver)))
+  if (receiver.kind === 'heartbeat' || alert.isSilent || alert.subject === `Receiver ${receiver.kind}`)
     return false;
   return alert.told[receiver.id] !== stateOf(alert);
 }

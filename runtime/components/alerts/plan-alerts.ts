@@ -1,60 +1,118 @@
-/** Decides when an alert begins and ends. Pure. */
+/** Decides when an alert begins, changes and ends. Pure. */
+
 import { bySeverity, type Problem } from '../../base/problems/problem.ts';
+import { earlierKeyOf } from '../../base/problems/sentences.ts';
+import { advanceSightings, delayOf, type Sightings } from '../problems/sightings.ts';
 import { type Alert, alertOf } from './alert.ts';
 
 export interface Observation {
   readonly problems: readonly Problem[];
   /** Whether a problem may neither begin nor end now. */
   readonly isHeld: (problem: Problem) => boolean;
+  /** The offline machines. The problems that their loss explains are held, but only for a while. */
+  readonly loss?: { readonly machines: readonly string[]; readonly explains: (problem: Problem) => boolean };
 }
 
 export interface AlertsPlan {
   readonly alerts: readonly Alert[];
-  /** When each problem was seen, in monotonic milliseconds. It is never stored. */
-  readonly sightings: ReadonlyMap<string, { readonly first: number; readonly last: number }>;
+  readonly sightings: Sightings;
+  /** For how long the severities and texts of firing alerts have been out of date. It is never stored. */
+  readonly changes: Sightings;
 }
 
 export interface Times {
-  readonly now: number;
+  readonly elapsedSeconds: number;
   readonly wallNow: number;
-  readonly delayMilliseconds: number;
+  readonly delaySeconds: number;
 }
 
 /** A problem that returns within this time has not ended. */
-const maxCalmMilliseconds = 60_000;
+const calmSeconds = 60;
+/** By this time after the loss of a machine, the cluster has replaced the pods and copies that it can. */
+const repairSeconds = 1_800;
+/** A text is replaced when it has been out of date for this long, because each change is a write. */
+const staleTextSeconds = 600;
 /** So that the list fits into a ConfigMap. Applications cannot use the room of the machines' alerts. */
 const maxFiring = 150;
 const maxFiringApplications = 100;
 const maxResolved = 50;
 
-export function planAlerts(before: AlertsPlan, { problems, isHeld }: Observation, times: Times): AlertsPlan {
-  const { now, wallNow, delayMilliseconds } = times;
-  const calmMilliseconds = Math.min(delayMilliseconds, maxCalmMilliseconds);
-  const sightings = new Map(before.sightings);
-  const see = (key: string) => sightings.set(key, { first: sightings.get(key)?.first ?? now, last: now });
+export function planAlerts(before: AlertsPlan, observation: Observation, times: Times): AlertsPlan {
+  const { wallNow, delaySeconds } = times;
+  const { problems, loss } = observation;
   const firing = before.alerts.filter(({ endsAt }) => endsAt === null);
-  const present = problems.filter((problem) => !isHeld(problem)).sort(bySeverity);
-  for (const { key } of present) see(key);
-  // An alert without a sighting was taken over from another node.
-  for (const alert of firing) if (isHeld(alert) || !sightings.has(alert.key)) see(alert.key);
-  const ended = firing.flatMap((alert) => {
-    const calm = now - (sightings.get(alert.key)?.last ?? now);
-    return calm < calmMilliseconds ? [] : resolve(alert, wallNow - calm, present);
-  });
-  for (const [key, { last }] of sightings) if (now - last >= calmMilliseconds) sightings.delete(key);
-
-  const lasting = new Map(firing.filter(({ key }) => sightings.has(key)).map((alert) => [alert.key, alert]));
+  const losses = loss?.machines.map((name) => `loss of ${name}`) ?? [];
+  const isRepairing = losses.some((key) => !before.sightings.get(key)?.isDue);
+  const isHeld = (one: Problem) => observation.isHeld(one) || (isRepairing && loss?.explains(one));
+  const present = withStoredKeys(problems, firing)
+    .filter((one) => !isHeld(one))
+    .sort(bySeverity);
+  // An alert without a sighting was taken over from an earlier version.
+  const kept = firing.filter((alert) => isHeld(alert) || !before.sightings.has(alert.key));
+  const maxCalmSeconds = Math.min(delaySeconds, calmSeconds);
+  const delays = new Map([
+    ...losses.map((key) => [key, repairSeconds] as const),
+    ...present.map((one) => [one.key, alertDelayOf(one, delaySeconds)] as const),
+    ...kept.map(({ key }) => [key, 0] as const),
+  ]);
+  const sightings = advanceSightings(before.sightings, { ...times, delays, maxCalmSeconds });
+  const ended = firing
+    .filter(({ key }) => !sightings.has(key))
+    .map((alert) => resolve(alert, wallNow - maxCalmSeconds * 1000, present));
+  const { alerts, changes } = revise(
+    firing.filter(({ key }) => sightings.has(key)),
+    present,
+    before.changes,
+    times,
+  );
+  const lasting = new Map(alerts.map((alert) => [alert.key, alert]));
   for (const problem of present) {
-    const isApplication = problem.namespace !== '';
-    if (lasting.has(problem.key) || lasting.size >= (isApplication ? maxFiringApplications : maxFiring))
-      continue;
-    const age = now - (sightings.get(problem.key)?.first ?? now);
+    const limit = problem.namespace === '' ? maxFiring : maxFiringApplications;
+    if (lasting.has(problem.key) || lasting.size >= limit) continue;
+    const { isDue, since = wallNow } = sightings.get(problem.key) ?? {};
     const isSilent = firing.some((alert) => explains(problem, alert));
-    if (isSilent || age >= delayMilliseconds * (isApplication ? 2 : 1))
-      lasting.set(problem.key, { ...alertOf(problem, wallNow - age), isSilent });
+    if (isSilent || isDue)
+      lasting.set(problem.key, { ...alertOf(problem, Math.min(since, problem.since ?? since)), isSilent });
   }
   const resolved = [...before.alerts.filter(({ endsAt }) => endsAt !== null), ...ended];
-  return { alerts: [...resolved.slice(-maxResolved), ...lasting.values()], sightings };
+  return { alerts: [...resolved.slice(-maxResolved), ...lasting.values()], sightings, changes };
+}
+
+/** A rollout may take longer than the setting without being stuck. */
+function alertDelayOf(problem: Problem, delaySeconds: number): number {
+  const usual = delaySeconds * (problem.namespace === '' ? 1 : 2);
+  return problem.code === 'RolloutStuck' ? Math.max(usual, delayOf(problem)) : usual;
+}
+
+/** Lets an alert that began with version 0.3.0 continue, instead of ending it and sending a new one. */
+function withStoredKeys(problems: readonly Problem[], firing: readonly Alert[]): readonly Problem[] {
+  const keys = new Set(firing.map(({ key }) => key));
+  return problems.map((one) => (keys.has(earlierKeyOf(one)) ? { ...one, key: earlierKeyOf(one) } : one));
+}
+
+/** Brings firing alerts up to date. Only a new severity is worth another message. */
+function revise(firing: readonly Alert[], present: readonly Problem[], before: Sightings, times: Times) {
+  const byKey = new Map(present.toReversed().map((one) => [one.key, one]));
+  const delays = new Map<string, number>();
+  const drafts = firing.map((alert) => {
+    const { key, nodes, isSilent, told } = alert;
+    // The nodes stay, because they are a label, by which Alertmanager tells alerts apart.
+    const next = { ...alertOf(byKey.get(key) ?? alert, alert.startsAt), nodes, isSilent };
+    const isNews = next.severity !== alert.severity;
+    const change = `${next.severity} ${key}`;
+    if (isNews) delays.set(change, Math.min(times.delaySeconds, calmSeconds));
+    else if (contentOf(next) !== contentOf(alert)) delays.set(change, staleTextSeconds);
+    return { alert, change, next: isNews ? next : { ...next, told } };
+  });
+  const changes = advanceSightings(before, { ...times, delays, maxCalmSeconds: 0 });
+  return {
+    alerts: drafts.map(({ alert, change, next }) => (changes.get(change)?.isDue ? next : alert)),
+    changes: new Map([...changes].filter(([, { isDue }]) => !isDue)),
+  };
+}
+
+function contentOf({ code, title, advice, command }: Alert): string {
+  return [code, title, advice, command].join('\n');
 }
 
 /** The advice is no longer needed. A machine that has returned says instead why it was away. */

@@ -1,13 +1,16 @@
 /** Starts the addon `alerts`. One node watches the site, and every node watches itself. */
 
 import { randomUUID } from 'node:crypto';
-import { problemOf } from '../../base/problems/problem.ts';
+import type { ClusterStatus } from '../../admin/protocol.ts';
+import { headed, problemOf, sentencesOf } from '../../base/problems/problem.ts';
+import { listedProblems } from '../../base/problems/sentences.ts';
 import { within } from '../../base/within.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import { jsonAnswer } from '../../kubernetes/apiserver/http/plain-answers.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { perform } from '../../kubernetes/client/writes.ts';
 import type { ComponentContext, NodeServices, RunningComponent, Server } from '../component.ts';
+import { isOfWorkload } from '../problems/application-problems.ts';
 import { readStatuses } from '../problems/read-statuses.ts';
 import { componentClient } from '../runner/rights.ts';
 import { type Alert, alertOf } from './alert.ts';
@@ -46,7 +49,7 @@ export async function start(context: ComponentContext): Promise<RunningComponent
     },
   };
   const withoutHeartbeat = () => receivers().usable.filter(({ kind }) => kind !== 'heartbeat');
-  const notifier = new Notifier({ ...options, receivers: withoutHeartbeat }, record.alerts);
+  const notifier = new Notifier({ ...options, receivers: withoutHeartbeat }, record);
   let watchedAt = clock.now();
   const status = () => {
     watchedAt = clock.now();
@@ -64,10 +67,16 @@ export async function start(context: ComponentContext): Promise<RunningComponent
       });
     },
     details: () => (leading?.aborted === false ? [`${context.nodeName()} sends the alerts`] : []),
-    pages: { alerts: async () => jsonAnswer(200, await status()) },
+    pages: { alerts: async () => jsonAnswer(200, forWatcher(await status())) },
     onConfig: () => void record.readSecrets(),
-    warnings: () => [...receivers().faults, ...notifier.failures()],
-    clusterWarnings: async () => (await readRecord(client)).failures,
+    problems: () => [
+      ...listedProblems('AddonMisconfigured', 'Addon alerts', receivers().faults),
+      ...Object.entries(notifier.failing()).map(([kind, text]) => undelivered(kind, text)),
+    ],
+    clusterProblems: async () => {
+      const { failures, failing } = await readRecord(client);
+      return failures.map((text, index) => undelivered(failing[index] || `${index + 1}`, text));
+    },
     methods: {
       'alerts.list': () => listAlerts(client, notifier),
       'alerts.test': () => record.readSecrets().then(() => sendTest(receivers(), options)),
@@ -78,6 +87,16 @@ export async function start(context: ComponentContext): Promise<RunningComponent
 
 export async function cleanUp({ server }: NodeServices, { deleteData }: { readonly deleteData: boolean }) {
   if (deleteData) await perform(clientOf(server), { kind: 'remove', ref: recordRef });
+}
+
+function undelivered(receiver: string, text: string) {
+  return problemOf('AlertsNotDelivered', `Receiver ${receiver}`, { ...headed(text), isOfUplink: true });
+}
+
+/** The watching node looks at the workloads itself. With version 0.3.0, it would send their problems twice. */
+function forWatcher(status: ClusterStatus): ClusterStatus {
+  const known = new Set(status.problems?.filter(isOfWorkload).map(sentencesOf));
+  return { ...status, warnings: status.warnings.filter((text) => !known.has(text)) };
 }
 
 async function listAlerts(client: ApiClient, own: Notifier) {

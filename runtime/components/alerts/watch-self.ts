@@ -1,8 +1,9 @@
 /** Lets a node report by itself when the cluster cannot do so for it. */
+
 import { pause } from '../../base/clock.ts';
-import { type Problem, problemOf } from '../../base/problems/problem.ts';
+import { type Problem, problemOf, redactProblem, sentencesOf } from '../../base/problems/problem.ts';
 import type { ComponentContext } from '../component.ts';
-import { statusProblems, warningsOf } from '../problems/status-problems.ts';
+import { statusProblems } from '../problems/status-problems.ts';
 import type { LocalRecord } from './local-record.ts';
 import { type Notifier, type NotifierOptions, roundMilliseconds } from './notifier.ts';
 
@@ -27,7 +28,7 @@ export async function watchSelf(context: ComponentContext, options: SelfOptions)
     const isWatched = clock.now() - Math.max(watchedAt(), leaderlessAt) < unwatchedMilliseconds;
     const problems = hasLeader && isWatched ? [] : await ownProblems(context, isWatched);
     await notifier.step({ problems, isHeld: () => false });
-    await record.keepAlerts(notifier.alerts);
+    await record.keepAlerts(notifier);
     await record.readSecrets();
     await pause(clock, roundMilliseconds(settings()), signal);
   }
@@ -36,13 +37,17 @@ export async function watchSelf(context: ComponentContext, options: SelfOptions)
 async function ownProblems(context: ComponentContext, isWatched: boolean): Promise<readonly Problem[]> {
   const status = await context.status();
   const { name } = status.self;
-  const unwatched = problemOf('MachineUnwatched', name, {
+  const unwatched = problemOf('MachineUnwatched', `Node ${name}`, {
+    key: `MachineUnwatched/${name}`,
     title: `No node reads the status of ${name}, so its problems cause no alerts.`,
     advice: 'Check that the nodes reach each other at the port of the Kubernetes API.',
     command: 'trivet status',
     nodes: [name],
   });
-  const problem =
-    statusProblems(status, []).find(({ kind }) => kind === 'NoQuorum') ?? (isWatched ? null : unwatched);
-  return problem === null ? [] : [{ ...problem, advice: [problem.advice, ...warningsOf(status)].join(' ') }];
+  const all = statusProblems(status, []);
+  const warnings = all.filter(({ kind }) => kind === 'StatusWarning' || kind === 'UnplannedRestart');
+  const problem = all.find(({ kind }) => kind === 'NoQuorum') ?? (isWatched ? null : unwatched);
+  return problem === null
+    ? []
+    : [{ ...problem, advice: [problem.advice, ...warnings.map(redactProblem).map(sentencesOf)].join(' ') }];
 }

@@ -1,4 +1,5 @@
 /** Watches the whole site from one node. A ConfigMap tells the next such node what was already sent. */
+
 import { pause } from '../../base/clock.ts';
 import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
@@ -6,8 +7,8 @@ import type { ControllerContext } from '../../kubernetes/client/controller-conte
 import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import { followWorkloads } from '../problems/follow-workloads.ts';
 import type { Statuses } from '../problems/read-statuses.ts';
-import { type Alert, parseAlerts } from './alert.ts';
-import { Notifier, type NotifierOptions, roundMilliseconds } from './notifier.ts';
+import { parseAlerts } from './alert.ts';
+import { Notifier, type NotifierOptions, roundMilliseconds, type StoredAlerts } from './notifier.ts';
 import { observeSite } from './observe-site.ts';
 
 interface WatchOptions extends NotifierOptions {
@@ -15,10 +16,11 @@ interface WatchOptions extends NotifierOptions {
   readonly readStatuses: () => Promise<Statuses>;
 }
 
-export interface AlertsRecord {
-  readonly alerts: readonly Alert[];
+export interface AlertsRecord extends StoredAlerts {
   /** Full sentences about receivers that fail. */
   readonly failures: readonly string[];
+  /** The kinds of these receivers, in the same order. Version 0.3.0 stores none. */
+  readonly failing: readonly string[];
 }
 
 const metadata = { namespace: 'kube-system', name: 'trivet-alerts' };
@@ -27,7 +29,12 @@ export const recordRef = refIn(resources.configMaps, metadata);
 export async function readRecord(client: ApiClient): Promise<AlertsRecord> {
   const found = await client.find(recordRef);
   const failures = stringAt(found, 'data', 'failures').split('\n').filter(Boolean);
-  return { alerts: parseAlerts(stringAt(found, 'data', 'alerts')), failures };
+  return {
+    alerts: parseAlerts(stringAt(found, 'data', 'alerts')),
+    sightings: stringAt(found, 'data', 'sightings'),
+    failures,
+    failing: stringAt(found, 'data', 'failing').split(' '),
+  };
 }
 
 export async function watchSite(context: ControllerContext, options: WatchOptions): Promise<void> {
@@ -37,17 +44,22 @@ export async function watchSite(context: ControllerContext, options: WatchOption
   let notifier: Notifier | null = null;
   let written = '';
   const round = async (): Promise<void> => {
-    notifier ??= new Notifier(options, (await readRecord(client)).alerts);
+    notifier ??= new Notifier(options, await readRecord(client));
     const statuses = await options.readStatuses();
     // Only the leader of the datastore knows which machines are offline.
     if (signal.aborted || statuses.own.time === null) return;
     // Send before storing, so that a full disk can still be reported.
     await notifier.step(observeSite(statuses, workloads()));
-    const data = { alerts: JSON.stringify(notifier.alerts), failures: notifier.failures().join('\n') };
-    if (data.alerts + data.failures === written) return;
+    const data = {
+      alerts: JSON.stringify(notifier.alerts),
+      failures: notifier.failures().join('\n'),
+      failing: Object.keys(notifier.failing()).join(' '),
+      sightings: notifier.sightings,
+    };
+    if (JSON.stringify(data) === written) return;
     const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data };
     await client.patch(recordRef, { kind: 'apply', force: true, body });
-    written = data.alerts + data.failures;
+    written = JSON.stringify(data);
   };
   let hasFailed = false;
   while (!signal.aborted) {

@@ -6,6 +6,7 @@ import { checkParams } from '../../admin/check-params.ts';
 import type { AdminHandlers } from '../../admin/server.ts';
 import { pause } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { listedProblems } from '../../base/problems/sentences.ts';
 import { savedVolumeSchema } from '../../cluster/backup/manifest.ts';
 import { fileRequestSchema, repositorySchema } from '../../cluster/backup/repository.ts';
 import { addonSettings } from '../../config/addons/list.ts';
@@ -81,11 +82,13 @@ export function start(context: ComponentContext): RunningComponent {
       'backup.fill': asJob(fillClaim),
     },
     methods: methodsOf(site, relays),
-    warnings: () => [...(restores?.warnings() ?? []), ...imageWarnings],
-    clusterWarnings: async () => [
-      ...(await readOrders(site.client)).map(describeOrder),
-      ...(await readReplacements(site.client)).flatMap(describeReplacement),
-    ],
+    problems: () =>
+      listedProblems('RestoreIncomplete', 'Cluster', [...(restores?.warnings() ?? []), ...imageWarnings]),
+    clusterProblems: async () =>
+      listedProblems('RestoreIncomplete', 'Cluster', [
+        ...(await readOrders(site.client)).map(describeOrder),
+        ...(await readReplacements(site.client)).flatMap(describeReplacement),
+      ]),
   };
 }
 

@@ -3,6 +3,7 @@
 import { existsSync } from 'node:fs';
 import { AdminRefusal } from '../../admin/server.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { listedProblems } from '../../base/problems/sentences.ts';
 import { JobThread } from '../../base/threads/job-thread.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
@@ -60,7 +61,8 @@ export function start({ config, server, members, startThread }: ComponentContext
     metrics: { node: async () => [expiryMetric(secrets?.lister.all() ?? [])] },
     onConfig: () => wake?.(),
     details: () => (settings().enabled ? [] : [onlyDefaults]),
-    clusterWarnings: () => readProblems(clientOf(server)),
+    clusterProblems: async () =>
+      listedProblems('CertificateFault', 'Addon certificates', await readProblems(clientOf(server))),
     methods: { 'certificates.ca': () => exportAuthority(clientOf(server)) },
     stop: () => thread.close(),
   };

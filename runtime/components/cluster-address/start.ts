@@ -1,8 +1,9 @@
 /** Keeps `cluster.address` on one node. The API and the peer port already listen on all addresses. */
 
+import { listedProblems } from '../../base/problems/sentences.ts';
 import { isInRange } from '../../config/addons/address-pool.ts';
 import type { AddonRights, ComponentContext, RunningComponent } from '../component.ts';
-import { cloudWarnings, runFloating } from '../load-balancer/floating/run-floating.ts';
+import { cloudWarnings, runFloating, unheldProblem } from '../load-balancer/floating/run-floating.ts';
 
 /** The command that changes the address may have come through it, and must still get its answer. */
 const answerMilliseconds = 2_000;
@@ -19,8 +20,14 @@ export function start(context: ComponentContext): RunningComponent {
     return new Map(address === undefined ? [] : [[address, canServe]]);
   });
   return {
-    warnings: () =>
-      [...obstacles(context), ...keeper.warnings(), ...cloud].map((text) => `cluster.address: ${text}`),
+    problems: () => [
+      ...listedProblems(
+        'AddressUnusable',
+        `Address ${address}`,
+        [...obstacles(context), ...keeper.warnings(), ...cloud].map((text) => `cluster.address: ${text}`),
+      ),
+      ...keeper.unheld().map((one) => unheldProblem(one, 'the cluster (cluster.address)')),
+    ],
     onConfig: () => {
       const next = config().cluster.address;
       clock.after(answerMilliseconds, () => {

@@ -5,6 +5,9 @@ import os from 'node:os';
 import path from 'node:path';
 import { minDiskMegabytes, minMemoryMegabytes } from '../../base/container-needs.ts';
 import { messageOf } from '../../base/message-of.ts';
+import type { Problem } from '../../base/problems/problem.ts';
+import { problemOf, thisNode } from '../../base/problems/problem.ts';
+import { listedProblems } from '../../base/problems/sentences.ts';
 import { poolOf } from '../../config/addons/address-pool.ts';
 import { type Destination, readDestinations } from '../../config/blocked-destinations.ts';
 import type { LiveConfig } from '../../config/live-config.ts';
@@ -43,7 +46,7 @@ export async function start(context: ComponentContext): Promise<Containers> {
     copyFilesOf(context)
       .erase()
       .catch((error: unknown) => log.warn({ error: messageOf(error) }, 'the local copy could not be erased'));
-    return { node: null, problem: () => why, clusterWarnings: () => readWarnings(context) };
+    return { node: null, problem: () => why, clusterProblems: () => readProblems(context) };
   }
   const { startNode } = await import('../../kubernetes/node/start-node.ts');
   const pass = (request: typeof requestDisks): void => {
@@ -59,15 +62,20 @@ export async function start(context: ComponentContext): Promise<Containers> {
   return {
     node,
     problem: node.problem,
-    warnings: () => [...node.warnings(), ...diskWarnings(config().node)],
+    problems: () => [
+      ...node.problems(),
+      ...listedProblems('ExtraDiskFault', thisNode, diskWarnings(config().node)),
+    ],
     onConfig: () => pass(requestQuotas),
     stop: node.stop,
   };
 }
 
-async function readWarnings({ server }: ComponentContext): Promise<readonly string[]> {
+async function readProblems({ server }: ComponentContext): Promise<readonly Problem[]> {
   const client = clientAs({ server, userAgent: 'trivet-containers/1' }, masterUser);
-  return unfitWarnings((await client.list({ ...resources.nodes, namespace: '' })).items);
+  return unfitWarnings((await client.list({ ...resources.nodes, namespace: '' })).items).map((text) =>
+    problemOf('NoNodeForContainers', 'Cluster', text),
+  );
 }
 
 function nodeOptionsOf(context: ComponentContext): NodeOptions {

@@ -48,13 +48,13 @@ export function start(context: ComponentContext): Dashboard {
     readFiles: async () => (await import('./page-files.ts')).files,
     log: context.log,
   });
-  const { port, warnings, stop } = openAddonPort('dashboard', context, client, handle);
+  const { port, problems, stop } = openAddonPort('dashboard', context, client, handle);
   const issue = (grant: Grant) => issueLinks(context, port, links, grant);
   return {
     issue,
     onConfig: () => port.wake(),
     waitsFor: () => (port.open === null && port.problem === null ? starting : null),
-    warnings,
+    problems,
     details: () => ['to open it: trivet dashboard'],
     methods: {
       'certificates.ca': () => exportAuthority(client),

@@ -8,6 +8,9 @@ import { readBootId } from '../../base/boot-id.ts';
 import { pause, timeOf } from '../../base/clock.ts';
 import { readDiskSpace } from '../../base/files/disk-space.ts';
 import { messageOf } from '../../base/message-of.ts';
+import type { ProblemCode } from '../../base/problems/catalogue.ts';
+import type { Problem } from '../../base/problems/problem.ts';
+import { headed, problemOf } from '../../base/problems/problem.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import { jsonAnswer } from '../../kubernetes/apiserver/http/plain-answers.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
@@ -17,6 +20,7 @@ import { perform } from '../../kubernetes/client/writes.ts';
 import type { ComponentContext, NodeServices, RunningComponent, Server } from '../component.ts';
 import { fleetInventory, inventoryRef, problemsIn } from '../manifests/inventory.ts';
 import { describeObjects } from '../manifests/source-status.ts';
+import { Delays } from '../problems/delays.ts';
 import { followWorkloads } from '../problems/follow-workloads.ts';
 import { readStatuses } from '../problems/read-statuses.ts';
 import { awaitOffers } from '../volumes/disks/await-offers.ts';
@@ -25,7 +29,6 @@ import { ConfigurationFollower } from './orders/follow-configuration.ts';
 import { RequestRunner } from './orders/request-runner.ts';
 import { acceptedRef, keyRef, readRecord, recordRef } from './own-objects.ts';
 import { type MachineStatus, observeCluster, observeMachines } from './reports/observe-site.ts';
-import { cannotReport } from './reports/plan-report.ts';
 import { Reporter } from './reports/reporter.ts';
 import { type Site, SiteIdentity } from './site-identity.ts';
 
@@ -44,7 +47,7 @@ export async function start(context: ComponentContext): Promise<RunningComponent
     pages: { fleet: async () => jsonAnswer(200, await node.status()) },
     waitsFor: () => identity.waitsFor(),
     details: () => node.details(),
-    warnings: () => node.warnings(),
+    problems: () => node.problems(),
     clusterWarnings: async () => [
       ...(await readRecord(client)).problems,
       ...describeObjects(
@@ -103,15 +106,20 @@ class FleetNode {
       ready: awaitOffers(this.#context, term),
       intervalSeconds: this.#intervalSeconds,
     });
-    const workloads = followWorkloads(term);
+    const readWorkloads = followWorkloads(term);
+    const delays = new Delays(term.clock);
     this.#term = { signal, follower };
     this.#repeatAsSite(signal, (site) => follower.step(site));
     this.#repeatAsSite(signal, async (site) => {
       const statuses = await readStatuses({ ...this.#context, status: () => this.status() }, 'fleet/status');
+      const workloads = readWorkloads();
       // Only the leader of the datastore knows which machines are offline. Before the workloads are listed, a
       // broken site would look healthy.
-      if (statuses.own.time === null || workloads() === null) return;
-      const state = await observeCluster(client, await observeMachines(this.#context, statuses, workloads()));
+      if (statuses.own.time === null || workloads === null) return;
+      const state = await observeCluster(
+        client,
+        await observeMachines(this.#context, statuses, { workloads, delays }),
+      );
       if (!signal.aborted) await this.#reporter.offer(site, state, this.#identity.readers);
     });
   }
@@ -132,16 +140,18 @@ class FleetNode {
   }
 
   /** Returns only the first problem, because a bucket that is down causes all of them. */
-  warnings(): readonly string[] {
+  problems(): readonly Problem[] {
     const follower = this.#term?.signal.aborted === false ? this.#term.follower : null;
     const { problem } = this.#reporter;
     if (problem !== null && (follower !== null || this.#roundsAlone > 0))
-      return [`${cannotReport} Reason: ${problem}`];
+      return [ofBucket('ReportNotSent', `The site cannot send its report. Reason: ${problem}`)];
     if (follower?.problem)
-      return [`The fleet’s settings and manifests stay as they are. ${follower.problem}`];
+      return [
+        ofBucket('OrdersNotRead', `The fleet’s settings and manifests stay as they are. ${follower.problem}`),
+      ];
     return this.#polls.problem === null
       ? []
-      : [`The fleet’s requests cannot be read. ${this.#polls.problem}`];
+      : [ofBucket('OrdersNotRead', `The fleet’s requests cannot be read. ${this.#polls.problem}`)];
   }
 
   async #reportAlone(site: Site): Promise<void> {
@@ -171,6 +181,10 @@ class FleetNode {
       await pause(clock, Math.min(roundSeconds, this.#intervalSeconds() / 3) * 1_000, signal);
     }
   }
+}
+
+function ofBucket(code: ProblemCode, text: string): Problem {
+  return problemOf(code, 'Addon fleet', { ...headed(text), isOfUplink: true });
 }
 
 /** The inventory's name becomes the field manager of the applied objects. */

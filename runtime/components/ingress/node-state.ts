@@ -1,6 +1,8 @@
 /** Says in sentences why the ingress of a node does not work. Pure. */
+
 import type { Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { isFinal } from '../../kubernetes/node/plan/phase.ts';
+import type { ProxyLoad } from './haproxy/control.ts';
 import type { Outcome } from './haproxy/proxy.ts';
 import { type Scheme, standardPorts } from './routes/route.ts';
 
@@ -34,4 +36,13 @@ export function obstacleOf(
     return `The ingress cannot use port ${standardPorts[scheme]} of this node, because ${cause}`;
   });
   return sentences.join(' ') || null;
+}
+
+/** The count of a full HAProxy is a little below the limit whenever connections have just ended. */
+const fullShare = 0.95;
+
+/** Returns null while HAProxy has room for new visitors. */
+export function explainFull(load: ProxyLoad | null): string | null {
+  if (load === null || !(load.connections >= load.limit * fullShare)) return null;
+  return `The ingress is at its limit of ${load.limit} connections, so new visitors of all hosts wait. Find the application that keeps them open, or raise the limit: trivet enable ingress --set maxConnections=NUMBER`;
 }

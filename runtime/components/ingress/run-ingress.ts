@@ -1,5 +1,8 @@
 /** The work of the ingress on one node: from the objects to HAProxy, and from there to the reports. */
+
 import { messageOf } from '../../base/message-of.ts';
+import type { Problem } from '../../base/problems/problem.ts';
+import { problemIf } from '../../base/problems/problem.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import { keyOf, resources } from '../../kubernetes/client/object-ref.ts';
 import { lostMachines } from '../../kubernetes/network/lost-machines.ts';
@@ -9,20 +12,21 @@ import { ingressService } from './classes.ts';
 import { chooseEndpoints } from './endpoints.ts';
 import { followRoutes } from './follow-routes.ts';
 import type { Haproxy } from './haproxy/proxy.ts';
-import { logAdvice, obstacleOf, podWithPort } from './node-state.ts';
+import { explainFull, logAdvice, obstacleOf, podWithPort } from './node-state.ts';
 import { repeat } from './repeat.ts';
+import { routeProblems } from './route-problems.ts';
 import { schemes } from './routes/route.ts';
 import type { ClusterView } from './status/addresses.ts';
 import { describeIngress } from './status/describe.ts';
 import { markNode, runStatus } from './status/run-status.ts';
 
 export type RunningIngress = Required<
-  Pick<RunningComponent, 'lead' | 'onConfig' | 'waitsFor' | 'warnings' | 'details' | 'stop'>
+  Pick<RunningComponent, 'lead' | 'onConfig' | 'waitsFor' | 'problems' | 'details' | 'stop'>
 >;
 
 /** How often HAProxy is asked for its state while nothing changes, and while it starts or reloads. */
 const [restMilliseconds, busyMilliseconds] = [5_000, 250];
-/** An obstacle becomes a warning of `trivet status` after this time, so that a normal start causes none. */
+/** An HAProxy that has not started after this time is asked less often. */
 const patienceMilliseconds = 30_000;
 
 export function runIngress(context: ComponentContext, network: NodeNetwork, proxy: Haproxy): RunningIngress {
@@ -34,17 +38,23 @@ export function runIngress(context: ComponentContext, network: NodeNetwork, prox
   let workedAt = clock.now();
   let wakeStatus = (): void => {};
   const isOverdue = () => clock.now() - workedAt > patienceMilliseconds;
+  const endpointView = () => ({
+    ...lost(),
+    services: network.services,
+    sources: network.ingressSources,
+    podRanges: context.ranges().pods?.split(',') ?? [],
+  });
+  const ofRoutes = (): readonly Problem[] => {
+    const [plan, view] = [routes.current()?.plan, endpointView()];
+    return plan ? routeProblems(plan, (upstream) => chooseEndpoints(upstream, view).serving.length > 0) : [];
+  };
 
   const step = async (): Promise<number> => {
     const table = routes.current()?.plan;
     if (table === undefined) return restMilliseconds;
     const pods = network.pods.lister.all();
-    const view = {
-      ...lost(),
-      services: network.services,
-      sources: network.ingressSources,
-      podRanges: context.ranges().pods?.split(',') ?? [],
-    };
+    const view = endpointView();
+    const wasFull = explainFull(proxy.load) !== null;
     const outcome = await proxy.apply({
       table,
       endpointsOf: (upstream) => chooseEndpoints(upstream, view),
@@ -55,6 +65,8 @@ export function runIngress(context: ComponentContext, network: NodeNetwork, prox
       routes.refuse(outcome.objects);
       return 0;
     }
+    const full = explainFull(proxy.load);
+    if (full !== null && !wasFull) log.warn(full);
     obstacle = obstacleOf(outcome, pods);
     isServing = obstacle === null;
     if (isServing) workedAt = clock.now();
@@ -108,7 +120,11 @@ export function runIngress(context: ComponentContext, network: NodeNetwork, prox
     },
     onConfig: onChange,
     waitsFor: () => obstacle,
-    warnings: () => (obstacle !== null && isOverdue() ? [obstacle] : []),
+    problems: () => [
+      ...problemIf('IngressDown', 'Addon ingress', obstacle),
+      ...problemIf('IngressFull', 'Addon ingress', explainFull(proxy.load)),
+      ...ofRoutes(),
+    ],
     details: () => describeIngress(observe()),
     stop: async (reason) => {
       await serving.ended;

@@ -4,9 +4,12 @@ import { generateKeyPairSync } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
+import { listedProblems } from '../../base/problems/sentences.ts';
 import { certificateThread } from '../../cluster/certificates/thread.ts';
+import { gauge } from '../../kubernetes/apiserver/metrics/metric-page.ts';
 import { explainTakers, followPortTakers } from '../addons/port-takers.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
+import type { ProxyLoad } from './haproxy/control.ts';
 import { Haproxy } from './haproxy/proxy.ts';
 import { standardPorts } from './routes/route.ts';
 import { type RunningIngress, runIngress } from './run-ingress.ts';
@@ -43,13 +46,25 @@ export async function start(context: ComponentContext): Promise<RunningComponent
     lead: (term, server) => void started.then(() => running?.lead(term, server)),
     onConfig: () => running?.onConfig(),
     waitsFor: () => (running ? running.waitsFor() : 'The network of the pods has not started yet.'),
-    warnings: () => [...(running?.warnings() ?? []), ...conflicts()],
+    problems: () => [
+      ...(running?.problems() ?? []),
+      ...listedProblems('AddonPortClosed', 'Addon ingress', conflicts()),
+    ],
+    metrics: { node: async () => loadMetrics(proxy.load) },
     details: () => running?.details() ?? [],
     stop: async (reason) => {
       await running?.stop(reason);
       if (reason === 'disabled') await proxy.stop();
     },
   };
+}
+
+function loadMetrics(load: ProxyLoad | null) {
+  if (load === null) return [];
+  return [
+    gauge('trivet_ingress_connections', 'Open connections of visitors.', load.connections),
+    gauge('trivet_ingress_max_connections', 'Further visitors wait.', load.limit),
+  ];
 }
 
 /** Uses a thread, so that the certificate library does not stay in memory. */

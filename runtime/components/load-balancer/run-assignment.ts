@@ -3,6 +3,8 @@
 import { isIP } from 'node:net';
 import { timeOf } from '../../base/clock.ts';
 import { tunnelPort } from '../../base/cluster-network.ts';
+import type { Problem } from '../../base/problems/problem.ts';
+import { problemOf } from '../../base/problems/problem.ts';
 import { isInRange, poolOf } from '../../config/addons/address-pool.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import type { LiveConfig } from '../../config/live-config.ts';
@@ -40,14 +42,14 @@ export interface AssignmentOptions
 
 export interface RunningAssignment {
   readonly wake: () => void;
-  /** Full sentences about the Services without an address. */
-  readonly warnings: () => readonly string[];
+  /** Reports the Services without an address. */
+  readonly problems: () => readonly Problem[];
 }
 
 /** The types of MetalLB, PureLB and OpenELB. */
 const rivalTypes = ['ipaddresspools.metallb.io', 'servicegroups.purelb.io', 'eips.network.kubesphere.io'];
 const key = 'all';
-const maxWarnings = 20;
+const maxProblems = 20;
 
 export function runAssignment(context: ControllerContext, options: AssignmentOptions): RunningAssignment {
   const { informers, clock, log } = context;
@@ -59,7 +61,7 @@ export function runAssignment(context: ControllerContext, options: AssignmentOpt
   const tell = eventRecorder({ client, component: 'trivet-load-balancer', clock, log });
   /** The objects that were written. A plan from one of them could give its new address away again. */
   const outdated = new WeakSet<Service>();
-  let warnings: readonly string[] = [];
+  let problems: readonly Problem[] = [];
   const observe = () => {
     const { addresses, withoutClass } = addonSettings(config(), 'load-balancer');
     const all = services.lister.all();
@@ -79,8 +81,8 @@ export function runAssignment(context: ControllerContext, options: AssignmentOpt
         [...addonPortsOf(config())].map(([port, name]) => [`${port}/TCP`, `the addon ${name}`]),
       ),
     });
-    warnings = [...plan]
-      .flatMap(([service, one]) => (one?.problem ? `Service ${keyOf(service)}: ${one.problem}` : []))
+    problems = [...plan]
+      .flatMap(([service, one]) => (one?.problem ? withoutAddress(service, one.problem) : []))
       .concat(withoutClass === 'auto' ? others.flatMap(leftToRival) : []);
     return { plan, dropped: others.filter(conditionOf) };
   };
@@ -97,7 +99,7 @@ export function runAssignment(context: ControllerContext, options: AssignmentOpt
       // A policy that refuses one Service must not hold up the others.
       if (!(error instanceof ApiError) || !['Forbidden', 'Invalid', 'BadRequest'].includes(error.reason))
         throw error;
-      warnings = [...warnings, `Service ${keyOf(service)}: its status cannot be written: ${error.message}`];
+      problems = [...problems, withoutAddress(service, `its status cannot be written: ${error.message}`)];
       return;
     }
     if (assignment === null) return;
@@ -123,21 +125,30 @@ export function runAssignment(context: ControllerContext, options: AssignmentOpt
       act: write,
       againAfter: ({ plan }) => {
         if ([...plan.values()].includes(null)) return 250;
-        return warnings.length > 0 ? 5_000 : null;
+        return problems.length > 0 ? 5_000 : null;
       },
     },
     context,
   );
   const wake = (): void => queue.add(key);
   index.listen((changed) => isLocal(index.service(changed) ?? {}) && wake());
-  return { wake, warnings: () => warnings.slice(0, maxWarnings) };
+  return { wake, problems: () => problems.slice(0, maxProblems) };
 }
 
-function leftToRival(service: Typed<Service>): readonly string[] {
+function withoutAddress(service: Typed<Service>, why: string): Problem {
+  const subject = `Service ${keyOf(service)}`;
+  return problemOf('ServiceWithoutAddress', subject, `${subject}: ${why}`);
+}
+
+function leftToRival(service: Typed<Service>): readonly Problem[] {
   const { type, loadBalancerClass } = service.spec ?? {};
   if (type !== 'LoadBalancer' || loadBalancerClass || addressesOf(service).length > 0) return [];
   return [
-    `Service ${keyOf(service)} is left to another load balancer: create it with the loadBalancerClass ${className}, or use --set withoutClass=serve.`,
+    problemOf(
+      'ServiceLeftToRival',
+      `Service ${keyOf(service)}`,
+      `Service ${keyOf(service)} is left to another load balancer: create it with the loadBalancerClass ${className}, or use --set withoutClass=serve.`,
+    ),
   ];
 }
 

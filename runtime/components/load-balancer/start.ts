@@ -1,5 +1,7 @@
 /** Starts the addon `load-balancer`. One node assigns the addresses, and every node may hold some. */
 
+import { problemIf } from '../../base/problems/problem.ts';
+import { listedProblems } from '../../base/problems/sentences.ts';
 import { poolOf } from '../../config/addons/address-pool.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
@@ -8,7 +10,7 @@ import { isShuttingDown } from '../../kubernetes/node/pods/is-shutting-down.ts';
 import type { ComponentContext, NodeServices, RunningComponent, Server } from '../component.ts';
 import { componentClient } from '../runner/rights.ts';
 import { closePorts } from './close-ports.ts';
-import { cloudWarnings, runFloating } from './floating/run-floating.ts';
+import { cloudWarnings, runFloating, unheldProblem } from './floating/run-floating.ts';
 import { place, readSiteLinks } from './floating/site-links.ts';
 import { type FollowedServices, followServices } from './follow-services.ts';
 import { withStatus } from './own-services.ts';
@@ -43,10 +45,17 @@ export function start(context: ComponentContext): RunningComponent {
     },
     onConfig: () => assignment?.wake(),
     waitsFor: () => (services === null ? 'The network of this node’s pods has not started yet.' : null),
-    warnings: () => [
-      ...new Set([...rangeWarnings(entries()), ...keeper.warnings(), ...(assignment?.warnings() ?? [])]),
-      ...(entries().length > 0 ? cloud : []),
-      ...ports.warnings(),
+    problems: () => [
+      ...listedProblems('AddressUnusable', 'Addon load-balancer', [
+        ...new Set([...rangeWarnings(entries()), ...keeper.warnings()]),
+        ...(entries().length > 0 ? cloud : []),
+      ]),
+      ...(assignment?.problems() ?? []),
+      ...keeper.unheld().map((address) => {
+        const keys = services?.at(address) ?? [];
+        return unheldProblem(address, keys.join(', '), keys[0]?.split('/')[0]);
+      }),
+      ...problemIf('AddonMisconfigured', 'Addon load-balancer', ports.warnings()[0]),
     ],
     details: () =>
       entries().length === 0

@@ -20,8 +20,7 @@ export class Links {
   /** Call this once a second. */
   tick(names: ReadonlyMap<string, LocalName>): void {
     for (const { responder } of this.#open.values()) responder.tick(names);
-    const all = names.size === 0 ? [] : Object.values(machineInterfaces(networkInterfaces())).flat();
-    this.#keep(all.flatMap(({ family, internal, cidr }) => (family === 'IPv4' && !internal && cidr) || []));
+    this.#keep(names.size === 0 ? [] : ownNetworks());
   }
 
   warnings(): readonly string[] {
@@ -57,4 +56,10 @@ export class Links {
     );
     return { socket, responder };
   }
+}
+
+/** Returns this machine's IPv4 addresses, each with its prefix length. */
+export function ownNetworks(): readonly string[] {
+  const all = Object.values(machineInterfaces(networkInterfaces())).flat();
+  return all.flatMap(({ family, internal, cidr }) => (family === 'IPv4' && !internal && cidr) || []);
 }

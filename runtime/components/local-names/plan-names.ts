@@ -1,5 +1,7 @@
 /** Decides which `.local` names this node answers, and with which addresses. Pure. */
+
 import { isIPv4 } from 'node:net';
+import { isInRange } from '../../config/addons/address-pool.ts';
 import type { Ingress } from '../../kubernetes/api/schemas/generated/types/api-networking-v1.ts';
 
 export interface LocalName {
@@ -33,4 +35,27 @@ export function planNames({
   }
   if (cluster.address) names.set(`${cluster.name}.local`, { addresses: [cluster.address], isShared: false });
   return names;
+}
+
+/**
+ * Answers with this machine's own address instead of a floating one that is outside of its networks, as after
+ * a new router. Addresses of other load balancers stay, because they may be routed.
+ */
+export function withFallback(
+  names: ReadonlyMap<string, LocalName>,
+  floating: ReadonlySet<string>,
+  networks: readonly string[],
+): ReadonlyMap<string, LocalName> {
+  const isDead = (address: string) =>
+    floating.has(address) && !networks.some((cidr) => isInRange(address, cidr));
+  const addresses = networks
+    .map((cidr) => cidr.split('/')[0] ?? '')
+    .filter((one) => !one.startsWith('169.254.'));
+  if (addresses.length === 0) return names;
+  return new Map(
+    [...names].map(([name, one]) => [
+      name,
+      one.addresses.every(isDead) ? { addresses, isShared: true } : one,
+    ]),
+  );
 }

@@ -1,14 +1,18 @@
 /** Announces `.local` names for the cluster's address and for Ingress hosts. Every node answers. */
 
 import { pause } from '../../base/clock.ts';
+import { derived } from '../../base/derived.ts';
+import { listedProblems } from '../../base/problems/sentences.ts';
+import { poolOf } from '../../config/addons/address-pool.ts';
+import type { LiveConfig } from '../../config/live-config.ts';
 import type { Node } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { Ingress } from '../../kubernetes/api/schemas/generated/types/api-networking-v1.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import type { NodeNetwork } from '../../kubernetes/node/network/node-network.ts';
 import type { AddonRights, ComponentContext, RunningComponent } from '../component.ts';
 import { ingressResources } from '../ingress/classes.ts';
-import { Links } from './links.ts';
-import { type ObservedNames, planNames } from './plan-names.ts';
+import { Links, ownNetworks } from './links.ts';
+import { type ObservedNames, planNames, withFallback } from './plan-names.ts';
 
 const recordName = 'local-names';
 
@@ -23,6 +27,7 @@ export function start({ config, use, clock, signal }: ComponentContext): Running
     nodeAddresses: new Set(),
     ownAddresses: [],
   });
+  const floating = derived(() => [config()], floatingOf);
   let observed = observe();
   const links = new Links((address) => observed.nodeAddresses.has(address), clock);
   void use('containers').then(async ({ node }) => {
@@ -32,12 +37,13 @@ export function start({ config, use, clock, signal }: ComponentContext): Running
   void (async () => {
     while (!signal.aborted) {
       observed = observe();
-      links.tick(planNames({ ...observed, cluster: config().cluster }));
+      const names = planNames({ ...observed, cluster: config().cluster });
+      links.tick(names.size === 0 ? names : withFallback(names, floating(), ownNetworks()));
       await pause(clock, 1_000, signal);
     }
   })();
   return {
-    warnings: () => links.warnings(),
+    problems: () => listedProblems('LocalNameTaken', 'Cluster', links.warnings()),
     stop: (reason) => {
       if (reason === 'disabled') {
         links.tick(new Map());
@@ -46,6 +52,11 @@ export function start({ config, use, clock, signal }: ComponentContext): Running
       links.close();
     },
   };
+}
+
+function floatingOf({ addons, cluster }: LiveConfig): ReadonlySet<string> {
+  const balancer = addons['load-balancer'];
+  return new Set(poolOf(balancer?.enabled ? balancer.addresses : []).concat(cluster.address ?? []));
 }
 
 function follow(network: NodeNetwork, signal: AbortSignal): () => Omit<ObservedNames, 'cluster'> {

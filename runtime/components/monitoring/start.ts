@@ -3,6 +3,9 @@
 import { AdminRefusal } from '../../admin/server.ts';
 import { pause } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
+import type { Problem } from '../../base/problems/problem.ts';
+import { problemIf, thisNode } from '../../base/problems/problem.ts';
+import { listedProblems } from '../../base/problems/sentences.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
@@ -77,9 +80,9 @@ export async function start(context: ComponentContext): Promise<RunningComponent
       if (node !== null && image === noImage) return explainMissingPrograms('monitoring', images);
       return isStarting ? 'Its pods are starting.' : null;
     },
-    warnings: () => (config().api.metricsPort === 0 ? [closedPort] : []),
+    problems: () => problemIf('MetricsPortClosed', thisNode, config().api.metricsPort === 0 && closedPort),
     details: () => [`Prometheus’ API: http://${ownName}.${namespace}:${queryPort}`],
-    clusterWarnings: async () => (isStarting ? [] : readProblems(clientOf(server))),
+    clusterProblems: async () => (isStarting ? [] : readProblems(clientOf(server))),
     methods: { 'monitoring.grafana': () => grafanaAccess(context) },
   };
 }
@@ -127,9 +130,12 @@ async function readCopies(client: ApiClient): Promise<readonly Copy[]> {
   return findCopies(claims.items, pods.items, volumes.items);
 }
 
-async function readProblems(client: ApiClient): Promise<readonly string[]> {
+async function readProblems(client: ApiClient): Promise<readonly Problem[]> {
   const lasting = stringAt(await client.find(refOf(problemsOf([]))), 'data', 'problems').split('\n');
-  return [...explainCopies(await readCopies(client)), ...lasting.filter((line) => line !== '')];
+  return listedProblems('MetricsIncomplete', 'Addon monitoring', [
+    ...explainCopies(await readCopies(client)),
+    ...lasting.filter((line) => line !== ''),
+  ]);
 }
 
 async function grafanaAccess({

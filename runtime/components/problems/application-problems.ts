@@ -1,5 +1,6 @@
 /** Finds the applications that do not run, and says why. Pure. */
 
+import type { ProblemCode } from '../../base/problems/catalogue.ts';
 import { bySeverity, type Problem, problemOf } from '../../base/problems/problem.ts';
 import type {
   DaemonSet,
@@ -8,6 +9,14 @@ import type {
 } from '../../kubernetes/api/schemas/generated/types/api-apps-v1.ts';
 import type { CronJob, Job } from '../../kubernetes/api/schemas/generated/types/api-batch-v1.ts';
 import type { Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { partOfLabel } from '../manifests/inventory.ts';
+import { type Cause, explainPods } from './explain-pod.ts';
+import {
+  type RolloutState,
+  rolloutOfDaemonSet,
+  rolloutOfDeployment,
+  rolloutOfStatefulSet,
+} from './rollout-state.ts';
 
 export interface Workloads {
   readonly deployments: readonly Deployment[];
@@ -30,44 +39,63 @@ interface Application {
 interface Counted extends Application {
   readonly wanted: number;
   readonly ready: number;
+  readonly rollout?: RolloutState;
 }
 
 /** The pods of other kinds, such as those of operators, are counted here. */
 const kindsWithStatus = new Set(['Deployment', 'StatefulSet', 'DaemonSet', 'Job']);
-const maxCauseCharacters = 300;
+/** The delay for a pod that has clearly failed. It may only have started before a service that it needs. */
+const failedSeconds = 30;
+const ownCodes: readonly ProblemCode[] = [
+  'ApplicationDown',
+  'ApplicationDegraded',
+  'RolloutStuck',
+  'JobFailed',
+  'CronJobFailed',
+  'AddonPodFailing',
+];
+
+/** Whether the problem comes from `applicationProblems`. */
+export function isOfWorkload({ code }: Problem): boolean {
+  return ownCodes.includes(code);
+}
 
 export function applicationProblems(all: Workloads): readonly Problem[] {
   const active = all.pods.filter((pod) => isWatched(pod) && !hasEnded(pod));
   const podsOf = Map.groupBy(active, (pod) => idOf(ownerOf(pod)));
   const jobsOf = Map.groupBy(all.jobs ?? [], (job) => idOf(ownerOf(job)));
-  const scaled = (kind: string) => (set: Deployment | StatefulSet) =>
-    counted(kind, set, set.spec?.replicas ?? 1, set.status?.readyReplicas);
-  const applications = [
-    ...all.deployments.filter(isWatched).map(scaled('Deployment')),
-    ...all.statefulSets.filter(isWatched).map(scaled('StatefulSet')),
-    ...all.daemonSets
-      .filter(isWatched)
-      .map((set) => counted('DaemonSet', set, set.status?.desiredNumberScheduled, set.status?.numberReady)),
+  const scaled = (kind: string, set: Deployment | StatefulSet, rollout: RolloutState) => ({
+    ...counted(kind, set, set.spec?.replicas ?? 1, set.status?.readyReplicas),
+    rollout,
+  });
+  const causeOf = (one: Application) =>
+    explainPods(podsOf.get(idOf(one))?.filter((pod) => !isReady(pod)) ?? []);
+  const applications: readonly Counted[] = [
+    ...all.deployments.filter(isWatched).map((set) => scaled('Deployment', set, rolloutOfDeployment(set))),
+    ...all.statefulSets.filter(isWatched).map((set) => scaled('StatefulSet', set, rolloutOfStatefulSet(set))),
+    ...all.daemonSets.filter(isWatched).map((set) => ({
+      ...counted('DaemonSet', set, set.status?.desiredNumberScheduled, set.status?.numberReady),
+      rollout: rolloutOfDaemonSet(set),
+    })),
     ...[...podsOf.values()]
       .map((pods) => ({ ...ownerOf(pods[0] ?? {}), wanted: pods.length, ready: pods.filter(isReady).length }))
       .filter(({ kind }) => !kindsWithStatus.has(kind)),
   ];
   return [
     ...applications
-      .filter(({ ready, wanted }) => ready < wanted)
-      .map((one) =>
-        shortage(
-          one,
-          podsOf.get(idOf(one))?.find((pod) => !isReady(pod)),
-        ),
-      ),
+      .filter(({ ready, wanted, rollout = 'done' }) => ready < wanted || rollout !== 'done')
+      .map((one) => shortage(one, causeOf(one))),
+    ...(all.jobs ?? [])
+      .filter((job) => isWatched(job) && job.metadata?.labels?.[partOfLabel] !== undefined)
+      .flatMap((job) => failedJob(job, causeOf(counted('Job', job)))),
+    ...all.pods.flatMap(failingAddon),
     ...all.cronJobs
       .filter(isWatched)
       .flatMap((one) => failedRun(one, jobsOf.get(idOf(counted('CronJob', one))) ?? [])),
   ].sort(bySeverity);
 }
 
-/** Addons report the problems of their own pods. */
+/** The pods of addons count only if they fail, because addons report their other problems themselves. */
 function isWatched({ metadata }: Described): boolean {
   const isOfAddon = metadata?.labels?.['trivet/addon'] !== undefined;
   return !isOfAddon && !metadata?.deletionTimestamp;
@@ -99,40 +127,65 @@ export function idOf({ kind, namespace, name }: Application): string {
   return `${kind} ${namespace}/${name}`;
 }
 
-function shortage(application: Counted, pod: Pod | undefined): Problem {
-  const { kind, namespace, name, ready, wanted } = application;
+function shortage(application: Counted, cause: Cause | undefined): Problem {
+  const { kind, namespace, name, ready, wanted, rollout } = application;
   const id = idOf(application);
-  const [advice, words] = pod
-    ? explainPod(pod)
-    : ['Its pods are missing.', `describe ${kind.toLowerCase()} ${name}`];
-  const fields = { namespace, advice, command: `kubectl -n ${namespace} ${words}` };
-  return ready === 0
-    ? problemOf('ApplicationDown', id, { ...fields, severity: 'critical', title: `${id} is down.` })
-    : problemOf('ApplicationDegraded', id, {
-        ...fields,
-        title: `${id} has only ${ready} of ${wanted} pods ready.`,
-      });
+  const missing = {
+    advice: 'Its pods are missing.',
+    words: `describe ${kind.toLowerCase()} ${name}`,
+    hasFailed: false,
+  };
+  const fields = fieldsOf(namespace, cause ?? missing);
+  if (ready === 0 && wanted > 0)
+    return problemOf('ApplicationDown', id, { ...fields, title: `${id} is down.` });
+  if (ready < wanted)
+    return problemOf('ApplicationDegraded', id, {
+      ...fields,
+      title: `${id} has only ${ready} of ${wanted} pods ready.`,
+    });
+  return problemOf('RolloutStuck', id, {
+    ...fields,
+    ...(cause === undefined && { advice: 'Its new pods are missing.' }),
+    ...(rollout === 'failed' && { delaySeconds: 0 }),
+    title: `${id} has not finished its rollout, and still runs old pods.`,
+  });
 }
 
-function explainPod({ metadata, status = {} }: Pod): readonly [advice: string, words: string] {
-  const describe = `describe pod ${metadata?.name}`;
-  const quote = (text = '') => text.slice(0, maxCauseCharacters).replace(/\.$/, '');
-  const unscheduled = status.conditions?.find((one) => one.type === 'PodScheduled' && one.status === 'False');
-  if (unscheduled) return [`No machine can take its pod: ${quote(unscheduled.message)}.`, describe];
-  const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
-  const container = containers.find(({ ready }) => !ready);
-  if (container === undefined) return ['Its pod is not ready.', describe];
-  const { name, state = {}, lastState } = container;
-  const logs = `logs ${metadata?.name} -c ${name}`;
-  const ended = state.waiting?.reason === 'CrashLoopBackOff' ? lastState?.terminated : state.terminated;
-  if (ended?.reason === 'OOMKilled')
-    return [`The container ${name} runs out of memory: raise its limit.`, describe];
-  if (ended) return [`The container ${name} keeps ending with exit code ${ended.exitCode ?? 0}.`, logs];
-  if (!state.waiting) return [`The container ${name} runs, but does not pass its probes.`, logs];
+function fieldsOf(namespace: string, { advice, words, hasFailed, isOfUplink }: Cause) {
+  return {
+    namespace,
+    advice,
+    command: `kubectl -n ${namespace} ${words}`,
+    ...(hasFailed && { delaySeconds: failedSeconds }),
+    ...(isOfUplink && { isOfUplink }),
+  };
+}
+
+function failedJob(job: Job, cause: Cause | undefined): readonly Problem[] {
+  const { namespace = '', name } = job.metadata ?? {};
+  const id = idOf(counted('Job', job));
+  const failure = job.status?.conditions?.find((one) => one.type === 'Failed' && one.status === 'True');
+  if (failure === undefined)
+    return cause?.hasFailed
+      ? [problemOf('JobFailed', id, { ...fieldsOf(namespace, cause), title: `${id} cannot finish.` })]
+      : [];
   return [
-    `The container ${name} has not started: ${quote(state.waiting.message || state.waiting.reason)}.`,
-    describe,
+    problemOf('JobFailed', id, {
+      namespace,
+      title: `${id} has failed.`,
+      advice: `Its reason is ${failure.reason ?? 'unknown'}. Read its log, and release a correction.`,
+      command: `kubectl -n ${namespace} logs job/${name}`,
+    }),
   ];
+}
+
+function failingAddon(pod: Pod): readonly Problem[] {
+  const { namespace = '', labels, deletionTimestamp } = pod.metadata ?? {};
+  const addon = labels?.['trivet/addon'];
+  const cause = addon && !deletionTimestamp && !hasEnded(pod) ? explainPods([pod]) : undefined;
+  if (!cause?.hasFailed) return [];
+  const title = `A pod of the addon ${addon} fails.`;
+  return [problemOf('AddonPodFailing', `Addon ${addon}`, { ...fieldsOf(namespace, cause), title })];
 }
 
 function failedRun({ metadata = {}, spec, status = {} }: CronJob, jobs: readonly Job[]): readonly Problem[] {
@@ -143,7 +196,8 @@ function failedRun({ metadata = {}, spec, status = {} }: CronJob, jobs: readonly
     run?.conditions?.some((one) => one.type === 'Failed' && one.status === 'True') === true;
   if (status.active?.length && !jobs.some(hasFailed)) return [];
   return [
-    problemOf('CronJobFailed', `${namespace}/${name}`, {
+    problemOf('CronJobFailed', `CronJob ${namespace}/${name}`, {
+      key: `CronJobFailed/${namespace}/${name}`,
       namespace,
       title: `The last run of CronJob ${namespace}/${name} has failed.`,
       advice: status.lastSuccessfulTime

@@ -1,3 +1,4 @@
+import type { Problem } from '../../base/problems/problem.ts';
 import t from 'tap';
 import { clockWarning } from '../../cluster/agreed-time.ts';
 import { statusProblems } from './status-problems.ts';
@@ -32,13 +33,30 @@ t.test('a warning keeps its key while amounts change, but not names', async (t) 
     t.equal(problemFor(one)?.key === problemFor(other)?.key, isSame, `${one} ${other}`);
 });
 
-t.test('statusProblems offers only harmless commands, whatever a warning quotes', async (t) => {
-  for (const [text, command] of [
-    ['It needs your approval: trivet nodes approve 12, or trivet nodes refuse 12.', 'trivet nodes'],
-    ['Create keys (trivet keys create), and build.', 'trivet keys create'],
-    ['The hook said: trivet config set roles.voters 1.', ''],
-    ['The requested address "x, kubectl get ns marker, y" is not one of the addon’s.', ''],
-    ['The class trivet is not the default.', ''],
-  ] as const)
-    t.equal(problemFor(text)?.command, command);
+t.test('a command comes from the code, and never from what a warning quotes', async (t) => {
+  const text = 'The requested address "x, kubectl get ns marker, trivet logs" is not one of the addon’s.';
+  t.equal(problemFor(text)?.command, '');
+  t.equal(problemOf('AddressUnusable', 'Address x', text).command, 'trivet addons');
+});
+
+t.test('an earlier member adds its sentences to the problems of its leader', async (t) => {
+  const ofLeader = statusOf('node-2', [problemOf('WrongClock', 'Node node-1', 'A.')]);
+  const problems = statusProblems({ ...ofLeader, warnings: ['A.', 'B.'] }, []);
+  t.same(problems.map(({ code, title }) => `${code} ${title}`), ['WrongClock A.', 'StatusWarning B.']);
+});
+
+t.test('a dead standby does not hide that the cluster is not highly available', async (t) => {
+  const own = statusOf('node-1');
+  const dead = { ...own.nodes[0]!, name: 'old', role: 'standby', online: false } as const;
+  const problems = statusProblems({ ...own, reason: 'A disk is full.', nodes: [...own.nodes, dead] }, []);
+  t.same(problems.map(({ key }) => key), ['MachineOffline/old', 'NotHighlyAvailable/']);
+});
+
+t.test('a status shows what is due here or hurts visitors elsewhere, but nothing that has ended', async (t) => {
+  const [here, elsewhere] = ['node-1', 'node-2'].map((node) => reportedBy(node, problemOf('IngressDown', 'Addon ingress', 'No proxy.')));
+  const shown = (found: Problem[], due: Problem[]) => showProblems(statusOf('node-1'), found, due).warnings;
+  t.same(shown([here!], []), []);
+  t.same(shown([here!], [here!]), ['No proxy.']);
+  t.same(shown([], [here!, problemOf('ManifestNotApplied', 'Secret a/b', 'Refused.')]), []);
+  t.same(shown([], [elsewhere!]), ['No proxy.']);
 });

@@ -1,37 +1,76 @@
 /** Turns what `trivet status` says on each node into one list of problems. Pure. */
-import type { ClusterStatus } from '../../admin/protocol.ts';
-import { bySeverity, type Problem, problemOf } from '../../base/problems/problem.ts';
 
-/** A warning that several nodes show becomes one problem. */
+import type { ClusterStatus } from '../../admin/protocol.ts';
+import type { ProblemCode } from '../../base/problems/catalogue.ts';
+import {
+  joinProblems,
+  type Problem,
+  problemIf,
+  problemOf,
+  reportedBy,
+  thisNode,
+  withoutLog,
+} from '../../base/problems/problem.ts';
+import { problemsOfStatus } from '../../base/problems/sentences.ts';
+import { isOfWorkload } from './application-problems.ts';
+
+const ofMembership: readonly ProblemCode[] = ['NoQuorum', 'MachineOffline', 'NotHighlyAvailable'];
+
+/** A problem that several nodes show becomes one. Only `own` decides which machines are online. */
 export function statusProblems(own: ClusterStatus, others: readonly ClusterStatus[]): readonly Problem[] {
-  const warnings = new Map<string, Problem>();
-  for (const status of [own, ...others])
-    for (const text of warningsOf(status)) {
-      const problem = warningProblem(text, status.self.name);
-      const known = warnings.get(problem.key) ?? problem;
-      warnings.set(problem.key, { ...known, nodes: [...new Set([...known.nodes, status.self.name])].sort() });
-    }
-  return [...clusterProblems(own), ...warnings.values()].sort(bySeverity);
+  const since = new Map(own.problems?.map((one) => [one.key, one.since]));
+  const shown = [own, ...others].flatMap((status) =>
+    [...problemsOfStatus(status), ...slotProblems(status.system)]
+      .filter(({ code }) => !ofMembership.includes(code))
+      .map((one) => (isOfWorkload(one) ? one : seenFromOutside(status.self.name, one))),
+  );
+  return joinProblems([
+    ...membershipProblems(own).map((one) => ({ ...one, since: since.get(one.key) })),
+    ...shown,
+  ]);
 }
 
-function clusterProblems({ leader, nodes, reason, self }: ClusterStatus): readonly Problem[] {
-  const common = { advice: reason ?? '', command: 'trivet status' };
+function seenFromOutside(node: string, found: Problem): Problem {
+  const problem = withoutLog(reportedBy(node, found));
+  if (problem.kind !== 'UnplannedRestart') return problem;
+  // The advice has the time of the crash, so each crash is an alert of its own.
+  const key = `UnplannedRestart/${node}/${problem.advice}`;
+  return { ...problem, key, title: problem.title.replace('This machine', node) };
+}
+
+/** The keys are those of version 0.3.0, so that its stored alerts continue. */
+export function membershipProblems({ leader, nodes, reason, self, time }: ClusterStatus): readonly Problem[] {
+  const advice = reason ?? '';
   if (leader === null) {
     const title = `${self.name} reaches no quorum.`;
-    return [problemOf('NoQuorum', self.name, { ...common, severity: 'critical', title, nodes: [self.name] })];
+    return [
+      problemOf('NoQuorum', `Node ${self.name}`, {
+        key: `NoQuorum/${self.name}`,
+        title,
+        advice,
+        nodes: [self.name],
+      }),
+    ];
   }
+  // Only the leader knows which machines are offline, and it has not answered.
+  if (time === null) return [];
   const offline = nodes.filter(({ online }) => !online);
-  if (offline.length > 0) return offline.map(({ name }) => offlineProblem(name, reason === null));
-  if (reason === null) return [];
+  const problems = offline.map(({ name }) => offlineProblem(name, reason === null));
+  const isSmall = nodes.length - offline.length < 3;
+  if (reason === null || offline.some(({ role }) => isSmall || role === 'voter')) return problems;
   // A site with one or two machines was built without high availability.
-  const severity = nodes.length < 3 ? 'info' : 'warning';
+  const severity = isSmall ? 'info' : 'warning';
   const title = 'The cluster would not survive the loss of a machine.';
-  return [problemOf('NotHighlyAvailable', '', { ...common, severity, title })];
+  return [
+    ...problems,
+    problemOf('NotHighlyAvailable', 'Cluster', { key: 'NotHighlyAvailable/', severity, title, advice }),
+  ];
 }
 
 function offlineProblem(name: string, survivesAnother: boolean): Problem {
   const risk = survivesAnother ? '' : 'The cluster works, but would not survive another loss. ';
-  return problemOf('MachineOffline', name, {
+  return problemOf('MachineOffline', `Node ${name}`, {
+    key: `MachineOffline/${name}`,
     severity: survivesAnother ? 'warning' : 'critical',
     title: `${name} is offline.`,
     advice: `${risk}Check its power and its network cable. If it is broken for good, see trivet remove-node --help.`,
@@ -40,64 +79,11 @@ function offlineProblem(name: string, survivesAnother: boolean): Problem {
   });
 }
 
-export function warningsOf({ warnings, system }: ClusterStatus): readonly string[] {
-  const failures = [system?.lastUpdate, system?.bootLoader].flatMap((one) =>
-    one?.ok === false ? one.message : [],
-  );
-  return [...warnings, ...failures, ...(system?.problem ? [system.problem] : [])];
-}
-
-/** Warnings are plain sentences, because that is what members of all versions send. */
-function warningProblem(text: string, node: string): Problem {
-  const end = /\. (?=[A-Z])/.exec(text)?.index ?? text.length;
-  const fields = {
-    title: text.slice(0, end + 1),
-    advice: text.slice(end + 2),
-    command: commandIn(text),
-    nodes: [node],
-  };
-  // The text is from `agent/unplanned-restart.ts`. Its advice has the time of the crash.
-  return /^This machine started at .* without a shutdown/.test(text)
-    ? problemOf('UnplannedRestart', `${node}/${fields.advice}`, {
-        ...fields,
-        title: node + fields.title.slice('This machine'.length),
-      })
-    : problemOf('StatusWarning', withoutDetails(fields.title), fields);
-}
-
-/** Removes times, amounts and errors in brackets, which change while a problem lasts. Keeps names. */
-function withoutDetails(sentence: string): string {
-  return sentence
-    .slice(0, 400)
-    .replace(/\([^()]*\)/g, '')
-    .replace(/\d{4}-\d\d-\d\d([T ][\d:.]+Z?)?/g, '#')
-    .replace(/(?<=^| )(?<!port )\d[\d,]*(\.\d+)?(?!\.\d|[\d-]) ?(%|[A-Za-z]+)?/g, '#');
-}
-
-/**
- * Warnings quote what users have written. So a command is never copied from a warning, but chosen from this
- * list of harmless ones.
- */
-const offeredCommands = [
-  'trivet addons',
-  'trivet api-keys status',
-  'trivet backups',
-  'trivet ca status',
-  'trivet check-hardware',
-  'trivet config --explain',
-  'trivet image list',
-  'trivet keys create',
-  'trivet logs system --previous',
-  'trivet logs --previous',
-  'trivet logs containerd',
-  'trivet logs system',
-  'trivet logs',
-  'trivet nodes',
-  'trivet services',
-  'trivet update status',
-  'trivet volumes',
-];
-
-function commandIn(text: string): string {
-  return offeredCommands.find((command) => text.includes(command)) ?? '';
+export function slotProblems(system: ClusterStatus['system']): readonly Problem[] {
+  const { lastUpdate, bootLoader, problem } = system ?? {};
+  return [
+    ...problemIf('UpdateNotInstalled', thisNode, lastUpdate?.ok === false && lastUpdate.message),
+    ...problemIf('BootLoaderNotUpdated', thisNode, bootLoader?.ok === false && bootLoader.message),
+    ...problemIf('SlotsUnreadable', thisNode, problem),
+  ];
 }

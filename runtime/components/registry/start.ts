@@ -1,6 +1,7 @@
 /** Starts the addon `registry`. Every node serves it, and stores into the site's images. */
 
 import { pause } from '../../base/clock.ts';
+import { problemIf } from '../../base/problems/problem.ts';
 import { perform } from '../../kubernetes/client/writes.ts';
 import { formatEndpoint } from '../../peers/endpoint.ts';
 import { openAddonPort } from '../addons/https/open-port.ts';
@@ -18,7 +19,7 @@ export async function start(context: ComponentContext): Promise<RunningComponent
   const { site } = await context.use('images');
   const client = componentClient(context.server, 'trivet-registry/1');
   const login = new Login(client);
-  const { port, warnings, stop } = openAddonPort('registry', context, client, serveRegistry(site, login));
+  const { port, problems, stop } = openAddonPort('registry', context, client, serveRegistry(site, login));
   void keepLogin(context, login);
   return {
     onConfig: () => port.wake(),
@@ -26,7 +27,7 @@ export async function start(context: ComponentContext): Promise<RunningComponent
       (port.open ?? port.problem) === null || login.username === null
         ? 'The registry waits for its certificate and its password.'
         : null,
-    warnings: () => [warnings(), login.problem ?? []].flat(),
+    problems: () => [...problems(), ...problemIf('AddonMisconfigured', 'Addon registry', login.problem)],
     details: () => {
       const host = config().cluster.address ?? members.member(credentials().nodeId)?.addresses[0];
       if (port.open === null || host === undefined) return [];

@@ -47,14 +47,17 @@ t.test('a failing component is restarted with growing pauses, and reported', asy
     if (starts.push(clock.now()) < 4) throw new Error('no\nluck');
     return {};
   });
-  const { runner, clock } = await run(t, [failing, component('b', () => ({ warnings: () => ['of b'] }))]);
+  const { runner, clock } = await run(t, [failing, component('b', () => ({ problems: () => [problemOf('Test', 'b', 'of b')] }))]);
   await t.rejects(runner.answer('a', localCall('ping')), /"a" has failed once/);
   await clock.advance(10_000);
   t.strictSame(starts, [0, 1_000, 3_000, 7_000]);
-  t.match(runner.warnings(), [/"a" has failed 3 times .*: no luck\. If/, /^of b$/]);
+  t.match(runner.problems().map(sentencesOf), [/"a" has failed 3 times .*: no luck\. If/, /^of b$/]);
   t.strictSame(runner.failing(), ['a']);
+  t.has(runner.problems()[0], { code: 'ComponentFailing', subject: 'Component a', isHealth: true });
+  await clock.advance(20_000);
+  t.has(runner.problems()[0], { code: 'ComponentRestarted', isHealth: false });
   await clock.advance(600_000);
-  t.strictSame([runner.warnings(), runner.failing()], [['of b'], []]);
+  t.strictSame([runner.problems().map(sentencesOf), runner.failing()], [['of b'], []]);
 });
 
 t.test(

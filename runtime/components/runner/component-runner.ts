@@ -3,7 +3,9 @@
 import { setMaxListeners } from 'node:events';
 import type { AddonStatus } from '../../admin/addons.ts';
 import { type AdminCall, AdminRefusal, dispatch } from '../../admin/server.ts';
+import type { Problem } from '../../base/problems/problem.ts';
 import { sentencesOf } from '../../base/problems/problem.ts';
+import { opaqueProblem } from '../../base/problems/sentences.ts';
 import type { MetricPage } from '../../kubernetes/apiserver/metrics/metric-page.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import type { PageFolder } from '../../kubernetes/node/connections/agent-pages.ts';
@@ -16,6 +18,8 @@ import type {
   Server,
   UsableComponents,
 } from '../component.ts';
+import type { ProblemSource } from '../problems/collector.ts';
+import { delayOf } from '../problems/sightings.ts';
 import { Latest } from './latest.ts';
 import { RightsGuard } from './rights.ts';
 import { type Run, Supervisor } from './supervisor.ts';
@@ -76,9 +80,9 @@ export class ComponentRunner {
     );
   }
 
-  warnings(): readonly string[] {
-    const own = this.#runs().flatMap(({ scope, running }) => scope.attempt(() => warningsOf(running)) ?? []);
-    return [...this.#supervisors.flatMap((supervisor) => supervisor.failure() ?? []), ...own];
+  problems(): readonly Problem[] {
+    const own = this.#runs().flatMap(({ scope, running }) => scope.attempt(() => problemsOf(running)) ?? []);
+    return [...this.#supervisors.flatMap((supervisor) => supervisor.problem() ?? []), ...own];
   }
 
   statusOf(name: string): Pick<AddonStatus, 'state' | 'problems' | 'details'> {
@@ -86,8 +90,14 @@ export class ComponentRunner {
     if (!supervisor?.isEnabled)
       return { state: supervisor?.hasStopped === false ? 'stopping' : 'disabled', problems: [], details: [] };
     const { scope, running } = supervisor.current.value ?? {};
+    const isDue = (one: Problem) => delayOf(one) === 0 || this.get('problems')?.isDue(one);
     const awaited = scope?.attempt(() => running?.waitsFor?.());
-    const warnings = scope?.attempt(() => warningsOf(running ?? {})) ?? [];
+    const warnings =
+      scope?.attempt(() =>
+        problemsOf(running ?? {})
+          .filter(isDue)
+          .map(sentencesOf),
+      ) ?? [];
     const problems = [...new Set([supervisor.failure() ?? [], awaited ?? [], warnings].flat())];
     const details = scope?.attempt(() => running?.details?.()) ?? [];
     if (awaited) return { state: 'waiting', problems, details };
@@ -95,16 +105,20 @@ export class ComponentRunner {
     return { state: running === undefined ? 'starting' : 'running', problems, details };
   }
 
-  /** Reads the warnings of one component, or of all. Rejects if the API does not answer. */
-  async clusterWarnings(name?: string): Promise<readonly string[]> {
-    const runs = name === undefined ? this.#runs() : [this.#named(name)?.current.value ?? []].flat();
-    const reads = runs.map(({ scope, running }) =>
-      scope.run(async () => [
-        ...((await running.clusterWarnings?.()) ?? []),
-        ...((await running.clusterProblems?.()) ?? []).map(sentencesOf),
-      ]),
-    );
-    return (await Promise.all(reads)).flat();
+  /** Reads the problems of one component, or of all. Rejects if the API does not answer. */
+  async clusterProblems(name?: string): Promise<readonly Problem[]> {
+    const sources = [...this.clusterSources()].filter(([one]) => one === (name ?? one));
+    return (await Promise.all(sources.map(([, read]) => read()))).flat();
+  }
+
+  /** Returns `clusterProblems` of each running component, by its name. */
+  clusterSources(): ReadonlyMap<string, ProblemSource> {
+    const sources = new Map<string, ProblemSource>();
+    for (const { component, current } of this.#supervisors) {
+      const run = current.value;
+      if (run) sources.set(component.name, () => run.scope.run(() => clusterProblemsOf(run.running)));
+    }
+    return sources;
   }
 
   /** Passes an administration request to a component. Rejects with `AdminRefusal`. */
@@ -198,6 +212,10 @@ export class ComponentRunner {
   }
 }
 
-function warningsOf({ warnings, problems }: RunningComponent): readonly string[] {
-  return [...(warnings?.() ?? []), ...(problems?.() ?? []).map(sentencesOf)];
+function problemsOf({ warnings, problems }: RunningComponent): readonly Problem[] {
+  return [...(warnings?.() ?? []).map(opaqueProblem), ...(problems?.() ?? [])];
+}
+
+async function clusterProblemsOf({ clusterWarnings, clusterProblems }: RunningComponent) {
+  return [...((await clusterWarnings?.()) ?? []).map(opaqueProblem), ...((await clusterProblems?.()) ?? [])];
 }

@@ -1,7 +1,10 @@
 /** Keeps one component running while it is enabled. A run has stopped before the next one starts. */
+
 import { once, setMaxListeners } from 'node:events';
 import { pause } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
+import type { Problem } from '../../base/problems/problem.ts';
+import { headed, problemOf } from '../../base/problems/problem.ts';
 import type { Component, NodeServices, RunningComponent, StopReason } from '../component.ts';
 import { FaultScope } from './fault-scope.ts';
 import { Latest } from './latest.ts';
@@ -25,6 +28,8 @@ const firstPauseMilliseconds = 1_000;
 const maxPauseMilliseconds = 60_000;
 /** Failures are reported, and lengthen the pause, until the component has had none for this long. */
 const rememberedMilliseconds = 600_000;
+/** A component counts as well again when it has run this long after a failure. */
+const provenMilliseconds = 20_000;
 /** A component that takes longer to stop is abandoned. Pods need most of this time at a shutdown. */
 const maxStopMilliseconds = 25_000;
 /** Without a quorum, the release of a lease hangs. The lease then expires. */
@@ -38,6 +43,8 @@ export class Supervisor {
   #end = (): void => {};
   #loop: Promise<void> | null = null;
   #isClosed = false;
+  /** When the first start after the last failure succeeded. */
+  #runsSince = Infinity;
   #failures: { readonly count: number; readonly message: string; readonly atMilliseconds: number } | null =
     null;
 
@@ -73,6 +80,17 @@ export class Supervisor {
     const count = this.#recentFailures();
     if (count === 0) return null;
     return `The component "${this.component.name}" has failed ${count === 1 ? 'once' : `${count} times`} on this node, and is restarted each time: ${this.#failures?.message}. If this continues, report it with the file from: trivet support-bundle`;
+  }
+
+  problem(): Problem | null {
+    const text = this.failure();
+    if (text === null) return null;
+    const { name, isEnabled } = this.component;
+    const subject = `${isEnabled ? 'Addon' : 'Component'} ${name}`;
+    const isWell = this.#options.clock.now() - this.#runsSince >= provenMilliseconds;
+    // Both codes share a key, so that they are one alert.
+    const fields = { ...headed(text), key: `ComponentFailing/${subject}` };
+    return problemOf(isWell ? 'ComponentRestarted' : 'ComponentFailing', subject, fields);
   }
 
   async close(): Promise<void> {
@@ -115,6 +133,7 @@ export class Supervisor {
       const running = await start(run);
       if (config() !== first && !signal.aborted) scope.attempt(() => running.onConfig?.());
       this.current.set({ ...run, running });
+      if (!signal.aborted) this.#runsSince = Math.min(this.#runsSince, clock.now());
       const led = standForLeader(run, running);
       await aborted;
       const released = Promise.race([led, pause(clock, maxReleaseMilliseconds, stopped.signal)]);
@@ -139,6 +158,7 @@ export class Supervisor {
       .replace(/\p{Cc}+/gu, ' ')
       .slice(0, 300)
       .replace(/\.$/, '');
+    this.#runsSince = Infinity;
     this.#failures = {
       count: this.#recentFailures() + 1,
       message,

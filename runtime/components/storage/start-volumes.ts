@@ -3,6 +3,8 @@
  * copies, because a writer without its arbiter would freeze at the next broken link.
  */
 
+import type { Problem } from '../../base/problems/problem.ts';
+import { problemIf, problemOf } from '../../base/problems/problem.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
@@ -41,22 +43,36 @@ export async function start(context: ComponentContext): Promise<RunningComponent
       if (node === null || replicas !== null) return null;
       return hasPrograms() ? (whyKernelWaits() ?? 'The network of pods is starting.') : lacksDrbd;
     },
-    warnings: () =>
+    problems: () =>
       (replicas?.all() ?? []).flatMap((replica) => {
         const problem = replica.problem();
         const title = replica.actor.folder.read()?.title ?? replica.name;
         return problem === ''
           ? []
-          : `The volume ${title} has a fault on this node. It is tried again: ${problem}`;
+          : problemOf(
+              'VolumeFault',
+              `PersistentVolume ${replica.name}`,
+              `The volume ${title} has a fault on this node. It is tried again: ${problem}`,
+            );
       }),
     // The enabled addon reports them itself.
-    clusterWarnings: async () => (settings().enabled ? [] : readWarnings(client)),
+    clusterProblems: async () => (settings().enabled ? [] : readVolumeProblems(client)),
   };
 }
 
-export async function readWarnings(client: ApiClient): Promise<readonly string[]> {
+const codeOfState = {
+  unavailable: 'VolumeUnavailable',
+  degraded: 'VolumeDegraded',
+  syncing: 'VolumeDegraded',
+  healthy: 'VolumeCannotGrow',
+} as const;
+
+export async function readVolumeProblems(client: ApiClient): Promise<readonly Problem[]> {
   const { items } = await client.list({ ...resources.persistentVolumes, namespace: '' });
-  return items.flatMap((volume) => replicationOf(volume)?.sentence || []);
+  return items.flatMap((volume) => {
+    const { state = 'healthy', sentence } = replicationOf(volume) ?? {};
+    return problemIf(codeOfState[state], `PersistentVolume ${volume.metadata.name}`, sentence);
+  });
 }
 
 export function clientOf(server: Server): ApiClient {

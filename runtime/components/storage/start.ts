@@ -1,12 +1,13 @@
 /** Starts the addon `storage`. It serves the operator, and `start-volumes.ts` serves the volumes. */
 
+import { problemIf } from '../../base/problems/problem.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { perform } from '../../kubernetes/client/writes.ts';
 import { replicatedProvisioner } from '../../kubernetes/controllers/volumes/replicated-class.ts';
 import type { ComponentContext, NodeServices, RunningComponent } from '../component.ts';
 import { acceptCopy } from './accept.ts';
 import { offerOf, writeOffer } from './offer.ts';
-import { clientOf, readWarnings } from './start-volumes.ts';
+import { clientOf, readVolumeProblems } from './start-volumes.ts';
 
 export { rights } from './rights.ts';
 
@@ -28,10 +29,13 @@ export async function start(context: ComponentContext): Promise<RunningComponent
         );
       },
     },
-    clusterWarnings: async () => {
+    clusterProblems: async () => {
       const { provisioner = replicatedProvisioner } = (await client.find(classRef)) ?? {};
       const foreign = `The StorageClass replicated belongs to ${provisioner}: delete it, or create another class with the provisioner ${replicatedProvisioner}.`;
-      return [...(provisioner === replicatedProvisioner ? [] : [foreign]), ...(await readWarnings(client))];
+      return [
+        ...problemIf('AddonMisconfigured', 'Addon storage', provisioner !== replicatedProvisioner && foreign),
+        ...(await readVolumeProblems(client)),
+      ];
     },
   };
 }

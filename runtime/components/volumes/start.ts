@@ -1,6 +1,8 @@
 /** Answers `trivet volumes`, looks after the volumes on this node's disks, and empties their trash. */
+
 import path from 'node:path';
 import { askHelper } from '../../base/helper.ts';
+import { problemOf, thisNode } from '../../base/problems/problem.ts';
 import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
 import { defaultTrashDays, trashKeeper } from '../../kubernetes/node/volumes/empty-trash.ts';
 import { mountedDisks } from '../../kubernetes/node/volumes/volume-data.ts';
@@ -35,7 +37,7 @@ export function start(context: ComponentContext): RunningComponent {
   const orders = () => import('./disks/disk-requests.ts');
   return {
     calls: { ...keeper.calls, 'volumes.mayOffer': async () => mayOffer(context) },
-    warnings: () => keeper.warnings(),
+    problems: () => keeper.warnings().map((text) => problemOf('UnclaimedData', thisNode, text)),
     methods: {
       'volumes.list': async () => (await import('./list-volumes.ts')).listVolumes(context),
       'volumes.stored': async () => (await requests()).listStored(node()),

@@ -11,6 +11,9 @@ import type { AskHelper } from '../../base/helper.ts';
 import { onRelease } from '../../base/kubernetes-release.ts';
 import type { Log } from '../../base/logging/log.ts';
 import { messageOf } from '../../base/message-of.ts';
+import type { Problem } from '../../base/problems/problem.ts';
+import { problemOf, thisNode } from '../../base/problems/problem.ts';
+import { listedProblems } from '../../base/problems/sentences.ts';
 import type { Pod, Service } from '../api/schemas/generated/types/api-core-v1.ts';
 import type { EndpointSlice } from '../api/schemas/generated/types/api-discovery-v1.ts';
 import type { ApiClient } from '../client/api-client.ts';
@@ -134,7 +137,7 @@ const stopsAtOnce = 12;
 
 export interface RunningPods {
   /** Returns full sentences for `trivet status`. */
-  readonly warnings: () => readonly string[];
+  readonly problems: () => readonly Problem[];
   readonly use: UseReports;
   readonly stats: StatsSources;
   /** Ends all containers before the machine shuts down. Abort the signal of `runPods` first. */
@@ -367,7 +370,11 @@ export function runPods(options: RunPodsOptions): RunningPods {
   });
   void rotateLogs({ engine, directory: directories.logs, limits: options.logLimits, clock, log, signal });
   return {
-    warnings: () => [...diskWarnings, ...stuck.warnings(), ...held.warnings()],
+    problems: () => [
+      ...diskWarnings.map((text) => problemOf('DiskFull', thisNode, text)),
+      ...listedProblems('PodStuck', thisNode, stuck.warnings()),
+      ...held.warnings().map((text) => problemOf('PodsAwaitQuorum', thisNode, text)),
+    ],
     use,
     stats: {
       records,

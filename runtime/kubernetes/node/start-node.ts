@@ -12,6 +12,9 @@ import { addressIn, serviceNumbers } from '../../base/cluster-network.ts';
 import { askHelper } from '../../base/helper.ts';
 import type { Log } from '../../base/logging/log.ts';
 import { messageOf } from '../../base/message-of.ts';
+import type { Problem } from '../../base/problems/problem.ts';
+import { problemOf, thisNode } from '../../base/problems/problem.ts';
+import { listedProblems } from '../../base/problems/sentences.ts';
 import type { Registry } from '../../config/registries-schema.ts';
 import type { Pod } from '../api/schemas/generated/types/api-core-v1.ts';
 import type { ApiServer } from '../apiserver/http/api-server.ts';
@@ -111,8 +114,7 @@ export interface RunningNode {
   readonly engineVersion: () => string;
   /** The reason why this node cannot run containers now; '' if it can. */
   readonly problem: () => string;
-  /** Returns full sentences for `trivet status`. */
-  readonly warnings: () => readonly string[];
+  readonly problems: () => readonly Problem[];
   /** Whether another machine still runs its pods, although its agent may be offline. */
   readonly isRunning: (nodeName: string) => boolean;
   readonly devices: () => CountedResources;
@@ -216,16 +218,16 @@ export function startNode(options: NodeOptions): RunningNode {
     volumeDrivers: state.volumeDrivers,
     engineVersion: () => state.version,
     problem: () => (pods === null && state.guard.failure) || state.problem,
-    warnings: () => {
+    problems: () => {
       if (pods === null || state.problem === '')
         return [
-          ...state.guard.warnings(),
-          ...kept.warnings(),
-          ...(pods?.warnings() ?? []),
-          ...(state.connected?.network.blocking.warnings() ?? []),
-          ...(state.connected?.policies.warnings() ?? []),
+          ...listedProblems('EngineFault', thisNode, state.guard.warnings()),
+          ...kept.warnings().map((text) => problemOf('LocalCopyFault', thisNode, text)),
+          ...(pods?.problems() ?? []),
+          ...listedProblems('PodsNotIsolated', thisNode, state.connected?.network.blocking.warnings() ?? []),
+          ...listedProblems('PodsNotIsolated', thisNode, state.connected?.policies.warnings() ?? []),
         ];
-      return [`This node is not ready: ${state.problem}`];
+      return [problemOf('NodeNotReady', thisNode, `This node is not ready: ${state.problem}`)];
     },
     isRunning: (name) =>
       state.connected?.network.isRunning(name) ?? clock.now() - beganMilliseconds < firstProbeMilliseconds,

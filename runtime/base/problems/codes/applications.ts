@@ -12,11 +12,80 @@ export const applicationCodes = {
   ApplicationDegraded: {
     kind: 'ApplicationDegraded',
     isHealth: true,
+    followsOffline: true,
     delaySeconds: 120,
     help: 'Only some pods of a workload are ready. The message has the cause.',
+  },
+  RolloutStuck: {
+    kind: 'ApplicationDegraded',
+    isHealth: true,
+    followsOffline: true,
+    delaySeconds: 600,
+    help: 'Old pods still serve, because the new ones do not become ready. Correct the cause, or return to the previous template.',
+  },
+  JobFailed: {
+    kind: 'ApplicationDegraded',
+    isHealth: true,
+    help: 'A Job of the manifests has failed, or its pod cannot run. Read its log, and release a correction.',
   },
   CronJobFailed: {
     kind: 'CronJobFailed',
     help: 'The last run of a CronJob has failed. Read the log of its Job.',
+  },
+  RouteBroken: {
+    severity: 'critical',
+    isHealth: true,
+    delaySeconds: 30,
+    help: 'An Ingress, HTTPRoute or Gateway names a missing Service, has an unsupported field, or conflicts with another. Correct it.',
+  },
+  RouteUnavailable: {
+    severity: 'critical',
+    isHealth: true,
+    delaySeconds: 120,
+    help: 'A route answers 503, because its Service has no ready pod. Compare the selector with the labels of the pods.',
+  },
+  RouteCertificateWrong: {
+    delaySeconds: 120,
+    help: 'Visitors get a certificate that does not fit. Correct the [TLS Secret](certificates.md).',
+  },
+  ServiceWithoutAddress: {
+    isHealth: true,
+    help: 'A Service of type LoadBalancer has no address, or not the requested one. Free one, or extend the range.',
+  },
+  ServiceLeftToRival: {
+    help: 'Another load balancer is installed, but has given the Service no address. Set its `loadBalancerClass`.',
+  },
+  AddressWithoutHolder: {
+    severity: 'critical',
+    isHealth: true,
+    delaySeconds: 60,
+    command: 'trivet addons',
+    help: "No node holds a floating address. The address must be in the nodes' network, and a node must be able to serve it.",
+  },
+  VolumeUnavailable: {
+    severity: 'critical',
+    command: 'trivet volumes',
+    help: 'No current copy of a [replicated volume](replicated-volumes.md) is online. Switch its machine on.',
+  },
+  VolumeDegraded: {
+    followsOffline: true,
+    command: 'trivet volumes',
+    help: 'A replicated volume has one usable copy. Keep that machine running, and provide a second one with free space.',
+  },
+  VolumeCannotGrow: {
+    command: 'trivet volumes',
+    help: 'A machine with a copy lacks the space for the requested size. Free space there.',
+  },
+  VolumeFault: {
+    command: 'trivet volumes',
+    help: 'A step for a replicated volume fails on one node, and is repeated. If it lasts, restart that machine.',
+  },
+  UnclaimedData: {
+    command: 'trivet volumes',
+    help: 'A node has data that no claim uses. [Bring it back or erase it](volumes.md#the-trash).',
+  },
+  RestoreIncomplete: {
+    followsOffline: true,
+    help: 'A restore or move of claims or images has not finished. The message says what it waits for.',
   },
 } as const satisfies Entries;

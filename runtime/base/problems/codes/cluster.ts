@@ -15,13 +15,46 @@ export const clusterCodes = {
   },
   NotHighlyAvailable: {
     kind: 'NotHighlyAvailable',
+    followsOffline: true,
     command: 'trivet status',
     help: 'The cluster would not survive the loss of a machine. The message says what it lacks.',
   },
-  UnplannedRestart: {
-    kind: 'UnplannedRestart',
-    command: 'trivet logs system --previous',
-    help: 'A machine started without a shutdown. Check its power supply, and the log of its previous start.',
+  MemberUnfit: {
+    command: 'trivet check-hardware',
+    help: "The datastore's disk is full, slow or silent, or the agent is ending with an error. Free space, or check the disk.",
+  },
+  MemberOutdated: {
+    followsOffline: true,
+    help: "A member's version lacks something that the cluster uses. Update that machine.",
+  },
+  MemberLeaving: {
+    followsOffline: true,
+    help: 'A removed member still hands over its seat. Keep the other machines running.',
+  },
+  MemberCopied: { help: 'Two machines have one identity, because a disk was copied. Reset one of them.' },
+  ApprovalNeeded: { command: 'trivet nodes', help: 'A machine wants to join. Approve or refuse it.' },
+  ConnectionRefused: {
+    help: 'Somebody has offered a wrong secret or an unknown key. If the machine is yours, correct its configuration.',
+  },
+  SecondCluster: { help: 'Another cluster has the same name and secret. Rename or reset one.' },
+  DiscoveryFailing: {
+    help: 'A member without a leader cannot search for the others. Check its network and `discovery.addresses`.',
+  },
+  DutyFailing: {
+    followsOffline: true,
+    command: 'trivet logs',
+    help: 'The leader cannot finish a duty, such as a change of roles. If it lasts, report it with a support bundle.',
+  },
+  RangesConflict: {
+    help: "The ranges for pods or Services are missing, or do not fit the site's network. Follow the message.",
+  },
+  KubernetesReleaseWaits: {
+    followsOffline: true,
+    help: 'The cluster does not serve the wanted release of Kubernetes. The message says what it waits for.',
+  },
+  WrongClock: {
+    command: 'trivet check-hardware',
+    help: "A clock differs from those of the other members, or from the fleet's bucket. Check the time servers.",
   },
   StatusWarning: { help: 'A member with a version before 0.4.0 shows a warning. Follow its text.' },
 } as const satisfies Entries;

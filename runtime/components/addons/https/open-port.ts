@@ -2,6 +2,8 @@
 
 import { isIP } from 'node:net';
 import path from 'node:path';
+import { problemIf } from '../../../base/problems/problem.ts';
+import { listedProblems } from '../../../base/problems/sentences.ts';
 import { JobThread } from '../../../base/threads/job-thread.ts';
 import { addonSettings } from '../../../config/addons/list.ts';
 import type { HttpHandler } from '../../../kubernetes/apiserver/http/exchange.ts';
@@ -33,7 +35,14 @@ export function openAddonPort(
   const conflicts = (open: number) => explainTakers(addon, open, Object.values(takersOf(open)).flat());
   return {
     port,
-    warnings: () => [port.problem ?? [], source.problems, port.open ? conflicts(port.open.port) : []].flat(),
+    problems: () => [
+      ...problemIf(
+        'AddonPortClosed',
+        `Addon ${addon}`,
+        port.problem ?? (port.open && conflicts(port.open.port)[0]),
+      ),
+      ...listedProblems('CertificateFault', `Addon ${addon}`, source.problems),
+    ],
     stop: async (reason: StopReason): Promise<void> => {
       await closed.promise;
       await close(reason === 'disabled');

@@ -1,8 +1,12 @@
 /** Starts the addon `backup`. Every node answers its commands, and one node changes the repository. */
+
 import * as z from 'zod';
 import { checkParams } from '../../../admin/check-params.ts';
 import type { AdminHandlers } from '../../../admin/server.ts';
 import { pause } from '../../../base/clock.ts';
+import type { Problem } from '../../../base/problems/problem.ts';
+import { problemIf, problemOf, sentencesOf } from '../../../base/problems/problem.ts';
+import { listedProblems } from '../../../base/problems/sentences.ts';
 import { addonSettings } from '../../../config/addons/list.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { clientAs, masterUser } from '../../../kubernetes/client/open-context.ts';
@@ -58,7 +62,7 @@ export function start(context: ComponentContext): RunningComponent {
     },
     methods: methodsOf(site),
     waitsFor,
-    warnings: () => [waitsFor() ?? []].flat(),
+    problems: () => problemIf('AddonMisconfigured', 'Addon backup', waitsFor()),
     details: () => {
       const hasOperator = config().operators.length > 0;
       const advice =
@@ -69,7 +73,7 @@ export function start(context: ComponentContext): RunningComponent {
           .concat(hasOperator ? [] : advice) ?? []
       );
     },
-    clusterWarnings: async () => warningsFor(site, await readCurrentRecord(site)),
+    clusterProblems: async () => problemsFor(site, await readCurrentRecord(site)),
   };
 }
 
@@ -79,11 +83,19 @@ async function readCurrentRecord(site: Site): Promise<RunRecord | null> {
   return record?.clusterId === site.credentials().clusterId && record.address === repository ? record : null;
 }
 
-function warningsFor(site: Site, record: RunRecord | null): readonly string[] {
+function problemsFor(site: Site, record: RunRecord | null): readonly Problem[] {
   if (record === null) return [];
   return [
-    ...warningsOf(record, scheduleOf(site), site.clock.wallNow()),
-    ...verificationWarnings(verificationOf(record), occasionOf(site)),
+    ...listedProblems(
+      'BackupFailed',
+      'Addon backup',
+      warningsOf(record, scheduleOf(site), site.clock.wallNow()),
+    ),
+    ...listedProblems(
+      'BackupUnverified',
+      'Addon backup',
+      verificationWarnings(verificationOf(record), occasionOf(site)),
+    ),
   ];
 }
 
@@ -92,7 +104,11 @@ export async function cleanUp({ server }: NodeServices, { deleteData }: { readon
 }
 
 function waitingFor(sentence: string, site: Site): RunningComponent {
-  return { waitsFor: () => sentence, warnings: () => [sentence], methods: methodsOf(site) };
+  return {
+    waitsFor: () => sentence,
+    problems: () => [problemOf('AddonMisconfigured', 'Addon backup', sentence)],
+    methods: methodsOf(site),
+  };
 }
 
 function methodsOf(site: Site): AdminHandlers {
@@ -116,7 +132,7 @@ function methodsOf(site: Site): AdminHandlers {
       const saved = lastSaved(backups, site.credentials().clusterId);
       return {
         claims: statusOfClaims(items, saved, verificationOf(record)),
-        warnings: warningsFor(site, record),
+        warnings: problemsFor(site, record).map(sentencesOf),
       };
     },
     'backups.show': (params, { signal }) => show(checkParams(withId, params).id, signal),

@@ -1,9 +1,11 @@
 /** Groups the workloads and pods that a user may list into applications. Pure. */
+
 import type { ObjectMetadata, Typed } from '../../../kubernetes/api/objects/object-bytes.ts';
 import type { CronJob, Job } from '../../../kubernetes/api/schemas/generated/types/api-batch-v1.ts';
 import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { hasEnded, idOf, isReady, ownerOf } from '../../problems/application-problems.ts';
+import { rolloutOfDeployment } from '../../problems/rollout-state.ts';
 import type { ApplicationName, ApplicationView, State } from '../views.ts';
 import type { Rights } from './rights.ts';
 
@@ -16,6 +18,7 @@ export interface Application extends ApplicationName, Health {
 
 const finished: State = { tone: 'neutral', text: 'Finished' };
 const failed: State = { tone: 'warning', text: 'Failed' };
+const stuck: State = { tone: 'warning', text: 'Rollout stuck' };
 const running: State = { tone: 'good', text: 'Running' };
 
 export function listApplications(rights: Rights): readonly Application[] {
@@ -42,8 +45,11 @@ export function listApplications(rights: Rights): readonly Application[] {
     const { kind, name } = topOwner(first);
     add(kind, { ...first.metadata, name }, healthOfPods(pods));
   }
-  for (const { metadata, spec, status } of rights.list(resources.deployments))
-    add('Deployment', metadata, counted(spec?.replicas ?? 1, status?.readyReplicas));
+  for (const set of rights.list(resources.deployments)) {
+    const health = counted(set.spec?.replicas ?? 1, set.status?.readyReplicas);
+    const isStuck = health.state === running && rolloutOfDeployment(set) === 'failed';
+    add('Deployment', set.metadata, isStuck ? { ...health, state: stuck } : health);
+  }
   for (const { metadata, spec, status } of rights.list(resources.statefulSets))
     add('StatefulSet', metadata, counted(spec?.replicas ?? 1, status?.readyReplicas));
   for (const { metadata, status } of rights.list(resources.daemonSets))

@@ -1,12 +1,15 @@
 /** Describes the site for one user: problems, machines, applications and volumes. Pure. */
-import type { NodeStatus } from '../../../admin/protocol.ts';
+
+import type { ClusterStatus, NodeStatus } from '../../../admin/protocol.ts';
 import { bySeverity, type Problem, problemOf } from '../../../base/problems/problem.ts';
 import type { Node } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { defaultPeerPort, parseEndpoint } from '../../../peers/address-book.ts';
 import { formatEndpoint } from '../../../peers/endpoint.ts';
 import { nodeAddresses } from '../../../peers/node-addresses.ts';
-import { applicationProblems } from '../../problems/application-problems.ts';
+import { isOfWorkload } from '../../problems/application-problems.ts';
+import { delayOf } from '../../problems/sightings.ts';
+import { asStarting, withApplications } from '../../problems/site-problems.ts';
 import { statusProblems } from '../../problems/status-problems.ts';
 import { describeVolumes } from '../../volumes/describe-volumes.ts';
 import type { MachineView, SiteView, State } from '../views.ts';
@@ -32,7 +35,7 @@ export function describeSite(
     isRestricted: rights.isRestricted,
     maySeeSystem: rights.maySeeSystem,
     survives: maySeeMachines ? own.survives : null,
-    problems: [...systemProblems(rights, reports), ...workloadProblems(rights)].sort(bySeverity),
+    problems: [...systemProblems(rights, reports), ...workloadProblems(rights, own)].sort(bySeverity),
     machines: maySeeMachines ? describeMachines(rights, reports) : null,
     applications: listApplications(rights).map(describeApplication),
     volumes: describeVolumes(rights, hasQuorum ? own.nodes : null),
@@ -42,6 +45,7 @@ export function describeSite(
 function systemProblems(rights: Rights, reports: Reports): readonly Problem[] {
   return [...statusProblems(reports.own, reports.others), ...silentMachines(reports)].flatMap((problem) => {
     const { kind, command, nodes } = problem;
+    if (isOfWorkload(problem)) return [];
     if (rights.maySeeSystem) return { ...problem, command: withServer(command, reports, nodes[0]) };
     const isShown = kind === 'NoQuorum' || (kind === 'MachineOffline' && rights.mayList(resources.nodes));
     return isShown ? { ...problem, advice: 'Tell the operator of this site.', command: '' } : [];
@@ -53,7 +57,7 @@ function silentMachines({ own, others, hasQuorum }: Reports): readonly Problem[]
   const nodes = own.nodes.filter(({ id, online }) => online && !heard.has(id)).map(({ name }) => name);
   if (!hasQuorum || nodes.length === 0) return [];
   return [
-    problemOf('MachineUnwatched', '', {
+    problemOf('MachineUnwatched', 'Cluster', {
       severity: 'info',
       title: `Warnings and load of ${nodes.join(', ')} are missing here.`,
       advice: 'A machine sends none while it starts, or if it runs an earlier version.',
@@ -63,21 +67,27 @@ function silentMachines({ own, others, hasQuorum }: Reports): readonly Problem[]
   ];
 }
 
-function workloadProblems(rights: Rights): readonly Problem[] {
-  const problems = applicationProblems({
+/** Looks only at the objects that the user may list. The status adds how long their problems have lasted. */
+function workloadProblems(rights: Rights, own: ClusterStatus): readonly Problem[] {
+  const problems = withApplications(own.problems?.filter(isOfWorkload) ?? [], {
     deployments: rights.list(resources.deployments),
     statefulSets: rights.list(resources.statefulSets),
     daemonSets: rights.list(resources.daemonSets),
     cronJobs: rights.list(resources.cronJobs),
+    jobs: rights.list(resources.jobs),
     pods: rights.list(resources.pods),
   });
   const limits = rights.shortened.map((name) =>
-    problemOf('StatusWarning', name, {
+    problemOf('ListShortened', `List ${name}`, {
       title: `This page reads only the first ${maxObjects} ${name} of the cluster.`,
       command: `kubectl get ${name} -A`,
     }),
   );
-  return [...problems, ...limits];
+  const isMeasured = own.leader !== null && own.hasMembersBefore040 === false;
+  // A problem with a delay of its own has a clear cause, which a live page shows at once.
+  const isStarting = (one: Problem) =>
+    isMeasured && (one.since ?? one.delaySeconds) === undefined && delayOf(one) > 0;
+  return [...problems.map((one) => (isStarting(one) ? asStarting(one) : one)), ...limits];
 }
 
 /** A machine has no shell, so a command needs `--server`: the machine concerned, or else this one. */

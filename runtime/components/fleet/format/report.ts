@@ -52,8 +52,22 @@ const reportSchema = z.object({
   machines: z.array(machineSchema),
   /** The most serious one comes first. */
   problems: z.array(
-    z.object({ kind: text, severity: z.enum(['critical', 'warning', 'info']), title: text, advice: text }),
+    z.object({
+      kind: text,
+      severity: z.enum(['critical', 'warning', 'info']),
+      title: text,
+      advice: text,
+      // Reports of version 0.3.0 lack the following fields of `base/problems/problem.ts`.
+      code: text.optional(),
+      subject: text.optional(),
+      /** With the severity `info`, the subject is not well yet, but may only be starting. */
+      isHealth: z.boolean().optional(),
+      isOfUplink: z.boolean().optional(),
+      since: timeSchema.optional().catch(undefined),
+    }),
   ),
+  /** The workloads, with the images that their templates name and that their ready pods run. Since 0.4.0. */
+  applications: z.array(z.object({ name: text, images: z.array(text), running: z.array(text) })).optional(),
   /** Only the enabled addons. */
   addons: z.array(z.object({ name: text, state: text })),
   updates: z

@@ -1,7 +1,8 @@
 /** Collects the state of the site for its report. */
+
 import type { ClusterStatus } from '../../../admin/protocol.ts';
 import { servedRelease } from '../../../base/kubernetes-release.ts';
-import { bySeverity } from '../../../base/problems/problem.ts';
+import { redactProblem } from '../../../base/problems/problem.ts';
 import { parseLabels } from '../../../config/addons/fleet.ts';
 import { addonSettings } from '../../../config/addons/list.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
@@ -17,7 +18,6 @@ import {
   isAllApplied,
 } from '../../manifests/inventory.ts';
 import { reportedSources } from '../../manifests/source-status.ts';
-import { applicationProblems, type Workloads } from '../../problems/application-problems.ts';
 import type { Statuses } from '../../problems/read-statuses.ts';
 import { statusProblems } from '../../problems/status-problems.ts';
 import { readStored } from '../../rollout/stored-state.ts';
@@ -25,6 +25,7 @@ import { factsIn } from '../../rollout/system-facts.ts';
 import type { Outcome, Report } from '../format/report.ts';
 import { originOf } from '../orders/follow-configuration.ts';
 import { readRecord } from '../own-objects.ts';
+import { listImages, reportedProblems, type WatchedWorkloads } from './applications.ts';
 import { latestOutcome, type SiteState } from './plan-report.ts';
 
 type Machine = Report['machines'][number];
@@ -39,9 +40,10 @@ export interface MachineStatus extends ClusterStatus {
 export async function observeMachines(
   { config, credentials, addons }: NodeServices,
   { own, others }: Statuses<MachineStatus>,
-  workloads: Workloads | null = null,
+  watched: WatchedWorkloads | null = null,
 ): Promise<SiteState> {
   const { labels, intervalSeconds } = addonSettings(config(), 'fleet');
+  const shown = statusProblems(own, others);
   const statuses = [own, ...others];
   return {
     labels: parseLabels(labels),
@@ -63,9 +65,8 @@ export async function observeMachines(
         disk: status?.disk ?? null,
       };
     }),
-    problems: [...statusProblems(own, others), ...(workloads ? applicationProblems(workloads) : [])].sort(
-      bySeverity,
-    ),
+    problems: (watched ? reportedProblems(shown, watched) : shown).map(redactProblem),
+    ...(watched && { applications: listImages(watched.workloads) }),
     addons: (await addons()).addons.flatMap(({ name, state }) =>
       state === 'disabled' ? [] : { name, state },
     ),

@@ -6,8 +6,6 @@ import type { Outcome, Report } from '../format/report.ts';
 export type SiteState = Omit<Report, 'site' | 'time' | 'twin'>;
 type Problem = Report['problems'][number];
 
-/** This warning is left out of reports, because it is no longer true when one arrives. */
-export const cannotReport = 'The site cannot send its report.';
 /** Further problems are only counted. */
 const maxProblems = 40;
 /** Longer texts are cut. */
@@ -20,7 +18,7 @@ export function stateDigest({ machines, problems, updates, ...others }: SiteStat
     others,
     { ...updates, text: '' },
     machines.map((machine) => ({ ...machine, disk: null })),
-    problems.map(({ severity, title }) => severity + title.replace(/\d+/g, '')),
+    problems.map(({ severity, kind, code, subject }) => [severity, code ?? kind, subject]),
   ]);
 }
 
@@ -40,11 +38,12 @@ export function completeReport(report: Report, previous: Report | null, ownTime:
   const earlier = previous?.clusterId === report.clusterId ? previous : null;
   const problems = [
     ...(report.twin === null ? [] : [twinProblem(report.twin)]),
-    ...report.problems.filter(({ title }) => title !== cannotReport),
+    // This problem has ended when a report arrives.
+    ...report.problems.filter(({ code }) => code !== 'ReportNotSent'),
     ...clockProblems(Math.round((ownTime - report.time) / 60_000)),
   ];
   const title = `The site has ${problems.length - maxProblems} more problems.`;
-  const rest: Problem = { kind: 'StatusWarning', severity: 'info', title, advice: '' };
+  const rest: Problem = { kind: 'StatusWarning', code: 'ListShortened', severity: 'info', title, advice: '' };
   return {
     ...report,
     problems: [
@@ -64,6 +63,8 @@ export function latestOutcome(outcomes: readonly (Outcome | null)[]): Outcome | 
 function twinProblem(id: string): Problem {
   return {
     kind: 'TwinSite',
+    subject: `Cluster ${id}`,
+    isHealth: false,
     severity: 'critical',
     title: `A second cluster (${id}) reports as this site.`,
     advice: 'Switch one of them off, or give it a key of its own: trivet fleet add',
@@ -77,13 +78,34 @@ function clockProblems(minutes: number): readonly Problem[] {
       ? `${Math.round(Math.abs(minutes) / 1_440)} days`
       : `${Math.abs(minutes)} minutes`;
   const title = `The site’s clock is ${amount} ${minutes < 0 ? 'behind' : 'ahead of'} the bucket’s.`;
-  return [{ kind: 'WrongClock', severity: 'warning', title, advice: 'Check the site’s time servers.' }];
+  return [
+    {
+      kind: 'WrongClock',
+      subject: 'Cluster',
+      isHealth: false,
+      severity: 'warning',
+      title,
+      advice: 'Check the site’s time servers.',
+    },
+  ];
 }
 
-/** The API's reason for refusing a Secret can quote its values. */
-function redact({ kind, severity, title, advice }: Problem): Problem {
-  const secret = /^Not applied from [^:]+: Secret\b[^:]*/.exec(title)?.[0];
-  if (secret) return { kind, severity, title: `${secret}.`, advice: 'A support bundle has the reason.' };
+/** Copies only the fields of the format, so that nothing else leaves the site. */
+function redact({
+  kind,
+  severity,
+  title,
+  advice,
+  code = kind,
+  subject,
+  isHealth,
+  isOfUplink,
+  since,
+}: Problem): Problem {
+  const facts = { kind, severity, code, subject, isHealth, isOfUplink, since };
+  // The API's reason for refusing a Secret can quote its values, and version 0.3.0 sends only this sentence.
+  const secret = /^Not applied from [^:]+: Secret\b[^:]*(?=:)/.exec(title)?.[0];
+  if (secret) return { ...facts, title: `${secret}.`, advice: 'A support bundle has the reason.' };
   const clean = (text: string) => withoutSecretValues(text).slice(0, maxCharacters);
-  return { kind, severity, title: clean(title), advice: clean(advice) };
+  return { ...facts, title: clean(title), advice: clean(advice) };
 }

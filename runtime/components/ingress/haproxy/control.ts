@@ -8,6 +8,11 @@ const timeoutMilliseconds = 30_000;
 /** A line of commands must fit into HAProxy's buffer of 16 KiB. */
 const commandsPerLine = 20;
 
+export interface ProxyLoad {
+  readonly connections: number;
+  readonly limit: number;
+}
+
 export class ProxyControl {
   readonly #directory: string;
 
@@ -16,12 +21,20 @@ export class ProxyControl {
   }
 
   /** Returns null if HAProxy does not run. */
-  async worker(): Promise<{ readonly description: string; readonly pid: number } | null> {
+  async worker(): Promise<{
+    readonly description: string;
+    readonly pid: number;
+    readonly load: ProxyLoad;
+  } | null> {
     const info = await this.#ask('worker', 'show info').catch(nullIfDown);
     if (info === null) return null;
     return {
       description: /^description: (.*)$/im.exec(info)?.[1] ?? '',
       pid: Number(/^Pid: (\d+)/m.exec(info)?.[1]),
+      load: {
+        connections: Number(/^CurrConns: (\d+)/m.exec(info)?.[1]),
+        limit: Number(/^Maxconn: (\d+)/m.exec(info)?.[1]),
+      },
     };
   }
 

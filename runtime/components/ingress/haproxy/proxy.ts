@@ -2,11 +2,12 @@
  * Brings this node's HAProxy in line with a routing table. It asks HAProxy for its state each time, so either
  * of them can restart without the other.
  */
+
 import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { type RoutingTable, type Scheme, schemes } from '../routes/route.ts';
-import { ProxyControl } from './control.ts';
+import { ProxyControl, type ProxyLoad } from './control.ts';
 import { ProxyFiles } from './files.ts';
 import {
   type ConfigOptions,
@@ -46,6 +47,8 @@ const maxPolls = 200;
 const noEndpoints: EndpointsOf = () => ({ serving: [], lost: [] });
 
 export class Haproxy {
+  /** The connections at the last call of `apply`; null if HAProxy did not run. */
+  load: ProxyLoad | null = null;
   readonly #host: ProxyOptions;
   readonly #control: ProxyControl;
   readonly #files: ProxyFiles;
@@ -70,6 +73,7 @@ export class Haproxy {
       this.#fallbackPem = await this.#files.prepare(this.#host.selfSigned);
     }
     const { worker, occupied } = await this.#observe(reserved);
+    this.load = worker?.load ?? null;
     if (occupied.length === schemes.length) {
       await this.#halt();
       return { kind: 'noPorts', occupied };

@@ -1,5 +1,7 @@
 /** The lines of `trivet addons` about the ingress. Pure. */
+
 import { keyOf } from '../../../kubernetes/client/object-ref.ts';
+import { isRemark } from '../route-problems.ts';
 import { titleOf } from '../routes/route.ts';
 import { addressesOf, type ClusterView, floatingAddresses, isMarked, isReady } from './addresses.ts';
 
@@ -27,6 +29,7 @@ export function describeIngress(view: ClusterView | null): readonly string[] {
     idle.length > 0 &&
       `Not served by ${idle.join(', ')}: update a node that runs an earlier version, or see its "trivet status".`,
     ...problems
+      .toSorted((one, other) => Number(isRemark(one)) - Number(isRemark(other)))
       .slice(0, maxProblems)
       .map(({ about, message }) => `${titleOf(about)}: ${message.replace(/\p{Cc}/gu, ' ')}`),
     problems.length > maxProblems &&

@@ -74,6 +74,17 @@ export class AddressKeeper {
     return Object.entries(this.#reports).flatMap(([address, { isHeld }]) => (isHeld ? address : []));
   }
 
+  /** The wanted addresses that no node holds: nobody announces them, and no running node has their lease. */
+  unheld(): readonly string[] {
+    const { leases, timing } = this.#options;
+    if (!leases.hasQuorum) return [];
+    return [...this.#followed].flatMap(([address, { state }]) => {
+      const isElsewhere =
+        state.unannouncedTicks <= 2 * timing.lateTicks || this.#leaseOf(address)?.owner === 'other';
+      return isElsewhere || this.#reports[address]?.isHeld ? [] : address;
+    });
+  }
+
   warnings(): readonly string[] {
     const { links, timing } = this.#options;
     if (this.#failure !== null && this.#followed.size > 0)

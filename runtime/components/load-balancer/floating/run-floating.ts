@@ -1,5 +1,8 @@
 /** Runs the floating addresses of a component on this node. */
+
 import { pause } from '../../../base/clock.ts';
+import type { Problem } from '../../../base/problems/problem.ts';
+import { problemOf } from '../../../base/problems/problem.ts';
 import { findCloud } from '../../../config/collect/clouds.ts';
 import { readDmi } from '../../../config/collect/read-dmi.ts';
 import type { ComponentContext } from '../../component.ts';
@@ -10,7 +13,7 @@ import { readSiteLinks, type SiteLink } from './site-links.ts';
 import { type Group, timingOf } from './timing.ts';
 
 export interface Floating {
-  readonly keeper: Pick<AddressKeeper, 'check' | 'held' | 'warnings'>;
+  readonly keeper: Pick<AddressKeeper, 'check' | 'held' | 'unheld' | 'warnings'>;
   /** Call this after the signal has aborted. */
   readonly stop: (addresses: 'keep' | 'release') => Promise<void>;
 }
@@ -52,6 +55,15 @@ export function runFloating(context: ComponentContext, group: Group, wanted: () 
       session.close();
     },
   };
+}
+
+/** @param user the Services or the setting that the address is for */
+export function unheldProblem(address: string, user: string, namespace = ''): Problem {
+  return problemOf('AddressWithoutHolder', `Address ${address}`, {
+    namespace,
+    title: `No node holds the address ${address} of ${user}.`,
+    advice: 'It must be a free address in the nodes’ network, and a node must be able to serve its ports.',
+  });
 }
 
 /** Reads only the firmware's name of the machine. */

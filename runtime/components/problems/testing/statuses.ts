@@ -1,11 +1,14 @@
 /** Makes the status of a cluster with the members node-1 to node-3. */
+
 import type { ClusterStatus, NodeStatus } from '../../../admin/protocol.ts';
+import type { Problem } from '../../../base/problems/problem.ts';
+import { opaqueProblem } from '../../../base/problems/sentences.ts';
 import { composeStatus } from '../../../cluster/members/status.ts';
 import type { NodeId } from '../../../raft/types.ts';
 
 export function statusOf(
   self: string,
-  warnings: readonly string[] = [],
+  warnings: readonly (string | Problem)[] = [],
   offline: readonly string[] = [],
 ): ClusterStatus {
   const nodes = ['node-1', 'node-2', 'node-3'].map(
@@ -22,6 +25,6 @@ export function statusOf(
     mayVote: 3,
     time: 0,
     features: [],
-    warnings,
+    problems: warnings.map((one) => (typeof one === 'string' ? opaqueProblem(one) : one)),
   });
 }

@@ -49,7 +49,10 @@ export function keepCopy(options: KeepCopyOptions): KeptCopy {
     if (!isLate) return;
     isMissing = isWanted() === false || ![...copy.records.keys()].some((key) => resourceOf(key) === 'nodes');
     if (isMissing) return;
-    log.warn(`this node ${cause()}, so it starts its pods, Services and DNS from its local copy`);
+    // A slow machine gets here at a normal start, too.
+    log.info(
+      'the API of this node does not answer yet, so it starts its pods, Services and DNS from its local copy',
+    );
     copy.use();
     await copy.confirmed;
     log.info('the API answers: this node no longer works from its local copy');

@@ -6,8 +6,7 @@ import { Command } from './blocks.tsx';
 import { Icon } from './icon.tsx';
 
 export function isAbout(problem: Problem, { kind, namespace, name }: ApplicationName): boolean {
-  const subject = `${kind === 'CronJob' ? '' : `${kind} `}${namespace}/${name}`;
-  return problem.key === `${problem.kind}/${subject}`;
+  return problem.subject === `${kind} ${namespace}/${name}`;
 }
 
 export function ProblemCard({
@@ -17,7 +16,7 @@ export function ProblemCard({
   problem: Problem;
   application?: ApplicationName | undefined;
 }) {
-  const { kind, severity, title, advice, command, nodes } = problem;
+  const { kind, severity, title, advice, command, nodes, since } = problem;
   const tone = severity === 'info' ? 'neutral' : severity;
   return (
     <article class={`card problem ${tone}`}>
@@ -36,6 +35,7 @@ export function ProblemCard({
         </p>
       )}
       {kind === 'StatusWarning' && nodes.length > 0 && <small>Reported by {nodes.join(', ')}</small>}
+      {since !== undefined && severity !== 'info' && <small>Since {new Date(since).toLocaleString()}</small>}
       {command && <Command text={command} />}
       {application && (
         <a class="link" href={linkTo(application)}>

@@ -1,0 +1,73 @@
+/** The codes for problems of one machine. */
+import type { Entries } from '../entry.ts';
+
+export const machineCodes = {
+  UnplannedRestart: {
+    kind: 'UnplannedRestart',
+    command: 'trivet logs --previous',
+    help: 'A machine started without a shutdown. Check its power supply, and the log of its previous start.',
+  },
+  DevelopmentKeys: {
+    command: 'trivet keys create',
+    help: 'Everybody has the keys of this image. Build it with [your own keys](keys.md).',
+  },
+  SettingNotInForce: {
+    command: 'trivet config --explain',
+    help: 'A setting or a source of settings is not used. Correct it as the message says.',
+  },
+  OtherSystemFound: {
+    help: 'Another disk of the machine has a system too. Remove or erase the one that should not start.',
+  },
+  BootLoaderNotUpdated: {
+    command: 'trivet update status',
+    help: 'The boot loader could not be replaced. The old one stays; the message has the cause.',
+  },
+  SlotsUnreadable: {
+    command: 'trivet update status',
+    help: 'The state of the slots cannot be read. Check the boot disk.',
+  },
+  LogNotForwarded: {
+    help: 'The log or the audit log does not reach its syslog server. Check the address and the certificates.',
+  },
+  AuditLogIncomplete: { help: 'Events could not be written to the audit log. Check its file and the disk.' },
+  MetricsPortClosed: {
+    help: 'Nobody can read the metrics of a node. Free its port, or change `api.metricsPort`.',
+  },
+  NoNodeForContainers: {
+    help: 'All machines are [too small](requirements.md#a-machine) for containers. Give one more memory or disk.',
+  },
+  NodeNotReady: {
+    command: 'trivet logs containerd',
+    help: 'A node that ran pods can no longer run them. The message has the cause.',
+  },
+  EngineFault: {
+    command: 'trivet logs containerd',
+    help: 'The container engine fails, or was repaired recently. If this repeats, check the disk.',
+  },
+  DiskFull: {
+    command: 'trivet volumes',
+    help: 'The data partition is nearly full. The message says what fills it; see [shortages](nodes.md#shortages).',
+  },
+  ExtraDiskFault: {
+    command: 'trivet volumes',
+    help: 'A further disk is missing, full, locked or unused, or quotas are missing. Follow the message.',
+  },
+  PodStuck: { help: 'A node keeps failing to start or stop a pod. `kubectl describe pod` has the events.' },
+  PodsAwaitQuorum: { help: 'Pods wait, because they may run elsewhere. Bring the quorum back.' },
+  LocalCopyFault: {
+    help: 'A node works from its local copy, lacks one, or cannot write it. Bring the quorum back, or free space.',
+  },
+  PodsNotIsolated: {
+    help: 'NetworkPolicies or blocked destinations are not in force on a node. Follow the message.',
+  },
+  ComponentFailing: {
+    severity: 'critical',
+    isHealth: true,
+    command: 'trivet logs',
+    help: 'An addon or another part of the agent has just crashed, and is restarted. Report it with a support bundle.',
+  },
+  ComponentRestarted: {
+    command: 'trivet logs',
+    help: 'Such a part crashed in the last ten minutes, and runs again. If this repeats, report it.',
+  },
+} as const satisfies Entries;

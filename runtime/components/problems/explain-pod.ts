@@ -1,0 +1,63 @@
+/** Says why a pod is not ready. Pure. */
+
+import type { ContainerStatus, Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { isRegistryUnreachable } from '../../kubernetes/node/images/explain-pull.ts';
+
+export interface Cause {
+  readonly advice: string;
+  /** The arguments of the kubectl command that shows more. */
+  readonly words: string;
+  /** False if the pod may only be starting. */
+  readonly hasFailed: boolean;
+  readonly isOfUplink?: boolean;
+}
+
+const maxCauseCharacters = 300;
+const startingReasons = ['ContainerCreating', 'PodInitializing', ''];
+const pullReasons = ['ErrImagePull', 'ImagePullBackOff'];
+
+/** Returns the cause that says most about the version: a crash comes before a lost uplink, and a start last. */
+export function explainPods(pods: readonly Pod[]): Cause | undefined {
+  const causes = pods.flatMap(causesOf);
+  const failed = causes.filter(({ hasFailed }) => hasFailed);
+  return failed.find(({ isOfUplink }) => !isOfUplink) ?? failed[0] ?? causes[0];
+}
+
+function causesOf({ metadata, status = {} }: Pod): readonly Cause[] {
+  const starting = { words: `describe pod ${metadata?.name}`, hasFailed: false };
+  const unscheduled = status.conditions?.find((one) => one.type === 'PodScheduled' && one.status === 'False');
+  if (unscheduled)
+    return [{ ...starting, advice: `No machine can take its pod: ${quote(unscheduled.message)}.` }];
+  const causes = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])]
+    .filter(({ ready }) => !ready)
+    .map((container) => explainContainer(metadata?.name ?? '', container));
+  return [...causes, { ...starting, advice: 'Its pod is not ready.' }];
+}
+
+function explainContainer(pod: string, { name, image = '', state = {}, lastState }: ContainerStatus): Cause {
+  const [describe, logs] = [`describe pod ${pod}`, `logs ${pod} -c ${name}`];
+  const say = (text: string, words: string, hasFailed: boolean) => ({
+    advice: `The container ${name} ${text}.`,
+    words,
+    hasFailed,
+  });
+  const { reason = '', message = '' } = state.waiting ?? {};
+  const isLooping = reason === 'CrashLoopBackOff';
+  const ended = isLooping ? lastState?.terminated : state.terminated;
+  if (ended?.reason === 'OOMKilled') return say('runs out of memory: raise its limit', describe, true);
+  if (ended)
+    return say(
+      `keeps ending with exit code ${ended.exitCode ?? 0}`,
+      logs,
+      isLooping || Boolean(ended.exitCode),
+    );
+  if (!state.waiting) return say('runs, but does not pass its probes', logs, false);
+  return {
+    ...say(`has not started: ${quote(message || reason)}`, describe, !startingReasons.includes(reason)),
+    isOfUplink: pullReasons.includes(reason) && isRegistryUnreachable(image, message),
+  };
+}
+
+function quote(text = ''): string {
+  return text.slice(0, maxCauseCharacters).replace(/\.$/, '');
+}

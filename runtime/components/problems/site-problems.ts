@@ -1,0 +1,29 @@
+/** Joins the problems of the workloads with all others. Pure. */
+
+import type { ProblemCode } from '../../base/problems/catalogue.ts';
+import type { Problem } from '../../base/problems/problem.ts';
+import { joinProblems } from '../../base/problems/problem.ts';
+import { applicationProblems, isOfWorkload, type Workloads } from './application-problems.ts';
+
+/** These follow from missing pods, which they cannot name. The namespace stands in for that link. */
+const withoutPods: readonly ProblemCode[] = ['RouteUnavailable', 'AddressWithoutHolder'];
+
+/** The present state of the workloads replaces what `others` say about them, except for `since`. */
+export function withApplications(others: readonly Problem[], workloads: Workloads): readonly Problem[] {
+  const since = new Map(others.map((one) => [one.key, one.since]));
+  const applications = applicationProblems(workloads).map((one) => ({ ...one, since: since.get(one.key) }));
+  const cutOff = new Set(
+    applications.flatMap((one) => (one.isOfUplink && one.code === 'ApplicationDown' ? one.namespace : [])),
+  );
+  const rest = others
+    .filter((one) => !isOfWorkload(one))
+    .map((one) =>
+      withoutPods.includes(one.code) && cutOff.has(one.namespace) ? { ...one, isOfUplink: true } : one,
+    );
+  return joinProblems([...rest, ...applications]);
+}
+
+/** Makes a note of a workload's problem that has not lasted for its delay yet. */
+export function asStarting(problem: Problem): Problem {
+  return { ...problem, severity: 'info', title: `${problem.subject} is starting.` };
+}
