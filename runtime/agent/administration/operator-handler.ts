@@ -6,6 +6,7 @@
 
 import type { TLSSocket } from 'node:tls';
 import type { OperatorHello } from '../../admin/protocol.ts';
+import { type Warned, withoutLogs } from '../../base/problems/sentences.ts';
 import type { TeamOperator } from '../../config/team.ts';
 import { strangerFrameLimitBytes } from '../../peers/frames.ts';
 import { isFloatingHost } from '../../peers/own-hosts.ts';

@@ -35,7 +35,7 @@ function stage(problem: string | null = null) {
     device,
     methods: new SystemMethods(
       async () => status,
-      { report: () => config, problems: () => configWarnings(config) },
+      { report: () => config, problems: () => listedProblems('SettingNotInForce', thisNode, configWarnings(config)) },
       device.paths,
     ),
   };
@@ -114,4 +114,12 @@ t.test('SystemMethods refuses a restart without --force if the cluster would los
   t.same(await ask(true, { action: 'shutdown' }), { name: 'node-a' });
   t.ok(existsSync(device.paths.powerRequests.shutdown));
   await t.rejects(ask(true, { action: 'explode' }), { code: 'invalid' });
+});
+
+t.test('only a full operator who asks for them gets the logs of containers', async (t) => {
+  const problems = () => [problemOf('JobFailed', 'Job a/b', { title: 'Failed.', log: 'private' })];
+  const { handlers } = new SystemMethods(async () => status, { report: () => ({}) as ConfigReport, problems }, stage('').device.paths);
+  const hasLog = async (role: 'full' | 'read', withLogs: boolean) =>
+    JSON.stringify(await dispatch(handlers, { ...localCall('status', { withLogs }), role })).includes('private');
+  t.same([await hasLog('full', true), await hasLog('full', false), await hasLog('read', true)], [true, false, false]);
 });

@@ -277,7 +277,7 @@ export class Core implements AdminTarget {
       onRefused: (address, kind, reason) => {
         // A member refuses its peers until it has opened its data. That is no reason for a warning.
         const isArriving = this.#isOpeningMember || this.#forming.isJoining;
- const isExpected = isArriving && kind !== 'wrongSecret' && kind !== 'unknownKey';
+        const isExpected = isArriving && kind !== 'wrongSecret' && kind !== 'unknownKey';
         if (!isExpected) this.#refusals.refused(plainAddress(address), kind, reason);
       },
     });

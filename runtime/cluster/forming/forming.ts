@@ -131,8 +131,8 @@ export class Forming {
 
   /** Whether a request to join is under way. Members may then dial this node before it has its certificate. */
   get isJoining(): boolean {
- return this.#isJoining;
- }
+    return this.#isJoining;
+  }
 
   /** Reports other clusters of this name that were heard lately. */
   problems(): readonly Problem[] {
@@ -329,7 +329,9 @@ export class Forming {
         break;
       case 'join':
         this.#isJoining = true;
-        await this.#join(decision.members).finally(() => { this.#isJoining = false; });
+        await this.#join(decision.members).finally(() => {
+          this.#isJoining = false;
+        });
         break;
       case 'found':
         if (this.#promiseStands(now))

@@ -45,7 +45,7 @@ t.test('composeStatus names an offline voter, and tells the operator what to do'
 });
 
 t.test('composeStatus does not count a voter that is online but cannot store', async (t) => {
-  const full = { ...node('c', 'voter'), stores: false, problem: 'The disk is full.' };
+  const full = { ...node('c', 'voter'), stores: false, isDiskFull: true, problem: 'The disk is full.' };
   t.match(composeStatus(observe([node('a', 'voter'), node('b', 'voter'), full])), {
     highAvailability: false,
     survives: 0,

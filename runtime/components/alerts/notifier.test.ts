@@ -1,10 +1,11 @@
-import type { Problem } from '../../base/problems/problem.ts';
 import t from 'tap';
 import { realClock } from '../../base/clock.ts';
+import type { Problem } from '../../base/problems/problem.ts';
 import { problemOf } from '../../base/problems/problem.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import { statusOf } from '../problems/testing/statuses.ts';
 import { type AlertSettings, parseAlerts, stateOf } from './alert.ts';
+import { postedAlert } from './messages.ts';
 import { Notifier, type NotifierOptions } from './notifier.ts';
 import { observeSite } from './observe-site.ts';
 import type { Observation } from './plan-alerts.ts';
@@ -138,7 +139,8 @@ t.test('the delay continues on a site that keeps restarting', async (t) => {
 
 t.test('a firing alert is sent again with a new severity, and gets a new text silently', async (t) => {
   const { pass, notifier } = open();
-  const offline = (severity: Problem['severity'], title: string) => only(problemOf('MachineOffline', 'Node a', { severity, title }));
+  const offline = (severity: Problem['severity'], title: string) =>
+    only(problemOf('MachineOffline', 'Node a', { severity, title }));
   t.same(await pass(300, offline('critical', 'A.')), ['webhook firing A.']);
   t.same([await pass(40, offline('warning', 'B.')), await pass(40, offline('critical', 'A.'))], [[], []]);
   t.same(await pass(300, offline('warning', 'B.')), ['webhook firing B.']);
@@ -160,15 +162,26 @@ t.test('an alert of version 0.3.0 continues, and routes for that version still m
   await pass(600, site([], ['The volume a/b is unavailable.']));
   moveToAnotherNode(JSON.stringify(notifier().alerts.map(({ code, subject, isHealth, ...rest }) => rest)));
   const typed = problemOf('VolumeUnavailable', 'PersistentVolume a', 'The volume a/b is unavailable.');
-  t.same(await pass(900, site([], [typed])), ['webhook firing The volume a/b is unavailable.'], 'now critical');
+  t.same(
+    await pass(900, site([], [typed])),
+    ['webhook firing The volume a/b is unavailable.'],
+    'now critical',
+  );
   const { alerts } = notifier();
   t.has(postedAlert({ site: 's', clusterId: 'c', alerts }, alerts[0]!).labels, {
-    alertname: 'StatusWarning', severity: 'warning', node: 'node-1', code: 'VolumeUnavailable', impact: 'critical' });
+    alertname: 'StatusWarning',
+    severity: 'warning',
+    node: 'node-1',
+    code: 'VolumeUnavailable',
+    impact: 'critical',
+  });
 });
 
 t.test('alerts have no logs and no values of Secrets, and a receiver is not told of itself', async (t) => {
   const { pass, notifier } = open({ ntfy: url });
   const fields = { title: 'hunter2', advice: 'hunter2', log: 'hunter2', redactedTitle: 'Refused.' };
-  t.same(await pass(600, only(problemOf('AlertsNotDelivered', 'Receiver ntfy', fields))), ['webhook firing Refused.']);
+  t.same(await pass(600, only(problemOf('AlertsNotDelivered', 'Receiver ntfy', fields))), [
+    'webhook firing Refused.',
+  ]);
   t.notMatch(JSON.stringify(notifier().alerts), /hunter2/);
 });

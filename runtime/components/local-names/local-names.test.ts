@@ -1,7 +1,7 @@
 import { decode, encode, type StringAnswer } from 'dns-packet';
 import t from 'tap';
 import { fakeClock } from '../../testing/fake-clock.ts';
-import { planNames } from './plan-names.ts';
+import { planNames, withFallback } from './plan-names.ts';
 import { Responder } from './responder.ts';
 
 const names = new Map([['shop.local', { addresses: ['192.0.2.200'], isShared: false }]]);
@@ -80,7 +80,9 @@ t.test('Responder leaves a name to another device, until that device is gone', a
 t.test('a name leads to the node while its floating address is outside of the network', async (t) => {
   const usual = { addresses: ['192.168.77.200'], isShared: false };
   const answer = (floating: string[], network: string) =>
-    withFallback(new Map([['shop.local', usual]]), new Set(floating), [network, '169.254.1.1/16']).get('shop.local');
+    withFallback(new Map([['shop.local', usual]]), new Set(floating), [network, '169.254.1.1/16']).get(
+      'shop.local',
+    );
   t.same(answer(usual.addresses, '192.168.78.11/24'), { addresses: ['192.168.78.11'], isShared: true });
   t.same(answer(usual.addresses, '192.168.77.11/24'), usual);
   t.same(answer([], '192.168.78.11/24'), usual, 'another load balancer may route it');

@@ -1,5 +1,7 @@
 import t from 'tap';
+import { createLog } from '../../base/logging/log.ts';
 import { fakeClock } from '../../testing/fake-clock.ts';
+import { type ListOptions, SiteList } from './keep-list.ts';
 import { statusOf } from './testing/statuses.ts';
 
 function openSite() {

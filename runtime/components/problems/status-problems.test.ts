@@ -1,6 +1,8 @@
-import type { Problem } from '../../base/problems/problem.ts';
 import t from 'tap';
+import type { Problem } from '../../base/problems/problem.ts';
+import { problemOf, reportedBy } from '../../base/problems/problem.ts';
 import { clockWarning } from '../../cluster/agreed-time.ts';
+import { showProblems } from './show-problems.ts';
 import { statusProblems } from './status-problems.ts';
 import { statusOf } from './testing/statuses.ts';
 
@@ -42,21 +44,32 @@ t.test('a command comes from the code, and never from what a warning quotes', as
 t.test('an earlier member adds its sentences to the problems of its leader', async (t) => {
   const ofLeader = statusOf('node-2', [problemOf('WrongClock', 'Node node-1', 'A.')]);
   const problems = statusProblems({ ...ofLeader, warnings: ['A.', 'B.'] }, []);
-  t.same(problems.map(({ code, title }) => `${code} ${title}`), ['WrongClock A.', 'StatusWarning B.']);
+  t.same(
+    problems.map(({ code, title }) => `${code} ${title}`),
+    ['WrongClock A.', 'StatusWarning B.'],
+  );
 });
 
 t.test('a dead standby does not hide that the cluster is not highly available', async (t) => {
   const own = statusOf('node-1');
   const dead = { ...own.nodes[0]!, name: 'old', role: 'standby', online: false } as const;
   const problems = statusProblems({ ...own, reason: 'A disk is full.', nodes: [...own.nodes, dead] }, []);
-  t.same(problems.map(({ key }) => key), ['MachineOffline/old', 'NotHighlyAvailable/']);
+  t.same(
+    problems.map(({ key }) => key),
+    ['MachineOffline/old', 'NotHighlyAvailable/'],
+  );
 });
 
-t.test('a status shows what is due here or hurts visitors elsewhere, but nothing that has ended', async (t) => {
-  const [here, elsewhere] = ['node-1', 'node-2'].map((node) => reportedBy(node, problemOf('IngressDown', 'Addon ingress', 'No proxy.')));
-  const shown = (found: Problem[], due: Problem[]) => showProblems(statusOf('node-1'), found, due).warnings;
-  t.same(shown([here!], []), []);
-  t.same(shown([here!], [here!]), ['No proxy.']);
-  t.same(shown([], [here!, problemOf('ManifestNotApplied', 'Secret a/b', 'Refused.')]), []);
-  t.same(shown([], [elsewhere!]), ['No proxy.']);
-});
+t.test(
+  'a status shows what is due here or hurts visitors elsewhere, but nothing that has ended',
+  async (t) => {
+    const [here, elsewhere] = ['node-1', 'node-2'].map((node) =>
+      reportedBy(node, problemOf('IngressDown', 'Addon ingress', 'No proxy.')),
+    );
+    const shown = (found: Problem[], due: Problem[]) => showProblems(statusOf('node-1'), found, due).warnings;
+    t.same(shown([here!], []), []);
+    t.same(shown([here!], [here!]), ['No proxy.']);
+    t.same(shown([], [here!, problemOf('ManifestNotApplied', 'Secret a/b', 'Refused.')]), []);
+    t.same(shown([], [elsewhere!]), ['No proxy.']);
+  },
+);

@@ -1,6 +1,7 @@
 import t, { type Test } from 'tap';
 import { localCall } from '../../admin/server.ts';
 import { createLog } from '../../base/logging/log.ts';
+import { problemOf, sentencesOf } from '../../base/problems/problem.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import { fakeClock, settle } from '../../testing/fake-clock.ts';
 import type { Component, ComponentModule, NodeServices, Server } from '../component.ts';
@@ -47,7 +48,10 @@ t.test('a failing component is restarted with growing pauses, and reported', asy
     if (starts.push(clock.now()) < 4) throw new Error('no\nluck');
     return {};
   });
-  const { runner, clock } = await run(t, [failing, component('b', () => ({ problems: () => [problemOf('Test', 'b', 'of b')] }))]);
+  const { runner, clock } = await run(t, [
+    failing,
+    component('b', () => ({ problems: () => [problemOf('Test', 'b', 'of b')] })),
+  ]);
   await t.rejects(runner.answer('a', localCall('ping')), /"a" has failed once/);
   await clock.advance(10_000);
   t.strictSame(starts, [0, 1_000, 3_000, 7_000]);

@@ -55,8 +55,8 @@ t.test('describeSite groups pods under their topmost owner', async (t) => {
 });
 
 t.test('a command goes to the machine that has the problem, or has not reported', async (t) => {
-  const { problems } = siteOf({}, [reportOf(1, 'A service has failed: trivet services')]);
-  t.match(problems, [{ command: 'trivet services --server 192.0.2.11' }]);
+  const { problems } = siteOf({}, [{ ...reportOf(1), ...warnedOf([problemOf('DiskFull', thisNode, 'It is full.')]) }]);
+  t.match(problems, [{ command: 'trivet volumes --server 192.0.2.11' }]);
   t.match(siteOf({}, []).problems, [
     { title: /of two are missing/, command: 'trivet status --server 192.0.2.11' },
   ]);

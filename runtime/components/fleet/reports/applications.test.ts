@@ -1,16 +1,27 @@
 import t from 'tap';
+import { problemOf } from '../../../base/problems/problem.ts';
 import { fakeClock } from '../../../testing/fake-clock.ts';
+import type { Workloads } from '../../problems/application-problems.ts';
+import { Delays } from '../../problems/delays.ts';
+import { listImages, reportedProblems } from './applications.ts';
 
 const metadata = { namespace: 'shop', name: 'till' };
 const spec = (image: string) => ({ containers: [{ name: 'main', image }] });
 const workloads: Workloads = {
   deployments: [{ metadata, spec: { selector: {}, template: { spec: spec('till:2') } } }],
-  pods: [{
-    metadata: { ...metadata, ownerReferences: [{ apiVersion: '', uid: '', kind: 'Deployment', name: 'till', controller: true }] },
-    spec: spec('till:1'),
-    status: { conditions: [{ type: 'Ready', status: 'True' }] },
-  }],
-  statefulSets: [], daemonSets: [], cronJobs: [],
+  pods: [
+    {
+      metadata: {
+        ...metadata,
+        ownerReferences: [{ apiVersion: '', uid: '', kind: 'Deployment', name: 'till', controller: true }],
+      },
+      spec: spec('till:1'),
+      status: { conditions: [{ type: 'Ready', status: 'True' }] },
+    },
+  ],
+  statefulSets: [],
+  daemonSets: [],
+  cronJobs: [],
 };
 
 t.test('listImages names the wanted and the running images', async (t) => {

@@ -132,3 +132,13 @@ t.test('an object that expands to a huge configuration is refused alone', async 
     );
   }
 });
+
+t.test('a route that answers 503 is a problem of health, and an ignored annotation is none', async (t) => {
+  const found = (hasPods: boolean, ingress: ApiObject) =>
+    routeProblems(plan(ingress), () => hasPods).map(({ key, severity, isHealth }) => `${key} ${severity} ${isHealth}`);
+  const annotated = (name: string) =>
+    withMetadata(ingressOf('shop'), { annotations: { [`nginx.ingress.kubernetes.io/${name}`]: 'x' } });
+  t.same(found(true, annotated('unknown')), []);
+  t.same(found(false, ingressOf('shop')), ['RouteUnavailable/Ingress default/shop critical true']);
+  t.same(found(true, annotated('auth-type')), ['RouteBroken/Ingress default/shop critical true']);
+});

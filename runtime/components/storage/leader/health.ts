@@ -1,6 +1,4 @@
-/**
- * Judges a volume for its operator. The first sentence names the alert, so it has no changing facts. Pure.
- */
+/** Judges a volume for its operator. Pure. */
 import type { Copy, VolumeHealth } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import { peerOf, usableCopies } from '../arbiter.ts';
 import { sizeText } from '../volume-object.ts';
