@@ -1,4 +1,6 @@
-/** Writes the table at the end of `docs/troubleshooting.md`, which has an entry for each code of a problem. */
+/**
+ * Writes the table at the end of `docs/troubleshooting.md`, which has an entry for each code of a problem.
+ */
 import { catalogue, entryOf } from '../../runtime/base/problems/catalogue.ts';
 import { formatTable } from './tables.ts';
 

@@ -71,7 +71,9 @@ export interface ClusterStatus {
   readonly features?: readonly string[];
   /** Problems that a person should know about and act on, in full sentences. */
   readonly warnings: readonly string[];
-  /** The warnings as data, and the problems that `nodes`, `reason` and `system` show. Missing before 0.4.0. */
+  /**
+   * The warnings as data, and the problems that `nodes`, `reason` and `system` show. Missing before 0.4.0.
+   */
   readonly problems?: readonly Problem[];
   /**
    * The system status of the answering node; null if that node does not run a Trivet image. The other nodes'

@@ -2,6 +2,8 @@ import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import t from 'tap';
 import type { ClusterStatus } from '../../admin/protocol.ts';
 import { dispatch, localCall } from '../../admin/server.ts';
+import { problemOf, thisNode } from '../../base/problems/problem.ts';
+import { listedProblems } from '../../base/problems/sentences.ts';
 import { type ConfigReport, configWarnings } from '../../config/explain.ts';
 import { makeDevice } from '../../machine/updates/testing/update.ts';
 import { SystemMethods } from './system-methods.ts';
@@ -35,7 +37,10 @@ function stage(problem: string | null = null) {
     device,
     methods: new SystemMethods(
       async () => status,
-      { report: () => config, problems: () => listedProblems('SettingNotInForce', thisNode, configWarnings(config)) },
+      {
+        report: () => config,
+        problems: () => listedProblems('SettingNotInForce', thisNode, configWarnings(config)),
+      },
       device.paths,
     ),
   };
@@ -118,8 +123,17 @@ t.test('SystemMethods refuses a restart without --force if the cluster would los
 
 t.test('only a full operator who asks for them gets the logs of containers', async (t) => {
   const problems = () => [problemOf('JobFailed', 'Job a/b', { title: 'Failed.', log: 'private' })];
-  const { handlers } = new SystemMethods(async () => status, { report: () => ({}) as ConfigReport, problems }, stage('').device.paths);
+  const { handlers } = new SystemMethods(
+    async () => status,
+    { report: () => ({}) as ConfigReport, problems },
+    stage('').device.paths,
+  );
   const hasLog = async (role: 'full' | 'read', withLogs: boolean) =>
-    JSON.stringify(await dispatch(handlers, { ...localCall('status', { withLogs }), role })).includes('private');
-  t.same([await hasLog('full', true), await hasLog('full', false), await hasLog('read', true)], [true, false, false]);
+    JSON.stringify(await dispatch(handlers, { ...localCall('status', { withLogs }), role })).includes(
+      'private',
+    );
+  t.same(
+    [await hasLog('full', true), await hasLog('full', false), await hasLog('read', true)],
+    [true, false, false],
+  );
 });

@@ -72,14 +72,6 @@ export function reportedBy(node: string, problem: Problem): Problem {
   return { ...named, subject: `Node ${node}`, key: key === `${code}/${subject}` ? `${key} ${node}` : key };
 }
 
-/** A problem that several nodes report becomes one. The most serious problem comes first. */
-export function joinProblems(problems: readonly Problem[]): readonly Problem[] {
-  return [...Map.groupBy(problems.toSorted(bySeverity), ({ key }) => key).values()].map((same) => ({
-    ...same[0]!,
-    nodes: [...new Set(same.flatMap(({ nodes }) => nodes))].sort(),
-  }));
-}
-
 export function withoutLog({ log: _, ...problem }: Problem): Problem {
   return problem;
 }

@@ -129,7 +129,9 @@ export class Forming {
     return this.#refused && this.#clusterId === null;
   }
 
-  /** Whether a request to join is under way. Members may then dial this node before it has its certificate. */
+  /**
+   * Whether a request to join is under way. Members may then dial this node before it has its certificate.
+   */
   get isJoining(): boolean {
     return this.#isJoining;
   }

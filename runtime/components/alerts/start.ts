@@ -93,7 +93,9 @@ function undelivered(receiver: string, text: string) {
   return problemOf('AlertsNotDelivered', `Receiver ${receiver}`, { ...headed(text), isOfUplink: true });
 }
 
-/** The watching node looks at the workloads itself. With version 0.3.0, it would send their problems twice. */
+/**
+ * The watching node looks at the workloads itself. With version 0.3.0, it would send their problems twice.
+ */
 function forWatcher(status: ClusterStatus): ClusterStatus {
   const known = new Set(status.problems?.filter(isOfWorkload).map(sentencesOf));
   return { ...status, warnings: status.warnings.filter((text) => !known.has(text)) };

@@ -2,8 +2,8 @@
 
 import { pause } from '../../base/clock.ts';
 import type { Problem } from '../../base/problems/problem.ts';
-import { joinProblems } from '../../base/problems/problem.ts';
 import type { NodeServices } from '../component.ts';
+import { joinProblems } from './join-problems.ts';
 
 /** Rejects if it has no answer. */
 export type ProblemSource = () => Promise<readonly Problem[]>;
@@ -23,7 +23,9 @@ interface Asked {
 }
 
 const waitMilliseconds = 3_000;
-/** For this long, the last answer of a silent source counts, or the result is unknown. Then it is left out. */
+/**
+ * For this long, the last answer of a silent source counts, or the result is unknown. Then it is left out.
+ */
 const patienceMilliseconds = 30_000;
 
 export class Collector {

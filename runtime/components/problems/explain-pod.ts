@@ -16,7 +16,9 @@ const maxCauseCharacters = 300;
 const startingReasons = ['ContainerCreating', 'PodInitializing', ''];
 const pullReasons = ['ErrImagePull', 'ImagePullBackOff'];
 
-/** Returns the cause that says most about the version: a crash comes before a lost uplink, and a start last. */
+/**
+ * Returns the cause that says most about the version: a crash comes before a lost uplink, and a start last.
+ */
 export function explainPods(pods: readonly Pod[]): Cause | undefined {
   const causes = pods.flatMap(causesOf);
   const failed = causes.filter(({ hasFailed }) => hasFailed);

@@ -2,8 +2,8 @@
 
 import type { ProblemCode } from '../../base/problems/catalogue.ts';
 import type { Problem } from '../../base/problems/problem.ts';
-import { joinProblems } from '../../base/problems/problem.ts';
 import { applicationProblems, isOfWorkload, type Workloads } from './application-problems.ts';
+import { joinProblems } from './join-problems.ts';
 
 /** These follow from missing pods, which they cannot name. The namespace stands in for that link. */
 const withoutPods: readonly ProblemCode[] = ['RouteUnavailable', 'AddressWithoutHolder'];

@@ -3,7 +3,6 @@
 import type { ClusterStatus } from '../../admin/protocol.ts';
 import type { ProblemCode } from '../../base/problems/catalogue.ts';
 import {
-  joinProblems,
   type Problem,
   problemIf,
   problemOf,
@@ -13,6 +12,7 @@ import {
 } from '../../base/problems/problem.ts';
 import { problemsOfStatus } from '../../base/problems/sentences.ts';
 import { isOfWorkload } from './application-problems.ts';
+import { joinProblems } from './join-problems.ts';
 
 const ofMembership: readonly ProblemCode[] = ['NoQuorum', 'MachineOffline', 'NotHighlyAvailable'];
 

@@ -1,4 +1,6 @@
 import t from 'tap';
+import { problemOf, thisNode } from '../../../base/problems/problem.ts';
+import { warnedOf } from '../../../base/problems/sentences.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { allowMasters } from '../../../kubernetes/apiserver/authorization/authorizer.ts';
 import { masterUser } from '../../../kubernetes/client/open-context.ts';
@@ -55,7 +57,9 @@ t.test('describeSite groups pods under their topmost owner', async (t) => {
 });
 
 t.test('a command goes to the machine that has the problem, or has not reported', async (t) => {
-  const { problems } = siteOf({}, [{ ...reportOf(1), ...warnedOf([problemOf('DiskFull', thisNode, 'It is full.')]) }]);
+  const { problems } = siteOf({}, [
+    { ...reportOf(1), ...warnedOf([problemOf('DiskFull', thisNode, 'It is full.')]) },
+  ]);
   t.match(problems, [{ command: 'trivet volumes --server 192.0.2.11' }]);
   t.match(siteOf({}, []).problems, [
     { title: /of two are missing/, command: 'trivet status --server 192.0.2.11' },

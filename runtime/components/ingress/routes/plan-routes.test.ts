@@ -2,6 +2,7 @@ import t from 'tap';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { empty } from '../../../testing/empty.ts';
 import { gatewayGroup } from '../gateway-api.ts';
+import { routeProblems } from '../route-problems.ts';
 import {
   backendOf,
   gatewayOf,
@@ -135,7 +136,9 @@ t.test('an object that expands to a huge configuration is refused alone', async 
 
 t.test('a route that answers 503 is a problem of health, and an ignored annotation is none', async (t) => {
   const found = (hasPods: boolean, ingress: ApiObject) =>
-    routeProblems(plan(ingress), () => hasPods).map(({ key, severity, isHealth }) => `${key} ${severity} ${isHealth}`);
+    routeProblems(plan(ingress), () => hasPods).map(
+      ({ key, severity, isHealth }) => `${key} ${severity} ${isHealth}`,
+    );
   const annotated = (name: string) =>
     withMetadata(ingressOf('shop'), { annotations: { [`nginx.ingress.kubernetes.io/${name}`]: 'x' } });
   t.same(found(true, annotated('unknown')), []);

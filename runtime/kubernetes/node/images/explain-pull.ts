@@ -30,7 +30,9 @@ export function isRefusal(message: string): boolean {
   return /no basic auth credentials|401 Unauthorized|403 Forbidden|access denied|: not found/.test(message);
 }
 
-/** The errors of Go's network library and of HTTP. CRI gives them no code, and a pod's status has no field. */
+/**
+ * The errors of Go's network library and of HTTP. CRI gives them no code, and a pod's status has no field.
+ */
 const unreachable =
   /dial (tcp|udp)|proxyconnect|i\/o timeout|handshake timeout|connection reset|deadline exceeded|context canceled|: (unexpected )?EOF|: (5\d\d|429) [A-Z]|Bad Gateway|Service Unavailable|Gateway Time/;
 
