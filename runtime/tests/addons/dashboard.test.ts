@@ -1,7 +1,9 @@
 /** Tests sign-in, rights and certificates of the dashboard over HTTPS, without a browser. */
+
 import { once } from 'node:events';
 import net from 'node:net';
 import t from 'tap';
+import { sentencesOf } from '../../base/problems/problem.ts';
 import { createAuthority, issue } from '../../components/certificates/signing.ts';
 import { filledSecret } from '../../components/certificates/tls-secret.ts';
 import { maxRunningViews } from '../../components/dashboard/serve.ts';
@@ -158,7 +160,7 @@ t.test('a missing Secret is reported, and is used when it exists', async (t) => 
   settings.tlsSecret = 'own';
   dashboard().onConfig?.();
   t.match(
-    await until('a warning', () => dashboard().warnings?.()[0]),
+    await until('a warning', () => dashboard().problems?.().map(sentencesOf)[0]),
     /own does not exist.*create secret tls own/,
   );
   t.equal(await codeOf('GET /'), 200);
@@ -171,7 +173,7 @@ t.test('a missing Secret is reported, and is used when it exists', async (t) => 
   dashboard().onConfig?.();
   state.ca = authority.chain;
   t.equal(await until('the certificate is used', () => codeOf('GET /')), 200);
-  t.same(dashboard().warnings?.(), []);
+  t.same(dashboard().problems?.(), []);
 });
 
 t.test('an occupied port is reported, and is opened when it is free', async (t) => {
@@ -179,7 +181,10 @@ t.test('an occupied port is reported, and is opened when it is free', async (t) 
   await once(other, 'listening');
   settings.port = (other.address() as net.AddressInfo).port;
   dashboard().onConfig?.();
-  t.match(await until('a warning', () => dashboard().warnings?.()[0]), /it is in use.*--set port=/);
+  t.match(
+    await until('a warning', () => dashboard().problems?.().map(sentencesOf)[0]),
+    /it is in use.*--set port=/,
+  );
   other.close();
   t.equal((await links()).port, settings.port);
 });
