@@ -7,9 +7,14 @@ import {
   encodeObjectIdentifier,
   tag,
 } from '../../runtime/base/formats/der/der.ts';
+import {
+  readSignedContent,
+  type SigningIdentity,
+  sha256Algorithm,
+  signContent,
+} from '../../runtime/base/formats/der/signed-data.ts';
 import { BuildError } from '../build-error.ts';
 import { attachSignature, signedPieces, splitSignature } from '../formats/pe/signature.ts';
-import { readSignedContent, type SigningIdentity, sha256Algorithm, signContent } from './signed-data.ts';
 
 /** SPC_INDIRECT_DATA and SPC_PE_IMAGE_DATA: the signed content is the digest of a PE executable. */
 const indirectData = encodeObjectIdentifier('1.3.6.1.4.1.311.2.1.4');

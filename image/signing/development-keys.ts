@@ -4,12 +4,12 @@
  * file, so they protect nothing.
  */
 import { checkPrimeSync, createHash, createPrivateKey, type KeyObject } from 'node:crypto';
+import type { SigningIdentity } from '../../runtime/base/formats/der/signed-data.ts';
 import { signDocument } from '../../runtime/machine/updates/source/signed-document.ts';
 import { makeCertificate } from './certificate.ts';
 import type { EnrolmentName } from './enrolment.ts';
 import { type ImageKeys, publicKeyPemOf } from './image-keys.ts';
 import { makeRootContent, type SourceKeyName } from './root-documents.ts';
-import type { SigningIdentity } from './signed-data.ts';
 import type { SourceKeys } from './source-keys.ts';
 
 const seed = 'Trivet development keys, version 1: known to everybody, protect nothing';

@@ -2,6 +2,7 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { lstat, mkdir, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import type { SigningIdentity } from '../../runtime/base/formats/der/signed-data.ts';
 import { provideOperatorKey } from '../../runtime/cluster/operator/operator-key.ts';
 import { BuildError } from '../build-error.ts';
 import { makeCertificate } from './certificate.ts';
@@ -16,7 +17,6 @@ import {
   writePrivate,
 } from './key-files.ts';
 import { finishReplacement } from './replace-key.ts';
-import type { SigningIdentity } from './signed-data.ts';
 import { createSourceKeys } from './source-keys.ts';
 
 const yearsValid = 30;

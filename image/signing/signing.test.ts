@@ -2,10 +2,14 @@
  * Tests keys and signatures. qemu-tests/scenarios/one-machine/secure-boot.long.test.ts shows that firmware
  * accepts them.
  */
+
 import { createPublicKey } from 'node:crypto';
 import { chmodSync, cpSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
+import { signatureTypes } from '../../runtime/machine/updates/boot-loader/secure-boot.ts';
+import { requireSigned } from '../../runtime/machine/updates/other-slot/require-signed.ts';
+import { signatureList, writeVariables } from '../../runtime/machine/updates/testing/firmware.ts';
 import { type Architecture, architectureOf } from '../architecture.ts';
 import { openCache } from '../cache/cache.ts';
 import { attachSignature, splitSignature } from '../formats/pe/signature.ts';
@@ -234,4 +238,23 @@ t.test('sbverify accepts what signProgram signs, and reuseSignatures gives the s
   const other = Uint8Array.from(program);
   other[5000]! ^= 1;
   t.match(readProgramSignature(taken.signProgram('it', other)), { isValid: false });
+});
+
+t.test('under Secure Boot, a device reads the other slot only if its kernel image is signed', async (t) => {
+  const { db, KEK } = (await developmentKeys()).secureBoot;
+  const program = await bootLoader(hostArchitecture);
+  const directory = t.testdir();
+  const check = (bytes: Uint8Array, state = 1): Promise<void> => {
+    writeVariables(directory, {
+      state: Uint8Array.of(state),
+      db: signatureList(signatureTypes.certificate, db.certificate.raw),
+    });
+    writeFileSync(path.join(directory, 'kernel.efi'), bytes);
+    return requireSigned(path.join(directory, 'kernel.efi'), directory);
+  };
+  const signed = signProgram(db, 'it', program);
+  await t.resolves(check(signed));
+  await t.resolves(check(program, 0));
+  for (const refused of [program, signed.with(5000, signed[5000]! ^ 1), signProgram(KEK, 'it', program)])
+    await t.rejects(check(refused), { message: /Secure Boot does not accept/ });
 });

@@ -2,6 +2,7 @@
  * Switches a running local cluster to the next version of its recipe. As on a device, the nodes restart with
  * new read-only files and keep their disks, and return to the old files if they do not start.
  */
+
 import { existsSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { messageOf } from '../../runtime/base/message-of.ts';
@@ -20,6 +21,7 @@ import {
 } from '../../runtime/components/manifests/manifest-list.ts';
 import type { ApiObject } from '../../runtime/kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../runtime/kubernetes/api/objects/read-path.ts';
+import { carryImages, readWantedImages } from './carry-images.ts';
 import { type ClusterPlan, pathsOf } from './cluster-plan.ts';
 import type { ControlledCluster } from './local-cluster.ts';
 import { openApi, retrying } from './until-ready.ts';
@@ -56,6 +58,7 @@ export async function applyVersion(
       `Nothing was changed, because the cluster does not answer (${messageOf(error)}). Switch its nodes on: see "trivet machines".`,
     );
   });
+  carryImages(system, next.system, await readWantedImages(read));
   // The switch keeps running from the first files, so those stay.
   const first = `${system}-first`;
   const previous = existsSync(first) ? mkdtempSync(`${system}-`) : first;
@@ -71,6 +74,7 @@ export async function applyVersion(
     if (previous !== first) rmSync(previous, { recursive: true });
     return problems;
   } catch (cause) {
+    carryImages(system, previous, []);
     await cluster.restart(plan.settings, exchange(next.system, previous));
     throw new Error(
       `${messageOf(cause)}\nThe nodes start the previous version again. The logs are in ${logs}`,

@@ -3,7 +3,9 @@
  * capabilities. So the helper mounts file systems, sets file owners, and changes cgroups and the node's
  * network. image/native/README.md describes its operations.
  */
+
 import { connect } from 'node:net';
+import { addAbortSignal } from 'node:stream';
 import { text } from 'node:stream/consumers';
 
 /**
@@ -123,6 +125,25 @@ export type HelperRequest =
   /** `input` has the settings for `wg syncconf`. */
   | { readonly operation: 'wg'; readonly interface: 'trivet0' | 'wg0'; readonly input: string };
 
+/** An operation that sends data. `path` may be anywhere, in the running system or in `slot`. */
+export interface HelperRead {
+  readonly operation: 'describeImages' | 'archiveImage';
+  readonly path: string;
+  readonly slot?: VeritySlot;
+}
+
+/** A root file system and its hash tree: their block devices, and the parameters of dm-verity. */
+export interface VeritySlot {
+  readonly data: string;
+  readonly hashes: string;
+  readonly blocks: number;
+  readonly rootHash: string;
+  readonly salt: string;
+}
+
+/** A message has at most 1,024 bytes, and JSON needs at most six for each. */
+const maxAnswerBytes = 8192;
+
 export class HelperError extends Error {
   override readonly name = 'HelperError';
   /** The name of an errno, such as ENOENT. ECONNRESET if the helper ended without an answer. */
@@ -160,6 +181,29 @@ export async function askHelper(
     const message = `The helper at ${socketPath} cannot be reached: ${cause.message}`;
     throw new HelperError(cause.code ?? 'EIO', message, { cause });
   });
+  return requireSuccess(request, answer);
+}
+
+/** Yields the data before the answer. The data is complete only if the generator ends without an error. */
+export async function* readFromHelper(
+  request: HelperRead,
+  socketPath: string,
+  signal: AbortSignal,
+): AsyncGenerator<Buffer> {
+  const socket = addAbortSignal(signal, connect(socketPath));
+  socket.end(`${JSON.stringify(request)}\n`);
+  let rest: Buffer = Buffer.alloc(0);
+  for await (const piece of socket as AsyncIterable<Buffer>) {
+    rest = Buffer.concat([rest, piece]);
+    if (rest.length > maxAnswerBytes) yield rest.subarray(0, -maxAnswerBytes);
+    rest = rest.subarray(-maxAnswerBytes);
+  }
+  const end = rest.lastIndexOf('\n', -2);
+  requireSuccess(request, rest.toString('utf8', end + 1));
+  yield rest.subarray(0, end);
+}
+
+function requireSuccess(request: HelperRequest | HelperRead, answer: string): HelperAnswer {
   if (answer === '') {
     throw new HelperError('ECONNRESET', `The helper ended during the operation ${request.operation}`);
   }

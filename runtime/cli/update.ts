@@ -2,6 +2,7 @@
  * `trivet update`: installs a version of the system, shows the content of the slots, confirms a version on
  * trial, and updates the boot loader.
  */
+
 import { spawnSync } from 'node:child_process';
 import { Socket } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -15,6 +16,7 @@ import { updatePartitionName } from '../machine/updates/format.ts';
 import { type InstallOutcome, installUpdate } from '../machine/updates/install.ts';
 import { countNetworkDevices, noteBefore, noteOutcome } from '../machine/updates/notes.ts';
 import { OfferedUpdate } from '../machine/updates/offered-update.ts';
+import { keepImagesBefore } from '../machine/updates/other-slot/keep-images.ts';
 import { followRoots } from '../machine/updates/source/root-document.ts';
 import { type SignedDocument, toPem } from '../machine/updates/source/signed-document.ts';
 import { readSystemStatus } from '../machine/updates/status.ts';
@@ -106,6 +108,7 @@ async function install({ place, name, retry, roots, tell: say }: Order, socket: 
       retry,
       publicKeys: acceptedKeys(device.image, roots),
       tell: say,
+      before: (step) => keepImagesBefore(step, socket, say),
     });
   } catch (error) {
     const message = `The update ${name} was not installed. ${(error as Error).message}`;

@@ -6,6 +6,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
 import { realClock } from '../../base/clock.ts';
+import { sentencesOf } from '../../base/problems/problem.ts';
 import type { Stream } from '../../kubernetes/apiserver/http/exchange.ts';
 import { withLease } from '../../kubernetes/node/engine/containerd-api.ts';
 import {
@@ -95,11 +96,14 @@ t.test('a later node fetches loaded images, and deletes only what is no longer n
   const image = await publish(a, { name: 'x.test/late:1', digest }, signal);
   const late = add('late');
   late.state.freeBytes = 0;
-  const copies = new Copies(late);
+  const copies = new Copies(late, async () => true);
   void copies.run();
-  t.match(await until('it warns', () => copies.warnings()[0]), /lacks the loaded image .* lacks 1501 MB/);
+  t.match(
+    await until('it warns', () => copies.problems().map(sentencesOf)[0]),
+    /lacks the loaded image .* lacks 1501 MB/,
+  );
   late.state.freeBytes = 9e9;
-  await until('it has the image', () => late.blobs.has(layer) && copies.warnings().length === 0);
+  await until('it has the image', () => late.blobs.has(layer) && copies.problems().length === 0);
   await late.calls['images.keepSpare']!(spare, signal);
   await a.catalog.put({ ...spare, name: 'x.test/spare:1', pulled: { ...pulled, keepers: ['late'] } });
   await late.blobs.append('cut', 0, [Buffer.from('x')]);

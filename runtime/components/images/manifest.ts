@@ -39,6 +39,7 @@ const manifestSchema = z.union([
 export const configSchema = platformSchema.extend({ rootfs: z.object({ diff_ids: z.array(digestSchema) }) });
 
 export const ownArchitecture = process.arch === 'x64' ? 'amd64' : process.arch;
+export const ownPlatform = `linux/${ownArchitecture}`;
 
 /** Returns null if the document is missing. */
 export type ReadDocument = (digest: string) => Promise<Buffer | null>;

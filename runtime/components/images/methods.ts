@@ -1,4 +1,5 @@
 /** Answers `trivet image`. */
+
 import { zstdDecompressSync } from 'node:zlib';
 import * as z from 'zod';
 import { checkParams } from '../../admin/check-params.ts';
@@ -14,7 +15,7 @@ import { type ImageList, maxPieceBytes } from './protocol.ts';
 import { type ImageSite, memberNames, requireQuorum } from './site.ts';
 import { hexOf } from './store/blob-store.ts';
 import { publish } from './store/publish.ts';
-import { canonicalName, findLoaded } from './store/record.ts';
+import { canonicalName, findLoaded, isLoaded } from './store/record.ts';
 
 const named = z.object({
   name: z
@@ -105,9 +106,7 @@ async function requirePlatform({ client }: ImageSite, platforms: readonly string
 async function list(site: ImageSite): Promise<ImageList> {
   const members = memberNames(site);
   const isAlone = members.length === 0;
-  const loaded = isAlone
-    ? site.catalog.known().filter(({ pulled }) => !pulled)
-    : await site.catalog.readLoaded();
+  const loaded = isAlone ? site.catalog.known().filter(isLoaded) : await site.catalog.readLoaded();
   const warnings = isAlone ? ['This node reaches no quorum, so the list shows only what it knows.'] : [];
   const ask = (node: string) =>
     askNode<string[]>(site, node, 'images.complete', {}).catch((error: unknown) => {

@@ -1,4 +1,5 @@
 /** The store, the catalog and the members, which all parts of this component share. */
+
 import path from 'node:path';
 import { readDiskSpace } from '../../base/files/disk-space.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
@@ -8,6 +9,7 @@ import type { ComponentContext } from '../component.ts';
 import { ImageError } from './image-error.ts';
 import { BlobStore } from './store/blob-store.ts';
 import { Catalog } from './store/catalog.ts';
+import { KeptImages } from './store/kept-images.ts';
 
 type Context = Pick<
   ComponentContext,
@@ -18,6 +20,7 @@ export interface ImageSite extends Context {
   readonly client: ApiClient;
   readonly blobs: BlobStore;
   readonly catalog: Catalog;
+  readonly kept: KeptImages;
   /** Null while Trivet's containerd does not run. */
   readonly engine: () => (OwnEngine & { readonly socket: string }) | null;
 }
@@ -31,6 +34,7 @@ export function openSite(context: Context, readSpace = readDiskSpace): ImageSite
     client,
     blobs: new BlobStore(root, () => readSpace(dataDirectory), context.clock.now),
     catalog: new Catalog(`${root}.json`, { ...context, client }),
+    kept: new KeptImages(path.join(dataDirectory, 'system-images.json')),
     engine: () => {
       const own = context.runningNode() && readOwnEngine(path.dirname(containers.engine));
       return own && { ...own, socket: containers.engine };

@@ -347,7 +347,8 @@ export function runPods(options: RunPodsOptions): RunningPods {
   const all = () => meters.relist(podEngine.all());
   void followEngine({ engine, podEngine: { ...podEngine, all }, clock, signal }, onChange);
   const { readState = () => readNodeState(directories) } = options;
-  const collector = new ImageCollector({ ...duties, readState });
+  const isWanted = (name: string): boolean => options.pulls?.site?.()?.isWanted(name) ?? false;
+  const collector = new ImageCollector({ ...duties, readState, isWanted });
   void collector.run();
   let diskWarnings: readonly string[] = [];
   const use = guardNode(ceilings, {

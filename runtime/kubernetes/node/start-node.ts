@@ -179,6 +179,7 @@ export function startNode(options: NodeOptions): RunningNode {
       socket: paths.engine,
       state: path.dirname(paths.engine),
       images: paths.images,
+      isLoaded: async (name) => Boolean((await state.site?.findLoaded(name))?.digest),
       dataDirectory: path.dirname(paths.pods),
       clock,
       log,

@@ -22,6 +22,8 @@ import { type Device, otherSlot, partitionFile, type Slot } from './device.ts';
 import { partOf, type UpdatePart } from './format.ts';
 import { readingFile } from './kernel-image.ts';
 import { type OpenedUpdate, openUpdate } from './open-update.ts';
+import { claimOtherSlot } from './other-slot/claim-slot.ts';
+import type { UpdateStep } from './other-slot/keep-images.ts';
 import { beginTrial, cancelTrial } from './pi-firmware/trial.ts';
 import { requireNextBootCount } from './pi-firmware/trial-state.ts';
 import { unpackedFiles } from './pi-firmware/unpack-kernel.ts';
@@ -36,6 +38,8 @@ export interface InstallOptions {
   readonly publicKeys?: readonly string[];
   /** Called with full sentences that tell the user what happens. */
   readonly tell: (sentence: string) => void;
+  /** Called before the other slot is overwritten, and when it is ready for the restart. Must not reject. */
+  readonly before?: (step: UpdateStep) => Promise<void>;
 }
 
 export interface InstallOutcome {
@@ -60,7 +64,7 @@ const tries = 3;
 export async function installUpdate(
   place: string | UpdateSource,
   device: Device,
-  { retry, tell, publicKeys = [device.image.publicKey] }: InstallOptions,
+  { retry, tell, before, publicKeys = [device.image.publicKey] }: InstallOptions,
 ): Promise<InstallOutcome> {
   const update = await openUpdate(place, publicKeys, device);
   try {
@@ -72,8 +76,12 @@ export async function installUpdate(
     tell(`Version ${version} is for this machine. Reading it once before anything is changed.`);
     await update.checkWhole();
     await requireQuotaSupport(device, update);
+    await before?.('overwrite');
+    await using claim = await claimOtherSlot(device);
     tell(`Writing version ${version} to slot ${otherSlot(device.slot)}.`);
     for (const step of planSteps(device, update)) await step.run();
+    await claim.close();
+    await before?.('restart');
     return { kind: 'installed', version };
   } finally {
     await update.close();

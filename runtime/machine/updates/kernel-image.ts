@@ -8,7 +8,7 @@ import { closeSync, openSync, readSync } from 'node:fs';
  * The layout of a PE/COFF file: the offset of the pointer to the header, the size of the header, and the size
  * of an entry in the table of sections.
  */
-const headerPointerOffset = 0x3c;
+export const headerPointerOffset = 0x3c;
 const coffBytes = 24;
 const sectionBytes = 40;
 /** At most this many bytes of a section are read. */
@@ -45,7 +45,7 @@ export function readImageVersion(file: string): string | null {
   }
 }
 
-function readSection(file: string, name: string): string | null {
+export function readSection(file: string, name: string): string | null {
   return readingFile(file, (read) => {
     const section = findSection(read, name);
     if (section === null) return null;

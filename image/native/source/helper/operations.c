@@ -52,6 +52,8 @@ static const struct operation operations[] = {
     {"forgetConnections", forget_connections, {{"address", TEXT}, {"port", PORT}}},
     {"forgetAddress", forget_address, {{"address", TEXT}}},
     {"forgetStaleConnections", forget_stale_connections, {{"input", TEXT}}},
+    {"describeImages", describe_images, {{"path", PATH}, {"slot", OBJECT, true}}},
+    {"archiveImage", archive_image, {{"path", PATH}, {"slot", OBJECT, true}}},
     {"floatAddresses",
      float_addresses,
      {{"group", TEXT}, {"lifetimeSeconds", ID}, {"permitSeconds", ID}, {"input", TEXT}}},
@@ -133,6 +135,7 @@ static bool run_in_time(const struct operation *operation, const struct json *re
   return is_done;
 }
 
+FILE *client_output;
 long long measured_bytes;
 long long measured_files;
 

@@ -9,6 +9,9 @@ bool run_operation(const struct json *request, struct problem *problem);
 /* Whether an optional flag of a checked request is true. */
 bool has_flag(const struct json *request, const char *name);
 
+/* The connection, for operations that send data before their answer. */
+extern FILE *client_output;
+
 /* The result of `measure` in bytes. -1 after other operations. */
 extern long long measured_bytes;
 /* The files and directories that `measure` has seen. */
@@ -49,4 +52,6 @@ bool grow_file_system(const struct json *request, struct problem *problem);
 bool forget_connections(const struct json *request, struct problem *problem);
 bool forget_address(const struct json *request, struct problem *problem);
 bool forget_stale_connections(const struct json *request, struct problem *problem);
+bool describe_images(const struct json *request, struct problem *problem);
+bool archive_image(const struct json *request, struct problem *problem);
 bool float_addresses(const struct json *request, struct problem *problem);

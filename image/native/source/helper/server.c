@@ -102,6 +102,7 @@ static void refuse_long_request(int connection, FILE *output) {
 /* Answers each line until the client closes the connection. */
 static void serve(int connection) {
   FILE *output = fdopen(connection, "w");
+  client_output = output;
   char *text = NULL;
   size_t room = 0, used = 0;
   for (;;) {

@@ -1,7 +1,9 @@
 /** Gives the node agent the site's images. An image is unpacked when its first pod starts on the node. */
+
 import { within } from '../../../base/within.ts';
 import { untilKnown } from '../../../kubernetes/node/engine/register-images.ts';
 import type { OfferedImage, SiteSource } from '../../../kubernetes/node/images/site-source.ts';
+import { systemCopyLabel } from '../../../kubernetes/node/images/site-source.ts';
 import { nameWithDigest, parseReference } from '../../../kubernetes/node/registries/reference.ts';
 import { chainLayers } from '../../../kubernetes/node/repair/image-record.ts';
 import { importImage } from '../../../kubernetes/node/repair/import-images.ts';
@@ -19,20 +21,24 @@ import { fetchBlobs } from '../peers/fetch-blobs.ts';
 import { type ImageSite, sharingOf } from '../site.ts';
 import { keyedLock } from '../store/keyed-lock.ts';
 import { canonicalName, findLoaded, registryHost, type SiteImage } from '../store/record.ts';
+import { SystemImages } from '../system/system-images.ts';
+import { copiedNames } from '../system/wanted-images.ts';
 import { dropStaged, openImport } from './open-import.ts';
 import { preparePull } from './prepare-pull.ts';
 
 const syncMilliseconds = 5_000;
-const labels = { 'io.cri-containerd.image': 'managed' };
+/** A slot that does not answer must not keep other images from being pulled. */
+const slotMilliseconds = 30_000;
 
-export function siteSource(site: ImageSite): SiteSource {
+export function siteSource(site: ImageSite, system = new SystemImages(site)): SiteSource {
   const { catalog, serving } = site;
   const inTurn = keyedLock();
   const offer = (image: SiteImage, name: string): OfferedImage => {
-    const digest = parseReference(name).digest ?? image.manifests[0]!;
+    // The digest in the name of a system image is only an alias.
+    const digest = (!image.system && parseReference(name).digest) || image.manifests[0]!;
     return {
       digest,
-      unpack: (signal) => inTurn(digest, () => unpack(site, { ...image, name }, digest, signal)),
+      unpack: (signal) => inTurn(digest, () => unpackImage(site, { ...image, name }, digest, signal)),
     };
   };
   return {
@@ -47,6 +53,18 @@ export function siteSource(site: ImageSite): SiteSource {
       );
       return { digest: null, unpack: () => Promise.reject(missing) };
     },
+    async findOfSystem(reference) {
+      const [name] = copiedNames([reference]);
+      const source = name && (await within(slotMilliseconds, system.find(name)));
+      if (!name || !source) return null;
+      if (!('place' in source)) return offer(source, name);
+      // No unpacked image has this digest, because the copy is yet to be made.
+      return {
+        digest: source.id,
+        unpack: async (signal) => offer(await system.keep(name, source.id), name).unpack(signal),
+      };
+    },
+    isWanted: (name) => site.kept.wanted()?.includes(name) ?? false,
     findPulled(namespace, reference) {
       const wanted = canonicalName(reference);
       const image = catalog
@@ -61,9 +79,15 @@ export function siteSource(site: ImageSite): SiteSource {
   };
 }
 
-async function unpack(site: ImageSite, image: SiteImage, digest: string, signal: AbortSignal): Promise<void> {
+export async function unpackImage(
+  site: ImageSite,
+  image: SiteImage,
+  digest: string,
+  signal: AbortSignal,
+): Promise<void> {
   const { id, ...parts } = await readParts(site, image, digest, signal);
   const layers = parts.layers.map(({ blob }) => blob);
+  const labels = { 'io.cri-containerd.image': 'managed', ...(image.system && { [systemCopyLabel]: 'true' }) };
   const names = [...new Set([image.name, nameWithDigest(image.name, digest), id])].map((name) => ({
     name,
     labels,

@@ -1,10 +1,12 @@
 /** Makes this node's blobs agree with the catalog: fetches loaded images, and deletes what nobody needs. */
+
 import { pause } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
+import { type Problem, problemOf, thisNode } from '../../../base/problems/problem.ts';
 import { fetchBlobs } from '../peers/fetch-blobs.ts';
 import type { ImageSite } from '../site.ts';
 import { roomIn } from './blob-store.ts';
-import { recordIn } from './record.ts';
+import { recordIn, type SiteImage } from './record.ts';
 
 const [roundMilliseconds, retryMilliseconds] = [60_000, 5_000];
 /** An unfinished upload stays this long, so that it can be resumed. */
@@ -17,10 +19,13 @@ export class Copies {
   /** The blobs of changed and removed records. */
   readonly #released = new Set<string>();
   #wake = new AbortController();
-  #problems: readonly string[] = [];
+  readonly #lacks: (copy: SiteImage) => Promise<boolean>;
+  #problems: readonly Problem[] = [];
   #failedRounds = 0;
 
-  constructor(site: ImageSite) {
+  /** @param lacks decides whether this node fetches the copy of a system image */
+  constructor(site: ImageSite, lacks: (copy: SiteImage) => Promise<boolean>) {
+    this.#lacks = lacks;
     this.#site = site;
     site.signal.addEventListener('abort', () => this.#wake.abort());
     site.members.listen(() => this.#wake.abort());
@@ -34,7 +39,7 @@ export class Copies {
   }
 
   /** A single failure is usual while nodes start. */
-  warnings(): readonly string[] {
+  problems(): readonly Problem[] {
     return this.#failedRounds > 1 ? this.#problems : [];
   }
 
@@ -44,7 +49,11 @@ export class Copies {
     while (!signal.aborted) {
       this.#wake = new AbortController();
       this.#problems = await this.#round().catch((error: unknown) => [
-        `This node cannot keep the site’s images (${messageOf(error)}). Check its disk.`,
+        problemOf(
+          'ImageNotCopied',
+          thisNode,
+          `This node cannot keep the site’s images (${messageOf(error)}). Check its disk.`,
+        ),
       ]);
       this.#failedRounds = this.#problems.length > 0 ? this.#failedRounds + 1 : 0;
       const wait = Math.min(this.#failedRounds * retryMilliseconds || Infinity, roundMilliseconds);
@@ -52,20 +61,22 @@ export class Copies {
     }
   }
 
-  async #round(): Promise<readonly string[]> {
+  async #round(): Promise<readonly Problem[]> {
     const { catalog, runningNode, signal } = this.#site;
     await this.#collect();
     await catalog.save();
-    const lacking = new Map<string, readonly string[]>();
-    for (const { name, blobs, pulled } of runningNode() === null ? [] : catalog.known())
-      if (!pulled)
-        await fetchBlobs(this.#site, blobs, signal).catch((error: unknown) =>
-          lacking.set(messageOf(error), [...(lacking.get(messageOf(error)) ?? []), name]),
-        );
-    return [...lacking].map(
-      ([why, [name, ...more]]) =>
-        `This node lacks the loaded image ${name}${more.length > 0 ? ` and ${more.length} more` : ''}. ${why}`,
-    );
+    const lacking = new Map<string, readonly [SiteImage, ...SiteImage[]]>();
+    for (const image of runningNode() === null ? [] : catalog.known())
+      if (image.system ? await this.#lacks(image) : !image.pulled)
+        await fetchBlobs(this.#site, image.blobs, signal).catch((error: unknown) => {
+          const others = lacking.get(messageOf(error));
+          lacking.set(messageOf(error), others ? [...others, image] : [image]);
+        });
+    return [...lacking].map(([advice, [{ name, system }, ...more]]) => {
+      const what = system ? `another version’s image ${name}` : `the loaded image ${name}`;
+      const title = `This node lacks ${what}${more.length > 0 ? ` and ${more.length} more` : ''}.`;
+      return problemOf('ImageNotCopied', `Image ${name}`, { title, advice, ...(system && { command: '' }) });
+    });
   }
 
   async #collect(): Promise<void> {
@@ -90,7 +101,9 @@ export async function dropUnwanted(site: ImageSite, digests: readonly string[]):
 function wantedBlobs(site: ImageSite): ReadonlySet<string> {
   const keeper = isShortOfSpace(site) ? '' : (site.nodeName() ?? '');
   const images = site.catalog.known().filter(({ pulled }) => !pulled || pulled.keepers.includes(keeper));
-  return new Set(images.flatMap(({ blobs }) => blobs.map(({ digest }) => digest)));
+  return new Set(
+    [...images, ...site.kept.images()].flatMap(({ blobs }) => blobs.map(({ digest }) => digest)),
+  );
 }
 
 function isShortOfSpace({ blobs }: ImageSite): boolean {

@@ -1,4 +1,5 @@
 /** Gives an uploaded image its name. The record is written last, so a cut-off upload changes nothing. */
+
 import { messageOf } from '../../../base/message-of.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
@@ -7,6 +8,7 @@ import { ImageError } from '../image-error.ts';
 import { type Blob, listParts } from '../manifest.ts';
 import { type ImageSite, memberNames, requireQuorum } from '../site.ts';
 import type { SiteImage } from './record.ts';
+import { isLoaded } from './record.ts';
 
 /** More are refused, because every node has all records in memory. */
 const [maxImages, maxBlobs] = [1000, 2000];
@@ -24,7 +26,7 @@ export async function publish(site: ImageSite, { name, digest, force }: Publicat
   const { blobs, catalog } = site;
   requireQuorum(site);
   const image: SiteImage = { name, loadId: crypto.randomUUID(), ...(await listParts(blobs.read, digest)) };
-  const others = catalog.known().filter((other) => !other.pulled && other.name !== name);
+  const others = catalog.known().filter((other) => isLoaded(other) && other.name !== name);
   if (others.length >= maxImages)
     throw new ImageError('full', `The site has ${maxImages} images: remove some with "trivet image remove".`);
   if (image.blobs.length > maxBlobs)

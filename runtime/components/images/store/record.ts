@@ -22,6 +22,11 @@ export const recordSchema = z.object({
   platforms: z.array(z.string()),
   /** Differs for each load, so that nodes notice its end even if the image is the same. */
   loadId: z.string().optional(),
+  /**
+   * Set for the copy of a system image: the ID of the original, and the version of its system. Version 0.3.0
+   * ignores this field, so it fetches and runs the copy like a loaded image.
+   */
+  system: z.object({ id: digestSchema, version: z.string() }).optional(),
   /** Set for an image that a pod has pulled. Missing for loaded and pushed images. */
   pulled: z
     .object({
@@ -39,7 +44,7 @@ export const recordSchema = z.object({
 export type SiteImage = z.infer<typeof recordSchema>;
 export type ImageParts = Pick<SiteImage, 'manifests' | 'blobs' | 'platforms'>;
 
-interface RecordKey {
+interface RecordKey extends Partial<Pick<SiteImage, 'system' | 'platforms'>> {
   readonly name: string;
   readonly pulled?: { readonly namespace: string; readonly architecture: string } | undefined;
 }
@@ -57,16 +62,19 @@ export function canonicalName(image: string): string {
   return digest === null ? completeName(image) : nameWithDigest(image, digest);
 }
 
-export function recordRef({ name, pulled }: RecordKey) {
-  const key = hash('sha256', [name, pulled?.namespace, pulled?.architecture].join(' ')).slice(0, 40);
+export function recordRef({ name, pulled, system, platforms }: RecordKey) {
+  const key = hash(
+    'sha256',
+    [name, pulled?.namespace, system ? platforms : pulled?.architecture].join(' '),
+  ).slice(0, 40);
   return refIn(resources.configMaps, {
     namespace,
-    name: `${pulled ? 'trivet-pulled-' : loadedPrefix}${key}`,
+    name: `${pulled ? 'trivet-pulled-' : system ? 'trivet-system-' : loadedPrefix}${key}`,
   });
 }
 
 export function recordObject(image: SiteImage): ApiObject {
-  const labels = { [label]: image.pulled ? 'pulled' : 'loaded' };
+  const labels = { [label]: image.pulled ? 'pulled' : image.system ? 'system' : 'loaded' };
   const metadata = { namespace, name: recordRef(image).name, labels };
   return { kind: 'ConfigMap', apiVersion: 'v1', metadata, data: { image: JSON.stringify(image) } };
 }
@@ -76,12 +84,17 @@ export function recordIn(object: ApiObject | null): SiteImage | null {
   return parseJson(stringAt(object, 'data', 'image'), recordSchema);
 }
 
+/** Whether a user has loaded or pushed the image. */
+export function isLoaded({ pulled, system }: Pick<SiteImage, 'pulled' | 'system'>): boolean {
+  return !pulled && !system;
+}
+
 /** Finds a loaded image by its tag, or by the digest of one of its manifests. */
 export function findLoaded(images: readonly SiteImage[], reference: string): SiteImage | undefined {
   const [wanted, { digest }] = [canonicalName(reference), parseReference(reference)];
   return images.find(
-    ({ name, manifests, pulled }) =>
-      !pulled &&
+    ({ name, manifests, ...kind }) =>
+      isLoaded(kind) &&
       (digest === null
         ? name === wanted
         : manifests.includes(digest) && nameWithDigest(name, digest) === wanted),

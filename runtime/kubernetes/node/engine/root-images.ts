@@ -63,6 +63,11 @@ export function readRootImages(directory: string): RootImages {
   return { images, problems };
 }
 
+/** Local clusters have no slots. This directory has the images of their earlier versions, in the same format. */
+export function earlierImagesOf(directory: string): string {
+  return `${directory}-earlier`;
+}
+
 function entriesOf(directory: string): readonly string[] {
   try {
     return readdirSync(directory)

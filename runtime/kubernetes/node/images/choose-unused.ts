@@ -5,6 +5,8 @@ export interface KnownImage {
   /** Whether the image is a part of the system or was loaded from a file. It cannot be pulled again. */
   readonly isPinned: boolean;
   readonly isUsed: boolean;
+  /** Whether a workload, or the rollback of a release, needs it. */
+  readonly isWanted?: boolean;
   /** When the image was last used, or first seen. */
   readonly lastUsedMilliseconds: number;
 }
@@ -15,11 +17,15 @@ export interface KnownImage {
  */
 const minAgeMilliseconds = 120_000;
 
-/** Returns the least recently used images, as many as are needed to free `excessBytes`. */
+/**
+ * Returns the least recently used images, as many as are needed to free `excessBytes`.
+ * @param toleratedBytes the excess that may remain, so that wanted images can stay
+ */
 export function chooseUnused(
   images: readonly KnownImage[],
   excessBytes: number,
   nowMilliseconds: number,
+  toleratedBytes = 0,
 ): readonly KnownImage[] {
   let left = excessBytes;
   return images
@@ -27,9 +33,13 @@ export function chooseUnused(
       (one) =>
         !one.isPinned && !one.isUsed && nowMilliseconds - one.lastUsedMilliseconds >= minAgeMilliseconds,
     )
-    .toSorted((a, b) => a.lastUsedMilliseconds - b.lastUsedMilliseconds)
-    .filter(({ bytes }) => {
-      if (left <= 0) return false;
+    .toSorted(
+      (a, b) =>
+        Number(a.isWanted ?? false) - Number(b.isWanted ?? false) ||
+        a.lastUsedMilliseconds - b.lastUsedMilliseconds,
+    )
+    .filter(({ bytes, isWanted }) => {
+      if (left <= (isWanted ? toleratedBytes : 0)) return false;
       left -= bytes;
       return true;
     });

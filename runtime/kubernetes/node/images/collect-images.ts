@@ -11,6 +11,8 @@ import { plentifulDiskBytes } from './plentiful-disk.ts';
 export interface ImageCollectorOptions {
   readonly engine: CriClient;
   readonly readState: () => MachineState;
+  /** Whether a workload or a rollback needs an image. Default: none does. */
+  readonly isWanted?: (name: string) => boolean;
   readonly clock: Clock;
   readonly log: Log;
   readonly signal: AbortSignal;
@@ -20,6 +22,8 @@ const intervalMilliseconds = 300_000;
 /** If more than `highShare` of the disk is in use, images are removed until `lowShare` is reached. */
 const highShare = 0.85;
 const lowShare = 0.8;
+/** Wanted images go only above this share, just before pods would be evicted. */
+const wantedShare = 0.89;
 
 export class ImageCollector {
   readonly #options: ImageCollectorOptions;
@@ -55,14 +59,28 @@ export class ImageCollector {
       const lastUsedMilliseconds = isUsed
         ? nowMilliseconds
         : (this.#lastUsedMilliseconds.get(id) ?? nowMilliseconds);
-      return { id, bytes: size, isPinned: pinned, isUsed, lastUsedMilliseconds, name: repoTags[0] ?? id };
+      const isWanted = [...repoTags, ...repoDigests].some((name) => this.#options.isWanted?.(name));
+      return {
+        id,
+        bytes: size,
+        isPinned: pinned,
+        isUsed,
+        isWanted,
+        lastUsedMilliseconds,
+        name: repoTags[0] ?? id,
+      };
     });
     this.#lastUsedMilliseconds.clear();
     for (const { id, lastUsedMilliseconds } of known)
       this.#lastUsedMilliseconds.set(id, lastUsedMilliseconds);
     const { usedDisk, diskBytes } = readState();
     if (usedDisk < highShare || (1 - usedDisk) * diskBytes >= plentifulDiskBytes) return;
-    for (const { id } of chooseUnused(known, (usedDisk - lowShare) * diskBytes, nowMilliseconds)) {
+    for (const { id } of chooseUnused(
+      known,
+      (usedDisk - lowShare) * diskBytes,
+      nowMilliseconds,
+      (wantedShare - lowShare) * diskBytes,
+    )) {
       await engine.removeImage({ image: { image: id } });
       const name = known.find((one) => one.id === id)?.name;
       log.info({ image: name }, 'an unused image was removed, because the disk is nearly full');

@@ -18,6 +18,7 @@ import { writeHostsFiles } from '../registries/hosts-files.ts';
 import { pullCredentials } from '../registries/pull-credentials.ts';
 import { isOutage } from '../status/status-writer.ts';
 import { explainPull, isRefusal } from './explain-pull.ts';
+import { findOffers } from './find-offers.ts';
 import type { LastImages } from './last-images.ts';
 import { PullQueue, type PullTicket } from './pull-queue.ts';
 import type { OfferedImage, PreparedPull, SiteSource } from './site-source.ts';
@@ -63,6 +64,8 @@ interface Pull {
   readonly ending: AbortController;
   /** Whether a Secret with credentials could not be read, because the API did not answer. */
   lacksLogin?: boolean;
+  /** Whether another version of the system has the image. Its registry may never have had it. */
+  readonly isOfSystem: boolean;
   /** Set from the registry's first answer until the layers of other nodes have arrived. */
   isSharing?: boolean;
   prepared?: PreparedPull | undefined;
@@ -113,9 +116,10 @@ export class Images {
     const tell = (event: PodEvent): void => this.#options.tell(pod, { ...event, container: name });
     const site = this.#options.pulls?.site?.();
     const found = await this.#find(image);
-    const loaded = (!found?.pinned && (await site?.findLoaded(image))) || null;
+    const { loaded, copy } = await findOffers(found?.pinned ? undefined : this.#options.pulls, container);
+    const preferred = imagePullPolicy === 'Always' ? null : copy;
     const usable = (one: Image | null): Image | null => {
-      if (one === null || !isUsable(one, container, loaded)) return null;
+      if (one === null || !isUsable(one, container, loaded ?? preferred)) return null;
       tell({
         type: 'Normal',
         reason: 'Pulled',
@@ -125,7 +129,7 @@ export class Images {
     };
     const present = usable(found);
     if (present !== null) return present;
-    if (imagePullPolicy === 'Never' && loaded === null) {
+    if (imagePullPolicy === 'Never' && (loaded ?? copy) === null) {
       const message = `Container image "${image}" is not present with pull policy of Never`;
       tell({ type: 'Warning', reason: 'ErrImageNeverPull', message });
       throw new StartError('ErrImageNeverPull', message);
@@ -134,18 +138,32 @@ export class Images {
     const own = await this.#find(lastId);
     const last =
       own ?? (await this.#find(this.#options.lastImages?.idOf(pod.metadata?.namespace ?? '', image)));
-    const pull = { pod, image, tell, ticket: this.#queue.enter(image), ending: new AbortController() };
+    const pull = {
+      pod,
+      image,
+      tell,
+      ticket: this.#queue.enter(image),
+      ending: new AbortController(),
+      isOfSystem: copy !== null,
+    };
     this.#pulls.add(pull);
     try {
       if (loaded !== null) {
         pull.ticket.leave();
         return await this.#unpack(pull, loaded).catch((error: unknown) => own ?? Promise.reject(error));
       }
+      if (preferred !== null) {
+        const unpacked = await this.#unpack(pull, preferred).catch(
+          (error: unknown) => found ?? (imagePullPolicy === 'Never' ? Promise.reject(error) : null),
+        );
+        if (unpacked !== null) return unpacked;
+      }
       const pulled = this.#waitForTurn(pull).then(
         // Another pod may have pulled the image meanwhile.
         async () => usable(await this.#find(image)) ?? (await this.#pull(pull)),
       );
-      const shared = (own === null && site?.findPulled(pod.metadata?.namespace ?? '', image)) || null;
+      const shared =
+        (own === null && (site?.findPulled(pod.metadata?.namespace ?? '', image) ?? copy)) || null;
       const findLast = async () =>
         shared === null || hasDigest(last, shared.digest)
           ? last
@@ -180,7 +198,7 @@ export class Images {
       const first = await Promise.race([pulled, silent]);
       if (typeof first !== 'boolean') return first;
     } catch (error) {
-      const isRefused = isRefusal(messageOf(error)) && pull.lacksLogin !== true;
+      const isRefused = isRefusal(messageOf(error)) && pull.lacksLogin !== true && !pull.isOfSystem;
       if (!(error instanceof StartError) || ending.signal.aborted || isRefused) throw error;
     } finally {
       done.abort();

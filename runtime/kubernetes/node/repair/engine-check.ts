@@ -2,6 +2,7 @@
  * Checks the data of a running containerd, and repairs its images. `engine-guard.ts` decides when. Each step
  * can be repeated, because the power may fail again.
  */
+
 import { existsSync, rmSync } from 'node:fs';
 import { readTextIfPresent } from '../../../base/files/durable.ts';
 import { type ContainerdApi, withClient, withLease } from '../engine/containerd-api.ts';
@@ -9,6 +10,7 @@ import type { CriClient } from '../engine/cri-client.ts';
 import { CriError, unless } from '../engine/cri-error.ts';
 import { registerImages, untilKnown } from '../engine/register-images.ts';
 import type { RootImage } from '../engine/root-images.ts';
+import { systemCopyLabel } from '../images/site-source.ts';
 import { findDamagedLayers, recordChecksums, restoreDocuments } from './check-images.ts';
 import type { OwnEngine } from './engine-files.ts';
 import { catalogLease, type ImageCatalog } from './image-catalog.ts';
@@ -21,6 +23,8 @@ export interface CheckContext {
   readonly engine: OwnEngine;
   readonly catalog: ImageCatalog;
   readonly rootImages: readonly RootImage[];
+  /** Whether the site's own store has an image with this name. */
+  readonly isLoaded: (name: string) => Promise<boolean>;
   /** Takes a full sentence about a repair. */
   readonly report: (message: string) => void;
 }
@@ -56,7 +60,7 @@ export async function checkEngine(context: CheckContext): Promise<'usable' | 're
       // The images of an earlier version have no checksums yet, and are taken as they are.
       return isNewCatalog ? new Set<string>() : await findDamagedLayers(api, catalog.all(), 'listing');
     });
-    reportLost(context, unreadable);
+    await reportLost(context, unreadable);
     await dropLayers(context, layers);
   }
   await importAwaited(context);
@@ -131,7 +135,7 @@ export async function importAwaited(context: CheckContext): Promise<void> {
   rmSync(engine.keptBlobs, { recursive: true, force: true });
   const imported = awaited.filter((image) => !left.has(image));
   if (imported.length > 0) report(`These images were verified and imported again: ${namesOf(imported)}.`);
-  reportLost(context, [...left]);
+  await reportLost(context, [...left]);
 }
 
 /** Reads the files of new images, and those of `suspects`. Returns the damaged layers of the suspects. */
@@ -146,8 +150,17 @@ export async function readLayers(
   });
 }
 
-function reportLost({ report }: CheckContext, images: readonly ImageRecord[]): void {
-  if (images.length > 0) report(`These images are lost, and need their registry: ${namesOf(images)}.`);
+/** Leaves out the images that the site's store brings back for their next pod. */
+async function reportLost({ report, isLoaded }: CheckContext, images: readonly ImageRecord[]): Promise<void> {
+  const isStored = await Promise.all(
+    images.map(
+      async ({ names }) =>
+        names.some(({ labels }) => labels[systemCopyLabel]) ||
+        (await Promise.all(names.map(({ name }) => isLoaded(name)))).includes(true),
+    ),
+  );
+  const lost = images.filter((_, index) => !isStored[index]);
+  if (lost.length > 0) report(`These images are lost, and need their registry: ${namesOf(lost)}.`);
 }
 
 function namesOf(images: readonly ImageRecord[]): string {

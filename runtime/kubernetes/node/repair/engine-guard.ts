@@ -34,6 +34,8 @@ export interface EngineGuardOptions {
   /** The directory of the root file system that contains container images. */
   readonly images: string;
   readonly dataDirectory: string;
+  /** Default: the site has no images. */
+  readonly isLoaded?: CheckContext['isLoaded'];
   /** Default: `killEngine`. */
   readonly restart?: (engine: OwnEngine) => Promise<void>;
   readonly clock: Clock;
@@ -203,12 +205,12 @@ export class EngineGuard {
 
   /** Null if the engine is not Trivet's own. */
   #context(): CheckContext | null {
-    const { socket, cri, state, dataDirectory } = this.#options;
+    const { socket, cri, state, dataDirectory, isLoaded = async () => false } = this.#options;
     const engine = readOwnEngine(state);
     if (engine === null) return null;
     this.#catalog ??= new ImageCatalog(catalogDirectory(dataDirectory, engine.root));
     const report = (message: string): void => this.reports.add(message);
-    return { socket, cri, engine, catalog: this.#catalog, rootImages: this.#rootImages, report };
+    return { socket, cri, engine, catalog: this.#catalog, rootImages: this.#rootImages, isLoaded, report };
   }
 
   /** Logs each message only once until the next successful check, because failed steps are repeated. */

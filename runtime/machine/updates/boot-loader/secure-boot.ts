@@ -68,6 +68,12 @@ export function askSecureBoot(directory: string, program: SignedProgram): Secure
   }
 }
 
+/** False if the variables cannot be read. */
+export function isSecureBootOff(directory: string): boolean {
+  // The program matters only while Secure Boot is on.
+  return askSecureBoot(directory, { certificate: '', digest: '' }) === 'off';
+}
+
 function decide(
   program: SignedProgram,
   db: readonly Signature[],

@@ -12,7 +12,7 @@ import {
   encodeDer,
   encodeObjectIdentifier,
   tag,
-} from '../../runtime/base/formats/der/der.ts';
+} from './der.ts';
 
 export interface SigningIdentity {
   readonly certificate: X509Certificate;

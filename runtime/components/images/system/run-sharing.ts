@@ -1,0 +1,103 @@
+/**
+ * Publishes a record for each wanted system image that a node lacks, which the node then fetches. Runs on one
+ * node. While all machines run the same version, it copies and writes nothing.
+ */
+
+import { pause } from '../../../base/clock.ts';
+import { messageOf } from '../../../base/message-of.ts';
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
+import { openInformer } from '../../../kubernetes/client/machinery/informer.ts';
+import { resources } from '../../../kubernetes/client/object-ref.ts';
+import { callNode } from '../../runner/node-calls.ts';
+import { type ImageSite, memberNames, onlinePeers } from '../site.ts';
+import { recordRef, recordSchema } from '../store/record.ts';
+import { Grace } from './grace.ts';
+import type { Share } from './plan-sharing.ts';
+import { planSharing } from './plan-sharing.ts';
+import { surveyNodes } from './survey-nodes.ts';
+import { trialRecords, wantedBy, workloadResources } from './wanted-images.ts';
+
+const lookMilliseconds = 2_000;
+/** The time until the next survey, unless the wanted images or the nodes change. */
+const surveyMilliseconds = { busy: 5_000, idle: 60_000 };
+
+export async function runSharing(
+  site: ImageSite,
+  { informers, clock, log, signal }: Pick<ControllerContext, 'informers' | 'clock' | 'log' | 'signal'>,
+): Promise<void> {
+  const trials = openInformer({
+    client: site.client,
+    of: trialRecords,
+    clock,
+    log,
+    signal,
+    random: Math.random,
+  });
+  const wanting = [trials, ...workloadResources.map((resource) => informers.of(resource))];
+  const nodes = informers.of(resources.nodes);
+  await Promise.all([...wanting, nodes, site.catalog.informer].map(({ synced }) => synced));
+  let wanted: readonly string[] | null = null;
+  for (const informer of wanting)
+    informer.listen(({ old, next }) => {
+      if (wanted !== null && wantedBy([old]).join() !== wantedBy([next]).join()) wanted = null;
+    });
+  const grace = new Grace();
+  for (
+    let last = { situation: '', dueAt: 0 };
+    !signal.aborted;
+    await pause(clock, lookMilliseconds, signal)
+  ) {
+    wanted ??= wantedBy(wanting.flatMap(({ lister }) => lister.all()));
+    const starts = nodes.lister.all().map(({ status }) => status?.nodeInfo);
+    const situation = JSON.stringify([wanted, onlinePeers(site), starts]);
+    if (memberNames(site).length === 0 || (situation === last.situation && clock.now() < last.dueAt))
+      continue;
+    const state = await share(site, { wanted, nodes: nodes.lister.all(), grace, signal }).catch(
+      (error: unknown) => {
+        log.debug({ error: messageOf(error) }, 'the images of the system could not be shared');
+        return 'busy' as const;
+      },
+    );
+    last = { situation, dueAt: clock.now() + surveyMilliseconds[state] };
+  }
+}
+
+interface Round {
+  readonly wanted: readonly string[];
+  readonly nodes: readonly ApiObject[];
+  readonly grace: Grace;
+  readonly signal: AbortSignal;
+}
+
+export async function share(
+  site: ImageSite,
+  { wanted, nodes, grace, signal }: Round,
+): Promise<'busy' | 'idle'> {
+  const { catalog, clock } = site;
+  const records = catalog.known();
+  const survey = await surveyNodes(site, { names: wanted, isAllWanted: true }, { nodes, records });
+  signal.throwIfAborted();
+  const shares = planSharing(wanted, survey, records);
+  const unneeded = records.filter((one) => one.system && !shares.some(({ record }) => record === one));
+  const expired = grace.expired(
+    unneeded.map((one) => recordRef(one).name),
+    clock.now(),
+  );
+  for (const record of unneeded) if (expired.includes(recordRef(record).name)) await catalog.remove(record);
+  for (const one of shares) await publishCopy(site, one, signal);
+  return survey.silent.length > 0 || shares.some(({ lacking }) => lacking.length > 0) ? 'busy' : 'idle';
+}
+
+async function publishCopy(
+  site: ImageSite,
+  { name, id, packers }: Share,
+  signal: AbortSignal,
+): Promise<void> {
+  for (const node of packers) {
+    // A node that fails reports the problem itself.
+    const copy = await callNode(site, node, 'images.pack', { name, id }, signal).catch(() => null);
+    signal.throwIfAborted();
+    if (copy !== null) return await site.catalog.put(recordSchema.parse(copy));
+  }
+}

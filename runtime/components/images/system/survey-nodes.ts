@@ -1,0 +1,90 @@
+/** Asks all online members which of some images they have in their slots and copies. */
+
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { NodeServices } from '../../component.ts';
+import { factsIn } from '../../rollout/system-facts.ts';
+import { callNode, EarlierVersionError } from '../../runner/node-calls.ts';
+import type { SiteImage } from '../store/record.ts';
+import type { Held, Inventory, Survey, SurveyedNode } from './plan-sharing.ts';
+
+type Services = Pick<NodeServices, 'server' | 'members'>;
+
+export interface Question {
+  readonly names: readonly string[];
+  /** Set if the cluster wants no other images, so that nodes may free their copies of those. */
+  readonly isAllWanted: boolean;
+}
+
+interface Observed {
+  readonly nodes: readonly ApiObject[];
+  readonly records: readonly SiteImage[];
+}
+
+const answerMilliseconds = 20_000;
+
+export async function surveyNodes(
+  services: Services,
+  question: Question,
+  { nodes, records }: Observed,
+): Promise<Survey> {
+  const members = (services.members.known() ?? []).map(({ name }) => name).sort();
+  const online = members.filter(services.members.isOnline);
+  const objectOf = (node: string) => nodes.find(({ metadata }) => metadata.name === node) ?? null;
+  const silent: string[] = [];
+  const answers = await Promise.all(
+    online.map((node) =>
+      askInventory(services, node, question, { object: objectOf(node), records }).catch((error: unknown) => {
+        // Versions before 0.3.0 take no copies, so waiting for them would hold up their own update.
+        if (!(error instanceof EarlierVersionError)) silent.push(node);
+        return null;
+      }),
+    ),
+  );
+  const answered = answers.filter((one) => one !== null);
+  return {
+    nodes: answered.map((one) =>
+      one.isEarlier ? withSystemOf(one, factsIn(objectOf(one.node))?.version, answered) : one,
+    ),
+    silent: silent.sort(),
+    isComplete: members.length > 0 && online.length === members.length && silent.length === 0,
+  };
+}
+
+/** Returns null if the node runs no containers. */
+async function askInventory(
+  services: Services,
+  node: string,
+  question: Question,
+  { object, records }: { readonly object: ApiObject | null; readonly records: readonly SiteImage[] },
+): Promise<SurveyedNode | null> {
+  const ask = <Result>(call: string, params: object) =>
+    callNode<Result>(services, node, call, params, AbortSignal.timeout(answerMilliseconds));
+  const info = (field: string) => stringAt(object, 'status', 'nodeInfo', field);
+  if (!/trivet\.0\.3\./.test(info('kubeletVersion'))) {
+    const inventory = await ask<Inventory | null>('images.inventory', question);
+    return inventory && { ...inventory, node };
+  }
+  if (!info('containerRuntimeVersion').startsWith('containerd')) return null;
+  const platform = `linux/${info('architecture')}`;
+  const shared = records.filter(({ system, platforms }) => system && platforms.includes(platform));
+  const digests = shared.flatMap(({ blobs }) => blobs.map(({ digest }) => digest));
+  const found = await ask<string[]>('images.find', { digests });
+  const images = shared
+    .filter(({ blobs }) => blobs.every(({ digest }) => found.includes(digest)))
+    .map(({ name, system, manifests }): Held => ({ name, place: 'copy', ...system!, digest: manifests[0]! }));
+  return { node, platform, images, isEarlier: true };
+}
+
+/** Version 0.3.0 does not list its images. But an updated machine has the same system in its other slot. */
+function withSystemOf(
+  earlier: SurveyedNode,
+  version: string | undefined,
+  all: readonly SurveyedNode[],
+): SurveyedNode {
+  const running = all
+    .flatMap(({ platform, images }) => (platform === earlier.platform ? images : []))
+    .filter((one) => one.version === version && one.place !== 'copy')
+    .map((one): Held => ({ ...one, place: 'running' }));
+  return { ...earlier, images: [...running, ...earlier.images] };
+}

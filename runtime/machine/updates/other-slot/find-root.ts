@@ -1,0 +1,24 @@
+/** Finds the root file system of the slot that is not running, by the command line in its kernel image. */
+
+import type { VeritySlot } from '../../../base/helper.ts';
+import { kernelImagesOf, readBootState, type SlotStatus } from '../boot-state.ts';
+import { type Device, partitionFile } from '../device.ts';
+import { isStartable, readSection } from '../kernel-image.ts';
+
+export interface OtherRoot extends Pick<SlotStatus, 'version' | 'state'> {
+  readonly kernelImage: string;
+  readonly verity: VeritySlot;
+}
+
+/** Returns null if the slot is empty, or while an update writes it. Throws if it cannot be read. */
+export function findOtherRoot(device: Device): OtherRoot | null {
+  const { slot, version, state } = readBootState(device).other;
+  const kernelImage = kernelImagesOf(device, slot).find(isStartable);
+  if (kernelImage === undefined) return null;
+  const words = (readSection(kernelImage, '.cmdline') ?? '').split(/\s+/);
+  const option = (name: string) => words.findLast((word) => word.startsWith(name))?.slice(name.length);
+  const [rootHash, [blocks, salt] = []] = [option('roothash='), option('trivet.verity=')?.split(',')];
+  if (!rootHash || !salt) throw new Error(`${kernelImage} names no root hash`);
+  const [data, hashes] = [partitionFile(device, `root-${slot}`), partitionFile(device, `verity-${slot}`)];
+  return { version, state, kernelImage, verity: { data, hashes, blocks: Number(blocks), rootHash, salt } };
+}
