@@ -12,7 +12,7 @@ import {
   type SigningIdentity,
   sha256Algorithm,
   signContent,
-} from '../../runtime/base/formats/der/signed-data.ts';
+} from '../../runtime/machine/updates/boot-loader/signed-data.ts';
 import { BuildError } from '../build-error.ts';
 import { attachSignature, signedPieces, splitSignature } from '../formats/pe/signature.ts';
 

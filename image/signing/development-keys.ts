@@ -4,7 +4,7 @@
  * file, so they protect nothing.
  */
 import { checkPrimeSync, createHash, createPrivateKey, type KeyObject } from 'node:crypto';
-import type { SigningIdentity } from '../../runtime/base/formats/der/signed-data.ts';
+import type { SigningIdentity } from '../../runtime/machine/updates/boot-loader/signed-data.ts';
 import { signDocument } from '../../runtime/machine/updates/source/signed-document.ts';
 import { makeCertificate } from './certificate.ts';
 import type { EnrolmentName } from './enrolment.ts';

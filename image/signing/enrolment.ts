@@ -4,13 +4,13 @@
  * "EFI_VARIABLE_AUTHENTICATION_2" and "EFI_SIGNATURE_LIST").
  */
 import { createHash, X509Certificate } from 'node:crypto';
+import { guidBytes } from '../../runtime/base/formats/gpt/gpt.ts';
+import { decodeRecord, encodeRecord, type Layout } from '../../runtime/base/formats/struct.ts';
 import {
   isDetachedSignature,
   type SigningIdentity,
   signDetached,
-} from '../../runtime/base/formats/der/signed-data.ts';
-import { guidBytes } from '../../runtime/base/formats/gpt/gpt.ts';
-import { decodeRecord, encodeRecord, type Layout } from '../../runtime/base/formats/struct.ts';
+} from '../../runtime/machine/updates/boot-loader/signed-data.ts';
 
 export interface SecureBootKeys {
   /** The platform key. Its owner may change KEK. */

@@ -2,8 +2,8 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { lstat, mkdir, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { SigningIdentity } from '../../runtime/base/formats/der/signed-data.ts';
 import { provideOperatorKey } from '../../runtime/cluster/operator/operator-key.ts';
+import type { SigningIdentity } from '../../runtime/machine/updates/boot-loader/signed-data.ts';
 import { BuildError } from '../build-error.ts';
 import { makeCertificate } from './certificate.ts';
 import { type EnrolmentName, enrolmentNames } from './enrolment.ts';

@@ -22,7 +22,7 @@ interface Failure {
   readonly id: string;
   /** Whether the slot has a damaged block. Otherwise, the cause may pass at any time. */
   readonly isDamaged: boolean;
-  /** The free space at the start, if it was not enough. Each further attempt with it would only wear the card. */
+  /** The free space at the start, if it was not enough. Another attempt would only wear the card. */
   readonly tooFewBytes: number;
   readonly at: number;
 }

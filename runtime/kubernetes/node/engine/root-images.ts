@@ -63,7 +63,7 @@ export function readRootImages(directory: string): RootImages {
   return { images, problems };
 }
 
-/** Local clusters have no slots. This directory has the images of their earlier versions, in the same format. */
+/** Local clusters have no slots. This directory has the images of their earlier versions. */
 export function earlierImagesOf(directory: string): string {
   return `${directory}-earlier`;
 }

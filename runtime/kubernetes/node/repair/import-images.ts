@@ -22,6 +22,7 @@ interface ImportOptions {
 
 /** Copies share one temporary file, so that power cuts leave at most one. */
 const copying = new Semaphore(1);
+const maxAttempts = 5;
 
 /** Removes an image and its containers, but keeps its blobs. */
 export async function dropImage(
@@ -88,6 +89,7 @@ export async function importBlob(
   api: ContainerdApi,
   engine: OwnEngine,
   { digest, size }: Pick<Descriptor, 'digest' | 'size'>,
+  attempt = 1,
 ): Promise<boolean> {
   const [file, kept] = [blobFile(engine, digest), keptBlobFile(engine, digest)];
   if (!(await hasDigest(file, digest))) {
@@ -102,8 +104,14 @@ export async function importBlob(
     }
     syncDirectory(path.dirname(file));
   }
-  await unless('alreadyExists', api.adopt(digest, size));
-  return true;
+  try {
+    await unless('alreadyExists', api.adopt(digest, size));
+    return true;
+  } catch (error) {
+    // containerd's garbage collector deletes files that are not in its database yet.
+    if (existsSync(file) || attempt === maxAttempts) throw error;
+    return await importBlob(api, engine, { digest, size }, attempt + 1);
+  }
 }
 
 async function copyBlob({ root }: OwnEngine, from: string, to: string, size: number): Promise<void> {

@@ -5,8 +5,8 @@
 
 import { createHash } from 'node:crypto';
 import { createReadStream, existsSync } from 'node:fs';
-import { readSignedContent } from '../../../base/formats/der/signed-data.ts';
 import { askSecureBoot, isSecureBootOff } from '../boot-loader/secure-boot.ts';
+import { readSignedContent } from '../boot-loader/signed-data.ts';
 import { headerPointerOffset, readingFile } from '../kernel-image.ts';
 
 /** Offsets from the PE header. The signature covers everything before itself, except these two fields. */

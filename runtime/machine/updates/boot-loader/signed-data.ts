@@ -12,7 +12,7 @@ import {
   encodeDer,
   encodeObjectIdentifier,
   tag,
-} from './der.ts';
+} from '../../../base/formats/der/der.ts';
 
 export interface SigningIdentity {
   readonly certificate: X509Certificate;
