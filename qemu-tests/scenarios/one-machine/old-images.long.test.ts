@@ -55,6 +55,7 @@ t.test('pods keep the images of version 1', async (t) => {
   await trivet(['reboot', '--force', ...server]);
   await expectRun('early', 1, 'version 2 runs the prepared copy');
   await expectRun('late', 1, 'version 2 reads the other slot');
+  t.notMatch(machine.console.lines.join(), /was repaired/, 'the prepared files count as complete');
   t.has(await waitForSystem(machine, 'the version is good', ({ state }) => state === 'good'), {
     version: '2',
   });

@@ -123,6 +123,8 @@ export interface RunningNode {
   readonly stats: () => RunningPods['stats'] | null;
   readonly freezer: PodFreezer;
   readonly useSiteSource: (source: SiteSource) => void;
+  /** Resolves when the unpacked images will outlast a restart of the machine. */
+  readonly secureImages: () => Promise<void>;
   readonly localPods: () => LocalPods;
   readonly volumeDrivers: VolumeDrivers;
   /**
@@ -239,6 +241,7 @@ export function startNode(options: NodeOptions): RunningNode {
     useSiteSource: (source) => {
       state.site = source;
     },
+    secureImages: () => state.guard.secureImages(),
     localPods: () => ({
       engine,
       directories: { pods: paths.pods, logs: paths.logs, kubelet: paths.kubelet },

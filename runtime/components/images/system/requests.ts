@@ -9,7 +9,7 @@ import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { nameWithDigest } from '../../../kubernetes/node/registries/reference.ts';
 import type { UpdateStep } from '../../../machine/updates/other-slot/keep-images.ts';
 import type { NodeCall } from '../../component.ts';
-import { digestSchema } from '../manifest.ts';
+import { digestSchema, totalBytes } from '../manifest.ts';
 import { unpackImage } from '../pulls/site-source.ts';
 import type { ImageSite } from '../site.ts';
 import type { SystemImages } from './system-images.ts';
@@ -19,6 +19,8 @@ const questionSchema = z.object({ names: z.array(z.string()), isAllWanted: z.boo
 const packSchema = z.object({ name: z.string(), id: digestSchema });
 const stepSchema = z.object({ step: z.enum(['overwrite', 'restart']) });
 const apiMilliseconds = 20_000;
+/** Unpacked programs are about this many times as large as their copy. */
+const expansion = 3;
 
 export function systemCalls(system: SystemImages): Readonly<Record<string, NodeCall>> {
   const { runningNode, log } = system.site;
@@ -62,10 +64,12 @@ export async function keepBefore(system: SystemImages, step: UpdateStep): Promis
     const source = step === 'overwrite' ? await system.find(name) : going.get(name);
     if (source === undefined) return;
     const copy = await system.keep(name, 'place' in source ? source.id : source.system!.id);
+    if (step === 'overwrite') return;
     // Unpack the files now, while the pod still runs. The name belongs to the original until the restart.
     const digest = copy.manifests[0]!;
-    if (step === 'restart')
-      await unpackImage(site, { ...copy, name: nameWithDigest(name, digest) }, digest, site.signal);
+    site.blobs.requireRoom(expansion * totalBytes(copy.blobs));
+    await unpackImage(site, { ...copy, name: nameWithDigest(name, digest) }, digest, site.signal);
+    await site.runningNode()?.secureImages();
   };
   const failures: string[] = [];
   for (const name of lost.filter((one) => needed.includes(one)))

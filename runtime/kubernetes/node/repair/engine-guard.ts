@@ -113,6 +113,12 @@ export class EngineGuard {
     this.#readingLock.take(() => this.#readLayers(context)).catch(warn);
   }
 
+  /** Also waits for the checksums, without which a layer counts as damaged after a boot. Never rejects. */
+  async secureImages(): Promise<void> {
+    await this.recordImages();
+    await this.#readingLock.take(async () => {});
+  }
+
   async #readLayers(context: CheckContext): Promise<void> {
     const damaged = await readLayers(context, this.#suspects);
     this.#suspects = [];
