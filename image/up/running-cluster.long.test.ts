@@ -74,6 +74,11 @@ root.test('a running cluster takes commands', { ...withNodes, timeout }, async (
   t.strictSame((await up(recipe)).ports, ports, 'the next version keeps the ports');
   t.match(await kubectl(['get', 'configmaps', '-o', 'name']), /kept\n.*\nconfigmap\/version-2$/);
   await t.resolves(untilPage(floating?.httpPort, 'version 2'), 'the new image runs');
+  await kubectl(['run', 'old', '--image=trivet.local/web:1']);
+  await t.resolves(
+    kubectl(['wait', 'pod/old', '--for=condition=Ready', '--timeout=120s']),
+    'the old image still runs',
+  );
   await succeed('machines on node-1');
   const labelled = () => kubectl(['get', 'nodes', '-l', 'example.com/version=2', '-o', 'name']);
   await t.resolves(

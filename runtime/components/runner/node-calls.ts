@@ -24,6 +24,11 @@ const bytesType = 'application/octet-stream';
 /** The node's version has no calls. */
 export class EarlierVersionError extends Error {}
 
+/** No running component of the node has this call. */
+export class UnknownCallError extends Error {}
+/** Released versions send this answer too. */
+const unknownCall = 'the component does not run\n';
+
 /** A call has no time limit, but ends when the node goes offline. Rejects with a full sentence. */
 export function callNode<Result>(...call: Call): Promise<Result> {
   return send(null, ...call);
@@ -84,7 +89,8 @@ async function send(
   if (await Promise.race([isEarlierVersion(server, node, code, text), aborted.promise]))
     throw new EarlierVersionError(`${node} runs an earlier version: update it.`);
   const { result, error, message = text.trim() } = text.startsWith('{') ? JSON.parse(text) : ({} as never);
-  if (code !== 200) throw new Error(`${node} has not answered (${message}).`);
+  const Failure = text === unknownCall ? UnknownCallError : Error;
+  if (code !== 200) throw new Failure(`${node} has not answered (${message}).`);
   if (error !== undefined) throw new Error(error);
   return result;
 }
@@ -109,7 +115,7 @@ export async function answerCall(
 ): Promise<HttpAnswer> {
   if (user.name !== masterUser.name || request.method !== 'POST')
     return textAnswer(403, 'only members of the cluster use this path\n');
-  if (call === null) return textAnswer(503, 'the component does not run\n');
+  if (call === null) return textAnswer(503, unknownCall);
   try {
     const params = JSON.parse(Buffer.from(await request.readBody()).toString());
     const result = (await call(params, request.signal)) ?? null;

@@ -99,9 +99,12 @@ t.test('nodes run the images of other versions', { ...withNodes, timeout: 900_00
   const program = unpackReleasedProgram(t, '4475c1f', third.disk);
   if (program === null) return;
   await third.killProgram('agent');
-  await update(first, '3');
+  await Promise.all([update(first, '3'), update(second, '3')]);
   await start('new', first, '3');
-  await until('version 3 is shared', async () => (await records()).includes('web:3'), 180);
+  await expectStarts('new', first, '3', 'the other machines have version 3');
+  await run('create deployment probe --replicas=0 --image=trivet.local/web:3');
+  // Version 0.3.0 must not take over the controllers.
+  await until('the controllers run', () => run('get replicasets -o name').then(Boolean), 120);
   third.host.spawn(`/var/${path.basename(program)}`, ['agent', '--config', '/var/trivet.json'], 'ignore');
   await until(
     'the released version runs',

@@ -7,6 +7,8 @@ import t from 'tap';
 import { linkJobs } from '../../../image/native/testing/programs.ts';
 import { realClock } from '../../base/clock.ts';
 import { encodeEntry } from '../../base/formats/tar/entry.ts';
+import { ownArchitecture } from '../../components/images/manifest.ts';
+import { fetchBlobs } from '../../components/images/peers/fetch-blobs.ts';
 import { siteSource } from '../../components/images/pulls/site-source.ts';
 import { Copies } from '../../components/images/store/keep-copies.ts';
 import type { SiteImage } from '../../components/images/store/record.ts';
@@ -19,6 +21,8 @@ import { readWanted } from '../../components/images/system/wanted-images.ts';
 import { openSites } from '../../components/images/testing/open-sites.ts';
 import { trialLabel, trialRef } from '../../components/manifests/trial/verdicts.ts';
 import type { LiveConfig } from '../../config/live-config.ts';
+import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import { resources } from '../../kubernetes/client/object-ref.ts';
 import {
   readLog,
   startEngine,
@@ -118,6 +122,20 @@ t.test(
     t.strictSame(updated.system.problems(), []);
     t.strictSame(namesOf(updated.kept.images()), [next, pulled, alias], 'only lacking images are copied');
     t.strictSame(await updated.catalog.readLoaded(), [], 'lists and backups do not see them');
+
+    const released = add('released');
+    const nodeInfo = { architecture: ownArchitecture, containerRuntimeVersion: 'containerd://1.7' };
+    await client.create(resources.nodes, {
+      kind: 'Node',
+      apiVersion: 'v1',
+      metadata: { name: 'released' },
+      status: { nodeInfo },
+    } as ApiObject);
+    t.strictSame(await awaitedImages(updated, [next, alias]), [
+      `The image ${next} has not reached released yet.`,
+    ]);
+    await fetchBlobs(released, updated.kept.images()[0]!.blobs, released.signal);
+    t.strictSame(await awaitedImages(updated, [next]), [], 'a member with the calls of 0.3.0 counts too');
 
     const pullImage = t.captureFn(() => Promise.reject(new Error('404 Not Found')));
     const source = siteSource(behind, behind.system);

@@ -4,7 +4,7 @@ import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts'
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { NodeServices } from '../../component.ts';
 import { factsIn } from '../../rollout/system-facts.ts';
-import { callNode, EarlierVersionError } from '../../runner/node-calls.ts';
+import { callNode, EarlierVersionError, UnknownCallError } from '../../runner/node-calls.ts';
 import type { SiteImage } from '../store/record.ts';
 import type { Held, Inventory, Survey, SurveyedNode } from './plan-sharing.ts';
 
@@ -61,15 +61,18 @@ async function askInventory(
   const ask = <Result>(call: string, params: object) =>
     callNode<Result>(services, node, call, params, AbortSignal.timeout(answerMilliseconds));
   const info = (field: string) => stringAt(object, 'status', 'nodeInfo', field);
-  if (!/trivet\.0\.3\./.test(info('kubeletVersion'))) {
-    const inventory = await ask<Inventory | null>('images.inventory', question);
-    return inventory && { ...inventory, node };
-  }
-  if (!info('containerRuntimeVersion').startsWith('containerd')) return null;
   const platform = `linux/${info('architecture')}`;
   const shared = records.filter(({ system, platforms }) => system && platforms.includes(platform));
   const digests = shared.flatMap(({ blobs }) => blobs.map(({ digest }) => digest));
   const found = await ask<string[]>('images.find', { digests });
+  try {
+    const inventory = await ask<Inventory | null>('images.inventory', question);
+    return inventory && { ...inventory, node };
+  } catch (error) {
+    // Only version 0.3.0 has the first call without the second. A Node names just the recipe's version.
+    if (!(error instanceof UnknownCallError)) throw error;
+  }
+  if (!info('containerRuntimeVersion').startsWith('containerd')) return null;
   const images = shared
     .filter(({ blobs }) => blobs.every(({ digest }) => found.includes(digest)))
     .map(({ name, system, manifests }): Held => ({ name, place: 'copy', ...system!, digest: manifests[0]! }));

@@ -45,7 +45,7 @@ export async function openSites(t: Test) {
     if (site === undefined) return await api.server.handleAs(user, request);
     return site.state.is === 'old'
       ? textAnswer(404, '404 page not found')
-      : await answerCall(site.calls[call]!, request, user);
+      : await answerCall(site.calls[call] ?? null, request, user);
   };
   const members = {
     known: () => [...sites.keys()].map((name) => ({ name })),
