@@ -15,6 +15,7 @@ import { readManifests } from '../recipe/read-manifests.ts';
 import { resolveRecipe, withImages } from '../recipe/resolve.ts';
 import type { ApplicationContext } from './context.ts';
 import { provideImages } from './provide-images.ts';
+import { withReleaseRules } from './release-rules.ts';
 import { renderAll } from './render/render.ts';
 
 export interface ApplicationOptions
@@ -46,7 +47,11 @@ export async function resolveApplication(
   const context = { ...options, certificates, registries, fault, directory: path.dirname(file) };
   const plain = await readManifests(resolved.recipe.manifests, context);
   const rendered = await renderAll(resolved, plain, context);
-  const manifests = mergeManifests(rendered.manifests, options.warn);
+  const manifests = withReleaseRules(
+    mergeManifests(rendered.manifests, options.warn),
+    resolved.recipe.release,
+    file,
+  );
   // The API's code is large, so only recipes with objects load it.
   if (manifests.length > 0) await (await import('./check-manifests.ts')).checkManifests(manifests, context);
   if (faults.length > 0)
@@ -69,11 +74,12 @@ function withManifests({ recipe, written }: ParsedRecipe, found: readonly Parsed
     charts: _charts,
     kustomize: _kustomize,
     pullImages: _pull,
+    release: _release,
     ...rest
   } = written;
   const manifests = found.length === 0 ? [] : [{ content: formatList(found.map(({ object }) => object)) }];
   return {
-    recipe: { ...recipe, manifests, charts: [], kustomize: [] },
+    recipe: { ...recipe, manifests, charts: [], kustomize: [], release: undefined },
     written: { ...rest, ...(found.length > 0 && { manifests }) },
   };
 }

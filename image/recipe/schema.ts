@@ -13,6 +13,7 @@ import { recipeProxySchema } from '../../runtime/config/machine/proxy.ts';
 import { sysctlsSchema } from '../../runtime/config/machine/sysctls.ts';
 import { operatorsSchema } from '../../runtime/config/operators-schema.ts';
 import { recipeRegistriesSchema } from '../../runtime/config/registries-schema.ts';
+import { releaseSchema } from '../../runtime/config/release-schema.ts';
 import { clusterSchema, configSchema, nodeSchema } from '../../runtime/config/schema.ts';
 import { channelSchema } from '../../runtime/machine/updates/source/channel-index.ts';
 import { type ArchitectureName, architectureNames } from '../architecture.ts';
@@ -133,6 +134,9 @@ export const recipeFields = z.strictObject({
   manifests: manifestsSchema,
   charts: chartsSchema,
   kustomize: kustomizeSchema,
+  release: releaseSchema
+    .optional()
+    .describe('The rules of the trial that this version’s application gets at an update.'),
   pullImages: z
     .boolean()
     .default(false)

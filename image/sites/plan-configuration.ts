@@ -33,6 +33,8 @@ export function planConfiguration(
     own.flatMap(({ manifests }) => manifests),
     () => {},
   ).map(({ object }) => object);
+  const { fault } = readRules(objects);
+  if (fault !== null) throw new BuildError('recipe', `The site ${site.name}: ${fault}`);
   return { labels: site.labels, readers, settings, manifests: formatList(objects) };
 }
 

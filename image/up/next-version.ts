@@ -19,6 +19,9 @@ import {
   readListText,
   recipeOrigin,
 } from '../../runtime/components/manifests/manifest-list.ts';
+import { describeVerdict } from '../../runtime/components/manifests/trial/release-problems.ts';
+import { trialStateIn } from '../../runtime/components/manifests/trial/stored-trial.ts';
+import { trialRef, verdictsIn } from '../../runtime/components/manifests/trial/verdicts.ts';
 import type { ApiObject } from '../../runtime/kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../runtime/kubernetes/api/objects/read-path.ts';
 import { carryImages, readWantedImages } from './carry-images.ts';
@@ -33,7 +36,7 @@ export interface NextVersion {
   readonly limitSeconds: number;
 }
 
-/** Returns a line for each object of the manifests that is not applied yet. */
+/** Returns sentences about the trial of the manifests, and about each object that is not applied yet. */
 export async function applyVersion(
   plan: ClusterPlan,
   cluster: ControlledCluster,
@@ -89,9 +92,24 @@ async function requireManifests(
   read: (path: string) => Promise<unknown>,
 ): Promise<readonly string[]> {
   if (objectsIn(readListText(file)).length === 0) return [];
-  const inventory = (await read(`/api/v1/namespaces/${namespace}/configmaps/${imageInventory}`)) as ApiObject;
+  const readMap = (name: string) =>
+    read(`/api/v1/namespaces/${namespace}/configmaps/${name}`) as Promise<ApiObject>;
+  const origin = recipeOrigin(file);
+  const trial = await readMap(trialRef(imageInventory).name);
+  const verdict = verdictsIn(trial).find((one) => one.origin === origin);
+  const { phase, release } = trialStateIn(trial)?.trial ?? {};
+  const awaitsBackup = phase === 'prepare' && release?.rules.backupFirst;
+  if (verdict && (awaitsBackup || !['trial', 'passed'].includes(verdict.outcome)))
+    return [describeVerdict(verdict)];
+  const inventory = await readMap(imageInventory);
   const problems = problemsIn(inventory);
-  const isNew = stringAt(inventory, 'data', 'origin') === recipeOrigin(file);
-  if (isNew && (isAllApplied(inventory) || problems.length > 0)) return problems;
-  throw new Error('the new manifests are not applied yet');
+  const isNew = stringAt(inventory, 'data', 'origin') === origin;
+  if (!isNew || !(isAllApplied(inventory) || problems.length > 0))
+    throw new Error('the new manifests are not applied yet');
+  return [
+    ...problems.map((problem) => `Not applied yet: ${problem}`),
+    ...(verdict?.outcome === 'trial'
+      ? ['The release is on trial. Follow it with: trivet update status']
+      : []),
+  ];
 }

@@ -50,8 +50,8 @@ export async function updateCluster({
       );
     }
     onStep('Restarting the nodes. They keep their data.');
-    const problems = await ask('apply', { system: pathsOf(next).system, settings, limitSeconds });
-    for (const problem of problems) onStep(`Not applied yet: ${problem}`);
+    const notes = await ask('apply', { system: pathsOf(next).system, settings, limitSeconds });
+    for (const note of notes) onStep(note);
     return { ...ready, skipped: prepared.skipped, borrowed: listBorrowed(plan, process.env) };
   } finally {
     rmSync(next, { recursive: true, force: true });

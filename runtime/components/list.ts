@@ -27,7 +27,12 @@ export const components: readonly Component[] = [
     methods: ['update.rollout'],
     load: () => import('./rollout/start.ts'),
   },
-  { name: 'manifests', lease: 'workloads', load: () => import('./manifests/start.ts') },
+  {
+    name: 'manifests',
+    lease: 'workloads',
+    methods: ['update.release'],
+    load: () => import('./manifests/start.ts'),
+  },
   {
     name: 'volumes',
     methods: [

@@ -29,6 +29,7 @@ const reading: Rules = {
   'system.services': always,
   'update.status': always,
   'update.rollout': listing,
+  'update.release': listing,
   addons: always,
   'alerts.list': always,
   'backups.list': always,

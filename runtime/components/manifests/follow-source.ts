@@ -2,10 +2,12 @@
  * Polls one source, and keeps its last accepted manifests applied. New manifests are stored in the cluster
  * before they are applied. This lets the next leader finish the work, and recognize outdated revisions.
  */
+
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { pause } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { type Problem, sentencesOf } from '../../base/problems/problem.ts';
 import type { ManifestSource } from '../../config/manifests-schema.ts';
 import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
@@ -15,18 +17,18 @@ import { type Credentials, type FetchSource, type Revision, revisionSchema } fro
 import { SourceError } from './fetch/source-error.ts';
 import { inventoryOf, namespace } from './inventory.ts';
 import { type ManifestsOptions, runManifests } from './run-manifests.ts';
-import { describeSource, reportSource } from './source-status.ts';
+import { reportSource, sourceProblem } from './source-status.ts';
 import { startTask, type Task } from './start-task.ts';
 import { openStoredList, type Stored, type StoredList } from './stored-list.ts';
 
-export interface FollowOptions extends Pick<ManifestsOptions, 'client' | 'inventories'> {
+export interface FollowOptions extends Pick<ManifestsOptions, 'client' | 'inventories' | 'site'> {
   readonly source: ManifestSource;
   readonly fetchSource: FetchSource;
   /**
    * Called with the source's warning, or with null if there is none. This node must show the warning itself,
    * because writing it to the inventory can fail.
    */
-  readonly onWarning: (warning: string | null) => void;
+  readonly onWarning: (warning: Problem | null) => void;
 }
 
 /** The field `settings` is a hash of the source's settings at the time when the manifests were fetched. */
@@ -47,9 +49,9 @@ export async function followSource(context: ControllerContext, options: FollowOp
   while (!signal.aborted) {
     const problem = await follower.poll().then(() => null, problemOf);
     if (signal.aborted) break;
-    const warning = problem === null ? null : describeSource(source.name, problem);
-    if (warning !== null && warning !== logged) log.warn(warning);
-    logged = warning;
+    const warning = problem === null ? null : sourceProblem(source.name, problem);
+    if (warning !== null && problem !== logged) log.warn(sentencesOf(warning));
+    logged = problem;
     onWarning(warning);
     const isReported = await reportSource(client, source.name, problem).then(
       () => true,
@@ -116,9 +118,15 @@ class SourceFollower {
     await this.#kept?.task.stop();
     this.#kept = null;
     if (stored === null) return;
-    const { client, inventories, source } = this.#options;
+    const { client, inventories, site, source } = this.#options;
     const list = { origin: originOf(stored.about.revision), objects: stored.objects };
-    const options = { client, inventories, inventory: inventoryOf(source.name), list: async () => list };
+    const options = {
+      client,
+      inventories,
+      site,
+      inventory: inventoryOf(source.name),
+      list: async () => list,
+    };
     this.#kept = { stored, task: startTask(this.#context, (context) => runManifests(context, options)) };
   }
 }

@@ -2,6 +2,7 @@
  * Lets every node read the manifests and the configured sources of the newest image. The controllers may run
  * on a machine that has a different image. So a machine with the newest image stores a copy in the cluster.
  */
+
 import { existsSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
 import * as z from 'zod';
@@ -10,14 +11,17 @@ import type { Log } from '../../base/logging/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { type ManifestSource, sourcesSchema } from '../../config/manifests-schema.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import { booleanAt, listAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { factsIn, type SystemFacts } from '../rollout/system-facts.ts';
 import { chooseList } from './choose-list.ts';
 import { limits } from './fetch/limits.ts';
-import { imageInventory } from './inventory.ts';
+import { imageInventory, inventoryRef } from './inventory.ts';
 import { type ManifestList, objectsIn, readListText, recipeOrigin } from './manifest-list.ts';
 import { openStoredList } from './stored-list.ts';
+import { trialStateIn } from './trial/stored-trial.ts';
+import { trialRef } from './trial/verdicts.ts';
 
 export interface OwnManifests {
   /** The file with the image's manifests. It may be missing. */
@@ -39,7 +43,14 @@ export interface ImageManifests {
 }
 
 const aboutSchema = z.object({ hash: z.string(), sources: sourcesSchema });
-const firstPauseMilliseconds = 2_000;
+/**
+ * A leader of 0.3.0 or earlier applies the copy named `imageInventory` without a trial. So a new list is
+ * offered under this name, and replaces that copy only when it has passed.
+ */
+const offeredName = `${imageInventory}.offered`;
+/** A new version passes its trials soon after a start. The pause is short for this number of looks. */
+const eagerLooks = 120;
+const firstPauseMilliseconds = 5_000;
 const maxPauseMilliseconds = 120_000;
 
 /**
@@ -52,7 +63,6 @@ export function imageManifestsReader(
   own: OwnManifests,
   log: Log,
 ): (nodes: readonly ApiObject[]) => Promise<ImageManifests | null> {
-  const copy = openStoredList(client, imageInventory, aboutSchema);
   let known: {
     readonly hash: string;
     readonly objects: readonly ApiObject[];
@@ -69,12 +79,34 @@ export function imageManifestsReader(
     if (known?.hash !== hash && hash === own.hash)
       known = { hash, objects: readOrReport(own.file, log), sources: own.sources };
     if (known?.hash !== hash) {
-      const stored = await copy.read();
+      const offered = openStoredList(client, offeredName, aboutSchema);
+      const isOffered = (await offered.about())?.hash === hash;
+      const stored = await (isOffered ? offered : openStoredList(client, imageInventory, aboutSchema)).read();
       if (stored?.about.hash !== hash) return null;
       known = { ...stored.about, objects: stored.objects };
     }
-    return { list: { origin: `${name} ${version}`, objects: known.objects }, sources: known.sources };
+    return {
+      list: { origin: `${name} ${version}`, version, objects: known.objects },
+      sources: known.sources,
+    };
   };
+}
+
+/** Returns the list that a version without trials has applied; null if the cluster has no copy of it. */
+export async function readEarlierList(client: ApiClient): Promise<ManifestList | null> {
+  const origin = stringAt(await client.find(inventoryRef(imageInventory)), 'data', 'origin');
+  const stored = await openStoredList(client, imageInventory, aboutSchema).read();
+  return stored && origin ? { origin, version: origin.split(' ')[1], objects: stored.objects } : null;
+}
+
+/** Whether a machine is on trial, is being emptied, or does not report. */
+export function isDisturbed(nodes: readonly ApiObject[]): boolean {
+  const isAway = (node: ApiObject): boolean =>
+    booleanAt(node, 'spec', 'unschedulable') === true ||
+    listAt(node, 'status', 'conditions').some(
+      (one) => stringAt(one, 'type') === 'Ready' && stringAt(one, 'status') !== 'True',
+    );
+  return nodes.some(isAway) || factsOf(nodes).some(({ state }) => state === 'trial');
 }
 
 /** A cache, so that each Node is parsed only once: the leader needs the facts every few seconds. */
@@ -111,22 +143,27 @@ export async function shareImageManifests(
   const copy = openStoredList(client, imageInventory, aboutSchema);
   /** Returns false if the manifests can never be stored. */
   const share = async (): Promise<boolean> => {
-    if ((await copy.about())?.hash === hash) return true;
+    const applied = await copy.about();
+    if (applied?.hash === hash) return true;
     const { items } = await client.list({ ...resources.nodes, namespace: '', metadataOnly: true });
-    if (chooseList(factsOf(items))?.manifests !== hash) return true;
+    const { name, version, manifests } = chooseList(factsOf(items)) ?? {};
+    if (manifests !== hash) return true;
+    const hasPassed =
+      trialStateIn(await client.find(trialRef(imageInventory)))?.good.origin === `${name} ${version}`;
+    const target = applied === null || hasPassed ? copy : openStoredList(client, offeredName, aboutSchema);
+    if ((await target.about())?.hash === hash) return true;
     const packed = gzipSync(readListText(file));
     if (packed.length > limits.packedBytes.max) return false;
-    await copy.write({ hash, sources: [...sources] }, packed);
+    await target.write({ hash, sources: [...sources] }, packed);
     return true;
   };
-  for (let waitMilliseconds = firstPauseMilliseconds; !signal.aborted; ) {
+  for (let looks = 0; !signal.aborted; looks += 1) {
     const isPossible = await share().catch((error: unknown) => {
       log.debug({ error: messageOf(error) }, 'the manifests of the image cannot be stored now');
       return true;
     });
     if (!isPossible)
       return log.warn(`${limits.packedBytes.excess}, so only machines with this image can apply them.`);
-    await pause(clock, waitMilliseconds, signal);
-    waitMilliseconds = Math.min(2 * waitMilliseconds, maxPauseMilliseconds);
+    await pause(clock, looks < eagerLooks ? firstPauseMilliseconds : maxPauseMilliseconds, signal);
   }
 }

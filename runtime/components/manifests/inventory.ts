@@ -36,10 +36,12 @@ export function setIdOf(name: string): string {
   return `applyset-${hash}-v1`;
 }
 
-export interface Problem {
+export interface Refusal {
   /** The object's key. */
   readonly what: string;
   readonly reason: string;
+  /** Whether the API has accepted this hook, and its chart waits for the result. */
+  readonly isWait?: boolean;
 }
 
 /** How far the cluster has come with a chart that has hooks (`hooks/plan-releases.ts`). */
@@ -62,7 +64,7 @@ export interface InventoryContent {
   /** The number of objects in the manifests. */
   readonly count: number;
   /** Null while the objects are being applied. */
-  readonly problems: readonly Problem[] | null;
+  readonly problems: readonly Refusal[] | null;
 }
 
 export function makeInventory(name: string, content: InventoryContent): ApiObject {
@@ -98,7 +100,7 @@ export function makeInventory(name: string, content: InventoryContent): ApiObjec
   };
 }
 
-function statusOf(count: number, problems: readonly Problem[] | null): string {
+function statusOf(count: number, problems: readonly Refusal[] | null): string {
   if (problems === null) return 'The objects are being applied.';
   if (problems.length === 0) return `All ${count} objects are applied.`;
   const lines = problems.map(({ what, reason }) => `${what}: ${reason}`);

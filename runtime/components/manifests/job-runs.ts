@@ -35,11 +35,7 @@ export function planJob(
   live: ApiObject | null,
   { origin, started }: JobRuns,
 ): JobStep {
-  // The annotation is not part of the content, or adding it would cause the run that it must prevent.
-  const { [repeatAnnotation]: repeats, ...annotations } = objectAt(manifest, 'metadata', 'annotations');
-  const { annotations: _, ...metadata } = manifest.metadata;
-  const content = hashOf(stringifyJson({ ...manifest, metadata: { ...metadata, annotations } }));
-  const run = repeats === 'false' ? content : `${content}-${hashOf(origin)}`;
+  const { content, run } = nameRun(manifest, origin);
   const current = runOf(live);
   // A started Job is never applied again: if it were deleted at that moment, the apply would create it.
   if ((live === null ? started.get(key) : current)?.startsWith(run)) return { action: 'done', run };
@@ -47,6 +43,18 @@ export function planJob(
   // apply.
   if (current === '') return { action: 'apply', run };
   return { action: current.startsWith(content) && !isFinished(live) ? 'wait' : 'replace', run };
+}
+
+export function nameRun(
+  manifest: ApiObject,
+  origin: string,
+): { readonly content: string; readonly run: string } {
+  // The annotation is not part of the content, or adding it would cause the run that it must prevent.
+  const { [repeatAnnotation]: repeats, ...annotations } = objectAt(manifest, 'metadata', 'annotations');
+  const { annotations: _, ...metadata } = manifest.metadata;
+  const content = hashOf(stringifyJson({ ...manifest, metadata: { ...metadata, annotations } }));
+  const run = repeats === 'false' ? content : `${content}-${hashOf(origin)}`;
+  return { content, run };
 }
 
 /** '' if the object has no run. */

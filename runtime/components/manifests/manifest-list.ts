@@ -14,7 +14,11 @@ export interface ManifestList {
   readonly origin: string;
   readonly objects: readonly ApiObject[];
   /** Whether a list without objects deletes the earlier ones. By default, it counts as a mistake. */
-  readonly mayBeEmpty?: boolean;
+  readonly mayBeEmpty?: boolean | undefined;
+  /** The version of the system image that has this list. */
+  readonly version?: string | undefined;
+  /** The settings of addons that a fleet's revision brings, and that are undone with it. */
+  readonly settings?: Readonly<Record<string, unknown>> | undefined;
 }
 
 /** The path of the list in the image. */

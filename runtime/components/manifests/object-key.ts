@@ -47,3 +47,8 @@ export function refOf(
 ): ObjectRef {
   return { group, version, resource, namespace: namespaced ? namespace || 'default' : '', name };
 }
+
+/** The API's reason for refusing a Secret can quote its values. */
+export function isAboutSecret(key: string): boolean {
+  return parseKey(key).kind === 'Secret';
+}

@@ -1,7 +1,9 @@
 /** Connects the parts of this folder on one node. */
 
+import type { AdminHandlers } from '../../admin/server.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/logging/log.ts';
+import type { Problem } from '../../base/problems/problem.ts';
 import type { ManifestSource } from '../../config/manifests-schema.ts';
 import type { ApiServer } from '../../kubernetes/apiserver/http/api-server.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
@@ -10,12 +12,20 @@ import { resources } from '../../kubernetes/client/object-ref.ts';
 import { type ClientOptions, clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
 import type { FetchSource } from './fetch/fetched.ts';
 import { followSource } from './follow-source.ts';
-import { imageManifestsReader, type OwnManifests, shareImageManifests } from './image-manifests.ts';
+import {
+  imageManifestsReader,
+  isDisturbed,
+  type OwnManifests,
+  readEarlierList,
+  shareImageManifests,
+} from './image-manifests.ts';
 import { fleetInventory, imageInventory, inventoryOf } from './inventory.ts';
 import { hashOfManifests, manifestsFile } from './manifest-list.ts';
 import { runManifests } from './run-manifests.ts';
 import { runSources } from './run-sources.ts';
-import { readWarnings } from './source-status.ts';
+import { readProblems } from './source-status.ts';
+import { answerAboutReleases } from './trial/requests.ts';
+import type { TrialSites } from './trial/trial-site.ts';
 
 export interface OpenManifestsOptions extends Pick<OwnManifests, 'isImage' | 'sources'> {
   readonly server: Pick<ApiServer, 'handleAs'>;
@@ -27,6 +37,7 @@ export interface OpenManifestsOptions extends Pick<OwnManifests, 'isImage' | 'so
    */
   readonly clusterSources: () => readonly ManifestSource[] | null;
   readonly fetchSource: FetchSource;
+  readonly siteOf: TrialSites['of'];
   /** The file with the image's manifests. Default: `manifestsFile`. */
   readonly file?: string;
 }
@@ -36,8 +47,9 @@ export interface Manifests {
   readonly hash: string | null;
   /** Keeps the manifests applied, until `context.signal` aborts. Writes only through `server`. */
   readonly lead: (context: ControllerContext, server: ClientOptions['server']) => void;
-  /** Returns a sentence for each problem. Works on every node, not only on the leader. */
-  readonly warnings: () => Promise<readonly string[]>;
+  /** Works on every node, not only on the leader. */
+  readonly problems: () => Promise<readonly Problem[]>;
+  readonly methods: AdminHandlers;
   readonly stop: () => void;
 }
 
@@ -48,25 +60,30 @@ export function openManifests(options: OpenManifestsOptions): Manifests {
   const stopping = new AbortController();
   void shareImageManifests(client, own, { clock, log, signal: stopping.signal });
   // The leader also keeps its warnings in memory, because a full datastore cannot store them.
-  const ownWarnings = new Map<ManifestSource, string>();
+  const ownWarnings = new Map<ManifestSource, Problem>();
   return {
     hash: own.hash,
     lead: (context, tracked) => lead(context, { ...options, server: tracked }, own, ownWarnings),
-    warnings: async () => [...new Set([...(await readWarnings(client)), ...ownWarnings.values()])],
+    problems: async () => {
+      const all = [...(await readProblems(client)), ...ownWarnings.values()];
+      return [...new Map(all.map((one) => [one.key, one])).values()];
+    },
+    methods: { 'update.release': (params) => answerAboutReleases(client, params) },
     stop: () => stopping.abort(),
   };
 }
 
 function lead(
   context: ControllerContext,
-  { server, clusterSources, fetchSource }: OpenManifestsOptions,
+  { server, clusterSources, fetchSource, siteOf }: OpenManifestsOptions,
   own: OwnManifests,
-  warnings: Map<ManifestSource, string>,
+  warnings: Map<ManifestSource, Problem>,
 ): void {
   const client = clientOf(server, imageInventory);
   const readImage = imageManifestsReader(client, own, context.log);
+  const site = siteOf(context);
+  const nodes = context.informers.of(resources.nodes);
   const ofImage = async () => {
-    const nodes = context.informers.of(resources.nodes);
     await nodes.synced;
     return await readImage(nodes.lister.all());
   };
@@ -77,13 +94,20 @@ function lead(
     ...((await sources()) ?? []).map(({ name }) => inventoryOf(name)),
     fleetInventory,
   ];
-  void runManifests(context, { inventory: imageInventory, inventories, client, list });
+  const restarts = {
+    // A developer waits for a local cluster, whose pods start quickly.
+    calmSeconds: own.isImage ? 300 : 30,
+    isDisturbed: () => isDisturbed(nodes.lister.all()),
+    earlier: () => readEarlierList(client),
+  };
+  void runManifests(context, { inventory: imageInventory, inventories, client, list, site, restarts });
   void runSources(context, {
     client,
     sources,
     follow: (task, source) =>
       followSource(task, {
         source,
+        site,
         inventories,
         fetchSource,
         client: clientOf(server, inventoryOf(source.name)),

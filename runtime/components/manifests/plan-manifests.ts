@@ -5,7 +5,7 @@ import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { isSet, stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ObjectRef } from '../../kubernetes/client/object-ref.ts';
 import { compareKinds } from './apply-order.ts';
-import { type Problem, partOfLabel } from './inventory.ts';
+import { partOfLabel, type Refusal } from './inventory.ts';
 import { isJob, type JobRuns, type JobStep, planJob, withRun } from './job-runs.ts';
 import { parseKey } from './object-key.ts';
 import { followRebound } from './rebound-claims.ts';
@@ -60,7 +60,7 @@ export interface ManifestsPlan {
   /** Delete these objects only after all objects of the manifests are applied. */
   readonly removals: readonly Removal[];
   /** Objects that cannot be applied now. */
-  readonly problems: readonly Problem[];
+  readonly problems: readonly Refusal[];
   /** The keys of the objects that the inventory must record. */
   readonly keys: readonly string[];
   /** The runs of Jobs that are known to have started. */
@@ -131,7 +131,7 @@ function applyOf(
   return [{ key, manifest, place, live, force, body }];
 }
 
-function problemOf({ key, manifest, place, live }: WantedObject): Problem[] {
+function problemOf({ key, manifest, place, live }: WantedObject): Refusal[] {
   const { apiVersion, kind } = manifest;
   if (place === null) return [{ what: key, reason: `The API has no kind ${kind} in ${apiVersion} yet.` }];
   return isTerminating(live) ? [{ what: key, reason: 'The old object is still being deleted.' }] : [];

@@ -1,290 +1,170 @@
 /**
- * Applies the objects of one list of manifests, and reverts changes that others make to them. This controller
- * runs only on the node that runs the scheduler. `plan-manifests.ts` decides what to apply and delete. An
- * object is applied only if it has changed since the last apply, so nothing is written to an idle cluster.
+ * Follows one list of manifests on the leading node: keeps the release in force applied, and gives each new
+ * release a trial. `trial/plan-trial.ts` decides. A decision is stored before any object changes, so another
+ * leader can continue at any point.
  */
 
+import { isDeepStrictEqual } from 'node:util';
 import { pause } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
-import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { listAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
-import { ApiError } from '../../kubernetes/api/status.ts';
-import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
-import { eventRecorder, type RecordEvent } from '../../kubernetes/client/machinery/record-events.ts';
-import { planReleases } from './hooks/plan-releases.ts';
-import { runRelease } from './hooks/run-release.ts';
-import {
-  type InventoryContent,
-  inventoryRef,
-  keysIn,
-  makeInventory,
-  type Problem,
-  partOfLabel,
-  releasesIn,
-  runsIn,
-  setIdOf,
-} from './inventory.ts';
-import { isFinished } from './job-runs.ts';
+import { inventoryRef, runsIn } from './inventory.ts';
 import type { ManifestList } from './manifest-list.ts';
-import { observe } from './observe.ts';
-import { type Apply, type ManifestsPlan, planManifests, type Removal } from './plan-manifests.ts';
-import { spareData } from './spare-data.ts';
+import type { KeeperOptions } from './manifests-keeper.ts';
+import { AppliedList } from './trial/applied-list.ts';
+import type { Assessment } from './trial/assess-release.ts';
+import { countedFindings, findStarting, objectIn, type TrialObservation } from './trial/observation.ts';
+import { planTrial } from './trial/plan-trial.ts';
+import { Preparation, unprepared } from './trial/preparation.ts';
+import { appliedRelease, type ReleaseRecord, type TrialState } from './trial/state.ts';
+import { recordOf } from './trial/stored-trial.ts';
+import { type Differences, trackBaseline } from './trial/track-baseline.ts';
+import type { TrialSite } from './trial/trial-site.ts';
+import { type Offer, TrialStore } from './trial/trial-store.ts';
 
-export interface ManifestsOptions {
-  /** The name of the inventory. Each source of manifests needs its own. */
-  readonly inventory: string;
-  /** Returns the names of the inventories of the image and of all current sources. */
-  readonly inventories: () => Promise<readonly string[]>;
-  /** Returns the manifests to apply now; null if this node must not apply any. */
+export interface ManifestsOptions extends KeeperOptions {
+  /** Returns the manifests that are offered now; null if this node must not apply any. */
   readonly list: () => Promise<ManifestList | null>;
-  /**
-   * A client with all permissions, because manifests can contain objects of any kind. The first part of its
-   * user agent must be the name of the inventory, so that this name becomes the manager of the applied
-   * fields.
-   */
-  readonly client: ApiClient;
+  readonly site: TrialSite;
+  /** Set if new manifests arrive with a restart of a machine. */
+  readonly restarts?: {
+    readonly calmSeconds: number;
+    /** Whether a machine is away or on trial. */
+    readonly isDisturbed: () => boolean;
+    /** Returns the list that an earlier version of Trivet has applied. */
+    readonly earlier: () => Promise<ManifestList | null>;
+  };
+  /** Called with the release in force, before its objects are applied. */
+  readonly onApplied?: (list: ManifestList) => Promise<void>;
 }
 
-/** The pause between two checks if everything is applied. It is also the longest pause after an error. */
-const restMilliseconds = 120_000;
-const firstRetryMilliseconds = 1_000;
-/** A reason longer than this is truncated, because an API error can quote the whole object. */
-const maxReasonLength = 300;
-/**
- * The inventory shows an error of the API only after this many attempts, because most errors are temporary.
- */
-const maxSilentFaults = 3;
-const contested = 'Another source has this object with other values: keep it in only one source. ';
+const busyMilliseconds = 2_000;
+const restMilliseconds = 30_000;
+/** The timers are stored this often: during a trial, and while a postponed release waits. */
+const checkpointSeconds = { trial: 15, rest: 300 };
+const calmSeconds = 15;
 
 /** Runs until `context.signal` aborts. */
 export async function runManifests(context: ControllerContext, options: ManifestsOptions): Promise<void> {
   const { signal, clock, log } = context;
-  const keeper = new ManifestsKeeper(context, options);
+  const follower = new ReleaseFollower(context, options);
   for (let failures = 0; !signal.aborted; ) {
-    const isDone = await keeper.step().catch((error: unknown) => {
-      log.debug({ error: messageOf(error) }, 'the manifests wait for the next attempt');
-      return false;
+    const wanted = await follower.step().catch((error: unknown) => {
+      log[failures === 4 ? 'warn' : 'debug'](
+        { error: messageOf(error) },
+        'the manifests wait for the next attempt',
+      );
+      return null;
     });
-    if (keeper.hasAdvanced) failures = 0;
-    const retryMilliseconds = Math.min(firstRetryMilliseconds * 2 ** failures, restMilliseconds);
-    failures = isDone ? 0 : failures + 1;
-    await pause(clock, isDone ? restMilliseconds : retryMilliseconds, signal);
+    failures = wanted === null ? failures + 1 : 0;
+    await pause(clock, wanted ?? Math.min(500 * 2 ** failures, restMilliseconds / 3), signal);
   }
+  await options.site.check(options.inventory, []);
 }
 
-class ManifestsKeeper {
+class ReleaseFollower {
   readonly #context: ControllerContext;
   readonly #options: ManifestsOptions;
-  readonly #record: RecordEvent;
-  /**
-   * For each manifest, the resource version after its last apply. The map's keys are compared by object
-   * identity, so all manifests of a new list are applied again.
-   */
-  readonly #appliedVersions = new WeakMap<ApiObject, string>();
-  /** The last reason why an object was refused, by key, so that each event is written only once. */
-  readonly #reported = new Map<string, string>();
-  /** The number of steps in a row that have ended with an error. */
-  #faults = 0;
-  /** Whether a release has come further in the last step. Its next hook then needs no long pause. */
-  hasAdvanced = false;
+  readonly #store: TrialStore;
+  #offer: Offer | null = null;
+  #applied: AppliedList | null = null;
+  #preparation: Preparation | null = null;
+  #differences: Differences = new Map();
+  #lookedAt: number | null = null;
+  #ledSeconds = 0;
 
   constructor(context: ControllerContext, options: ManifestsOptions) {
     this.#context = context;
     this.#options = options;
-    const { clock, log } = context;
-    this.#record = eventRecorder({ client: options.client, component: options.inventory, clock, log });
+    this.#store = new TrialStore(options, context.log);
   }
 
-  /** Returns whether nothing is left to do. */
-  async step(): Promise<boolean> {
-    this.hasAdvanced = false;
+  /** Returns the pause before the next step; null if there was nothing to work on. */
+  async step(): Promise<number | null> {
+    const { signal, clock } = this.#context;
     const list = await this.#options.list();
-    // Ask again soon: after a start, the machine has not published its version yet.
-    if (list === null) return false;
-    if (list.objects.length === 0 && !list.mayBeEmpty) return true;
-    try {
-      const isDone = await this.#keep(list);
-      this.#faults = 0;
-      return isDone;
-    } catch (error) {
-      this.#faults += 1;
-      if (this.#faults >= maxSilentFaults) await this.#reportFault(list, error);
-      throw error;
-    }
+    if (list === null) return null;
+    if (list.objects !== this.#offer?.list.objects || list.origin !== this.#offer.list.origin)
+      this.#offer = { list, release: recordOf(list) };
+    const offer = this.#offer;
+    const state = await this.#store.read(offer);
+    if (state === null) return null;
+    const applied = await this.#switchTo(appliedRelease(state), offer);
+    const assessment = await applied.step(state);
+    if (assessment === null || signal.aborted) return busyMilliseconds;
+    const look = await this.#observe(state, offer, assessment);
+    const next = await this.#withLog(state, planTrial(this.#track(state, look), look), assessment);
+    await this.#store.write(next, offer, checkpointSeconds[next.trial ? 'trial' : 'rest']);
+    if (next.trial?.phase !== state.trial?.phase) return 0;
+    const isBusy = next.trial
+      ? next.trial.phase !== 'stopped'
+      : this.#differences.size > 0 || (!!this.#options.restarts && !next.baseline && this.#ledSeconds < 120);
+    return Math.max(0, Math.min(applied.dueAt - clock.now(), isBusy ? busyMilliseconds : restMilliseconds));
   }
 
-  async #reportFault({ origin, objects }: ManifestList, error: unknown): Promise<void> {
-    const before = await this.#options.client.find(inventoryRef(this.#options.inventory));
-    const problems = [{ what: 'The manifests cannot be compared with the cluster', reason: reasonOf(error) }];
-    await this.#write(before, {
-      origin,
-      keys: keysIn(before),
-      runs: runsIn(before),
-      releases: releasesIn(before),
-      count: objects.length,
-      problems,
-    });
+  async #switchTo({ id }: ReleaseRecord, offer: Offer): Promise<AppliedList> {
+    if (this.#applied?.id === id) return this.#applied;
+    const list = await this.#store.load(id, offer);
+    await this.#options.onApplied?.(list);
+    this.#applied = new AppliedList(this.#context, this.#options, id, list);
+    return this.#applied;
   }
 
-  async #keep({ origin, objects, mayBeEmpty }: ManifestList): Promise<boolean> {
-    const { client, inventory } = this.#options;
-    const { clock, signal } = this.#context;
-    const setId = setIdOf(inventory);
-    const before = await client.find(inventoryRef(inventory));
-    const knownKeys = keysIn(before);
-    const { wanted, left } = await observe(client, objects, knownKeys, this.#appliedVersions);
-    const releases = planReleases(wanted, origin, releasesIn(before));
-    const held = new Set(releases.flatMap((release) => release.held));
-    const jobRuns = { origin, started: runsIn(before) };
-    const plan = planManifests(setId, wanted, left, await this.#sharedKeys(), jobRuns, held, mayBeEmpty);
-    const runs = new Map(plan.runs);
-    const reached = new Map(releases.map(({ name, progress }) => [name, progress]));
-    const content = { origin, keys: plan.keys, runs, releases: reached, count: objects.length };
-    // Record new objects in the inventory before creating them. Otherwise, a node that fails between the two
-    // steps would leave objects that nobody deletes later.
-    const isListed = plan.keys.every((key) => knownKeys.includes(key));
-    const problems = [...plan.problems];
-    let listed = isListed ? before : await this.#write(before, { ...content, problems: null });
-    for (const apply of plan.applies) {
-      // Stop early, because newer manifests may be waiting for this loop to end.
-      if (signal.aborted) return false;
-      const refusals = await this.#apply(apply, listed);
-      problems.push(...refusals);
-      if (apply.job === undefined || refusals.length > 0) continue;
-      // Record the run at once, because the Job may delete itself when it ends.
-      runs.set(apply.key, apply.job.run);
-      listed = await this.#write(listed, { ...content, problems: null });
-    }
-    for (const release of releases) {
-      const awaited = await runRelease(release, {
-        client,
-        clock,
-        signal,
-        setId,
-        refused: problems,
-        apply: (apply) => this.#apply(apply, listed),
-        record: async (progress) => {
-          reached.set(release.name, progress);
-          listed = await this.#write(listed, { ...content, problems: null });
-          this.hasAdvanced = true;
-        },
-      });
-      if (signal.aborted) return false;
-      if (awaited !== null) problems.push(awaited);
-    }
-    // Until the new objects are applied, the old ones may still be needed.
-    if (problems.length === 0) problems.push(...(await this.#remove(plan)));
-    await this.#write(listed, { ...content, problems });
-    return problems.length === 0 && plan.removals.length === 0;
+  async #observe(
+    state: TrialState,
+    { release, list }: Offer,
+    assessment: Assessment,
+  ): Promise<TrialObservation> {
+    const { client, inventory, site, restarts } = this.#options;
+    const { clock } = this.#context;
+    const { trial } = state;
+    // A longer gap is time without a quorum, which says nothing about a release.
+    const elapsedSeconds = Math.min(clock.now() - (this.#lookedAt ?? Infinity), 2 * restMilliseconds) / 1000;
+    const times = {
+      elapsedSeconds: Math.max(0, elapsedSeconds),
+      calmSeconds: restarts?.calmSeconds ?? calmSeconds,
+    };
+    this.#lookedAt = clock.now();
+    this.#ledSeconds += times.elapsedSeconds;
+    const isPreparing = trial?.phase === 'prepare' && trial.release.id === release.id;
+    this.#preparation = isPreparing ? (this.#preparation ?? new Preparation(client, site, clock)) : null;
+    const isCalm = findStarting(state, release, { ...assessment, ...times }) === undefined;
+    return {
+      ...assessment,
+      ...times,
+      ...((await this.#preparation?.look(release, list, isCalm)) ?? unprepared),
+      offered: release,
+      request: this.#store.request,
+      ledSeconds: this.#ledSeconds,
+      absent: trial ? await site.absent() : [],
+      runs: [...runsIn(await client.find(inventoryRef(inventory))).values()],
+    };
   }
 
-  async #sharedKeys(): Promise<ReadonlySet<string>> {
-    const { client, inventory, inventories } = this.#options;
-    const others = (await inventories()).filter((name) => name !== inventory);
-    return new Set(
-      (await Promise.all(others.map((name) => client.find(inventoryRef(name))))).flatMap(keysIn),
-    );
+  /** A list that needs no restart takes its baseline just before each release. */
+  #track(state: TrialState, look: TrialObservation): TrialState {
+    const { restarts } = this.#options;
+    if (state.trial !== null) return state;
+    if (restarts === undefined) return { ...state, baseline: null };
+    const isDisturbed = restarts.isDisturbed() || look.offered.id !== state.good.id;
+    const { baseline, differences } = trackBaseline(state.baseline, this.#differences, look, isDisturbed);
+    this.#differences = differences;
+    return { ...state, baseline };
   }
 
-  async #apply(
-    { key, manifest, place, body, live, force, job }: Apply,
-    inventory: ApiObject | null,
-  ): Promise<readonly Problem[]> {
-    const { client } = this.#options;
-    const patch = (object: ApiObject) => client.patch(place, { kind: 'apply', body: object, force });
-    try {
-      if (job?.action === 'replace') await this.#removeJob(place, live);
-      let applied = await patch(body).catch(async (error: unknown) => {
-        // A Job from 0.2.0 has no run, so only the API can tell that its manifest has changed.
-        if (job?.action !== 'apply' || live === null || !messageOf(error).includes('field is immutable'))
-          throw error;
-        await this.#removeJob(place, live);
-        return patch(body);
-      });
-      // If somebody else has created the object since it was observed, remove the label: the object is
-      // theirs.
-      if (live === null && hasOtherManagers(applied, this.#options.inventory))
-        applied = await patch(withoutLabel(body));
-      this.#appliedVersions.set(manifest, applied.metadata.resourceVersion ?? '');
-      this.#reported.delete(key);
-      return [];
-    } catch (error) {
-      const isContested = !force && error instanceof ApiError && error.reason === 'Conflict';
-      const reason = (isContested ? contested : '') + reasonOf(error);
-      if (this.#reported.get(key) !== reason) {
-        this.#reported.set(key, reason);
-        this.#context.log.warn({ object: key }, `an object of the manifests is not applied: ${reason}`);
-        const message = `${key} is not applied: ${reason}`;
-        await this.#record(live ?? inventory ?? body, { type: 'Warning', reason: 'NotApplied', message });
-      }
-      return [{ what: key, reason }];
-    }
+  /** Adds the last lines of the failed container to a new failure. */
+  async #withLog(
+    before: TrialState,
+    next: TrialState,
+    { findings, podsOf }: Assessment,
+  ): Promise<TrialState> {
+    const failure = next.failures.at(-1);
+    const release = appliedRelease(before);
+    if (failure?.id !== release.id || before.failures.some((one) => isDeepStrictEqual(one, failure)))
+      return next;
+    const subjects = new Set(countedFindings(before, release, findings).map(({ subject }) => subject));
+    const pods = [...subjects].flatMap((subject) => podsOf.get(objectIn(subject)) ?? []);
+    const log = await this.#options.site.lastLines(pods);
+    return { ...next, failures: next.failures.with(-1, { ...failure, log }) };
   }
-
-  /**
-   * Rejects while the Job still exists. A running Job stays until its pods are gone, so runs never overlap.
-   */
-  async #removeJob(place: Apply['place'], live: ApiObject | null): Promise<void> {
-    const { client } = this.#options;
-    await client.remove(place, {
-      uid: live?.metadata.uid ?? '',
-      propagation: isFinished(live) ? 'Background' : 'Foreground',
-    });
-    if ((await client.find(place)) !== null) throw new Error('The old object is still being deleted.');
-  }
-
-  async #remove({ removals }: ManifestsPlan): Promise<readonly Problem[]> {
-    const problems: Problem[] = [];
-    if (removals.length > 0) await spareData(this.#options.client, new Set(removals.map(({ uid }) => uid)));
-    for (const removal of removals) {
-      const problem = await this.#removeOne(removal);
-      if (problem !== null) problems.push(problem);
-    }
-    return problems;
-  }
-
-  async #removeOne({ key, place, uid }: Removal): Promise<Problem | null> {
-    try {
-      await this.#options.client.remove(place, { uid, propagation: 'Background' });
-      this.#context.log.info({ object: key }, 'deleted an object that is no longer in the manifests');
-      return null;
-    } catch (error) {
-      if (error instanceof ApiError && error.reason === 'NotFound') return null;
-      return {
-        what: key,
-        reason: `It was removed from the manifests, but cannot be deleted: ${reasonOf(error)}`,
-      };
-    }
-  }
-
-  /** Writes the inventory if its content has changed. Returns the stored inventory. */
-  async #write(before: ApiObject | null, content: InventoryContent): Promise<ApiObject> {
-    const { client, inventory } = this.#options;
-    const body = makeInventory(inventory, content);
-    if (before !== null && hasSameTexts(before, body)) return before;
-    return client.patch(inventoryRef(inventory), { kind: 'apply', body, force: true });
-  }
-}
-
-function hasSameTexts(live: ApiObject, body: ApiObject): boolean {
-  const paths = [['data'], ['metadata', 'labels'], ['metadata', 'annotations']];
-  return paths.every((path) => {
-    const texts = path.reduce<unknown>((at, name) => (at as Record<string, unknown>)[name], body);
-    return Object.entries(texts as object).every(([name, text]) => stringAt(live, ...path, name) === text);
-  });
-}
-
-function hasOtherManagers({ metadata }: ApiObject, own: string): boolean {
-  return listAt(metadata, 'managedFields').some((entry) => stringAt(entry, 'manager') !== own);
-}
-
-function withoutLabel(body: ApiObject): ApiObject {
-  const { [partOfLabel]: _, ...labels } = body.metadata.labels ?? {};
-  return { ...body, metadata: { ...body.metadata, labels } };
-}
-
-function reasonOf(error: unknown): string {
-  const line = messageOf(error).replace(/\s+/g, ' ');
-  return line.length > maxReasonLength ? `${line.slice(0, maxReasonLength)}…` : line;
 }

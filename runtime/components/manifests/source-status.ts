@@ -1,11 +1,19 @@
 /**
- * Writes into a source's inventory whether the source can be fetched, and reads the warnings for
+ * Writes into a source's inventory whether the source can be fetched, and reads the problems for
  * `trivet status` from all inventories.
  */
+
+import { headed, type Problem, problemOf } from '../../base/problems/problem.ts';
 import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { imageInventory, inventoryOf, inventoryRef, namespace, problemsIn } from './inventory.ts';
+import { isAboutSecret } from './object-key.ts';
+import { aspectOf } from './trial/observation.ts';
+import { releaseProblems } from './trial/release-problems.ts';
+import { removeTrial, trialStateIn } from './trial/stored-trial.ts';
+import { trialRef } from './trial/verdicts.ts';
+import { subjectOfKey } from './trial/workloads.ts';
 
 /** An inventory has this label as long as its source is configured. The value is the source's name. */
 const sourceLabel = 'trivet/manifests-source';
@@ -27,7 +35,10 @@ export async function reportSource(client: ApiClient, name: string, problem: str
 /** Marks the inventories of sources that are not in `names`, so that their problems are no longer shown. */
 export async function retireSourcesExcept(client: ApiClient, names: readonly string[]): Promise<void> {
   for (const name of await reportedSources(client))
-    if (!names.includes(name)) await write(client, name, { label: null, text: removed });
+    if (!names.includes(name)) {
+      await removeTrial(client, inventoryOf(name));
+      await write(client, name, { label: null, text: removed });
+    }
 }
 
 async function write(
@@ -55,29 +66,55 @@ export async function reportedSources(client: ApiClient): Promise<readonly strin
   return items.flatMap(({ metadata }) => metadata.labels?.[sourceLabel] ?? []);
 }
 
-/** Returns a sentence for each source that cannot be fetched, and for each object that is not applied. */
-export async function readWarnings(client: ApiClient): Promise<readonly string[]> {
-  const ofImage = await client.find(inventoryRef(imageInventory));
-  const warnings = [...describeObjects('the manifests', problemsIn(ofImage))];
+/** Returns the problems of the image's list, and of each source. */
+export async function readProblems(client: ApiClient): Promise<readonly Problem[]> {
+  const problems = [...(await readListProblems(client, imageInventory, 'image', 'the manifests'))];
   for (const name of await reportedSources(client)) {
-    const inventory = await client.find(inventoryRef(inventoryOf(name)));
-    const state = stringAt(inventory, 'data', 'source');
-    if (state !== '' && state !== upToDate) warnings.push(describeSource(name, state));
-    warnings.push(...describeObjects(`the manifests "${name}"`, problemsIn(inventory)));
+    const state = stringAt(await client.find(inventoryRef(inventoryOf(name))), 'data', 'source');
+    if (state !== '' && state !== upToDate) problems.push(sourceProblem(name, state));
+    problems.push(
+      ...(await readListProblems(client, inventoryOf(name), listNameOf(name), `the manifests "${name}"`)),
+    );
   }
-  return warnings;
+  return problems;
 }
 
-export function describeSource(name: string, problem: string): string {
+/** Returns the name by which `trivet update rollback` knows a source. */
+export function listNameOf(source: string): string {
+  return ['image', 'fleet'].includes(source) ? `source/${source}` : source;
+}
+
+export function sourceProblem(name: string, problem: string): Problem {
   const [first, ...more] = problem.split('\n');
   const rest = more.length === 0 ? '' : ` (more in the ConfigMap ${namespace}/${inventoryOf(name)})`;
-  return `The manifests "${name}" stay as they are: ${first}${rest}`;
+  const text = headed(`The manifests "${name}" stay as they are: ${first}${rest}`);
+  return problemOf('SourceNotFetched', `Source ${name}`, { ...text, isOfUplink: true });
 }
 
-export function describeObjects(title: string, problems: readonly string[]): readonly string[] {
-  const more = problems.length - maxWarnings;
-  return [
-    ...problems.slice(0, maxWarnings).map((problem) => `Not applied from ${title}: ${problem}`),
-    ...(more > 0 ? [`${more} more objects of ${title} are not applied.`] : []),
-  ];
+/** Returns the failed releases of one list, and its objects that are not applied. */
+export async function readListProblems(
+  client: ApiClient,
+  inventory: string,
+  name: string,
+  title: string,
+): Promise<readonly Problem[]> {
+  const state = trialStateIn(await client.find(trialRef(inventory)));
+  const lines = problemsIn(await client.find(inventoryRef(inventory)));
+  const problems = lines.slice(0, maxWarnings).map((line) => {
+    const [key = ''] = line.split(': ');
+    return problemOf('ManifestNotApplied', aspectOf(subjectOfKey(key), 'manifest'), {
+      ...headed(`Not applied from ${title}: ${line}`),
+      ...(isAboutSecret(key) && { redactedTitle: `Not applied from ${title}: ${key}.` }),
+    });
+  });
+  const more = lines.length - maxWarnings;
+  if (more > 0)
+    problems.push(
+      problemOf(
+        'ManifestNotApplied',
+        `Manifests ${name}`,
+        `${more} more objects of ${title} are not applied.`,
+      ),
+    );
+  return [...(state ? releaseProblems(state, name) : []), ...problems];
 }

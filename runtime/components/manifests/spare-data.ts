@@ -11,12 +11,20 @@ import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import { refOf } from './object-key.ts';
 import { pruneAnnotation } from './plan-manifests.ts';
 
-/** @param pruned the UIDs of the objects that are about to be deleted */
-export async function spareData(client: ApiClient, pruned: ReadonlySet<string>): Promise<void> {
+/**
+ * @param pruned the UIDs of the objects that are about to be deleted
+ * @param isUndo also keep Secrets and definitions, and ignore `pruneAnnotation`
+ */
+export async function spareData(
+  client: ApiClient,
+  pruned: ReadonlySet<string>,
+  isUndo = false,
+): Promise<void> {
   const dependsOnPruned = await ownerSearch(client, pruned);
-  for (const kind of [resources.persistentVolumeClaims, resources.persistentVolumes, resources.namespaces])
-    for (const object of (await client.list<unknown>({ ...kind, namespace: '' })).items) {
-      const mayGo = stringAt(object.metadata, 'annotations', pruneAnnotation) === 'true';
+  const kinds = [resources.persistentVolumeClaims, resources.persistentVolumes, resources.namespaces];
+  for (const kind of isUndo ? [...kinds, resources.secrets, resources.customResourceDefinitions] : kinds)
+    for (const object of (await client.list<unknown>({ ...kind, namespace: '', metadataOnly: true })).items) {
+      const mayGo = !isUndo && stringAt(object.metadata, 'annotations', pruneAnnotation) === 'true';
       if (mayGo || !(await dependsOnPruned(object))) continue;
       const { name, uid } = (await client.get(refIn(resources.namespaces, { name: 'kube-system' }))).metadata;
       const body = { metadata: { ownerReferences: [{ apiVersion: 'v1', kind: 'Namespace', name, uid }] } };

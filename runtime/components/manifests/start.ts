@@ -6,10 +6,13 @@ import type { ComponentContext, RunningComponent } from '../component.ts';
 import { awaitOffers } from '../volumes/disks/await-offers.ts';
 import { fetchOnThread } from './fetch-on-thread.ts';
 import { openManifests } from './open-manifests.ts';
+import { openTrialSites } from './trial/trial-site.ts';
 
 export function start(context: ComponentContext): RunningComponent {
   const { config, server, startThread, clock, log } = context;
-  const { lead, warnings, stop } = openManifests({
+  const sites = openTrialSites(context);
+  const { lead, problems, methods, stop } = openManifests({
+    siteOf: sites.of,
     server,
     clock,
     log,
@@ -27,6 +30,8 @@ export function start(context: ComponentContext): RunningComponent {
     lead: (term, tracked) =>
       void awaitOffers(context, term, warn).then(() => term.signal.aborted || lead(term, tracked)),
     stop,
-    clusterWarnings: warnings,
+    methods,
+    problems: sites.problems,
+    clusterProblems: problems,
   };
 }

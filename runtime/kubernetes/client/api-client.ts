@@ -77,6 +77,8 @@ export interface Patch {
   readonly body: object;
   /** For an apply patch: also change fields that other managers own. */
   readonly force?: boolean;
+  /** Check the patch, but store nothing. */
+  readonly dryRun?: boolean;
 }
 
 export interface RemoveOptions {
@@ -124,9 +126,9 @@ export function apiClient(options: ApiClientOptions): ApiClient {
       const { namespace = '', name = '' } = object.metadata;
       return sendObject('PUT', pathOf(of, { namespace, name, subresource }), { body: object });
     },
-    patch: (ref, { kind, body, force = false }) => {
+    patch: (ref, { kind, body, force = false, dryRun }) => {
       const apply = { fieldManager: options.userAgent.split('/')[0] as string, force: String(force) };
-      const query = kind === 'apply' ? apply : {};
+      const query = { ...(kind === 'apply' && apply), ...(dryRun && { dryRun: 'All' }) };
       return sendObject('PATCH', pathOf(ref, ref), { query, body, contentType: patchTypes[kind] });
     },
     remove: async (ref, requested = {}) => {

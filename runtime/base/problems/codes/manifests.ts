@@ -4,6 +4,36 @@ import type { Entries } from '../entry.ts';
 export const manifestCodes = {
   ManifestNotApplied: {
     isHealth: true,
+    delaySeconds: 10,
     help: 'The API has refused an object of the manifests. Correct the field that the message names.',
+  },
+  SourceNotFetched: {
+    help: 'A source of manifests cannot be fetched, verified or parsed. Its last manifests stay in force.',
+  },
+  CheckFailed: {
+    severity: 'critical',
+    isHealth: true,
+    delaySeconds: 120,
+    help: 'A page that the release [checks](releases.md#checks-of-your-own) does not give the expected answer.',
+  },
+  ReleaseUndone: {
+    command: 'trivet update status',
+    help: 'A release has failed its [trial](releases.md), and the site runs the previous one. Publish a repaired release.',
+  },
+  ReleasePostponed: {
+    command: 'trivet update status',
+    help: 'A release has failed while a machine or the uplink was missing. The site [tries it again](releases.md#when-the-release-may-be-innocent).',
+  },
+  ReleaseStopped: {
+    severity: 'critical',
+    command: 'trivet update status',
+    help: 'A release has failed, and [must not be undone](releases.md#jobs-hooks-and-data) without consent. Publish a repaired release, or roll back with `--force`.',
+  },
+  ReleaseWaiting: {
+    command: 'trivet update status',
+    help: 'A release waits for a backup, an image or a Job. The message names it.',
+  },
+  SettingNotApplied: {
+    help: 'The cluster has refused a setting of the fleet. Correct it, and run `trivet fleet apply`.',
   },
 } as const satisfies Entries;

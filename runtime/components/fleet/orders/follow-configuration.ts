@@ -2,25 +2,31 @@
  * Polls the site's configuration, and keeps the last accepted one applied. It is stored in the cluster first,
  * so that the next leader can go on without the bucket, and can refuse an older one.
  */
+
 import { gzipSync } from 'node:zlib';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { FleetError } from '../../../machine/updates/source/fleet-error.ts';
+import { oneAtATime } from '../../backup/site.ts';
 import { fleetInventory, imageInventory, inventoryOf } from '../../manifests/inventory.ts';
 import { runManifests } from '../../manifests/run-manifests.ts';
 import { reportedSources } from '../../manifests/source-status.ts';
 import { startTask, type Task } from '../../manifests/start-task.ts';
 import type { Stored, StoredList } from '../../manifests/stored-list.ts';
+import type { TrialSite } from '../../manifests/trial/trial-site.ts';
 import { Pace } from '../bucket/pace.ts';
 import { configurationSchema } from '../format/orders.ts';
+import type { SiteKey } from '../format/site-key.ts';
 import { type Accepted, openAccepted, readAccepted } from '../own-objects.ts';
 import type { Site } from '../site-identity.ts';
 import { applySettings } from './apply-settings.ts';
 import { fetchOrder } from './fetch-order.ts';
+import { settingsInForce, triedSettings } from './tried-settings.ts';
 
 interface FollowOptions {
   readonly client: ApiClient;
   readonly socket: string;
+  readonly site: TrialSite;
   /** The manifests wait for this. */
   readonly ready?: Promise<void>;
   readonly intervalSeconds: () => number;
@@ -36,6 +42,7 @@ export class ConfigurationFollower {
   readonly #store: StoredList<Accepted>;
   readonly #polls: Pace;
   readonly #writes: Pace;
+  readonly #inTurn = oneAtATime();
   /** The ETag of the accepted file. */
   #tag = '';
   #kept: {
@@ -58,16 +65,27 @@ export class ConfigurationFollower {
 
   /** Rejects with `ApiError`. */
   async step(site: Site): Promise<void> {
-    const { client, socket } = this.#options;
     await this.#polls.run(site, () => this.#poll(site));
     const found = await this.#store.read();
     if (this.#context.signal.aborted) return;
     const stored = found?.about.signingKey === site.key.signingKey ? found : null;
     if (stored !== this.#kept?.stored || site !== this.#kept.site) {
       await this.#kept?.task?.stop();
-      this.#kept = { site, stored, task: stored && this.#keepApplied(stored) };
+      this.#kept = { site, stored, task: stored && this.#keepApplied(site.key, stored) };
     }
-    await this.#writes.run(this.#kept, () => applySettings(client, socket, site.key, stored?.about ?? null));
+    await this.#writes.run(this.#kept, () => this.#writeSettings(site.key, stored?.about ?? null));
+  }
+
+  #writeSettings(key: SiteKey, accepted: Accepted | null): Promise<void> {
+    const { client, socket } = this.#options;
+    return this.#inTurn(async () =>
+      applySettings(
+        client,
+        socket,
+        key,
+        accepted && { ...accepted, settings: await settingsInForce(client, accepted.settings) },
+      ),
+    );
   }
 
   async #poll(site: Site): Promise<void> {
@@ -91,12 +109,19 @@ export class ConfigurationFollower {
     this.#tag = fetched.tag;
   }
 
-  #keepApplied({ about, objects }: Stored<Accepted>): Task {
-    const { client } = this.#options;
-    const list = { origin: originOf(about.revision), objects, mayBeEmpty: true };
+  #keepApplied(key: SiteKey, { about, objects }: Stored<Accepted>): Task {
+    const { client, site } = this.#options;
+    const list = {
+      origin: originOf(about.revision),
+      objects,
+      mayBeEmpty: true,
+      settings: triedSettings(about.settings),
+    };
     const inventories = async () => [imageInventory, ...(await reportedSources(client)).map(inventoryOf)];
     const whenReady = () => Promise.resolve(this.#options.ready).then(() => list);
-    const options = { client, inventories, inventory: fleetInventory, list: whenReady };
+    // `step` repeats a write that fails, and reports it.
+    const onApplied = () => this.#writeSettings(key, about).catch(() => {});
+    const options = { client, site, onApplied, inventories, inventory: fleetInventory, list: whenReady };
     return startTask(this.#context, (context) => runManifests(context, options));
   }
 }

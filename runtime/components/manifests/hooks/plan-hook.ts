@@ -50,7 +50,7 @@ export function planHook({ kind, event, hook: { manifest } }: HookStep, facts: H
     : { kind: 'remove', propagation: 'Foreground' };
 }
 
-function isTask(object: ApiObject): boolean {
+export function isTask(object: ApiObject): boolean {
   return isJob(object) || (object.apiVersion === 'v1' && object.kind === 'Pod');
 }
 
@@ -75,7 +75,7 @@ function awaitEnd(task: ApiObject, nowMilliseconds: number): HookAction {
 }
 
 /** Null while the Job or Pod runs. */
-function endOf(task: ApiObject): { readonly hasFailed: boolean; readonly time: string } | null {
+export function endOf(task: ApiObject): { readonly hasFailed: boolean; readonly time: string } | null {
   const condition = listAt(task, 'status', 'conditions').find((one) =>
     isJob(task)
       ? ['Complete', 'Failed'].includes(stringAt(one, 'type')) && stringAt(one, 'status') === 'True'

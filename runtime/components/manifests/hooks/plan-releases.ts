@@ -76,8 +76,10 @@ function chooseAction(
   objects: readonly WantedObject[],
 ): ReleaseProgress['action'] {
   if (last !== undefined) return last.done < last.total ? last.action : 'upgrade';
-  // An earlier version without hooks has left no record, but its objects exist.
-  return objects.some(({ live }) => live !== null && !holdsData(live) && !isKept(live))
+  // An earlier version without hooks has left no record, but its objects exist. Secrets outlast an undo.
+  return objects.some(
+    ({ live }) => live !== null && live.kind !== 'Secret' && !holdsData(live) && !isKept(live),
+  )
     ? 'upgrade'
     : 'install';
 }
@@ -106,4 +108,9 @@ function compareHooks({ manifest: a }: WantedObject, { manifest: b }: WantedObje
 function isTemporary({ manifest }: WantedObject): boolean {
   const expires = isJob(manifest) && isSet(manifest, 'spec', 'ttlSecondsAfterFinished');
   return !holdsData(manifest) && (expires || deletePoliciesOf(manifest).includes('hook-succeeded'));
+}
+
+/** Whether the ordinary objects of a release still wait for its hooks. */
+export function holdsObjects({ steps, held }: Release): boolean {
+  return steps.some((step) => step.kind === 'objects' && step.keys.some((key) => held.includes(key)));
 }

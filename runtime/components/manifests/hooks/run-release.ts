@@ -1,7 +1,7 @@
-/** Carries out the steps of a release until one must wait. `../run-manifests.ts` calls it in each round. */
+/** Carries out the steps of a release until one must wait. `../manifests-keeper.ts` calls it in each round. */
 import type { Clock } from '../../../base/clock.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
-import type { Problem, ReleaseProgress } from '../inventory.ts';
+import type { Refusal, ReleaseProgress } from '../inventory.ts';
 import type { Apply } from '../plan-manifests.ts';
 import { planHook } from './plan-hook.ts';
 import type { HookStep, Release } from './plan-releases.ts';
@@ -12,8 +12,8 @@ export interface ReleaseContext {
   readonly signal: AbortSignal;
   readonly setId: string;
   /** The ordinary objects that this round could not apply. */
-  readonly refused: readonly Problem[];
-  readonly apply: (apply: Apply) => Promise<readonly Problem[]>;
+  readonly refused: readonly Refusal[];
+  readonly apply: (apply: Apply) => Promise<readonly Refusal[]>;
   /** Writes the progress into the inventory. */
   readonly record: (progress: ReleaseProgress) => Promise<void>;
 }
@@ -25,7 +25,7 @@ export interface ReleaseContext {
 const maxLooks = 3;
 
 /** Returns what the release waits for; null if it is complete. */
-export async function runRelease(release: Release, context: ReleaseContext): Promise<Problem | null> {
+export async function runRelease(release: Release, context: ReleaseContext): Promise<Refusal | null> {
   const { name, steps, progress, held } = release;
   const isApplied = (key: string): boolean =>
     !held.includes(key) && !context.refused.some(({ what }) => what === key);
@@ -34,11 +34,12 @@ export async function runRelease(release: Release, context: ReleaseContext): Pro
       if (!step.keys.every(isApplied))
         return { what: `Chart ${name}`, reason: 'Not all of its objects are applied yet.' };
     } else {
-      const reason = await runHook(step, progress.run, context);
-      if (reason !== null)
+      const obstacle = await runHook(step, progress.run, context);
+      if (obstacle !== null)
         return {
+          ...obstacle,
           what: step.hook.key,
-          reason: `The chart ${name} waits for this ${step.event} hook. ${reason}`,
+          reason: `The chart ${name} waits for this ${step.event} hook. ${obstacle.reason}`,
         };
     }
     await context.record({ ...progress, done: index + 1 });
@@ -47,10 +48,15 @@ export async function runRelease(release: Release, context: ReleaseContext): Pro
 }
 
 /** Returns why the step is not done; null if it is. */
-async function runHook(step: HookStep, run: string, context: ReleaseContext): Promise<string | null> {
+async function runHook(
+  step: HookStep,
+  run: string,
+  context: ReleaseContext,
+): Promise<Omit<Refusal, 'what'> | null> {
   const { client, clock, signal, setId } = context;
   const { key, manifest, place } = step.hook;
-  if (place === null) return `The API has no kind ${manifest.kind} in ${manifest.apiVersion} yet.`;
+  if (place === null)
+    return { reason: `The API has no kind ${manifest.kind} in ${manifest.apiVersion} yet.` };
   for (let look = 0; look < maxLooks; look += 1) {
     const live = await client.find(place);
     if (signal.aborted) break;
@@ -59,15 +65,15 @@ async function runHook(step: HookStep, run: string, context: ReleaseContext): Pr
       case 'done':
         return null;
       case 'wait':
-        return action.reason;
+        return { reason: action.reason, isWait: true };
       case 'remove':
         await client.remove(place, { uid: live?.metadata.uid ?? '', propagation: action.propagation });
         break;
       case 'apply': {
         const [refusal] = await context.apply({ key, manifest, place, live, body: action.body, force: true });
-        if (refusal !== undefined) return refusal.reason;
+        if (refusal !== undefined) return refusal;
       }
     }
   }
-  return 'Somebody else changes or deletes it.';
+  return { reason: 'Somebody else changes or deletes it.' };
 }

@@ -51,6 +51,7 @@ export async function openSite(t: Test, directory: string) {
       clock,
       log,
       file,
+ siteOf: (term) => testSite(term),
       isImage: image !== null,
       sources: sourcesSchema.parse(image?.sources ?? []),
       clusterSources: () => state.sources,
@@ -76,10 +77,10 @@ export async function openSite(t: Test, directory: string) {
     };
     const warns = (pattern: RegExp) =>
       until(`status shows ${pattern}`, async () =>
-        (await manifests.warnings()).some((one) => pattern.test(one)),
+        (await manifests.problems()).map(sentencesOf).some((one) => pattern.test(one)),
       );
     const isQuiet = () =>
-      until('status has no warnings', async () => (await manifests.warnings()).length === 0);
+      until('status has no warnings', async () => (await manifests.problems()).length === 0);
     return { hash: manifests.hash, lead, publish, warns, isQuiet };
   };
   /** Returns `NAME=VALUE` for the ConfigMaps in the default namespace, or only `NAME`. */

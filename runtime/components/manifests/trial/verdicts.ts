@@ -28,8 +28,8 @@ export type Verdict = z.infer<typeof verdictSchema>;
 const requestSchema = z.object({
   /** Each id is carried out once. */
   id: z.string(),
-  /** `retry` forgets the failures of this origin, or of all if it is ''. */
-  action: z.enum(['undo', 'retry']),
+  /** `retry` forgets the failures of this origin, or of all if it is ''. `accept` lets it pass. */
+  action: z.enum(['undo', 'retry', 'accept']),
   origin: z.string(),
   reason: z.string(),
   /** An operator's consent to undo a release that forbids it, or whose Jobs have run. */

@@ -34,18 +34,20 @@ async function openSite(t: Test) {
     const term = new AbortController();
     const dependencies = { clock: fastClock(200), random: Math.random, log, signal: term.signal };
     const informers = openInformers({ client, ...dependencies });
-    void runManifests(
+    const keeper = new ManifestsKeeper(
       { ...openContext({ server, ...dependencies }), informers },
       {
         inventory: imageInventory,
         inventories: async () => [imageInventory],
-        list: async () => {
-          checks += 1;
-          return objects === null ? null : { origin, objects };
-        },
         client: clientAs({ server, userAgent: `${imageInventory}/1` }, masterUser),
       },
     );
+    void (async () => {
+      for (; !term.signal.aborted; await pause(dependencies.clock, 20_000, term.signal)) {
+        checks += 1;
+        if (objects !== null) await keeper.keep({ origin, objects }, 'proven').catch(() => {});
+      }
+    })();
     t.teardown(() => term.abort());
     return term;
   };

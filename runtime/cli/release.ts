@@ -1,0 +1,60 @@
+/** `trivet update rollback`, `accept` and `retry`: an operator's word on the trial of a release. */
+
+import { setTimeout as pause } from 'node:timers/promises';
+import { type AgentAddress, askAgent } from '../admin/client.ts';
+import type { ListReleases } from '../components/manifests/trial/requests.ts';
+import { CommandError } from './words/command-error.ts';
+
+const operations = ['rollback', 'accept', 'retry'] as const;
+type ReleaseOperation = (typeof operations)[number];
+
+interface ReleaseOptions {
+  readonly agent: AgentAddress;
+  readonly json: boolean;
+  readonly force: boolean;
+}
+
+const limitSeconds = 240;
+
+export function isReleaseOperation(operation: string): operation is ReleaseOperation {
+  return (operations as readonly string[]).includes(operation);
+}
+
+/** Returns when the cluster has carried out the request. */
+export async function releaseCommand(
+  action: ReleaseOperation,
+  list: string | undefined,
+  { agent, json, force }: ReleaseOptions,
+): Promise<void> {
+  const { lists, origin } = await askAgent(agent, 'update.release', { action, list, force });
+  if (!json) process.stderr.write(`The request for ${origin} is stored. Waiting for the cluster.\n`);
+  const done = await awaitRequest(agent, lists[0]?.list);
+  const verdict = done.verdicts.find((one) => one.origin === origin);
+  if (action === 'rollback' && verdict?.outcome !== 'undone')
+    throw new CommandError(
+      verdict?.text ?? `Another release has replaced ${origin}: see trivet update status.`,
+    );
+  if (action === 'accept' && verdict?.outcome !== 'passed')
+    throw new CommandError(`The site is no longer offered ${origin}: publish or install it again.`);
+  const retried = `The site tries ${origin} again. If machines have left that version, also run: trivet update now --retry`;
+  const text = action === 'retry' ? retried : `The site runs the application of ${done.applied}.`;
+  process.stdout.write(`${json ? JSON.stringify(done, null, 2) : text}\n`);
+}
+
+async function awaitRequest(agent: AgentAddress, name: string | undefined): Promise<ListReleases> {
+  for (const end = performance.now() + limitSeconds * 1_000; performance.now() < end; await pause(1_000)) {
+    const found = (await readReleases(agent)).find(({ list }) => list === name);
+    if (found && !found.isPending) return found;
+  }
+  throw new CommandError(
+    'The cluster has not finished yet, and goes on by itself: see trivet update status.',
+  );
+}
+
+/** Returns none if the agent does not answer, or is older than 0.4.0. */
+export function readReleases(agent: AgentAddress): Promise<readonly ListReleases[]> {
+  return askAgent(agent, 'update.release', { action: 'status' }).then(
+    ({ lists }) => lists,
+    () => [],
+  );
+}

@@ -1,0 +1,296 @@
+/**
+ * Applies the objects of one list of manifests, and reverts changes that others make to them.
+ * `plan-round.ts` decides what to apply and delete. An object is applied only if it has changed since the
+ * last apply, so nothing is written to an idle cluster.
+ */
+
+import { messageOf } from '../../base/message-of.ts';
+import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import { listAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import { ApiError } from '../../kubernetes/api/status.ts';
+import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
+import { eventRecorder, type RecordEvent } from '../../kubernetes/client/machinery/record-events.ts';
+import { holdsObjects } from './hooks/plan-releases.ts';
+import { runRelease } from './hooks/run-release.ts';
+import {
+  type InventoryContent,
+  inventoryRef,
+  keysIn,
+  makeInventory,
+  partOfLabel,
+  type Refusal,
+  releasesIn,
+  runsIn,
+  setIdOf,
+} from './inventory.ts';
+import { isFinished } from './job-runs.ts';
+import type { ManifestList } from './manifest-list.ts';
+import { observe } from './observe.ts';
+import type { Apply, Removal } from './plan-manifests.ts';
+import { type KeepMode, planRound } from './plan-round.ts';
+import { spareData } from './spare-data.ts';
+import { type ListedTask, listTasks } from './trial/tasks.ts';
+
+export interface KeeperOptions {
+  /** The name of the inventory. Each source of manifests needs its own. */
+  readonly inventory: string;
+  /** Returns the names of the inventories of the image and of all current sources. */
+  readonly inventories: () => Promise<readonly string[]>;
+  /**
+   * A client with all permissions, because manifests can contain objects of any kind. The first part of its
+   * user agent must be the name of the inventory, so that this name becomes the manager of the applied
+   * fields.
+   */
+  readonly client: ApiClient;
+}
+
+/** The result of one pass over a list. */
+export interface Round {
+  /** Whether nothing is left to do. */
+  readonly isDone: boolean;
+  /** Whether a chart has come further. Its next hook then needs no long pause. */
+  readonly hasAdvanced: boolean;
+  readonly refusals: readonly Refusal[];
+  /** The charts whose objects still wait for their hooks. */
+  readonly heldCharts: readonly string[];
+  /** Null if the round has failed, so that nobody knows what has run. */
+  readonly tasks: readonly ListedTask[] | null;
+  /** The keys of the objects that the list no longer has. */
+  readonly left: readonly string[];
+}
+
+const idle: Round = { isDone: true, hasAdvanced: false, refusals: [], heldCharts: [], tasks: [], left: [] };
+const interrupted: Round = { ...idle, isDone: false, tasks: null };
+/** A reason longer than this is truncated, because an API error can quote the whole object. */
+const maxReasonLength = 300;
+/**
+ * The inventory shows an error of the API only after this many attempts, because most errors are temporary.
+ */
+const maxSilentFaults = 3;
+const contested = 'Another source has this object with other values: keep it in only one source. ';
+
+export class ManifestsKeeper {
+  readonly #context: ControllerContext;
+  readonly #options: KeeperOptions;
+  readonly #record: RecordEvent;
+  /**
+   * For each manifest, the resource version after its last apply. The map's keys are compared by object
+   * identity, so all manifests of a new list are applied again.
+   */
+  readonly #appliedVersions = new WeakMap<ApiObject, string>();
+  /** The last reason why an object was refused, by key, so that each event is written only once. */
+  readonly #reported = new Map<string, string>();
+  /** The number of steps in a row that have ended with an error. */
+  #faults = 0;
+
+  constructor(context: ControllerContext, options: KeeperOptions) {
+    this.#context = context;
+    this.#options = options;
+    const { clock, log } = context;
+    this.#record = eventRecorder({ client: options.client, component: options.inventory, clock, log });
+  }
+
+  async keep(list: ManifestList, mode: KeepMode): Promise<Round> {
+    if (list.objects.length === 0 && !list.mayBeEmpty) return idle;
+    try {
+      const round = await this.#keep(list, mode);
+      this.#faults = 0;
+      return round;
+    } catch (error) {
+      this.#faults += 1;
+      if (this.#faults < maxSilentFaults) throw error;
+      const refusals = [
+        { what: 'The manifests cannot be compared with the cluster', reason: reasonOf(error) },
+      ];
+      await this.#reportFault(list, refusals);
+      return { ...interrupted, refusals };
+    }
+  }
+
+  async #reportFault({ origin, objects }: ManifestList, problems: readonly Refusal[]): Promise<void> {
+    const before = await this.#options.client.find(inventoryRef(this.#options.inventory));
+    await this.#write(before, {
+      origin,
+      keys: keysIn(before),
+      runs: runsIn(before),
+      releases: releasesIn(before),
+      count: objects.length,
+      problems,
+    });
+  }
+
+  async #keep(list: ManifestList, mode: KeepMode): Promise<Round> {
+    const { origin, objects } = list;
+    const { client, inventory } = this.#options;
+    const { clock, signal } = this.#context;
+    const setId = setIdOf(inventory);
+    const before = await client.find(inventoryRef(inventory));
+    const knownKeys = keysIn(before);
+    const observed = await observe(client, objects, knownKeys, this.#appliedVersions);
+    const plan = planRound(list, mode, {
+      ...observed,
+      setId,
+      inventory: before,
+      shared: await this.#sharedKeys(),
+    });
+    const { releases } = plan;
+    const runs = new Map(plan.runs);
+    const reached = new Map(releases.map(({ name, progress }) => [name, progress]));
+    const content = { origin, keys: plan.keys, runs, releases: reached, count: objects.length };
+    // Record new objects in the inventory before creating them. Otherwise, a node that fails between the two
+    // steps would leave objects that nobody deletes later.
+    const isListed = plan.keys.every((key) => knownKeys.includes(key));
+    const problems = [...plan.problems, ...(await this.#remove(plan.urgentRemovals, mode))];
+    let hasAdvanced = false;
+    let listed = isListed ? before : await this.#write(before, { ...content, problems: null });
+    for (const apply of plan.applies) {
+      // Stop early, because newer manifests may be waiting for this loop to end.
+      if (signal.aborted) return interrupted;
+      const refusals = await this.#apply(apply, listed);
+      problems.push(...refusals);
+      if (apply.job === undefined || refusals.length > 0) continue;
+      // Record the run at once, because the Job may delete itself when it ends.
+      runs.set(apply.key, apply.job.run);
+      listed = await this.#write(listed, { ...content, problems: null });
+    }
+    for (const release of releases) {
+      const awaited = await runRelease(release, {
+        client,
+        clock,
+        signal,
+        setId,
+        refused: problems,
+        apply: (apply) => this.#apply(apply, listed),
+        record: async (progress) => {
+          reached.set(release.name, progress);
+          listed = await this.#write(listed, { ...content, problems: null });
+          hasAdvanced = true;
+        },
+      });
+      if (signal.aborted) return interrupted;
+      if (awaited !== null) problems.push(awaited);
+    }
+    // Until the new objects are applied, the old ones may still be needed.
+    if (problems.length === 0) problems.push(...(await this.#remove(plan.removals, mode)));
+    await this.#write(listed, { ...content, problems });
+    return {
+      isDone: problems.length === 0 && plan.removals.length === 0,
+      hasAdvanced,
+      refusals: problems,
+      heldCharts: releases.filter(holdsObjects).map(({ name }) => name),
+      tasks: mode === 'restored' ? [] : listTasks(observed.wanted, releases, setId, content),
+      left: observed.left.map(({ key }) => key),
+    };
+  }
+
+  async #sharedKeys(): Promise<ReadonlySet<string>> {
+    const { client, inventory, inventories } = this.#options;
+    const others = (await inventories()).filter((name) => name !== inventory);
+    return new Set(
+      (await Promise.all(others.map((name) => client.find(inventoryRef(name))))).flatMap(keysIn),
+    );
+  }
+
+  async #apply(
+    { key, manifest, place, body, live, force, job }: Apply,
+    inventory: ApiObject | null,
+  ): Promise<readonly Refusal[]> {
+    const { client } = this.#options;
+    const patch = (object: ApiObject) => client.patch(place, { kind: 'apply', body: object, force });
+    try {
+      if (job?.action === 'replace') await this.#removeJob(place, live);
+      let applied = await patch(body).catch(async (error: unknown) => {
+        // A Job from 0.2.0 has no run, so only the API can tell that its manifest has changed.
+        if (job?.action !== 'apply' || live === null || !messageOf(error).includes('field is immutable'))
+          throw error;
+        await this.#removeJob(place, live);
+        return patch(body);
+      });
+      // If somebody else has created the object since it was observed, remove the label: the object is
+      // theirs.
+      if (live === null && hasOtherManagers(applied, this.#options.inventory))
+        applied = await patch(withoutLabel(body));
+      this.#appliedVersions.set(manifest, applied.metadata.resourceVersion ?? '');
+      this.#reported.delete(key);
+      return [];
+    } catch (error) {
+      const isContested = !force && error instanceof ApiError && error.reason === 'Conflict';
+      const reason = (isContested ? contested : '') + reasonOf(error);
+      if (this.#reported.get(key) !== reason) {
+        this.#reported.set(key, reason);
+        this.#context.log.warn({ object: key }, `an object of the manifests is not applied: ${reason}`);
+        const message = `${key} is not applied: ${reason}`;
+        await this.#record(live ?? inventory ?? body, { type: 'Warning', reason: 'NotApplied', message });
+      }
+      return [{ what: key, reason }];
+    }
+  }
+
+  /**
+   * Rejects while the Job still exists. A running Job stays until its pods are gone, so runs never overlap.
+   */
+  async #removeJob(place: Apply['place'], live: ApiObject | null): Promise<void> {
+    const { client } = this.#options;
+    await client.remove(place, {
+      uid: live?.metadata.uid ?? '',
+      propagation: isFinished(live) ? 'Background' : 'Foreground',
+    });
+    if ((await client.find(place)) !== null) throw new Error('The old object is still being deleted.');
+  }
+
+  async #remove(removals: readonly Removal[], mode: KeepMode): Promise<readonly Refusal[]> {
+    const problems: Refusal[] = [];
+    if (removals.length > 0)
+      await spareData(this.#options.client, new Set(removals.map(({ uid }) => uid)), mode === 'restored');
+    for (const removal of removals) {
+      const problem = await this.#removeOne(removal);
+      if (problem !== null) problems.push(problem);
+    }
+    return problems;
+  }
+
+  async #removeOne({ key, place, uid }: Removal): Promise<Refusal | null> {
+    try {
+      await this.#options.client.remove(place, { uid, propagation: 'Background' });
+      this.#context.log.info({ object: key }, 'deleted an object that is no longer in the manifests');
+      return null;
+    } catch (error) {
+      if (error instanceof ApiError && error.reason === 'NotFound') return null;
+      return {
+        what: key,
+        reason: `It was removed from the manifests, but cannot be deleted: ${reasonOf(error)}`,
+      };
+    }
+  }
+
+  /** Writes the inventory if its content has changed. Returns the stored inventory. */
+  async #write(before: ApiObject | null, content: InventoryContent): Promise<ApiObject> {
+    const { client, inventory } = this.#options;
+    const body = makeInventory(inventory, content);
+    if (before !== null && hasSameTexts(before, body)) return before;
+    return client.patch(inventoryRef(inventory), { kind: 'apply', body, force: true });
+  }
+}
+
+function hasSameTexts(live: ApiObject, body: ApiObject): boolean {
+  const paths = [['data'], ['metadata', 'labels'], ['metadata', 'annotations']];
+  return paths.every((path) => {
+    const texts = path.reduce<unknown>((at, name) => (at as Record<string, unknown>)[name], body);
+    return Object.entries(texts as object).every(([name, text]) => stringAt(live, ...path, name) === text);
+  });
+}
+
+function hasOtherManagers({ metadata }: ApiObject, own: string): boolean {
+  return listAt(metadata, 'managedFields').some((entry) => stringAt(entry, 'manager') !== own);
+}
+
+function withoutLabel(body: ApiObject): ApiObject {
+  const { [partOfLabel]: _, ...labels } = body.metadata.labels ?? {};
+  return { ...body, metadata: { ...body.metadata, labels } };
+}
+
+export function reasonOf(error: unknown): string {
+  const line = messageOf(error).replace(/\s+/g, ' ');
+  return line.length > maxReasonLength ? `${line.slice(0, maxReasonLength)}…` : line;
+}

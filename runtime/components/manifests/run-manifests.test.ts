@@ -1,0 +1,155 @@
+import t from 'tap';
+import { inChart, jobOf, objectOf, workloadOf } from './testing/releases.ts';
+
+t.setTimeout(300_000);
+
+const web = (image: string, more = {}) => workloadOf('Deployment', 'web', image, more);
+const db = (image: string, more = {}) => workloadOf('StatefulSet', 'db', image, more);
+const claimSpec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } };
+
+t.test('a crashing release is undone without pruning, and the undo keeps claims and Secrets', async (t) => {
+  const site = await simulateSite(t, [web('web:1'), db('db:1'), objectOf('ConfigMap', 'old'), jobOf('seed', 'seed:1')]);
+  const old = { ...resources.configMaps, namespace: 'default', name: 'old' };
+  const { uid } = (await site.client.get(old)).metadata;
+  const metadata = { name: 'new', annotations: { 'trivet/prune': 'true' } };
+  const claim = objectOf('PersistentVolumeClaim', 'new', { metadata, spec: claimSpec });
+  site.offer(2, [web('crash:2'), db('crash:2'), objectOf('ConfigMap', 'new'), objectOf('Secret', 'new'), claim]);
+  await site.reaches(2, 'undone');
+  t.equal(site.serving(), 'db:1 web:1', 'the stuck pod of the StatefulSet is replaced');
+  t.equal((await site.client.get(old)).metadata.uid, uid);
+  t.notOk(await site.has(resources.configMaps, 'new'));
+  t.match(await site.problems(), [
+    { code: 'ReleaseUndone', advice: /StatefulSet default\/db is down.*exit code 3.*runs shop 1/, log: /crash:2/ },
+  ]);
+  const writes = site.writes;
+  await site.wait(130);
+  const repaired = site.writes;
+  await site.wait(130);
+  t.ok(repaired - writes < 4 && site.writes === repaired, 'the site comes to rest');
+  site.offer(3, [web('web:3'), db('db:3')]);
+  await site.reaches(3, 'passed');
+  t.notOk(await site.has(resources.configMaps, 'old'));
+  t.ok(await site.has(resources.secrets, 'new'));
+  t.ok(await site.has(resources.persistentVolumeClaims, 'new'));
+  t.strictSame(await site.problems(), []);
+  await site.ask('rollback');
+  await site.reaches(3, 'undone');
+  t.equal(site.serving(), 'db:1 web:1');
+  t.ok(await site.has(resources.configMaps, 'old'));
+  t.strictSame(site.pods.runs, ['seed:1'], 'no Job runs again');
+  await t.rejects(site.ask('rollback'), /no earlier release/);
+});
+
+t.test('a failed hook is undone, and one that has succeeded needs consent', async (t) => {
+  const chart = (image: string, hook: string) => [inChart(db(image)), inChart(jobOf('migrate', hook), 'pre-install,pre-upgrade')];
+  const site = await simulateSite(t, chart('db:1', 'migrate:1'));
+  site.offer(2, chart('db:2', 'crash:2'));
+  await site.reaches(2, 'undone');
+  t.match(await site.problems(), [{ advice: /^Job default\/migrate has failed/, log: /crash:2/ }]);
+  t.notOk(await site.has(resources.jobs, 'migrate'));
+  site.offer(3, chart('crash:3', 'migrate:3'), { undo: 'always' });
+  await site.reaches(3, 'undone');
+  site.offer(4, chart('crash:4', 'migrate:4'));
+  await site.reaches(4, 'stopped');
+  t.match(await site.problems(), [{ code: 'ReleaseStopped', advice: /because Job default\/migrate has run/ }]);
+  await t.rejects(site.ask('rollback'), /add --force/);
+  site.offer(5, [inChart(db('db:5')), web('crash:5')], { undo: 'always' });
+  await site.reaches(5, 'stopped');
+  t.equal(site.serving(), 'db:5', 'a later release cannot consent for an earlier migration');
+  await site.ask('rollback', true);
+  await site.reaches(5, 'undone');
+  t.equal(site.serving(), 'db:1');
+  t.strictSame(site.pods.runs, ['migrate:1', 'crash:2', 'migrate:3', 'migrate:4']);
+});
+
+t.test('an older image does not bring its manifests back behind a Job that has deleted itself', async (t) => {
+  const site = await simulateSite(t, [web('web:1')]);
+  const first = site.offered;
+  site.offer(2, [web('web:2'), jobOf('migrate', 'migrate:2', { ttlSecondsAfterFinished: 0 })]);
+  await site.reaches(2, 'passed');
+  site.offered = first;
+  await site.wait(60);
+  t.equal(site.serving(), 'web:2');
+  t.match(await site.problems(), [{ code: 'ReleaseWaiting', title: /stays at shop 2/ }]);
+});
+
+t.test('a slow release stays, and a running Job is not interrupted', async (t) => {
+  const site = await simulateSite(t, [db('db:1', { replicas: 3 })]);
+  site.offer(2, [db('slow:30', { replicas: 3 })], { trialSeconds: 10 });
+  await site.reaches(2, 'passed');
+  t.equal(site.serving(), 'slow:30 slow:30 slow:30');
+  site.offer(3, [jobOf('import', 'slow:100')], { trialSeconds: 10 });
+  await site.reaches(3, 'stopped');
+  await site.reaches(3, 'passed');
+  t.strictSame(await site.problems(), []);
+});
+
+t.test('what was broken before, is ignored, or belongs to others does not fail a release', async (t) => {
+  const site = await simulateSite(t, [web('web:1'), db('crash:1')]);
+  site.offer(2, [web('slow:30'), db('crash:1'), workloadOf('Deployment', 'scanner', 'crash:2')], { ignore: ['Deployment default/scanner'] });
+  await site.reaches(2, 'trial');
+  await site.client.create(resources.deployments as ResourceName, { ...workloadOf('Deployment', 'mine', 'crash:9'), metadata: { name: 'mine', namespace: 'default' } });
+  await site.reaches(2, 'passed');
+  t.equal(site.serving(), 'slow:30');
+});
+
+t.test('a lost uplink condemns no release', async (t) => {
+  const site = await simulateSite(t, [web('web:1'), db('db:1')]);
+  site.pods.hasUplink = false;
+  site.offer(2, [web('far:2'), db('db:1')]);
+  await site.wait(150);
+  t.equal(site.outcome(2), 'trial', 'the release waits while the old pods serve');
+  t.match(await site.problems(), [{ code: 'ReleaseWaiting', advice: /network is unreachable/ }]);
+  site.offer(3, [web('far:3'), db('far:3')]);
+  await site.reaches(3, 'postponed');
+  t.equal(site.serving(), 'db:1 web:1');
+  site.pods.hasUplink = true;
+  await site.reaches(3, 'passed', 800);
+});
+
+t.test('a release changes nothing before its dry run, its images and its backup', async (t) => {
+  const awaited = ['n2 is copying web:4.'];
+  const backup = Promise.withResolvers<void>();
+  const site = await simulateSite(t, [web('web:1'), db('db:1')], { awaitedImages: async () => awaited, backUp: () => backup.promise });
+  site.offer(2, [web('web:2'), db('db:2', { serviceName: 'other' })]);
+  await site.reaches(2, 'undone');
+  t.match(await site.problems(), [{ advice: /None of its objects.*StatefulSet default\/db.*Forbidden/ }]);
+  site.offer(3, [web('web:3')], { undo: 'yes' });
+  await site.reaches(3, 'undone');
+  t.match(await site.problems(), [{ advice: /rules\.undo: .*always/ }]);
+  site.offer(4, [web('crash:4')], { backupFirst: true, undo: 'never' });
+  await site.wait(100);
+  t.match((await site.problems())[1], { advice: awaited.pop() });
+  await site.wait(20);
+  t.match((await site.problems())[1], { advice: /backup/ });
+  t.strictSame(site.applied, ['shop 1']);
+  backup.resolve();
+  await site.reaches(4, 'stopped');
+  await site.ask('accept');
+  await site.reaches(4, 'passed');
+  t.notOk(await site.has(resources.statefulSets, 'db'));
+});
+
+t.test('an undo that lowers the replicas keeps their claims', async (t) => {
+  const storage = { volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claimSpec }], persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete', whenDeleted: 'Delete' } };
+  const site = await simulateSite(t, [db('db:1', { ...storage, replicas: 1 })]);
+  site.offer(2, [db('db:1', { ...storage, replicas: 2 }), workloadOf('StatefulSet', 'new', 'crash:2', storage)]);
+  await site.reaches(2, 'undone');
+  await site.wait(30);
+  t.equal(site.serving(), 'db:1');
+  t.notOk(await site.has(resources.statefulSets, 'new'));
+  for (const name of ['data-db-1', 'data-new-0']) t.ok(await site.has(resources.persistentVolumeClaims, name), name);
+});
+
+t.test('the first update from a version without trials has one, and a restored backup has none', async (t) => {
+  let clusterId = 'one';
+  const site = await simulateSite(t, [web('web:1'), db('crash:1')], { clusterId: () => clusterId });
+  await removeTrial(site.client, imageInventory);
+  site.earlier = site.offered;
+  site.offer(2, [web('crash:2'), db('crash:1')]);
+  await site.reaches(2, 'undone');
+  t.notMatch((await site.problems())[0]?.advice, /default\/db/);
+  clusterId = 'two';
+  site.term.abort();
+  await site.reaches(2, 'passed', 5);
+});

@@ -1,0 +1,28 @@
+/** The objects of releases for `simulated-site.ts`, where the name of an image decides what its pods do. */
+
+const labels = (app: string) => ({ app });
+
+export function objectOf(kind: string, name: string, more: object = {}, apiVersion = 'v1'): ApiObject {
+  return { apiVersion, kind, metadata: { name }, ...more };
+}
+
+export function workloadOf(kind: 'Deployment' | 'StatefulSet', name: string, image: string, more: object = {}): ApiObject {
+  const template = { metadata: { labels: labels(name) }, spec: { containers: [{ name: 'main', image }] } };
+  return objectOf(kind, name, { spec: { selector: { matchLabels: labels(name) }, template, ...more } }, 'apps/v1');
+}
+
+export function jobOf(name: string, image: string, more: object = {}): ApiObject {
+  const template = { spec: { restartPolicy: 'Never', containers: [{ name: 'main', image }] } };
+  return objectOf('Job', name, { spec: { backoffLimit: 0, template, ...more } }, 'batch/v1');
+}
+
+/** Makes an object part of the chart `shop`, and a hook if `event` is given. */
+export function inChart(object: ApiObject, event?: string): ApiObject {
+  const annotations = { 'trivet/release': 'shop', ...(event && { 'helm.sh/hook': event }) };
+  return { ...object, metadata: { ...object.metadata, annotations } };
+}
+
+export function rulesOf(rules: object): ApiObject {
+  const metadata = { name: 'rules', labels: { [rulesLabel]: 'true' } };
+  return objectOf('ConfigMap', 'rules', { metadata, data: { rules: JSON.stringify(rules) } });
+}

@@ -1,0 +1,51 @@
+/**
+ * Plays the node agent in virtual time. The image `crash:N` fails, `far:N` needs the uplink, `slow:N` spends N
+ * seconds in its startup probe, and any other works.
+ */
+
+export class SimulatedPods {
+  hasUplink = true;
+  /** The images of the Jobs' pods that have ended, in their order. */
+  readonly runs: string[] = [];
+  readonly #client: ApiClient;
+  readonly #startedAt = new Map<string | undefined, number>();
+  readonly #written = new Map<string | undefined, string>();
+
+  constructor(client: ApiClient) {
+    this.#client = client;
+  }
+
+  /** All pods start again, as after a power cut. */
+  restart(): void {
+    this.#startedAt.clear();
+  }
+
+  async step(pods: readonly Pod[]): Promise<void> {
+    for (const pod of pods.filter((one) => !hasEnded(one))) {
+      const { uid, name = '' } = pod.metadata ?? {};
+      const image = pod.spec?.containers?.[0]?.image ?? '';
+      this.#startedAt.set(uid, this.#startedAt.get(uid) ?? clock.now());
+      const seconds = (clock.now() - (this.#startedAt.get(uid) ?? 0)) / 1000;
+      const { phase = 'Running', ready = false, ...more } = this.#stateOf(image, seconds, pod.spec?.restartPolicy === 'Never');
+      const conditions = [{ type: 'Ready', status: ready ? 'True' : 'False' }];
+      const container = { name: 'main', image, imageID: '', restartCount: 0, ready, ...more };
+      const status = { phase, conditions, containerStatuses: [container] };
+      if (this.#written.get(uid) === JSON.stringify(status)) continue;
+      const ref = { ...resources.pods, namespace: 'default', name, subresource: 'status' };
+      await this.#client.patch(ref, { kind: 'merge', body: { metadata: { uid }, status } });
+      this.#written.set(uid, JSON.stringify(status));
+      if (phase === 'Succeeded' || phase === 'Failed') this.runs.push(image);
+    }
+  }
+
+  #stateOf(image: string, seconds: number, isTask: boolean): Partial<ContainerStatus> & { phase?: string } {
+    const [name, tag] = image.split(':');
+    const failed = { terminated: { exitCode: 3 } };
+    if (name === 'far' && !this.hasUplink)
+      return { state: { waiting: { reason: 'ImagePullBackOff', message: 'dial tcp: connect: network is unreachable' } } };
+    if (seconds < (name === 'slow' ? Number(tag) : 2)) return { started: false, state: { running: {} } };
+    if (name === 'crash')
+      return isTask ? { phase: 'Failed', state: failed } : { state: { waiting: { reason: 'CrashLoopBackOff' } }, lastState: failed };
+    return isTask ? { phase: 'Succeeded', state: { terminated: { exitCode: 0 } } } : { ready: true, state: { running: {} } };
+  }
+}

@@ -1,0 +1,18 @@
+/** The agent's side of a trial, for tests without an agent. The site's health is that of its workloads. */
+
+export function testSite(term: ControllerContext, changes: Partial<TrialSite> = {}): TrialSite {
+  const workloads = followWorkloads(term);
+  return {
+    clusterId: () => 'one',
+    health: async () => {
+      const all = workloads();
+      return all && applicationProblems(all);
+    },
+    absent: async () => [],
+    awaitedImages: async () => [],
+    backUp: () => Promise.reject(new Error('"backup" is not enabled.')),
+    check: async () => [],
+    lastLines: async (pods) => pods.map((pod) => `log of ${pod.spec?.containers?.[0]?.image}`).join('\n'),
+    ...changes,
+  };
+}

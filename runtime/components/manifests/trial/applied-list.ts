@@ -1,0 +1,119 @@
+/** Keeps the objects of one release applied, and observes what becomes of them. */
+
+import type { HttpCheck } from '../../../config/release-schema.ts';
+import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
+import { resources } from '../../../kubernetes/client/object-ref.ts';
+import type { Workloads } from '../../problems/application-problems.ts';
+import { followWorkloads } from '../../problems/follow-workloads.ts';
+import type { ManifestList } from '../manifest-list.ts';
+import { type KeeperOptions, ManifestsKeeper, type Round, reasonOf } from '../manifests-keeper.ts';
+import type { KeepMode } from '../plan-round.ts';
+import { type Assessment, assessRelease } from './assess-release.ts';
+import { readRules } from './read-rules.ts';
+import { appliedRelease, type TrialState } from './state.ts';
+import type { TrialSite } from './trial-site.ts';
+import { containersOf, isStarting } from './workloads.ts';
+
+/** The pause between two rounds if everything is applied. It is also the longest pause after an error. */
+const restMilliseconds = 120_000;
+/** The longest pause after an error during a trial, whose time is limited. */
+const trialMilliseconds = 8_000;
+/** An outdated pod of a StatefulSet is deleted when it has not been ready for this long. */
+const stuckMilliseconds = { failing: 10_000, starting: 90_000 };
+
+export class AppliedList {
+  readonly id: string;
+  readonly list: ManifestList;
+  readonly #context: ControllerContext;
+  readonly #options: KeeperOptions & { readonly site: TrialSite };
+  readonly #keeper: ManifestsKeeper;
+  readonly #checks: readonly HttpCheck[];
+  readonly #workloads: () => Workloads | null;
+  #last: { readonly mode: KeepMode; readonly round: Round; readonly failures: number } | null = null;
+  /** The sum of each pod's restarts, by its UID. */
+  #restarts = new Map<string | undefined, number>();
+  #stuckSince = new Map<string, number>();
+  /** The time of the next round. */
+  dueAt = 0;
+
+  constructor(
+    context: ControllerContext,
+    options: KeeperOptions & { readonly site: TrialSite },
+    id: string,
+    list: ManifestList,
+  ) {
+    this.id = id;
+    this.list = list;
+    this.#context = context;
+    this.#options = options;
+    this.#keeper = new ManifestsKeeper(context, options);
+    this.#checks = readRules(list.objects).rules.checks;
+    this.#workloads = followWorkloads(context);
+  }
+
+  /** Runs a round if one is due. Returns null while the health of the site is not known. */
+  async step(state: TrialState): Promise<Assessment | null> {
+    const { client, site, inventory } = this.#options;
+    const round = await this.#keep(state);
+    const checked = await site.check(inventory, this.#checks);
+    const [health, workloads] = [await site.health(), this.#workloads()];
+    if (health === null || workloads === null) return null;
+    const { earlierRuns } = appliedRelease(state);
+    const own = (round.tasks ?? []).filter(({ run }) => !earlierRuns.some((one) => one.startsWith(run)));
+    const assessment = assessRelease({
+      objects: this.list.objects,
+      round,
+      // An informer may lack a new Job, which would look as if it had finished and deleted itself.
+      tasks: await Promise.all(own.map(async (task) => ({ task, live: await client.find(task.place) }))),
+      workloads,
+      health: [...checked, ...health],
+      foreignBefore: state.unproven && (state.trial?.foreign ?? null),
+      restarted: this.#findRestarted(workloads.pods),
+    });
+    await this.#deleteStuck(assessment.stuck);
+    return assessment;
+  }
+
+  async #keep({ unproven, isRestored, trial }: TrialState): Promise<Round> {
+    const { clock } = this.#context;
+    const mode = unproven ? 'trial' : isRestored ? 'restored' : 'proven';
+    if (this.#last?.mode === mode && clock.now() < this.dueAt) return this.#last.round;
+    const round = await this.#keeper.keep(this.list, mode);
+    const failures = round.isDone || round.hasAdvanced ? 0 : (this.#last?.failures ?? 0) + 1;
+    // A Job waits for its earlier run to end.
+    const isDone = round.isDone && !round.tasks?.some(({ recorded }) => recorded === 'due');
+    const longest =
+      trial?.phase === 'watch' || trial?.phase === 'undo' ? trialMilliseconds : restMilliseconds;
+    const retryMilliseconds = round.isDone ? longest : Math.min(500 * 2 ** failures, longest);
+    this.dueAt = clock.now() + (isDone ? restMilliseconds : retryMilliseconds);
+    this.#last = { mode, round, failures };
+    return round;
+  }
+
+  #findRestarted(pods: readonly Pod[]): readonly Pod[] {
+    const before = this.#restarts;
+    const count = (pod: Pod): number =>
+      containersOf(pod).reduce((sum, one) => sum + (one.restartCount ?? 0), 0);
+    this.#restarts = new Map(pods.map((pod) => [pod.metadata?.uid, count(pod)]));
+    return pods.filter((pod) => count(pod) > (before.get(pod.metadata?.uid) ?? Infinity));
+  }
+
+  async #deleteStuck(pods: readonly Pod[]): Promise<void> {
+    const { clock, log } = this.#context;
+    const before = this.#stuckSince;
+    this.#stuckSince = new Map();
+    for (const pod of pods) {
+      const { namespace = '', name = '', uid = '' } = pod.metadata ?? {};
+      const since = before.get(uid) ?? clock.now();
+      this.#stuckSince.set(uid, since);
+      if (clock.now() - since < stuckMilliseconds[isStarting(pod) ? 'starting' : 'failing']) continue;
+      await this.#options.client.remove({ ...resources.pods, namespace, name }, { uid }).then(
+        () =>
+          log.info({ pod: `${namespace}/${name}` }, 'deleted an outdated pod that held up its StatefulSet'),
+        (error: unknown) =>
+          log.warn({ pod: `${namespace}/${name}` }, `an outdated pod stays: ${reasonOf(error)}`),
+      );
+    }
+  }
+}

@@ -1,0 +1,168 @@
+/** Combines the site's health with the state of a release's own objects. Pure. */
+
+import type { StatefulSet } from '../../../kubernetes/api/schemas/generated/types/api-apps-v1.ts';
+import { manifestCodes } from '../../../base/problems/codes/manifests.ts';
+import type { Problem } from '../../../base/problems/problem.ts';
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { numberAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { idOf, isReady, ownerOf, type Workloads } from '../../problems/application-problems.ts';
+import { isTask } from '../hooks/plan-hook.ts';
+import type { Refusal } from '../inventory.ts';
+import type { Round } from '../manifests-keeper.ts';
+import { isAboutSecret } from '../object-key.ts';
+import { aspectOf, type Finding, type ReleaseLook } from './observation.ts';
+import type { Trial } from './state.ts';
+import { type ListedTask, type TaskState, taskState } from './tasks.ts';
+import {
+  isPulling,
+  isStarting,
+  progressOf,
+  stuckPods,
+  subjectOf,
+  subjectOfKey,
+  type Workload,
+  workloadsBySubject,
+} from './workloads.ts';
+
+export interface ReleaseFacts {
+  readonly objects: readonly ApiObject[];
+  readonly round: Round;
+  /** The tasks that this release has started or will start, with their objects. */
+  readonly tasks: readonly { readonly task: ListedTask; readonly live: ApiObject | null }[];
+  readonly workloads: Workloads;
+  readonly health: readonly Problem[];
+  /** `Trial.foreign`; null outside of a trial. */
+  readonly foreignBefore: Trial['foreign'] | null;
+  /** The pods with a container that has restarted since the last observation. */
+  readonly restarted: readonly Pod[];
+}
+
+export interface Assessment extends ReleaseLook {
+  readonly foreign: Trial['foreign'];
+  readonly podsOf: ReadonlyMap<string, readonly Pod[]>;
+  readonly stuck: readonly Pod[];
+}
+
+const warning = (subject: string, title: string): Finding => ({ subject, severity: 'warning', title });
+
+export function assessRelease(facts: ReleaseFacts): Assessment {
+  const { objects, round, workloads } = facts;
+  const podsOf = Map.groupBy(workloads.pods, (pod) => idOf(ownerOf(pod)));
+  const all = workloadsBySubject(workloads);
+  const subjects = new Set(objects.map(subjectOf));
+  const own = objects.flatMap((manifest) => {
+    const subject = subjectOf(manifest);
+    const live = manifest.apiVersion === 'apps/v1' && all.get(subject);
+    return live ? { manifest, subject, live, pods: podsOf.get(subject) ?? [] } : [];
+  });
+  const tasks = facts.tasks.map(({ task, live }) => {
+    const subject = subjectOfKey(task.key);
+    return { subject, live, state: taskState(task, live), pods: podsOf.get(subject) ?? [] };
+  });
+  const running = tasks.find(({ state, pods }) => state === 'active' && pods.some(hasRun));
+  const succeeded = tasks.filter(
+    ({ state, live }) =>
+      state === 'succeeded' || (state !== 'waiting' && numberAt(live, 'status', 'succeeded') > 0),
+  );
+  const foreign = foreignWorkloads(all, workloads, subjects);
+  const isExcused = excuses(facts, foreign);
+  const findings = [
+    ...facts.health.filter((problem) => !isExcused(problem)),
+    ...objectFindings(round, new Set(facts.tasks.map(({ task }) => task.key))),
+    ...tasks.flatMap(taskFindings),
+    ...own.flatMap(podFindings),
+    ...facts.restarted
+      .map((pod) => idOf(ownerOf(pod)))
+      .filter((subject) => subjects.has(subject))
+      .map((subject) => warning(aspectOf(subject, 'pods'), `A container of ${subject} keeps restarting.`)),
+  ];
+  const awaited = new Set(findings.map(({ subject }) => subject));
+  const isAtWork = (pod: Pod): boolean => isPulling(pod) || isStarting(pod);
+  const isUnknown = round.tasks === null && objects.some(isTask);
+  return {
+    findings,
+    progress: own.reduce((sum, { live }) => sum + progressOf(live), succeeded.length),
+    isWorking: running !== undefined || [...own, ...tasks].some(({ pods }) => pods.some(isAtWork)),
+    deadlineSeconds: Math.max(
+      0,
+      ...own
+        .filter(({ subject }) => awaited.has(subject))
+        .map(({ manifest }) => Math.min(numberAt(manifest, 'spec', 'progressDeadlineSeconds'), 86_400)),
+    ),
+    succeededTask: succeeded[0]?.subject ?? null,
+    runningTask: running?.subject ?? (isUnknown ? 'perhaps one of its Jobs' : null),
+    foreign,
+    podsOf,
+    stuck: own.flatMap(({ manifest, live, pods }) =>
+      manifest.kind === 'StatefulSet' ? stuckPods(live as StatefulSet, pods) : [],
+    ),
+  };
+}
+
+/** Whether a task's program runs, or has just ended well. */
+function hasRun({ status }: Pod): boolean {
+  return (
+    status?.containerStatuses?.some(({ state }) => state?.running || state?.terminated?.exitCode === 0) ===
+    true
+  );
+}
+
+/** Workloads with an owner are left out, because a release can create them through an operator. */
+function foreignWorkloads(
+  all: ReadonlyMap<string, Workload>,
+  { pods, jobs = [] }: Workloads,
+  own: ReadonlySet<string>,
+): Trial['foreign'] {
+  const named = (kind: string) => (one: Pick<Pod, 'metadata'>) =>
+    [subjectOf({ ...one, kind } as ApiObject), one] as const;
+  return Object.fromEntries(
+    [...all, ...pods.map(named('Pod')), ...jobs.map(named('Job'))]
+      .filter(([subject, { metadata }]) => !own.has(subject) && !metadata?.ownerReferences?.length)
+      .map(([subject, { metadata }]) => [subject, Number(metadata?.generation ?? 0)]),
+  );
+}
+
+/** A release is not blamed for what it drops, nor for what others have created or changed during its trial. */
+function excuses({ round, foreignBefore }: ReleaseFacts, foreign: Trial['foreign']) {
+  const left = new Set(round.left.map(subjectOfKey));
+  return ({ code, subject }: Problem): boolean =>
+    // The trial has fresher facts about its own list, and the other lists have their own trials.
+    (code in manifestCodes && code !== 'CheckFailed') ||
+    (foreignBefore !== null &&
+      (left.has(subject) || (subject in foreign && foreign[subject] !== foreignBefore[subject])));
+}
+
+export function refusalFinding({ what, reason }: Refusal): Finding {
+  const subject = subjectOfKey(what);
+  const advice = isAboutSecret(what) ? 'The agent’s log has the reason.' : reason.replace(/[^.…]$/, '$&.');
+  return { ...warning(aspectOf(subject, 'manifest'), `${subject} is not applied.`), advice };
+}
+
+function objectFindings({ refusals, heldCharts }: Round, taskKeys: ReadonlySet<string>): readonly Finding[] {
+  return [
+    ...refusals.filter(({ what, isWait }) => !(isWait && taskKeys.has(what))).map(refusalFinding),
+    ...heldCharts.map((name) => warning(`Chart ${name}`, `The chart ${name} waits for its hooks.`)),
+  ];
+}
+
+function taskFindings(task: { subject: string; state: TaskState; pods: readonly Pod[] }): readonly Finding[] {
+  const { subject, state, pods } = task;
+  if (state === 'failed') return [{ ...warning(subject, `${subject} has failed.`), isFinal: true }];
+  if (state === 'succeeded' || state === 'suspended') return [];
+  return [{ ...warning(aspectOf(subject, 'run'), `${subject} has not finished.`), ...causeIn(pods) }];
+}
+
+/** Failing pods have their own subject, so that they count even if the workload lacked a replica before. */
+function podFindings({ subject, pods }: { readonly subject: string; readonly pods: readonly Pod[] }): readonly Finding[] {
+  const cause = causeIn(pods.filter((pod) => !hasEnded(pod)));
+  return cause.isTelling ? [{ ...warning(aspectOf(subject, 'pods'), `A pod of ${subject} does not run.`), ...cause }] : [];
+}
+
+function causeIn(pods: readonly Pod[]) {
+  const waiting = pods.filter((pod) => !isReady(pod) && !pod.metadata?.deletionTimestamp);
+  const { advice = '', hasFailed = false, isOfUplink = false } = explainPods(waiting) ?? {};
+  return !hasFailed && waiting.some(isPulling)
+    ? { advice: 'Its image is being pulled.', isOfUplink: true, isTelling: true }
+    : { advice, isOfUplink, isTelling: hasFailed };
+}

@@ -1,0 +1,95 @@
+/** Describes the site for the trial of a release, and finds what counts against the release. Pure. */
+
+import type { Problem } from '../../../base/problems/problem.ts';
+import { findRegressions } from '../../problems/regressions.ts';
+import type { ReleaseRecord, Trial, TrialState } from './state.ts';
+import type { TrialRequest } from './verdicts.ts';
+
+/** A problem of the site, or a part of the release that is not complete yet. */
+export interface Finding extends Pick<Problem, 'subject' | 'severity' | 'title' | 'isOfUplink'> {
+  readonly advice?: string;
+  /** Whether waiting cannot help, as after a Job has used up its attempts. */
+  readonly isFinal?: boolean;
+}
+
+/** The state of the release that is applied. */
+export interface ReleaseLook {
+  readonly findings: readonly Finding[];
+  /** Grows with each pod that becomes ready, and with each Job or hook that succeeds. */
+  readonly progress: number;
+  /** Whether something is visibly at work, such as a pull, an init container or a Job. */
+  readonly isWorking: boolean;
+  /** The longest `progressDeadlineSeconds` that a waiting workload's manifest names. */
+  readonly deadlineSeconds: number;
+  /** A Job or hook that may have changed data, such as `Job shop/migrate`; null if there is none. */
+  readonly succeededTask: string | null;
+  readonly runningTask: string | null;
+}
+
+export interface TrialObservation extends ReleaseLook {
+  /** The release that the image, source or fleet offers now. */
+  readonly offered: ReleaseRecord;
+  readonly request: TrialRequest | null;
+  /** The time that this leader has watched since its last observation. */
+  readonly elapsedSeconds: number;
+  /** The time that this leader has watched in all. It is 0 at the first observation. */
+  readonly ledSeconds: number;
+  /** Pods get this long to start before a release is applied, because the machine may just have restarted. */
+  readonly calmSeconds: number;
+  /** The machines that are offline, and the outside servers that cannot be reached. */
+  readonly absent: readonly string[];
+  readonly foreign: Trial['foreign'];
+  /** The runs of Jobs that the inventory records. */
+  readonly runs: readonly string[];
+  /** In the phase `prepare`: the objects that the API would refuse. Null until they are checked. */
+  readonly refusals: readonly Finding[] | null;
+  /** In the phase `prepare`: a sentence about an image that a machine still lacks. */
+  readonly awaitedImage: string | null;
+  /** In the phase `prepare`: a sentence about the backup that the release waits for. */
+  readonly awaitedBackup: string | null;
+}
+
+/** A subject is an object, such as `Job shop/x`, or one aspect of it, such as `Job shop/x (manifest)`. */
+export function aspectOf(object: string, aspect: 'manifest' | 'run' | 'pods'): string {
+  return `${object} (${aspect})`;
+}
+
+export function objectIn(subject: string): string {
+  return subject.replace(/ \((manifest|run|pods)\)$/, '');
+}
+
+/** Returns a part of the running release that gets time to start, before `release` is applied. */
+export function findStarting(
+  state: TrialState,
+  release: ReleaseRecord,
+  { findings, calmSeconds }: Pick<TrialObservation, 'findings' | 'calmSeconds'>,
+): Finding | undefined {
+  const isOver = state.timers.waited >= Math.min(calmSeconds, release.rules.trialSeconds);
+  return isOver ? undefined : countedFindings(state, release, findings).find(({ isFinal }) => !isFinal);
+}
+
+/** Returns the findings that count against the release, the most telling one first. */
+export function countedFindings(
+  { baseline }: TrialState,
+  { rules }: ReleaseRecord,
+  findings: readonly Finding[],
+): readonly Finding[] {
+  const rank = ({ isFinal, severity, advice }: Finding): number =>
+    (isFinal ? 4 : 0) + (severity === 'critical' ? 2 : 0) + (advice ? 1 : 0);
+  return findRegressions(baseline ?? {}, findings)
+    .filter(({ subject }) => !rules.ignore.includes(objectIn(subject)))
+    .sort((one, other) => rank(other) - rank(one));
+}
+
+const maxNamedFindings = 3;
+
+export function explainFindings(findings: readonly Finding[]): string {
+  const distinct = [...Map.groupBy(findings, ({ subject }) => objectIn(subject)).values()].flatMap(
+    ([first]) => first ?? [],
+  );
+  const more = distinct.length - maxNamedFindings;
+  return [
+    ...distinct.slice(0, maxNamedFindings).flatMap(({ title, advice }) => (advice ? [title, advice] : title)),
+    ...(more > 0 ? [`Further problems: ${more}.`] : []),
+  ].join(' ');
+}

@@ -1,0 +1,164 @@
+/**
+ * Decides the next state of a list's releases: when a trial begins, and whether it passes or fails.
+ * `outcomes.ts` has the changes of the state that end a trial. Pure.
+ */
+
+import { compareVersions } from '../../../base/version-order.ts';
+import { type Baseline, baselineOf } from '../../problems/regressions.ts';
+import {
+  countedFindings,
+  explainFindings,
+  type Finding,
+  findStarting,
+  type TrialObservation,
+} from './observation.ts';
+import { enter, fail, obey, pass, resume, successorOf, withBarrier } from './outcomes.ts';
+import { appliedRelease, noTime, type ReleaseRecord, type Trial, type TrialState } from './state.ts';
+
+/** A release that is visibly at work gets this many times its `trialSeconds`. */
+const workFactor = 6;
+/** A release is applied after this time even if a machine lacks an image, so that one full disk blocks no repair. */
+const imagesSeconds = 1_800;
+/** After a power cut, pods get this long to start, even if the release's time is over. */
+const restartSeconds = 180;
+/** The good release gets this long to become healthy again, before machines return to their other slot. */
+const undoSeconds = 120;
+/** The pauses before further attempts of a postponed release. After the last one, only an operator retries. */
+export const retrySeconds = [600, 3_600, 14_400, 43_200, 86_400, 259_200] as const;
+
+export function planTrial(before: TrialState, look: TrialObservation): TrialState {
+  const marked = withBarrier(before, look.succeededTask && `${look.succeededTask} has run`);
+  const state = {
+    ...marked,
+    barredOffer: isBarredFallback(marked, look.offered) ? look.offered.origin : null,
+  };
+  const { trial } = state;
+  if (trial?.phase === 'undo') return awaitUndo(state, look);
+  if (look.request !== null && look.request.id !== state.handled) return obey(state, look, look.request);
+  if (look.offered.id !== trial?.release.id) {
+    const next = considerOffer(state, look);
+    if (next !== state || trial === null) return next;
+  }
+  if (trial === null) return state;
+  return trial.phase === 'prepare' ? prepare(state, trial, look) : watch(state, trial, look);
+}
+
+/** Returns the same state if the offer changes nothing. */
+function considerOffer(state: TrialState, look: TrialObservation): TrialState {
+  const { offered } = look;
+  const { good, unproven, trial } = state;
+  if (trial?.phase === 'prepare') return resume(state);
+  if (offered.id === good.id && unproven === null) return forgetWithdrawn(state);
+  if (state.barredOffer !== null) return state;
+  if (offered.id === good.id && unproven?.barrier === null && look.runningTask === null)
+    return fail(state, unproven, look, { reason: 'It is no longer offered.', outcome: 'postponed' });
+  const failure = state.failures.find(({ id }) => id === offered.id);
+  if (failure !== undefined) {
+    const pauseSeconds = retrySeconds[failure.attempts - 1];
+    if (failure.outcome !== 'postponed' || pauseSeconds === undefined || trial !== null) return state;
+    if (state.timers.waited < pauseSeconds) return count(state, look, pauseSeconds);
+  }
+  return enter(state, offered, 'prepare');
+}
+
+/** An older image is offered when the last machine with the newer one is removed, or starts its other slot. */
+function isBarredFallback(state: TrialState, offered: ReleaseRecord): boolean {
+  const { version, barrier } = appliedRelease(state);
+  return !!barrier && !!version && !!offered.version && compareVersions(offered.version, version) < 0;
+}
+
+/** A source that offers the good release again has withdrawn the bad one. Machines only fall back. */
+function forgetWithdrawn(state: TrialState): TrialState {
+  return { ...state, failures: state.failures.filter(({ version }) => version !== null) };
+}
+
+function prepare(before: TrialState, trial: Trial, look: TrialObservation): TrialState {
+  const { release } = trial;
+  const state = count(before, look, imagesSeconds);
+  const wait = (reason: string): TrialState => ({ ...state, trial: { ...trial, reason } });
+  const starting = findStarting(state, release, look);
+  if (starting) return wait(`The running release gets time to start. ${starting.title}`);
+  if (look.refusals === null) return wait('Its objects are being checked.');
+  const baseline = chooseBaseline(state, look);
+  const refusals = countedFindings({ ...state, baseline }, release, look.refusals);
+  if (refusals.length > 0)
+    return fail(state, release, look, {
+      reason: `None of its objects was applied. ${explainFindings(refusals)}`,
+    });
+  if (look.awaitedImage !== null && state.timers.waited < imagesSeconds) return wait(look.awaitedImage);
+  if (look.awaitedBackup !== null) return wait(look.awaitedBackup);
+  const { absent, foreign } = look;
+  return {
+    ...state,
+    baseline,
+    unproven: successorOf(state, release, look),
+    trial: {
+      ...trial,
+      phase: 'watch',
+      reason: 'Its objects are being applied.',
+      absent: [...absent],
+      foreign,
+    },
+    timers: noTime,
+  };
+}
+
+/**
+ * A repair is compared with the good release, as long as the site can return to that. Otherwise, it only has
+ * to be no worse than the broken release that it replaces.
+ */
+function chooseBaseline({ baseline, unproven }: TrialState, { findings }: TrialObservation): Baseline {
+  return baseline === null || unproven?.barrier ? baselineOf(findings) : baseline;
+}
+
+function watch(before: TrialState, last: Trial, look: TrialObservation): TrialState {
+  const { release } = last;
+  const { trialSeconds, stableSeconds } = release.rules;
+  const limitSeconds = Math.max(trialSeconds * (look.isWorking ? workFactor : 1), look.deadlineSeconds);
+  const findings = countedFindings(before, release, look.findings);
+  const lost = look.absent.find((one) => !last.absent.includes(one));
+  const trial = {
+    ...last,
+    progress: Math.max(last.progress, look.progress),
+    wasInterrupted: last.wasInterrupted || look.ledSeconds === 0 || lost !== undefined,
+    reason: findings[0]?.title ?? `It is healthy, and must stay so for ${stableSeconds} seconds.`,
+  };
+  const waited = trial.progress > last.progress ? 0 : count(before, look, 2 * limitSeconds).timers.waited;
+  const healthy = findings.length === 0 ? before.timers.healthy + look.elapsedSeconds : 0;
+  if (healthy >= stableSeconds) return pass(before, appliedRelease(before));
+  if (last.phase === 'stopped') return { ...before, timers: { waited: 0, healthy } };
+  const state = { ...before, trial, timers: { waited, healthy } };
+  if (findings.length === 0) return state;
+  const reason = explainFindings(findings);
+  const postpone = (excuse: string) =>
+    fail(state, release, look, { reason: `${reason} ${excuse}`, outcome: 'postponed' });
+  if (findings[0]?.isFinal)
+    return trial.wasInterrupted && !state.failures.some(({ id }) => id === release.id)
+      ? postpone('A restart or a lost connection may be the cause.')
+      : fail(state, release, look, { reason });
+  const hasRestarted = trial.wasInterrupted && look.ledSeconds < restartSeconds;
+  if (waited < limitSeconds * (hasRestarted ? 2 : 1)) return state;
+  // While the old pods serve, an image may take as long as the uplink needs.
+  if (isOnlyPulling(findings)) return { ...state, trial: { ...trial, reason } };
+  if (findings.some(({ isOfUplink }) => isOfUplink)) return postpone('The uplink may be the cause.');
+  return lost
+    ? postpone(`The cause may be that ${lost} cannot be reached.`)
+    : fail(state, release, look, { reason });
+}
+
+function isOnlyPulling(findings: readonly Finding[]): boolean {
+  const pulling = new Set(findings.filter(({ isOfUplink }) => isOfUplink).map(({ subject }) => objectIn(subject)));
+  return findings.every(({ subject, severity }) => severity !== 'critical' && pulling.has(objectIn(subject)));
+}
+
+function awaitUndo(before: TrialState, look: TrialObservation): TrialState {
+  const state = count(before, look, undoSeconds);
+  const isHealthy = countedFindings(state, state.good, look.findings).length === 0;
+  return isHealthy || state.timers.waited >= undoSeconds ? { ...state, trial: null, timers: noTime } : state;
+}
+
+/** The timer stops at `maxSeconds`, so that a long wait writes nothing. */
+function count(state: TrialState, { elapsedSeconds }: TrialObservation, maxSeconds: number): TrialState {
+  const { waited, healthy } = state.timers;
+  return { ...state, timers: { waited: waited < maxSeconds ? waited + elapsedSeconds : waited, healthy } };
+}

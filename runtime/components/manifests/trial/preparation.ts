@@ -1,0 +1,112 @@
+/** The steps before the first object of a release changes: a dry run, the images, and a backup. */
+
+import type { Clock } from '../../../base/clock.ts';
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { ApiError } from '../../../kubernetes/api/status.ts';
+import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
+import { annotationOf, eventsOf, releaseAnnotation } from '../hooks/annotations.ts';
+import { isTask } from '../hooks/plan-hook.ts';
+import { isJob } from '../job-runs.ts';
+import type { ManifestList } from '../manifest-list.ts';
+import { reasonOf } from '../manifests-keeper.ts';
+import { isAboutSecret } from '../object-key.ts';
+import { observe } from '../observe.ts';
+import { holdsData, isTerminating } from '../plan-manifests.ts';
+import { followRebound } from '../rebound-claims.ts';
+import { refusalFinding } from './assess-release.ts';
+import type { Finding, TrialObservation } from './observation.ts';
+import { readRules } from './read-rules.ts';
+import type { ReleaseRecord } from './state.ts';
+import type { TrialSite } from './trial-site.ts';
+
+type Prepared = Pick<TrialObservation, 'refusals' | 'awaitedImage' | 'awaitedBackup'>;
+
+export const unprepared: Prepared = { refusals: null, awaitedImage: null, awaitedBackup: null };
+
+const backupRetryMilliseconds = 600_000;
+const backingUp = 'A backup is being made first.';
+
+/** One leader's work for one release. The next leader begins again, so the backup is never old. */
+export class Preparation {
+  readonly #client: ApiClient;
+  readonly #site: TrialSite;
+  readonly #clock: Clock;
+  #refusals: readonly Finding[] | null = null;
+  #backup: { readonly wait: string | null; readonly dueAt: number } = { wait: backingUp, dueAt: -Infinity };
+
+  constructor(client: ApiClient, site: TrialSite, clock: Clock) {
+    this.#client = client;
+    this.#site = site;
+    this.#clock = clock;
+  }
+
+  /** @param isCalm whether the running release has had its time to start, which the hooks of a backup need */
+  async look({ images, rules }: ReleaseRecord, list: ManifestList, isCalm: boolean): Promise<Prepared> {
+    this.#refusals ??= await findRefusals(this.#client, list);
+    const [awaitedImage = null] = await this.#site.awaitedImages(images);
+    if (rules.backupFirst && isCalm && this.#clock.now() >= this.#backup.dueAt) void this.#backUp();
+    return {
+      refusals: this.#refusals,
+      awaitedImage,
+      awaitedBackup: rules.backupFirst ? this.#backup.wait : null,
+    };
+  }
+
+  async #backUp(): Promise<void> {
+    this.#backup = { ...this.#backup, dueAt: Infinity };
+    this.#backup = await this.#site.backUp().then(
+      () => ({ wait: null, dueAt: Infinity }),
+      (error: unknown) => ({
+        wait: `It needs a backup first, which is tried every ten minutes. ${reasonOf(error)}`,
+        dueAt: this.#clock.now() + backupRetryMilliseconds,
+      }),
+    );
+  }
+}
+
+/** Returns the objects that the API would refuse, whatever else the release applies before them. */
+async function findRefusals(client: ApiClient, { objects }: ManifestList): Promise<readonly Finding[]> {
+  const { fault } = readRules(objects);
+  if (fault !== null) return [{ subject: 'Rules', severity: 'warning', title: fault }];
+  const { wanted } = await observe(client, objects.filter(canBeCheckedAlone(objects)), [], new WeakMap());
+  const findings: Finding[] = [];
+  for (const { key, manifest, place, live } of wanted) {
+    if (place === null || isTerminating(live)) continue;
+    try {
+      await client.patch(place, {
+        kind: 'apply',
+        body: followRebound(manifest, live),
+        force: true,
+        dryRun: true,
+      });
+    } catch (error) {
+      // A policy's refusal names no field, and the release may change that policy.
+      const causes = error instanceof ApiError && error.reason === 'Invalid' ? error.details?.causes : [];
+      const field = causes?.find((cause) => cause.field)?.field;
+      const finding = refusalFinding({ what: key, reason: reasonOf(error) });
+      if (field)
+        findings.push(
+          isAboutSecret(key) ? { ...finding, advice: `The API refuses its field ${field}.` } : finding,
+        );
+    }
+  }
+  return findings;
+}
+
+/**
+ * Jobs are replaced, and Services can hand ports to each other. A custom kind may get a new definition, and a
+ * hook may delete an object so that its immutable fields can change.
+ */
+function canBeCheckedAlone(objects: readonly ApiObject[]): (object: ApiObject) => boolean {
+  const chartOf = (object: ApiObject): string => annotationOf(object, releaseAnnotation);
+  const hooked = new Set(
+    objects.filter((one) => isTask(one) && eventsOf(one).includes('pre-upgrade')).map(chartOf),
+  );
+  const defined = new Set(objects.filter(holdsData).map((one) => stringAt(one, 'spec', 'names', 'kind')));
+  return (object) =>
+    !isJob(object) &&
+    object.kind !== 'Service' &&
+    !defined.has(object.kind) &&
+    (chartOf(object) === '' || !(hooked.has(chartOf(object)) || eventsOf(object).length > 0));
+}

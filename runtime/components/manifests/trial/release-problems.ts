@@ -1,0 +1,60 @@
+/** Describes the state of a list's releases for people. Pure. */
+
+import { type Problem, problemOf } from '../../../base/problems/problem.ts';
+import { retrySeconds } from './plan-trial.ts';
+import { appliedRelease, type TrialState } from './state.ts';
+import type { Verdict } from './verdicts.ts';
+
+const headlines: Readonly<Record<Verdict['outcome'], string>> = {
+  trial: 'is on trial',
+  passed: 'has passed its trial',
+  undoing: 'is being undone',
+  undone: 'was undone',
+  postponed: 'was undone for now',
+  stopped: 'has failed, and is still applied',
+};
+
+const codes = { undone: 'ReleaseUndone', postponed: 'ReleasePostponed', stopped: 'ReleaseStopped' } as const;
+
+export function describeVerdict({ origin, outcome, reason }: Verdict): string {
+  return `The release of ${origin} ${headlines[outcome]}. ${reason}`.trim();
+}
+
+/** @param name the list's name on the command line: `image`, `fleet`, or a source's name */
+export function releaseProblems(state: TrialState, name: string): readonly Problem[] {
+  const command = (words: string): string => `trivet update ${words} ${name}`;
+  const current = state.failures.filter(({ isOutdated }) => !isOutdated);
+  const shown = current.filter((one) => one === current.at(-1) || one.id === appliedRelease(state).id);
+  const problems = shown.map(({ origin, outcome, reason, log, attempts }) => {
+    const isRetried = attempts <= retrySeconds.length;
+    const remedy = {
+      undone: `The site runs ${appliedRelease(state).origin}. Publish a repaired release.`,
+      postponed: isRetried ? 'The site tries it again later.' : `To try it again: ${command('retry')}`,
+      stopped: `Publish a repaired release. If the previous release can use the data as it is now: ${command('rollback')} --force`,
+    }[outcome];
+    const title = describeVerdict({ origin, outcome, reason: '' });
+    return problemOf(codes[outcome], `Release ${origin}`, {
+      title,
+      advice: `${reason} ${remedy}`,
+      ...(log && { log }),
+    });
+  });
+  return [...problems, ...lateness(state), ...barredOffer(state)];
+}
+
+function barredOffer(state: TrialState): readonly Problem[] {
+  if (state.barredOffer === null) return [];
+  const { origin, barrier } = appliedRelease(state);
+  const text = `The machines run ${state.barredOffer}, but the application stays at ${origin}, because ${barrier}. Update the machines again.`;
+  return [problemOf('ReleaseWaiting', `Release ${state.barredOffer}`, text)];
+}
+
+function lateness({ trial, timers, good }: TrialState): readonly Problem[] {
+  const isPending = trial?.phase === 'prepare' || trial?.phase === 'watch';
+  if (!isPending) return [];
+  const { origin, rules } = trial.release;
+  const isLate =
+    timers.waited >= Math.min(rules.trialSeconds + rules.stableSeconds, 1_200) && timers.healthy === 0;
+  const title = `The release of ${origin} has not replaced that of ${good.origin} yet.`;
+  return isLate ? [problemOf('ReleaseWaiting', `Release ${origin}`, { title, advice: trial.reason })] : [];
+}

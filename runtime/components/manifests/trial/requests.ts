@@ -1,0 +1,140 @@
+/** Answers `trivet update rollback`, `accept` and `retry`, on any node. The leader carries them out. */
+
+import { randomUUID } from 'node:crypto';
+import * as z from 'zod';
+import { checkParams } from '../../../admin/check-params.ts';
+import { AdminRefusal } from '../../../admin/server.ts';
+import { messageOf } from '../../../base/message-of.ts';
+import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
+import { fleetInventory, imageInventory, inventoryOf } from '../inventory.ts';
+import { listNameOf, reportedSources } from '../source-status.ts';
+import { findObstacle } from './outcomes.ts';
+import { describeVerdict } from './release-problems.ts';
+import { appliedRelease, type TrialState, verdictsOf } from './state.ts';
+import { trialStateIn } from './stored-trial.ts';
+import { requestIn, sendRequest, type TrialRequest, trialRef, type Verdict } from './verdicts.ts';
+
+const paramsSchema = z.object({
+  action: z.enum(['status', 'rollback', 'accept', 'retry']),
+  /** `image`, `fleet`, or the name of a source. Default: the only list that the site has. */
+  list: z.string().max(100).optional(),
+  force: z.boolean().optional(),
+});
+
+export interface ListReleases {
+  readonly list: string;
+  /** The origin of the release whose objects are applied. */
+  readonly applied: string;
+  /** Whether the last request is still to be carried out. */
+  readonly isPending: boolean;
+  readonly verdicts: readonly (Verdict & { readonly text: string })[];
+}
+
+interface ReleaseAnswer {
+  readonly lists: readonly ListReleases[];
+  /** The release that a request is about. */
+  readonly origin?: string;
+}
+
+declare module '../../../admin/methods.ts' {
+  interface AdminMethods {
+    'update.release': { params: z.input<typeof paramsSchema>; result: ReleaseAnswer };
+  }
+}
+
+interface NamedList {
+  readonly name: string;
+  readonly inventory: string;
+  readonly state: TrialState;
+  readonly request: TrialRequest | null;
+}
+
+/** Rejects with `AdminRefusal`. */
+export async function answerAboutReleases(client: ApiClient, params: unknown): Promise<ReleaseAnswer> {
+  const { action, list, force = false } = checkParams(paramsSchema, params);
+  const all = await readLists(client).catch(unavailable);
+  if (action === 'status') return { lists: all.map(describe) };
+  const chosen = choose(all, list, action);
+  const request = { id: randomUUID(), ...planRequest(chosen.state, action, force) };
+  await sendRequest(client, chosen.inventory, request).catch(unavailable);
+  return { lists: [describe({ ...chosen, request })], origin: request.origin };
+}
+
+function unavailable(error: unknown): never {
+  throw new AdminRefusal('unavailable', `The releases are not available: ${messageOf(error)}`);
+}
+
+async function readLists(client: ApiClient): Promise<readonly NamedList[]> {
+  const sources = (await reportedSources(client)).map(
+    (name) => [listNameOf(name), inventoryOf(name)] as const,
+  );
+  const reads = [['image', imageInventory], ['fleet', fleetInventory], ...sources].map(
+    async ([name, inventory]) => {
+      const object = await client.find(trialRef(inventory));
+      const state = trialStateIn(object);
+      return state ? { name, inventory, state, request: requestIn(object) } : [];
+    },
+  );
+  return (await Promise.all(reads)).flat();
+}
+
+function choose(all: readonly NamedList[], name: string | undefined, action: string): NamedList {
+  const [first, second] = all.filter((one) => name === undefined || one.name === name);
+  if (first !== undefined && second === undefined) return first;
+  if (all.length === 0)
+    throw new AdminRefusal(
+      'invalid',
+      'The site has no manifests from its image, a source or a fleet. To go back to an older system, build it with a higher version.',
+    );
+  const commands = all.map((one) => `"trivet update ${action} ${one.name}"`).join(' or ');
+  throw new AdminRefusal('invalid', `Say whose release is meant: ${commands}.`);
+}
+
+function planRequest(
+  state: TrialState,
+  action: 'rollback' | 'accept' | 'retry',
+  force: boolean,
+): Omit<TrialRequest, 'id'> {
+  const refuse = (text: string) => new AdminRefusal('invalid', text);
+  const { trial } = state;
+  const applied = appliedRelease(state);
+  if (trial?.phase === 'undo')
+    throw refuse(`The release of ${trial.release.origin} is being undone: wait two minutes.`);
+  const failed = state.failures.findLast(({ isOutdated }) => !isOutdated);
+  if (action !== 'rollback') {
+    const origin = (action === 'accept' ? (trial?.release ?? failed) : failed)?.origin;
+    if (origin === undefined)
+      throw refuse(`There is no release to ${action}: the site runs ${applied.origin}.`);
+    return { action, origin, reason: '' };
+  }
+  // An operator may not have seen that the site was faster, and would go back two releases.
+  if (trial === null && failed && failed.outcome !== 'stopped' && state.previous && !force)
+    throw refuse(
+      `The release of ${failed.origin} is undone already. To leave ${applied.origin} too, add --force.`,
+    );
+  const obstacle = trial?.phase === 'prepare' ? null : findObstacle(state, force);
+  if (obstacle !== null) {
+    const advice = findObstacle(state, true)
+      ? 'Publish the older application as a new release.'
+      : 'Volumes are never turned back. If the previous release can use the data as it is now, add --force.';
+    throw refuse(`The release of ${applied.origin} is not undone, because ${obstacle}. ${advice}`);
+  }
+  return {
+    action: 'undo',
+    origin: (trial?.release ?? applied).origin,
+    reason: 'An operator has asked for a rollback.',
+    force,
+  };
+}
+
+function describe({ name, state, request }: NamedList): ListReleases {
+  const outdated = new Set(state.failures.filter(({ isOutdated }) => isOutdated).map(({ origin }) => origin));
+  return {
+    list: name,
+    applied: appliedRelease(state).origin,
+    isPending: state.trial?.phase === 'undo' || (request !== null && request.id !== state.handled),
+    verdicts: verdictsOf(state)
+      .filter(({ origin }) => !outdated.has(origin))
+      .map((verdict) => ({ ...verdict, text: describeVerdict(verdict) })),
+  };
+}

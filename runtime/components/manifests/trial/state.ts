@@ -1,0 +1,111 @@
+/** The state of the releases of one list of manifests. `stored-trial.ts` keeps it in a ConfigMap. Pure. */
+
+import * as z from 'zod';
+import { releaseSchema } from '../../../config/release-schema.ts';
+import type { Verdict } from './verdicts.ts';
+
+const recordSchema = z.object({
+  /** A hash of the origin and the objects. */
+  id: z.string(),
+  origin: z.string(),
+  /** The version of the system image; null for a source, a fleet or a local cluster. */
+  version: z.string().nullable(),
+  rules: z.object(releaseSchema.shape).omit({ checks: true }),
+  images: z.array(z.string()),
+  /** A clause on why the release before this one must not return without consent; null if it may. */
+  barrier: z.string().nullable(),
+  /** The runs of Jobs that earlier releases had started (`../job-runs.ts`). */
+  earlierRuns: z.array(z.string()),
+});
+export type ReleaseRecord = z.infer<typeof recordSchema>;
+
+const trialSchema = z.object({
+  release: recordSchema,
+  /**
+   * `prepare`: no object has changed yet. `watch`: the objects are applied. `stopped`: the release has
+   * failed and stays, but can still become healthy. `undo`: the good release is being applied again.
+   */
+  phase: z.enum(['prepare', 'watch', 'stopped', 'undo']),
+  /** A sentence on what the phase waits for. */
+  reason: z.string(),
+  /** The highest `progress` that was observed. */
+  progress: z.number(),
+  /** The machines and outside servers that were missing before the release was applied. */
+  absent: z.array(z.string()),
+  /** The generations of other people's workloads before the release was applied, by subject. */
+  foreign: z.record(z.string(), z.number()),
+  /** Whether a machine or the leader was lost since the release was applied. */
+  wasInterrupted: z.boolean(),
+});
+export type Trial = z.infer<typeof trialSchema>;
+
+const failureSchema = recordSchema.pick({ id: true, origin: true, version: true }).extend({
+  outcome: z.enum(['undone', 'postponed', 'stopped']),
+  reason: z.string(),
+  /** The last lines of the container that has failed. */
+  log: z.string(),
+  attempts: z.int(),
+  /** Whether a later release has passed. The failure is then remembered, but not reported. */
+  isOutdated: z.boolean(),
+});
+export type Failure = z.infer<typeof failureSchema>;
+
+export const stateSchema = z.object({
+  format: z.literal(1),
+  /** A restored backup brings the state of another cluster, whose images may be gone. */
+  clusterId: z.string(),
+  /** The last release that has passed. */
+  good: recordSchema,
+  /** Whether `good` came back by an undo, so that its Jobs and hooks must not run again. */
+  isRestored: z.boolean(),
+  /** The release before `good`. */
+  previous: recordSchema.nullable(),
+  /** The release that is applied in place of `good`. It stays while its successor is being prepared. */
+  unproven: recordSchema.nullable(),
+  trial: trialSchema.nullable(),
+  /** Null while it is not known what works. */
+  baseline: z.record(z.string(), z.enum(['critical', 'warning'])).nullable(),
+  /** The newest comes last. */
+  failures: z.array(failureSchema),
+  /** The origin of an older image that the machines offer, but whose manifests must not return. */
+  barredOffer: z.string().nullable(),
+  /** The id of the last request that was carried out. */
+  handled: z.string(),
+  /**
+   * Seconds that leaders have watched: without progress, and without a problem. They are counted, because a
+   * wall clock can jump, and because time without power says nothing about a release.
+   */
+  timers: z.object({ waited: z.number(), healthy: z.number() }),
+});
+export type TrialState = z.infer<typeof stateSchema>;
+
+export const noTime = { waited: 0, healthy: 0 } as const;
+
+/** The first release has no trial, because there is nothing to return to. */
+export function firstTrialState(clusterId: string, good: ReleaseRecord, handled = ''): TrialState {
+  const unset = { previous: null, unproven: null, trial: null, baseline: null, barredOffer: null };
+  return { format: 1, clusterId, good, isRestored: false, ...unset, failures: [], handled, timers: noTime };
+}
+
+export function appliedRelease({ unproven, good }: TrialState): ReleaseRecord {
+  return unproven ?? good;
+}
+
+/** Returns the releases whose objects and images must be kept. */
+export function keptReleases({ good, previous, unproven, trial }: TrialState): readonly ReleaseRecord[] {
+  return [good, previous, unproven, trial?.release].flatMap((one) => one ?? []);
+}
+
+/** Returns one verdict for each origin. */
+export function verdictsOf({ good, trial, failures }: TrialState): readonly Verdict[] {
+  const verdicts: Verdict[] = [
+    { origin: good.origin, outcome: 'passed', reason: '' },
+    ...failures.map(({ id, origin, outcome, reason }): Verdict => {
+      const isUnderway = trial?.phase === 'undo' && trial.release.id === id;
+      return { origin, outcome: isUnderway ? 'undoing' : outcome, reason };
+    }),
+  ];
+  if (trial?.phase === 'prepare' || trial?.phase === 'watch')
+    verdicts.push({ origin: trial.release.origin, outcome: 'trial', reason: trial.reason });
+  return [...new Map(verdicts.map((one) => [one.origin, one])).values()];
+}

@@ -1,0 +1,150 @@
+/**
+ * Keeps the state of a list's releases in a ConfigMap, and the objects of each release in a Secret. The
+ * objects are written first, so that every release in the state can be applied, also offline.
+ */
+
+import { createHash } from 'node:crypto';
+import { gzipSync } from 'node:zlib';
+import * as z from 'zod';
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { stringifyJson } from '../../../kubernetes/api/schemas/json-text.ts';
+import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
+import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
+import { perform } from '../../../kubernetes/client/writes.ts';
+import { limits } from '../fetch/limits.ts';
+import { namespace } from '../inventory.ts';
+import type { ManifestList } from '../manifest-list.ts';
+import { holdsData } from '../plan-manifests.ts';
+import { openStoredList } from '../stored-list.ts';
+import { readRules } from './read-rules.ts';
+import { keptReleases, type ReleaseRecord, stateSchema, type TrialState, verdictsOf } from './state.ts';
+import { readKey, trialLabel, trialRef } from './verdicts.ts';
+
+const aboutSchema = z.object({
+  origin: z.string(),
+  mayBeEmpty: z.boolean().optional(),
+  settings: z.record(z.string(), z.unknown()).optional(),
+  /** The number of Secrets that the objects are spread over. */
+  parts: z.int(),
+});
+
+/** Null if there is no state, or one that this version cannot read. */
+export function trialStateIn(object: ApiObject | null): TrialState | null {
+  return readKey(object, 'state', stateSchema);
+}
+
+/** Whether a later version of Trivet has written the state. This version must then leave the list alone. */
+export function isOfLaterVersion(object: ApiObject | null): boolean {
+  return readKey(object, 'state', z.object({ format: z.int().min(2) })) !== null;
+}
+
+export function recordOf({ origin, version, objects, settings }: ManifestList): ReleaseRecord {
+  const hash = createHash('sha256').update(JSON.stringify([origin, settings]));
+  for (const object of objects) hash.update(stringifyJson(object));
+  const { checks: _, ...rules } = readRules(objects).rules;
+  const images = [...new Set(objects.filter((one) => !holdsData(one)).flatMap(imagesIn))].sort();
+  const id = hash.digest('hex').slice(0, 16);
+  return { id, origin, version: version ?? null, rules, images, barrier: null, earlierRuns: [] };
+}
+
+function imagesIn(value: unknown): readonly string[] {
+  if (typeof value !== 'object' || value === null) return [];
+  const names = [
+    stringAt(value, 'image'),
+    stringAt(value, 'imageName'),
+    stringAt(value, 'image', 'reference'),
+  ];
+  return [
+    ...names.filter((name) => /^[\w./:@-]{1,300}$/.test(name)),
+    ...Object.values(value).flatMap(imagesIn),
+  ];
+}
+
+/** Rejects with a `Conflict` if the ConfigMap has changed since `before` was read. */
+export async function writeTrial(
+  client: ApiClient,
+  inventory: string,
+  before: ApiObject | null,
+  state: TrialState,
+): Promise<ApiObject> {
+  const data = {
+    ...objectAt(before, 'data'),
+    state: JSON.stringify(state),
+    verdicts: JSON.stringify(verdictsOf(state)),
+    images: [...new Set(keptReleases(state).flatMap(({ images }) => images))].join('\n'),
+  };
+  const ref = trialRef(inventory);
+  if (before !== null) return await client.update(ref, { ...before, data });
+  const metadata = { name: ref.name, namespace, labels: { [trialLabel]: 'true' } };
+  return await client.create(ref, { apiVersion: 'v1', kind: 'ConfigMap', metadata, data });
+}
+
+function openPart(client: ApiClient, inventory: string, id: string, index: number) {
+  return openStoredList(client, `${trialRef(inventory).name}.${id}.${index}`, aboutSchema);
+}
+
+export async function storeRelease(
+  client: ApiClient,
+  inventory: string,
+  id: string,
+  list: ManifestList,
+): Promise<void> {
+  const { origin, mayBeEmpty, settings } = list;
+  const parts = pack(list.objects);
+  for (const [index, packed] of parts.entries())
+    await openPart(client, inventory, id, index).write(
+      { origin, mayBeEmpty, settings, parts: parts.length },
+      packed,
+    );
+}
+
+function pack(items: readonly ApiObject[]): readonly Uint8Array[] {
+  const packed = gzipSync(stringifyJson({ items }));
+  if (packed.length <= limits.packedBytes.max || items.length < 2) return [packed];
+  const half = Math.ceil(items.length / 2);
+  return [...pack(items.slice(0, half)), ...pack(items.slice(half))];
+}
+
+/** Null if somebody has deleted one of its Secrets. */
+export async function loadRelease(
+  client: ApiClient,
+  inventory: string,
+  id: string,
+): Promise<ManifestList | null> {
+  const objects: ApiObject[] = [];
+  for (let index = 0; ; index += 1) {
+    const part = await openPart(client, inventory, id, index).read();
+    if (part === null) return null;
+    objects.push(...part.objects);
+    if (index + 1 >= part.about.parts) return { ...part.about, objects };
+  }
+}
+
+export async function loadSettings(
+  client: ApiClient,
+  inventory: string,
+  id: string,
+): Promise<ManifestList['settings']> {
+  return (await openPart(client, inventory, id, 0).about())?.settings;
+}
+
+/** Deletes the stored objects of all other releases. */
+export async function dropReleasesExcept(
+  client: ApiClient,
+  inventory: string,
+  ids: readonly string[],
+): Promise<void> {
+  const { items } = await client.list({ ...resources.secrets, namespace, metadataOnly: true });
+  for (const { metadata } of items) {
+    const [, owner, id = ''] = /^(.+)\.([0-9a-f]{16})\.\d+$/.exec(metadata.name ?? '') ?? [];
+    if (owner === trialRef(inventory).name && !ids.includes(id))
+      await perform(client, { kind: 'remove', ref: refIn(resources.secrets, metadata) });
+  }
+}
+
+/** Forgets the releases of a list that is no longer followed. */
+export async function removeTrial(client: ApiClient, inventory: string): Promise<void> {
+  await perform(client, { kind: 'remove', ref: trialRef(inventory) });
+  await dropReleasesExcept(client, inventory, []);
+}

@@ -1,0 +1,55 @@
+/** A task is a Job of a release, or a Job or Pod that is a hook. Only tasks count as changing data. Pure. */
+
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { booleanAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ObjectRef } from '../../../kubernetes/client/object-ref.ts';
+import { endOf, isTask } from '../hooks/plan-hook.ts';
+import type { Release } from '../hooks/plan-releases.ts';
+import type { InventoryContent } from '../inventory.ts';
+import { isJob, nameRun, runOf } from '../job-runs.ts';
+import { isPartOf, type WantedObject } from '../plan-manifests.ts';
+
+export interface ListedTask {
+  readonly key: string;
+  readonly place: ObjectRef;
+  /** A text in the run of the task's object (`../job-runs.ts`). */
+  readonly run: string;
+  /** How far the inventory has come. `started` is for Jobs, and `succeeded` for hooks. */
+  readonly recorded: 'due' | 'started' | 'succeeded';
+}
+
+export type TaskState = 'waiting' | 'suspended' | 'active' | 'succeeded' | 'failed';
+
+/** Leaves out the hooks whose turn has not come. */
+export function listTasks(
+  wanted: readonly WantedObject[],
+  releases: readonly Release[],
+  setId: string,
+  inventory: Pick<InventoryContent, 'origin' | 'runs' | 'releases'>,
+): readonly ListedTask[] {
+  const held = new Set(releases.flatMap((release) => release.held));
+  const jobs = wanted.flatMap(({ key, manifest, place, live }): ListedTask[] => {
+    if (!isJob(manifest) || held.has(key) || place === null || (live && !isPartOf(live, setId))) return [];
+    const { run } = nameRun(manifest, inventory.origin);
+    return [{ key, place, run, recorded: inventory.runs.get(key)?.startsWith(run) ? 'started' : 'due' }];
+  });
+  const hooks = releases.flatMap(({ name, steps, progress }) => {
+    const { done, run } = inventory.releases.get(name) ?? progress;
+    return steps.slice(0, done + 1).flatMap((step, index): ListedTask[] => {
+      if (step.kind !== 'run' || step.hook.place === null || !isTask(step.hook.manifest)) return [];
+      const recorded = index < done ? 'succeeded' : 'due';
+      return [{ key: step.hook.key, place: step.hook.place, run: `${run}-${step.event}`, recorded }];
+    });
+  });
+  return [...hooks, ...jobs];
+}
+
+export function taskState({ run, recorded }: ListedTask, live: ApiObject | null): TaskState {
+  if (recorded === 'succeeded') return 'succeeded';
+  // A Job that has deleted itself may have changed data.
+  if (live === null) return recorded === 'started' ? 'succeeded' : 'waiting';
+  if (!runOf(live).includes(run)) return 'waiting';
+  const end = endOf(live);
+  if (end !== null) return end.hasFailed ? 'failed' : 'succeeded';
+  return booleanAt(live, 'spec', 'suspend') ? 'suspended' : 'active';
+}

@@ -1,0 +1,76 @@
+/** The parts of the agent that trials need besides the API's objects. */
+
+import { connectAdmin } from '../../../admin/client.ts';
+import type { Problem } from '../../../base/problems/problem.ts';
+import { faultsOf } from '../../../cluster/backup/manifest.ts';
+import type { HttpCheck } from '../../../config/release-schema.ts';
+import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
+import type { NodeServices } from '../../component.ts';
+import { followHealth, type ReadHealth } from '../../problems/follow-health.ts';
+import { runChecks } from './http-checks.ts';
+import { readLastLines } from './last-lines.ts';
+
+export interface TrialSite {
+  readonly clusterId: () => string;
+  readonly health: ReadHealth;
+  /** Returns the machines that are offline, and the outside servers that cannot be reached. */
+  readonly absent: () => Promise<readonly string[]>;
+  /** Returns a sentence for each of these images that a machine still has to copy. */
+  readonly awaitedImages: (images: readonly string[]) => Promise<readonly string[]>;
+  /** Rejects unless a complete backup was made. */
+  readonly backUp: () => Promise<void>;
+  /** Runs the HTTP checks of a list, and shows their problems in this node's status. */
+  readonly check: (inventory: string, checks: readonly HttpCheck[]) => Promise<readonly Problem[]>;
+  readonly lastLines: (pods: readonly Pod[]) => Promise<string>;
+}
+
+export interface TrialSites {
+  readonly of: (term: ControllerContext) => TrialSite;
+  /** Returns the checks that have failed on this node. */
+  readonly problems: () => readonly Problem[];
+}
+
+export function openTrialSites(services: NodeServices): TrialSites {
+  const { server } = services;
+  const failed = new Map<string, readonly Problem[]>();
+  const of = (term: ControllerContext): TrialSite => {
+    // A cluster without manifests does not follow its health.
+    let health: ReadHealth | undefined;
+    return {
+      clusterId: () => services.credentials().clusterId,
+      health: () => {
+        health ??= followHealth(services, term);
+        return health();
+      },
+      absent: async () => {
+        const { nodes, problems = [] } = await services.status();
+        return [
+          ...nodes.filter(({ online }) => !online).map(({ name }) => name),
+          ...problems
+            .filter(({ isOfUplink, isHealth }) => isOfUplink && !isHealth)
+            .map(({ subject }) => subject),
+        ];
+      },
+      awaitedImages: (images) => awaitedImages(services, images),
+      backUp: () => backUp(services),
+      check: async (inventory, checks) => {
+        const problems = await runChecks(server, checks);
+        failed.set(inventory, problems);
+        return problems;
+      },
+      lastLines: (pods) => readLastLines(server, pods),
+    };
+  };
+  return { of, problems: () => [...failed.values()].flat() };
+}
+
+async function backUp({ config }: NodeServices): Promise<void> {
+  const agent = await connectAdmin(config().admin.socket);
+  agent.nameOperator('a release with backupFirst');
+  const { manifest } = await agent
+    .request('backups.run', {}, { timeoutMilliseconds: 0 })
+    .finally(() => agent.close());
+  const [fault] = faultsOf(manifest);
+  if (fault !== undefined) throw new Error(`The backup is incomplete: ${fault}.`);
+}

@@ -1,0 +1,132 @@
+/** One leader's copy of the state of a list. It writes each decision at once, and the timers now and then. */
+
+import { isDeepStrictEqual } from 'node:util';
+import type { Log } from '../../../base/logging/log.ts';
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { inventoryRef } from '../inventory.ts';
+import type { ManifestList } from '../manifest-list.ts';
+import type { KeeperOptions } from '../manifests-keeper.ts';
+import { describeVerdict } from './release-problems.ts';
+import { firstTrialState, keptReleases, type ReleaseRecord, type TrialState, verdictsOf } from './state.ts';
+import {
+  dropReleasesExcept,
+  isOfLaterVersion,
+  loadRelease,
+  recordOf,
+  storeRelease,
+  trialStateIn,
+  writeTrial,
+} from './stored-trial.ts';
+import type { TrialSite } from './trial-site.ts';
+import { requestIn, type TrialRequest, trialRef } from './verdicts.ts';
+
+export interface Offer {
+  readonly release: ReleaseRecord;
+  readonly list: ManifestList;
+}
+
+interface StoreOptions extends KeeperOptions {
+  readonly site: Pick<TrialSite, 'clusterId'>;
+  readonly restarts?: { readonly earlier: () => Promise<ManifestList | null> };
+}
+
+export class TrialStore {
+  readonly #options: StoreOptions;
+  readonly #log: Log;
+  #object: ApiObject | null = null;
+  #stored: TrialState | null = null;
+  /** The stored state with newer timers. */
+  #state: TrialState | null = null;
+
+  constructor(options: StoreOptions, log: Log) {
+    this.#options = options;
+    this.#log = log;
+  }
+
+  get request(): TrialRequest | null {
+    return requestIn(this.#object);
+  }
+
+  /** Creates the state if there is none. Returns null if a later version of Trivet manages the list. */
+  async read(offer: Offer): Promise<TrialState | null> {
+    const { client, inventory, site } = this.#options;
+    const known = stringAt(this.#object, 'data', 'state');
+    this.#object = await client.find(trialRef(inventory));
+    if (this.#state !== null && known === stringAt(this.#object, 'data', 'state')) return this.#state;
+    this.#state = null;
+    if (isOfLaterVersion(this.#object)) return null;
+    const stored = trialStateIn(this.#object);
+    const origin = stringAt(await client.find(inventoryRef(inventory)), 'data', 'origin');
+    // A leader of an earlier version applies a source without a trial, and may have run its Jobs.
+    const isOvertaken =
+      stored && origin === offer.list.origin && keptReleases(stored).every((one) => one.origin !== origin);
+    if (stored?.clusterId === site.clusterId() && !isOvertaken) {
+      this.#stored = stored;
+      this.#state = stored;
+      return stored;
+    }
+    const earlier =
+      this.#object === null && origin !== offer.list.origin && (await this.#options.restarts?.earlier());
+    await this.#begin(earlier ? { list: earlier, release: recordOf(earlier) } : offer);
+    return this.#state;
+  }
+
+  async #begin(offer: Offer): Promise<void> {
+    this.#stored = null;
+    await this.write(
+      firstTrialState(this.#options.site.clusterId(), offer.release, this.request?.id),
+      offer,
+      0,
+    );
+  }
+
+  /** If somebody has deleted the objects of the release, the list begins anew, and this rejects. */
+  async load(id: string, offer: Offer): Promise<ManifestList> {
+    const { client, inventory } = this.#options;
+    const list = id === offer.release.id ? offer.list : await loadRelease(client, inventory, id);
+    if (list !== null) return list;
+    const message = `a Secret with the earlier manifests was deleted, so ${offer.list.origin} has no trial`;
+    this.#log.warn(message);
+    await this.#begin(offer);
+    throw new Error(message);
+  }
+
+  async write(state: TrialState, { release, list }: Offer, checkpointSeconds: number): Promise<void> {
+    const { client, inventory } = this.#options;
+    const before = this.#stored;
+    if (before === null || mustStore(before, state, checkpointSeconds)) {
+      const [known, kept] = [idsOf(before), idsOf(state)];
+      if (kept.includes(release.id) && !known.includes(release.id))
+        await storeRelease(client, inventory, release.id, list);
+      this.#object = await writeTrial(client, inventory, this.#object, state);
+      this.#stored = state;
+      this.#state = state;
+      this.#tell(before, state);
+      if (!isDeepStrictEqual(known, kept)) await dropReleasesExcept(client, inventory, kept);
+    }
+    this.#state = state;
+  }
+
+  #tell(before: TrialState | null, state: TrialState): void {
+    const told = verdictsOf(before ?? state);
+    for (const verdict of verdictsOf(state)) {
+      const { origin, outcome } = verdict;
+      if (told.some((one) => one.origin === origin && one.outcome === outcome)) continue;
+      this.#log[outcome === 'trial' || outcome === 'passed' ? 'info' : 'warn'](describeVerdict(verdict));
+    }
+  }
+}
+
+function idsOf(state: TrialState | null): readonly string[] {
+  return [...new Set(state && keptReleases(state).map(({ id }) => id))].sort();
+}
+
+/** A timer that was reset is stored at once, or the next leader would decide too early. */
+export function mustStore(stored: TrialState, state: TrialState, checkpointSeconds: number): boolean {
+  const steps = (['waited', 'healthy'] as const).map((name) => state.timers[name] - stored.timers[name]);
+  return (
+    steps.some((seconds) => seconds < 0 || seconds >= checkpointSeconds) ||
+    !isDeepStrictEqual(stored, { ...state, timers: stored.timers })
+  );
+}
