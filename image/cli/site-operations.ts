@@ -50,13 +50,13 @@ export const siteOperations: readonly FleetOperation[] = [
   },
   {
     usage: 'request SITE ACTION',
-    summary: 'Ask a machine for a support-bundle or a restart',
+    summary: 'Ask a site for a support-bundle, a restart, an update or a rollback',
     options: [
       fleetOption,
-      ['--machine <name>', 'The machine (default for a bundle: the one that reports)'],
+      ['--machine <name>', 'The machine (default, except for a restart: the one that reports)'],
       ['--hours <n>', 'How long the request is valid (default: 24)'],
       ['--replace', 'Replace a request that has no answer yet'],
-      ['--force', 'Restart even if the site loses its quorum'],
+      ['--force', 'Restart at the cost of the quorum, retry a failed update, or roll back after a Job'],
     ],
     examples: ['trivet fleet request oslo restart --machine oslo-2'],
     run: runner('request'),

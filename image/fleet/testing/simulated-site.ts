@@ -24,6 +24,8 @@ export class SimulatedSite {
   readonly keys: ReturnType<typeof makeSite>;
   /** Whether a new version fails its trial here. */
   fallsBack = false;
+  /** The application is down while the site runs this version. */
+  downOn: string | null = null;
   #state = firstState;
   readonly #machines = ['node-1', 'node-2', 'node-3'].map((name) => ({
     name,
@@ -81,6 +83,8 @@ export class SimulatedSite {
     const disk = { sizeBytes: 32e9, freeBytes: 24e9 };
     return healthyReport(this.name, {
       labels: this.keys.entry.labels,
+      releases: [{ origin: `kitchen ${this.version}`, outcome: 'passed' }],
+ problems: this.downOn === this.version ? [problemOf('ApplicationDown', 'Deployment shop/till', 'The till is down.')] : [],
       machines: this.#machines.map((machine) => ({
         ...machine,
         id: machine.name,

@@ -5,14 +5,21 @@ import type { Audience, WaveRollout } from '../../../runtime/machine/updates/sou
 
 /**
  * A site's state with regard to one version. `healthy`: all machines run it. `pending`: the site can still
- * take it. `held`: the site has paused or pinned its updates. `unhealthy`: a critical problem.
+ * take it. `held`: the site has paused or pinned its updates. `unhealthy`: a critical problem, or a new
+ * problem of health. `broken`: something that worked before the update is down.
  */
-export type Outcome = 'healthy' | 'pending' | 'held' | 'unhealthy' | 'fellBack' | 'silent';
+export type Outcome = 'healthy' | 'pending' | 'held' | 'unhealthy' | 'broken' | 'fellBack' | 'silent';
 
 export interface WaveSite extends NamedSite {
   readonly clusterId: string;
   readonly outcome: Outcome;
   readonly reportedAtMilliseconds: number;
+  /** Whether the report is fresh, and all machines are online and have finished the update. */
+  readonly isUpdated: boolean;
+  /** The problems of its health. Each subject is a hash of the site and the real subject. */
+  readonly problems: readonly Pick<Problem, 'subject' | 'severity'>[];
+  /** `broken`: it suffers from an earlier version. `exposed`: it only runs a withdrawn one. */
+  readonly need: 'broken' | 'exposed' | null;
 }
 
 export interface WaveObservation {
@@ -25,8 +32,8 @@ export interface WaveObservation {
 
 export type Tally = Record<Outcome | 'total', number>;
 
-export function audienceOf({ waves, labels, canaries }: WaveRollout, wave: number): Audience {
-  return { share: (waves[wave] ?? 0) / 100, labels, canaries };
+export function audienceOf({ waves, labels, canaries, urgent }: WaveRollout, wave: number): Audience {
+  return { share: (waves[wave] ?? 0) / 100, labels, canaries, ...(urgent && { urgent }) };
 }
 
 /** Returns the sites that each wave adds, without those that do not count. */
@@ -36,11 +43,11 @@ export function splitWaves(
 ): readonly (readonly WaveSite[])[] {
   const [excused, accepted] = [new Set(rollout.excused), new Set(rollout.accepted)];
   const counted = sites.filter((site) => {
-    const hash = hashOf(site);
+    const hash = hashOfSite(site);
     return !accepted.has(hash) && (!excused.has(hash) || site.outcome === 'fellBack');
   });
   const audiences = rollout.waves.map((_, wave) => audienceOf(rollout, wave));
-  const byWave = Map.groupBy(counted, (site) =>
+  const byWave = Map.groupBy(counted.map((site) => withRegressions(rollout, site)), (site) =>
     audiences.findIndex((audience) =>
       isInAudience({ clusterId: site.clusterId, site }, rollout.version, audience),
     ),
@@ -60,6 +67,7 @@ export function countWaves(rollout: WaveRollout, { sites, unreadCount }: WaveObs
       pending: 0,
       held: 0,
       unhealthy: 0,
+broken: 0,
       fellBack: 0,
       silent: 0,
     };
@@ -71,10 +79,13 @@ export function countWaves(rollout: WaveRollout, { sites, unreadCount }: WaveObs
 }
 
 export function hasFailed({ outcome }: WaveSite): boolean {
-  return outcome === 'fellBack' || outcome === 'silent';
+  return outcome === 'fellBack' || outcome === 'silent' || outcome === 'broken';
 }
 
-/** Identifies a site in an index without revealing its name. */
-export function hashOf({ name, clusterId }: WaveSite): string {
-  return createHash('sha256').update(`${clusterId} ${name}`).digest('base64url').slice(0, 8);
+/** Compares a site that has finished its update with its state before the wave. */
+function withRegressions({ before = {} }: WaveRollout, site: WaveSite): WaveSite {
+  const worse = site.isUpdated ? findRegressions(before, site.problems) : [];
+  if (worse.length === 0) return site;
+  const isBroken = worse.some(({ severity }) => severity === 'critical');
+  return { ...site, outcome: isBroken ? 'broken' : 'unhealthy' };
 }

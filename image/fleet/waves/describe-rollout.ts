@@ -12,6 +12,7 @@ const columns = [
   ['pending', 'Pending'],
   ['held', 'Held'],
   ['unhealthy', 'Unhealthy'],
+  ['broken', 'Broken'],
   ['fellBack', 'Fell back'],
   ['silent', 'Silent'],
 ] as const;
@@ -33,6 +34,7 @@ export function describeRollout(advance: Advance) {
     text: explain(advance, tallies[wave]),
     labels,
     canaries,
+ urgent: rollout.urgent?.length ?? 0,
     changed: isChanged,
     waves: tallies.map((tally, position) => ({ percent: waves[position], ...tally })),
     notCounted: new Set([...rollout.excused, ...rollout.accepted]).size,
@@ -46,11 +48,12 @@ export function formatRollout({
   waves,
   sites,
   notCounted,
+urgent,
 }: ReturnType<typeof describeRollout>): readonly string[] {
   if (waves.length === 0) return [text];
   const rows = waves.map((one, position) => [
     String(position + 1),
-    one.percent === 0 ? 'canaries' : `${one.percent} %`,
+    one.percent === 0 ? (urgent > 0 ? 'repairs' : 'canaries') : `${one.percent} %`,
     ...columns.map(([key]) => (position < wave || key === 'total' ? String(one[key]) : '')),
   ]);
   const named = columns.toReversed().flatMap(([key, title]) => {
@@ -81,6 +84,8 @@ function explain({ rollout, index, observation }: Advance, tally: Tally | undefi
   if (index.paused) return `${position}, but the channel is paused: trivet publish DIRECTORY --resume`;
   if (observation && isMostlySilent(rollout, observation))
     return `${position}, and waits because fewer than half of all sites report.`;
+  if (observation && areEarlierUnhealthy(rollout, countWaves(rollout, observation)))
+    return `${position}, and waits because sites of the earlier waves are unhealthy. To stop counting them: --resume`;
   return healthySince === null
     ? `${position}, and needs ${count(neededHealthy(rollout, tally), 'healthy site')} in it.`
     : `${position}, whose sites must still report as healthy after ${formatTime(Date.parse(healthySince) + soakMinutes * 60_000)}.`;

@@ -27,6 +27,8 @@ export function observeSites(
         ? systems.length > 0 || (known.length === 0 && !report.hasQuorum)
         : systems.length > 0 && updates.channel === index.channel;
     if (!isAddressed) return [];
+    const outcome = outcomeOf(report, state, systems, version);
+    const isReporting = outcome === 'healthy' || outcome === 'unhealthy';
     // The labels are the report's, because the site chooses its updates by these.
     return [
       {
@@ -34,28 +36,68 @@ export function observeSites(
         labels,
         clusterId,
         reportedAtMilliseconds: time,
-        outcome: outcomeOf(report, state, systems, version),
+        outcome,
+        isUpdated: isReporting && isWhole(report) && hasFinished(report, systems, version),
+        problems: healthOf(report),
+        need: outcome === 'silent' || isHeld(report, systems, version) ? null : needOf(report, systems, index),
       },
     ];
   });
   return { sites, nowMilliseconds, unreadCount: readings.filter(({ kind }) => kind === 'unread').length };
 }
 
-function outcomeOf(
-  { updates, machines }: Report,
-  state: SiteState,
-  systems: readonly System[],
-  version: string,
-): Outcome {
-  if (updates?.failures.some((failure) => failure.version === version)) return 'fellBack';
+function outcomeOf(report: Report, state: SiteState, systems: readonly System[], version: string): Outcome {
+  const trial = trialOf(report, systems, version);
+  const hasFailed = report.updates?.failures.some((failure) => failure.version === version);
+  if (hasFailed || trial === 'undone' || trial === 'stopped') return 'fellBack';
   if (state === 'silent') return 'silent';
-  if (state === 'critical' || updates === null || machines.some(({ isOnline }) => !isOnline))
-    return 'unhealthy';
-  if (systems.every((system) => system.version === version && system.state === 'good')) return 'healthy';
-  const isHeld =
+  if (state === 'critical' || !isWhole(report)) return 'unhealthy';
+  if (hasFinished(report, systems, version)) return 'healthy';
+  return isHeld(report, systems, version) ? 'held' : 'pending';
+}
+
+function isWhole({ updates, machines }: Report): boolean {
+  return updates !== null && machines.every(({ isOnline }) => isOnline);
+}
+
+/** An image without manifests has no trial of its application. */
+function hasFinished(report: Report, systems: readonly System[], version: string): boolean {
+  const hasPassed = (trialOf(report, systems, version) ?? 'passed') === 'passed';
+  return hasPassed && systems.every((system) => system.version === version && system.state === 'good');
+}
+
+function trialOf({ releases }: Report, systems: readonly System[], version: string): string | undefined {
+  return releases?.find(({ origin }) => systems.some(({ name }) => origin === `${name} ${version}`))?.outcome;
+}
+
+function isHeld({ updates }: Report, systems: readonly System[], version: string): boolean {
+  return (
+    updates === null ||
     updates.paused ||
     (updates.pin !== null && compareVersions(updates.pin, version) < 0) ||
     updates.skipped.some((skipped) => skipped.version === version) ||
-    systems.some((system) => compareVersions(system.version, version) > 0);
-  return isHeld ? 'held' : 'pending';
+    systems.some((system) => compareVersions(system.version, version) > 0)
+  );
+}
+
+/** The problems of 0.3.0 have no subject, so its sites are compared by their addons. */
+function healthOf({ site, clusterId, problems, addons, releases }: Report): WaveSite['problems'] {
+  const found = releases
+    ? problems.filter(({ isHealth, isOfUplink }) => isHealth && !isOfUplink)
+    : addons.filter(({ state }) => state === 'degraded').map(({ name }) => ({ subject: `Addon ${name}`, severity: 'warning' as const }));
+  return found.map(({ subject, severity }) => ({
+    subject: hashOfSite({ name: `${site} ${subject}`, clusterId }),
+    severity: severity === 'info' ? 'warning' : severity,
+  }));
+}
+
+/** Sites before 0.4.0 cannot be chosen by a hash, so they have to be named as canaries. */
+function needOf(report: Report, systems: readonly System[], { withdrawn, rollouts = [] }: ChannelIndex): WaveSite['need'] {
+  if (report.releases === undefined) return null;
+  const runs = (version: string): boolean => systems.some((system) => system.version === version);
+  const isSuspect = withdrawn.some(runs) || rollouts.some(({ version, state }) => state === 'paused' && runs(version));
+  const isStopped = systems.some(({ version }) => trialOf(report, systems, version) === 'stopped');
+  if (isStopped || (isSuspect && report.problems.some(({ isHealth, severity }) => isHealth && severity !== 'info')))
+    return 'broken';
+  return withdrawn.some(runs) ? 'exposed' : null;
 }

@@ -172,3 +172,52 @@ t.test('a scheduled run respects what trivet publish has set', async (t) => {
   s.index = { ...s.index, withdrawn: ['1.1'] };
   t.throws(() => s.step(), /withdrawn/);
 });
+
+const stuck = (name: string, more = {}) => problemOf('RolloutStuck', `Deployment shop/${name}`, { title: '', ...more });
+
+for (const [name, fault, expected] of [
+  ['a new stuck rollout', { problems: [stuck('till')] }, { wave: 1, state: 'running' }],
+  ['a stuck rollout from before', { problems: [stuck('old')] }, { wave: 2 }],
+  ['a lost uplink', { problems: [stuck('till', { isOfUplink: true })] }, { wave: 2 }],
+  ['an application that is down', { problems: [stuck('old', { severity: 'critical' })] }, { state: 'paused' }],
+  ['an undone release', { releases: [{ origin: 'kitchen 1.1', outcome: 'undone' }] }, { state: 'paused' }],
+  ['a failing addon under 0.3.0', { releases: undefined, addons: [{ name: 'ingress', state: 'degraded' }] }, { wave: 1 }],
+] as [string, Partial<Report>, object][])
+  t.test(`the rollout is ${JSON.stringify(expected)} if the first wave later shows ${name}`, async (t) => {
+    const s = new Scene();
+    for (const site of s.sites) s.faults.set(site, { problems: [stuck('old')] });
+    s.step(quick);
+    s.faults.clear();
+    const first = s.update();
+    s.step();
+    s.update();
+    for (const site of first) s.faults.set(site, fault);
+    t.has(s.step(), expected);
+    s.step({}, 'resume');
+    t.has(s.step(), { wave: 2, state: 'running' }, 'an operator can go on');
+  });
+
+t.test('a wave waits for the trial of the application', async (t) => {
+  const s = new Scene();
+  s.step(quick);
+  for (const site of s.update()) s.faults.set(site, { releases: [{ origin: 'kitchen 1.1', outcome: 'trial' }] });
+  t.has(s.step(), { wave: 0, state: 'running' });
+});
+
+t.test('a repair goes to the broken sites first, and on only when it has repaired them', async (t) => {
+  const s = new Scene();
+  s.step({ ...quick, waves: [50, 100] });
+  const exposed = s.update();
+  const broken = exposed.slice(0, 9);
+  for (const site of broken) site.downOn = '1.1';
+  s.index = { ...s.index, withdrawn: ['1.1'] };
+  s.step({ ...quick, canaries: [broken[0]!.name] }, 'step', '1.2');
+  const repaired = s.update().filter(({ version }) => version === '1.2');
+  t.equal(repaired.length, 9 + 6);
+  t.ok(broken.every((site) => repaired.includes(site)) && repaired.every((site) => exposed.includes(site)));
+  t.notMatch(JSON.stringify(s.index), `"${broken[1]!.name}"`);
+  for (const site of broken) site.downOn = '1.2';
+  t.has(s.step(quick, 'step', '1.2'), { wave: 0, state: 'running' });
+  for (const site of broken) site.downOn = null;
+  t.equal(s.step(quick, 'step', '1.2').wave, 1);
+});

@@ -75,12 +75,14 @@ function begin(index: ChannelIndex, request: RolloutRequest, observation: WaveOb
     refuse(
       `Version ${version} is offered to clusters already. To take the offer back and begin with the first wave, add --restart.`,
     );
-  const rules = withCanaryWave({ ...defaultRules, ...request.rules });
+  const typed = { ...defaultRules, ...request.rules };
+  const urgent = chooseUrgent(typed, sites);
+  const rules = withCanaryWave({ ...typed, ...(urgent.length > 0 && { urgent }) });
   for (const canary of rules.canaries) {
     const outcome = sites.find(({ name }) => name === canary)?.outcome;
-    if (outcome !== 'pending' && outcome !== 'healthy')
+    if (outcome !== 'pending' && outcome !== 'healthy' && outcome !== 'unhealthy')
       refuse(
-        `The canary ${canary} must report, be healthy, and be able to install version ${version}. See: trivet fleet show ${canary}`,
+        `The canary ${canary} must report, and be able to install version ${version}. See: trivet fleet show ${canary}`,
       );
   }
   const rollout = beginWaves(version, rules, sites);
@@ -113,7 +115,7 @@ function proceed(
       healthySince: null,
     };
   }
-  if (action === 'resume' && rollout.state === 'paused') return resumeWaves(rollout, observation.sites);
+  if (action === 'resume' && rollout.state !== 'done') return resumeWaves(rollout, observation.sites);
   const next = planWaves(rollout, observation);
   return index.paused && next.state !== 'paused' ? rollout : next;
 }
@@ -136,7 +138,7 @@ function withRules(stored: WaveRollout, rules: Partial<WaveRules>): WaveRollout 
 }
 
 function withCanaryWave<Rules extends WaveRules>(rules: Rules): Rules {
-  return rules.canaries.length === 0 || rules.waves[0] === 0
+  return (rules.canaries.length === 0 && !rules.urgent) || rules.waves[0] === 0
     ? rules
     : { ...rules, waves: [0, ...rules.waves] };
 }
@@ -160,7 +162,8 @@ function offer(entry: VersionEntry, rollout: WaveRollout): VersionEntry {
   const audience = audienceOf(rollout, rollout.wave);
   const { share, labels, canaries } = audience;
   const selectsSites = Object.keys(labels).length > 0 || (canaries.length > 0 && share < 1);
-  return selectsSites ? { ...entry, share: 0, audience } : { ...withoutAudience(entry), share };
+  if (selectsSites) return { ...entry, share: 0, audience };
+  return { ...withoutAudience(entry), share, ...(rollout.urgent && share < 1 && { audience }) };
 }
 
 function refuse(message: string): never {

@@ -11,7 +11,7 @@ import { describeRollout, formatRollout } from './describe-rollout.ts';
 t.setTimeout(600_000);
 
 /** Runs the job once in each virtual hour. `seen` has the state of the sites at the end of each wave. */
-async function rollOut(t: Test, fallsBack: (index: number) => boolean) {
+async function rollOut(t: Test, fallsBack: (index: number) => boolean, breaksAfterWave = Infinity) {
   const w = new Workshop(t);
   const fleet = new SimulatedFleet(w.at('.'), (await servePuts(t)).address, 1_000);
   for (const [index, site] of fleet.sites.entries()) site.fallsBack = fallsBack(index);
@@ -33,6 +33,9 @@ async function rollOut(t: Test, fallsBack: (index: number) => boolean) {
       await advanceRollout({ version: '1.1', rules: {}, action: 'step' }, { ...options, read }),
     );
     const index = await readSource(w.source);
+    // Only the sites that had the version before this wave break, so the current wave stays healthy.
+    if (result.wave > breaksAfterWave && seen[result.wave - 1] === undefined)
+ for (const site of fleet.sites) site.downOn = site.version === '1.1' ? '1.1' : null;
     for (const site of fleet.sites) site.update(index);
     seen[result.wave - 1] = {
       updated: fleet.sites.filter(({ version }) => version === '1.1').length,
@@ -68,3 +71,11 @@ for (const remainder of [0, 1, 2, 3, 4]) {
     },
   );
 }
+
+for (const wave of [1, 2])
+  t.test(`no further wave opens if applications fail after wave ${wave} has passed`, { timeout: 300_000 }, async (t) => {
+    const { result, seen, index } = await rollOut(t, () => false, wave);
+    t.has(result, { state: 'paused', wave: wave + 1 });
+    t.match(result.text, `${seen[wave - 1]?.updated} broke after their update`);
+    t.equal(index.versions[0]?.share, 0);
+  });

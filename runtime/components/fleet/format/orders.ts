@@ -15,7 +15,7 @@ export const configurationSchema = z.object({
 });
 export type Configuration = z.infer<typeof configurationSchema>;
 
-export const actions = ['support-bundle', 'restart'] as const;
+export const actions = ['support-bundle', 'restart', 'update', 'rollback'] as const;
 
 export const requestSchema = z.object({
   /** A machine runs only a request with a higher number than its last one. */
@@ -28,7 +28,7 @@ export const requestSchema = z.object({
   expiresAt: timeSchema,
   /** The sender's name for the log. */
   operator: z.string(),
-  /** Restart even if the cluster loses its quorum. */
+  /** Restart even if the cluster loses its quorum, or roll back even if a Job has run. */
   force: z.boolean(),
   /** The key for which a support bundle is encrypted. */
   reader: readerSchema,

@@ -81,6 +81,8 @@ const reportSchema = z.object({
     })
     .nullable(),
   manifests: z.array(z.object({ name: text, origin: text, isApplied: z.boolean() })),
+  /** The verdicts of `manifests/trial/verdicts.ts`, of all lists. Since 0.4.0. */
+  releases: z.array(z.object({ origin: text, outcome: text })).optional(),
   /** Null without the addon `backup`. */
   backup: z.object({ completeAt: timeSchema.nullable() }).nullable(),
   /** The last accepted revision of `trivet fleet apply`; null if there is none. */

@@ -83,9 +83,10 @@ export async function observeCluster(client: ApiClient, state: SiteState): Promi
   const { items } = await client.list({ ...resources.nodes, namespace: '', metadataOnly: true });
   const facts = new Map(items.map((node) => [node.metadata.name, factsIn(node)]));
   const channel = [...facts.values()].find((one) => one?.source)?.source?.channel ?? null;
-  const manifests = await readManifests(client);
+  const { manifests, releases } = await readManifests(client);
   const { revision, problems } = await readRecord(client);
   const hasObjects = manifests.some(({ origin, isApplied }) => isApplied && origin === originOf(revision));
+  const isUnproven = releases.some(({ origin, outcome }) => origin === originOf(revision) && outcome !== 'passed');
   const hasBackups = state.addons.some(({ name }) => name === 'backup');
   return {
     ...state,
@@ -93,8 +94,9 @@ export async function observeCluster(client: ApiClient, state: SiteState): Promi
     machines: state.machines.map((one) => ({ ...one, system: one.system ?? systemOf(facts.get(one.name)) })),
     updates: await readUpdates(client, channel),
     manifests,
+releases,
     backup: hasBackups ? { completeAt: await readBackupTime(client) } : null,
-    configuration: revision === 0 ? null : { revision, isApplied: hasObjects && problems.length === 0 },
+    configuration: revision === 0 ? null : { revision, isApplied: hasObjects && !isUnproven && problems.length === 0 },
   };
 }
 
@@ -116,12 +118,14 @@ async function readUpdates(client: ApiClient, channel: string | null): Promise<R
   return { channel, paused, pin, failures, skipped, text: stored.text };
 }
 
-async function readManifests(client: ApiClient): Promise<Report['manifests']> {
+async function readManifests(client: ApiClient) {
   const sources = (await reportedSources(client)).map((name) => [name, inventoryOf(name)] as const);
   const all = [['image', imageInventory], ['fleet', fleetInventory], ...sources] as const;
   const reads = all.map(async ([name, inventory]) => {
     const found = await client.find(inventoryRef(inventory));
     return found ? [{ name, origin: stringAt(found, 'data', 'origin'), isApplied: isAllApplied(found) }] : [];
   });
-  return (await Promise.all(reads)).flat();
+  const trials = all.map(([, inventory]) => client.find(trialRef(inventory)));
+  const [lists, found] = await Promise.all([Promise.all(reads), Promise.all(trials)]);
+  return { manifests: lists.flat(), releases: found.flatMap(verdictsIn).map(({ origin, outcome }) => ({ origin, outcome })) };
 }

@@ -61,14 +61,20 @@ export function chooseUpdate(
   );
 }
 
-/** Whether the cluster is a canary, or has the labels and is in the share. */
+/** Whether the cluster is a canary, is urgent, or has the labels and is in the share. */
 export function isInAudience(
   { clusterId, site }: Pick<UpdateOptions, 'clusterId' | 'site'>,
   version: string,
-  { share, labels, canaries }: Audience,
+  { share, labels, canaries, urgent }: Audience,
 ): boolean {
   if (site && canaries.includes(site.name)) return true;
+  if (site && urgent?.includes(hashOfSite({ ...site, clusterId }))) return true;
   return hasLabels(site?.labels ?? {}, labels) && isInShare(clusterId, version, share);
+}
+
+/** Identifies a site in an index without revealing its name. */
+export function hashOfSite({ name, clusterId }: { readonly name: string; readonly clusterId: string }): string {
+  return createHash('sha256').update(`${clusterId} ${name}`).digest('base64url').slice(0, 8);
 }
 
 export function hasLabels(labels: NamedSite['labels'], wanted: NamedSite['labels']): boolean {

@@ -9,6 +9,8 @@ const selection = {
   labels: z.record(z.string(), z.string()),
   /** The names of sites that get the version regardless of share and labels. */
   canaries: z.array(z.string()).max(maxCanaries),
+  /** Hashes of further such sites, which need the version as a repair. Sites before 0.4.0 ignore them. */
+  urgent: z.array(z.string()).optional(),
 };
 
 export const audienceSchema = z.object({ share: z.number().min(0).max(1), ...selection });
@@ -18,7 +20,7 @@ const percent = z.number().min(0).max(100);
 
 export const waveRolloutSchema = z.object({
   version: z.string(),
-  /** The share of each wave in percent, rising. A wave of 0 has only the canaries. */
+  /** The share of each wave in percent, rising. A wave of 0 has only the canaries and the urgent sites. */
   waves: z
     .array(percent)
     .min(1)
@@ -42,5 +44,7 @@ export const waveRolloutSchema = z.object({
   excused: z.array(z.string()),
   /** Hashes of the sites whose failure an operator has accepted. They never count. */
   accepted: z.array(z.string()),
+  /** Each site's `Baseline` from when its wave began, by hashes of site and subject. */
+  before: z.record(z.string(), z.enum(['critical', 'warning'])).optional(),
 });
 export type WaveRollout = z.infer<typeof waveRolloutSchema>;
