@@ -118,7 +118,8 @@ async function request(directory: string, input: Input, [name = '', action = '']
   const [hours, force] = [Number(input.text('hours') ?? 24), input.flag('force')];
   if (!Number.isInteger(hours) || hours < 1 || hours > maxHours)
     throw new BuildError('usage', `--hours must be a whole number from 1 to ${maxHours}.`);
-  if (force && action === 'support-bundle') throw new BuildError('usage', 'A support bundle needs no --force.');
+  if (force && action === 'support-bundle')
+    throw new BuildError('usage', 'A support bundle needs no --force.');
   using locked = await lockFleet(directory);
   const site = findSite(locked.fleet, name);
   const operator = (process.env.USER || 'operator').slice(0, 63);

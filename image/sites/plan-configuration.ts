@@ -1,9 +1,12 @@
 /** Merges the folders that apply to one site, and describes the changes. Pure. */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { Configuration } from '../../runtime/components/fleet/format/orders.ts';
 import { formatList, mergeManifests } from '../../runtime/components/manifests/parse/list-manifests.ts';
 import type { Manifest } from '../../runtime/components/manifests/parse/parse-manifests.ts';
+import { readRules } from '../../runtime/components/manifests/trial/read-rules.ts';
 import { formatLabels } from '../../runtime/config/addons/fleet.ts';
+import { BuildError } from '../build-error.ts';
 import type { Site } from './fleet-directory.ts';
 import type { Folder } from './read-folders.ts';
 

@@ -1,4 +1,5 @@
 /** A site of three simulated machines. The real planner updates them, and the real code seals the report. */
+import { problemOf } from '../../../runtime/base/problems/problem.ts';
 import type { Report } from '../../../runtime/components/fleet/format/report.ts';
 import { healthyReport, makeSite } from '../../../runtime/components/fleet/testing/reports.ts';
 import { planRollout } from '../../../runtime/components/rollout/plan-rollout.ts';
@@ -84,7 +85,10 @@ export class SimulatedSite {
     return healthyReport(this.name, {
       labels: this.keys.entry.labels,
       releases: [{ origin: `kitchen ${this.version}`, outcome: 'passed' }],
- problems: this.downOn === this.version ? [problemOf('ApplicationDown', 'Deployment shop/till', 'The till is down.')] : [],
+      problems:
+        this.downOn === this.version
+          ? [problemOf('ApplicationDown', 'Deployment shop/till', 'The till is down.')]
+          : [],
       machines: this.#machines.map((machine) => ({
         ...machine,
         id: machine.name,

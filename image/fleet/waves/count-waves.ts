@@ -1,6 +1,11 @@
 /** Assigns sites to the waves of a rollout, and counts how they have fared. Pure. */
-import { createHash } from 'node:crypto';
-import { isInAudience, type NamedSite } from '../../../runtime/machine/updates/source/choose-update.ts';
+import type { Problem } from '../../../runtime/base/problems/problem.ts';
+import { findRegressions } from '../../../runtime/components/problems/regressions.ts';
+import {
+  hashOfSite,
+  isInAudience,
+  type NamedSite,
+} from '../../../runtime/machine/updates/source/choose-update.ts';
 import type { Audience, WaveRollout } from '../../../runtime/machine/updates/source/wave-rollout.ts';
 
 /**
@@ -47,10 +52,12 @@ export function splitWaves(
     return !accepted.has(hash) && (!excused.has(hash) || site.outcome === 'fellBack');
   });
   const audiences = rollout.waves.map((_, wave) => audienceOf(rollout, wave));
-  const byWave = Map.groupBy(counted.map((site) => withRegressions(rollout, site)), (site) =>
-    audiences.findIndex((audience) =>
-      isInAudience({ clusterId: site.clusterId, site }, rollout.version, audience),
-    ),
+  const byWave = Map.groupBy(
+    counted.map((site) => withRegressions(rollout, site)),
+    (site) =>
+      audiences.findIndex((audience) =>
+        isInAudience({ clusterId: site.clusterId, site }, rollout.version, audience),
+      ),
   );
   return audiences.map((_, wave) => byWave.get(wave) ?? []);
 }
@@ -67,7 +74,7 @@ export function countWaves(rollout: WaveRollout, { sites, unreadCount }: WaveObs
       pending: 0,
       held: 0,
       unhealthy: 0,
-broken: 0,
+      broken: 0,
       fellBack: 0,
       silent: 0,
     };

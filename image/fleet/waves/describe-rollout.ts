@@ -1,10 +1,11 @@
 /** Describes the result of a rollout's step, as data for `--json` and as lines. Pure. */
+
 import { alignColumns } from '../../../runtime/cli/align-columns.ts';
 import { count } from '../../../runtime/components/dashboard/page/format.ts';
 import { formatTime } from '../status/site-details.ts';
 import type { Advance } from './advance-rollout.ts';
 import { countWaves, splitWaves, type Tally } from './count-waves.ts';
-import { isMostlySilent, neededHealthy } from './plan-waves.ts';
+import { areEarlierUnhealthy, isMostlySilent, neededHealthy } from './plan-waves.ts';
 
 const columns = [
   ['total', 'Sites'],
@@ -34,7 +35,7 @@ export function describeRollout(advance: Advance) {
     text: explain(advance, tallies[wave]),
     labels,
     canaries,
- urgent: rollout.urgent?.length ?? 0,
+    urgent: rollout.urgent?.length ?? 0,
     changed: isChanged,
     waves: tallies.map((tally, position) => ({ percent: waves[position], ...tally })),
     notCounted: new Set([...rollout.excused, ...rollout.accepted]).size,
@@ -48,7 +49,7 @@ export function formatRollout({
   waves,
   sites,
   notCounted,
-urgent,
+  urgent,
 }: ReturnType<typeof describeRollout>): readonly string[] {
   if (waves.length === 0) return [text];
   const rows = waves.map((one, position) => [

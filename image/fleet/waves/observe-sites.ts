@@ -1,11 +1,13 @@
 /** Turns reports into the facts by which a rollout decides. Pure. */
+
 import { compareVersions } from '../../../runtime/base/version-order.ts';
 import type { Report } from '../../../runtime/components/fleet/format/report.ts';
 import type { ChannelIndex } from '../../../runtime/machine/updates/source/channel-index.ts';
+import { hashOfSite } from '../../../runtime/machine/updates/source/choose-update.ts';
 import { isSameImage } from '../change-index.ts';
 import type { Readings } from '../reports/read-reports.ts';
 import { assessSite, type SiteState } from '../status/assess-site.ts';
-import type { Outcome, WaveObservation } from './count-waves.ts';
+import type { Outcome, WaveObservation, WaveSite } from './count-waves.ts';
 
 type System = NonNullable<Report['machines'][number]['system']>;
 
@@ -39,7 +41,8 @@ export function observeSites(
         outcome,
         isUpdated: isReporting && isWhole(report) && hasFinished(report, systems, version),
         problems: healthOf(report),
-        need: outcome === 'silent' || isHeld(report, systems, version) ? null : needOf(report, systems, index),
+        need:
+          outcome === 'silent' || isHeld(report, systems, version) ? null : needOf(report, systems, index),
       },
     ];
   });
@@ -84,7 +87,9 @@ function isHeld({ updates }: Report, systems: readonly System[], version: string
 function healthOf({ site, clusterId, problems, addons, releases }: Report): WaveSite['problems'] {
   const found = releases
     ? problems.filter(({ isHealth, isOfUplink }) => isHealth && !isOfUplink)
-    : addons.filter(({ state }) => state === 'degraded').map(({ name }) => ({ subject: `Addon ${name}`, severity: 'warning' as const }));
+    : addons
+        .filter(({ state }) => state === 'degraded')
+        .map(({ name }) => ({ subject: `Addon ${name}`, severity: 'warning' as const }));
   return found.map(({ subject, severity }) => ({
     subject: hashOfSite({ name: `${site} ${subject}`, clusterId }),
     severity: severity === 'info' ? 'warning' : severity,
@@ -92,12 +97,20 @@ function healthOf({ site, clusterId, problems, addons, releases }: Report): Wave
 }
 
 /** Sites before 0.4.0 cannot be chosen by a hash, so they have to be named as canaries. */
-function needOf(report: Report, systems: readonly System[], { withdrawn, rollouts = [] }: ChannelIndex): WaveSite['need'] {
+function needOf(
+  report: Report,
+  systems: readonly System[],
+  { withdrawn, rollouts = [] }: ChannelIndex,
+): WaveSite['need'] {
   if (report.releases === undefined) return null;
   const runs = (version: string): boolean => systems.some((system) => system.version === version);
-  const isSuspect = withdrawn.some(runs) || rollouts.some(({ version, state }) => state === 'paused' && runs(version));
+  const isSuspect =
+    withdrawn.some(runs) || rollouts.some(({ version, state }) => state === 'paused' && runs(version));
   const isStopped = systems.some(({ version }) => trialOf(report, systems, version) === 'stopped');
-  if (isStopped || (isSuspect && report.problems.some(({ isHealth, severity }) => isHealth && severity !== 'info')))
+  if (
+    isStopped ||
+    (isSuspect && report.problems.some(({ isHealth, severity }) => isHealth && severity !== 'info'))
+  )
     return 'broken';
   return withdrawn.some(runs) ? 'exposed' : null;
 }

@@ -1,4 +1,7 @@
 /** Decides the next state of a rollout: wait, open the next wave, pause or finish. Pure. */
+
+import { baselineOf } from '../../../runtime/components/problems/regressions.ts';
+import { hashOfSite, hasLabels } from '../../../runtime/machine/updates/source/choose-update.ts';
 import type { WaveRollout } from '../../../runtime/machine/updates/source/wave-rollout.ts';
 import {
   countWaves,
@@ -35,7 +38,11 @@ export function planWaves(rollout: WaveRollout, observation: WaveObservation): W
     explainFailures(rollout, tallies.slice(0, wave), 'the earlier waves');
   if (reason !== null) return { ...rollout, state: 'paused', reason, healthySince: null };
   const needed = neededHealthy(rollout, current);
-  if (current.healthy < needed || areEarlierUnhealthy(rollout, tallies) || isMostlySilent(rollout, observation))
+  if (
+    current.healthy < needed ||
+    areEarlierUnhealthy(rollout, tallies) ||
+    isMostlySilent(rollout, observation)
+  )
     return { ...rollout, healthySince: null };
   const healthySince = rollout.healthySince ?? new Date(nowMilliseconds).toISOString();
   const soakEnd = Date.parse(healthySince) + soakMinutes * 60_000;
@@ -50,7 +57,10 @@ export function planWaves(rollout: WaveRollout, observation: WaveObservation): W
 }
 
 /** A fault can show late, as with a leak, or when customers come. */
-export function areEarlierUnhealthy({ wave, minHealthyPercent }: WaveRollout, tallies: readonly Tally[]): boolean {
+export function areEarlierUnhealthy(
+  { wave, minHealthyPercent }: WaveRollout,
+  tallies: readonly Tally[],
+): boolean {
   const sum = sumOf(tallies.slice(0, wave));
   return (sum('unhealthy') + sum('broken')) * 100 > sum('total') * (100 - minHealthyPercent);
 }
@@ -65,7 +75,11 @@ function sumOf(tallies: readonly Tally[]): (key: keyof Tally) => number {
  */
 export function chooseUrgent({ labels }: WaveRules, all: readonly WaveSite[]): string[] {
   const sites = all.filter((site) => hasLabels(site.labels, labels) && !site.isUpdated);
-  const hashesOf = (need: WaveSite['need']) => sites.filter((site) => site.need === need).map(hashOfSite).sort();
+  const hashesOf = (need: WaveSite['need']) =>
+    sites
+      .filter((site) => site.need === need)
+      .map(hashOfSite)
+      .sort();
   return [...hashesOf('broken'), ...hashesOf('exposed').slice(0, Math.ceil(sites.length / 10))];
 }
 
@@ -77,7 +91,9 @@ export function resumeWaves(rollout: WaveRollout, sites: readonly WaveSite[]): W
   const offered = splitWaves(rollout, sites)
     .slice(0, rollout.wave + 1)
     .flat();
-  const failed = offered.filter((site) => hasFailed(site) || (rollout.state === 'running' && site.outcome === 'unhealthy')).map(hashOfSite);
+  const failed = offered
+    .filter((site) => hasFailed(site) || (rollout.state === 'running' && site.outcome === 'unhealthy'))
+    .map(hashOfSite);
   const accepted = [...rollout.accepted, ...failed];
   return { ...rollout, state: 'running', reason: null, accepted, siteCount: offered.length - failed.length };
 }
@@ -103,7 +119,8 @@ function openWave(rollout: WaveRollout, wave: number, sites: readonly WaveSite[]
   const waves = splitWaves(rollout, sites);
   const added = waves[wave]!;
   // A broken site that was chosen to be first must show that the version repairs it.
-  const isChosen = ({ name, need }: WaveSite): boolean => rollout.canaries.includes(name) || (wave === 0 && need === 'broken');
+  const isChosen = ({ name, need }: WaveSite): boolean =>
+    rollout.canaries.includes(name) || (wave === 0 && need === 'broken');
   const unable = added.filter((site) =>
     site.outcome === 'unhealthy' ? !isChosen(site) : site.outcome === 'silent' || site.outcome === 'held',
   );
@@ -112,7 +129,7 @@ function openWave(rollout: WaveRollout, wave: number, sites: readonly WaveSite[]
     ...rollout,
     wave,
     healthySince: null,
- before: { ...rollout.before, ...baselineOf(problems) },
+    before: { ...rollout.before, ...baselineOf(problems) },
     siteCount: waves.slice(0, wave + 1).flat().length - unable.length,
     excused: [...rollout.excused, ...unable.map(hashOfSite)],
   };

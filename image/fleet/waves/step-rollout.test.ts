@@ -1,4 +1,5 @@
 import t from 'tap';
+import { problemOf } from '../../../runtime/base/problems/problem.ts';
 import type { Report } from '../../../runtime/components/fleet/format/report.ts';
 import type { ChannelIndex } from '../../../runtime/machine/updates/source/channel-index.ts';
 import { changeIndex, emptyIndex, noIndexOptions, shareOf } from '../change-index.ts';
@@ -173,15 +174,24 @@ t.test('a scheduled run respects what trivet publish has set', async (t) => {
   t.throws(() => s.step(), /withdrawn/);
 });
 
-const stuck = (name: string, more = {}) => problemOf('RolloutStuck', `Deployment shop/${name}`, { title: '', ...more });
+const stuck = (name: string, more = {}) =>
+  problemOf('RolloutStuck', `Deployment shop/${name}`, { title: '', ...more });
 
 for (const [name, fault, expected] of [
   ['a new stuck rollout', { problems: [stuck('till')] }, { wave: 1, state: 'running' }],
   ['a stuck rollout from before', { problems: [stuck('old')] }, { wave: 2 }],
   ['a lost uplink', { problems: [stuck('till', { isOfUplink: true })] }, { wave: 2 }],
-  ['an application that is down', { problems: [stuck('old', { severity: 'critical' })] }, { state: 'paused' }],
+  [
+    'an application that is down',
+    { problems: [stuck('old', { severity: 'critical' })] },
+    { state: 'paused' },
+  ],
   ['an undone release', { releases: [{ origin: 'kitchen 1.1', outcome: 'undone' }] }, { state: 'paused' }],
-  ['a failing addon under 0.3.0', { releases: undefined, addons: [{ name: 'ingress', state: 'degraded' }] }, { wave: 1 }],
+  [
+    'a failing addon under 0.3.0',
+    { releases: undefined, addons: [{ name: 'ingress', state: 'degraded' }] },
+    { wave: 1 },
+  ],
 ] as [string, Partial<Report>, object][])
   t.test(`the rollout is ${JSON.stringify(expected)} if the first wave later shows ${name}`, async (t) => {
     const s = new Scene();
@@ -200,7 +210,8 @@ for (const [name, fault, expected] of [
 t.test('a wave waits for the trial of the application', async (t) => {
   const s = new Scene();
   s.step(quick);
-  for (const site of s.update()) s.faults.set(site, { releases: [{ origin: 'kitchen 1.1', outcome: 'trial' }] });
+  for (const site of s.update())
+    s.faults.set(site, { releases: [{ origin: 'kitchen 1.1', outcome: 'trial' }] });
   t.has(s.step(), { wave: 0, state: 'running' });
 });
 

@@ -1,4 +1,5 @@
 /** Checks a rollout's command against the index, and returns the index after one step. Pure. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { compareVersions } from '../../../runtime/base/version-order.ts';
 import type { ChannelIndex, VersionEntry } from '../../../runtime/machine/updates/source/channel-index.ts';
@@ -6,7 +7,14 @@ import type { WaveRollout } from '../../../runtime/machine/updates/source/wave-r
 import { BuildError } from '../../build-error.ts';
 import { changeIndex, isSameImage, noIndexOptions, withoutAudience } from '../change-index.ts';
 import { audienceOf, type WaveObservation } from './count-waves.ts';
-import { beginWaves, isMostlySilent, planWaves, resumeWaves, type WaveRules } from './plan-waves.ts';
+import {
+  beginWaves,
+  chooseUrgent,
+  isMostlySilent,
+  planWaves,
+  resumeWaves,
+  type WaveRules,
+} from './plan-waves.ts';
 
 export interface RolloutRequest {
   readonly version: string;

@@ -35,7 +35,7 @@ async function rollOut(t: Test, fallsBack: (index: number) => boolean, breaksAft
     const index = await readSource(w.source);
     // Only the sites that had the version before this wave break, so the current wave stays healthy.
     if (result.wave > breaksAfterWave && seen[result.wave - 1] === undefined)
- for (const site of fleet.sites) site.downOn = site.version === '1.1' ? '1.1' : null;
+      for (const site of fleet.sites) site.downOn = site.version === '1.1' ? '1.1' : null;
     for (const site of fleet.sites) site.update(index);
     seen[result.wave - 1] = {
       updated: fleet.sites.filter(({ version }) => version === '1.1').length,
@@ -73,9 +73,13 @@ for (const remainder of [0, 1, 2, 3, 4]) {
 }
 
 for (const wave of [1, 2])
-  t.test(`no further wave opens if applications fail after wave ${wave} has passed`, { timeout: 300_000 }, async (t) => {
-    const { result, seen, index } = await rollOut(t, () => false, wave);
-    t.has(result, { state: 'paused', wave: wave + 1 });
-    t.match(result.text, `${seen[wave - 1]?.updated} broke after their update`);
-    t.equal(index.versions[0]?.share, 0);
-  });
+  t.test(
+    `no further wave opens if applications fail after wave ${wave} has passed`,
+    { timeout: 300_000 },
+    async (t) => {
+      const { result, seen, index } = await rollOut(t, () => false, wave);
+      t.has(result, { state: 'paused', wave: wave + 1 });
+      t.match(result.text, `${seen[wave - 1]?.updated} broke after their update`);
+      t.equal(index.versions[0]?.share, 0);
+    },
+  );

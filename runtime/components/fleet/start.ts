@@ -18,8 +18,10 @@ import type { ControllerContext } from '../../kubernetes/client/controller-conte
 import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
 import { perform } from '../../kubernetes/client/writes.ts';
 import type { ComponentContext, NodeServices, RunningComponent, Server } from '../component.ts';
-import { fleetInventory, inventoryRef, problemsIn } from '../manifests/inventory.ts';
-import { describeObjects } from '../manifests/source-status.ts';
+import { fleetInventory, inventoryRef } from '../manifests/inventory.ts';
+import { readListProblems } from '../manifests/source-status.ts';
+import { removeTrial } from '../manifests/trial/stored-trial.ts';
+import { openTrialSites, type TrialSite } from '../manifests/trial/trial-site.ts';
 import { Delays } from '../problems/delays.ts';
 import { followWorkloads } from '../problems/follow-workloads.ts';
 import { readStatuses } from '../problems/read-statuses.ts';
@@ -41,25 +43,26 @@ export async function start(context: ComponentContext): Promise<RunningComponent
   const client = clientOf(context.server);
   const identity = new SiteIdentity(context, client);
   await identity.refresh();
+  const sites = openTrialSites(context);
   const node = new FleetNode(context, identity);
   return {
-    lead: (term, tracked) => node.lead(term, clientOf(tracked)),
+    lead: (term, tracked) => node.lead(term, clientOf(tracked), sites.of(term)),
     pages: { fleet: async () => jsonAnswer(200, await node.status()) },
     waitsFor: () => identity.waitsFor(),
     details: () => node.details(),
-    problems: () => node.problems(),
-    clusterWarnings: async () => [
-      ...(await readRecord(client)).problems,
-      ...describeObjects(
-        'the fleet’s manifests',
-        problemsIn(await client.find(inventoryRef(fleetInventory))),
+    problems: () => [...node.problems(), ...sites.problems()],
+    clusterProblems: async () => [
+      ...(await readRecord(client)).problems.map((text, index) =>
+        problemOf('FleetSettingRefused', `Setting ${index + 1}`, text),
       ),
+      ...(await readListProblems(client, fleetInventory, 'fleet', 'the fleet’s manifests')),
     ],
     stop: (reason) => (reason === 'disabled' ? identity.erase() : undefined),
   };
 }
 
 export async function cleanUp({ server }: NodeServices, { deleteData }: { readonly deleteData: boolean }) {
+  if (deleteData) await removeTrial(clientOf(server), fleetInventory);
   for (const ref of deleteData ? [keyRef, acceptedRef, recordRef, inventoryRef(fleetInventory)] : [])
     await perform(clientOf(server), { kind: 'remove', ref });
 }
@@ -97,12 +100,13 @@ class FleetNode {
     this.#repeatAsSite(signal, (site) => this.#reportAlone(site));
   }
 
-  lead(term: ControllerContext, client: ApiClient): void {
+  lead(term: ControllerContext, client: ApiClient, trialSite: TrialSite): void {
     const { signal } = term;
     const { socket } = this.#context.config().admin;
     const follower = new ConfigurationFollower(term, {
       client,
       socket,
+      site: trialSite,
       ready: awaitOffers(this.#context, term),
       intervalSeconds: this.#intervalSeconds,
     });

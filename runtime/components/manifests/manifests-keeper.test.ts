@@ -1,4 +1,5 @@
 import t, { type Test } from 'tap';
+import { pause } from '../../base/clock.ts';
 import { createLog } from '../../base/logging/log.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
@@ -9,8 +10,8 @@ import { openCluster } from '../../kubernetes/controllers/testing/open-cluster.t
 import { until } from '../../testing/until.ts';
 import { fastClock } from '../rollout/testing/fast-clock.ts';
 import { imageInventory, inventoryRef, partOfLabel, setIdOf } from './inventory.ts';
+import { ManifestsKeeper } from './manifests-keeper.ts';
 import { isTerminating, pruneAnnotation } from './plan-manifests.ts';
-import { runManifests } from './run-manifests.ts';
 
 t.setTimeout(180_000);
 

@@ -1,5 +1,10 @@
 import t from 'tap';
+import type { ResourceName } from '../../kubernetes/client/object-ref.ts';
+import { resources } from '../../kubernetes/client/object-ref.ts';
+import { imageInventory } from './inventory.ts';
 import { inChart, jobOf, objectOf, workloadOf } from './testing/releases.ts';
+import { simulateSite } from './testing/simulated-site.ts';
+import { removeTrial } from './trial/stored-trial.ts';
 
 t.setTimeout(300_000);
 
@@ -8,18 +13,33 @@ const db = (image: string, more = {}) => workloadOf('StatefulSet', 'db', image, 
 const claimSpec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } };
 
 t.test('a crashing release is undone without pruning, and the undo keeps claims and Secrets', async (t) => {
-  const site = await simulateSite(t, [web('web:1'), db('db:1'), objectOf('ConfigMap', 'old'), jobOf('seed', 'seed:1')]);
+  const site = await simulateSite(t, [
+    web('web:1'),
+    db('db:1'),
+    objectOf('ConfigMap', 'old'),
+    jobOf('seed', 'seed:1'),
+  ]);
   const old = { ...resources.configMaps, namespace: 'default', name: 'old' };
   const { uid } = (await site.client.get(old)).metadata;
   const metadata = { name: 'new', annotations: { 'trivet/prune': 'true' } };
   const claim = objectOf('PersistentVolumeClaim', 'new', { metadata, spec: claimSpec });
-  site.offer(2, [web('crash:2'), db('crash:2'), objectOf('ConfigMap', 'new'), objectOf('Secret', 'new'), claim]);
+  site.offer(2, [
+    web('crash:2'),
+    db('crash:2'),
+    objectOf('ConfigMap', 'new'),
+    objectOf('Secret', 'new'),
+    claim,
+  ]);
   await site.reaches(2, 'undone');
   t.equal(site.serving(), 'db:1 web:1', 'the stuck pod of the StatefulSet is replaced');
   t.equal((await site.client.get(old)).metadata.uid, uid);
   t.notOk(await site.has(resources.configMaps, 'new'));
   t.match(await site.problems(), [
-    { code: 'ReleaseUndone', advice: /StatefulSet default\/db is down.*exit code 3.*runs shop 1/, log: /crash:2/ },
+    {
+      code: 'ReleaseUndone',
+      advice: /StatefulSet default\/db is down.*exit code 3.*runs shop 1/,
+      log: /crash:2/,
+    },
   ]);
   const writes = site.writes;
   await site.wait(130);
@@ -41,7 +61,10 @@ t.test('a crashing release is undone without pruning, and the undo keeps claims 
 });
 
 t.test('a failed hook is undone, and one that has succeeded needs consent', async (t) => {
-  const chart = (image: string, hook: string) => [inChart(db(image)), inChart(jobOf('migrate', hook), 'pre-install,pre-upgrade')];
+  const chart = (image: string, hook: string) => [
+    inChart(db(image)),
+    inChart(jobOf('migrate', hook), 'pre-install,pre-upgrade'),
+  ];
   const site = await simulateSite(t, chart('db:1', 'migrate:1'));
   site.offer(2, chart('db:2', 'crash:2'));
   await site.reaches(2, 'undone');
@@ -51,7 +74,9 @@ t.test('a failed hook is undone, and one that has succeeded needs consent', asyn
   await site.reaches(3, 'undone');
   site.offer(4, chart('crash:4', 'migrate:4'));
   await site.reaches(4, 'stopped');
-  t.match(await site.problems(), [{ code: 'ReleaseStopped', advice: /because Job default\/migrate has run/ }]);
+  t.match(await site.problems(), [
+    { code: 'ReleaseStopped', advice: /because Job default\/migrate has run/ },
+  ]);
   await t.rejects(site.ask('rollback'), /add --force/);
   site.offer(5, [inChart(db('db:5')), web('crash:5')], { undo: 'always' });
   await site.reaches(5, 'stopped');
@@ -86,9 +111,14 @@ t.test('a slow release stays, and a running Job is not interrupted', async (t) =
 
 t.test('what was broken before, is ignored, or belongs to others does not fail a release', async (t) => {
   const site = await simulateSite(t, [web('web:1'), db('crash:1')]);
-  site.offer(2, [web('slow:30'), db('crash:1'), workloadOf('Deployment', 'scanner', 'crash:2')], { ignore: ['Deployment default/scanner'] });
+  site.offer(2, [web('slow:30'), db('crash:1'), workloadOf('Deployment', 'scanner', 'crash:2')], {
+    ignore: ['Deployment default/scanner'],
+  });
   await site.reaches(2, 'trial');
-  await site.client.create(resources.deployments as ResourceName, { ...workloadOf('Deployment', 'mine', 'crash:9'), metadata: { name: 'mine', namespace: 'default' } });
+  await site.client.create(resources.deployments as ResourceName, {
+    ...workloadOf('Deployment', 'mine', 'crash:9'),
+    metadata: { name: 'mine', namespace: 'default' },
+  });
   await site.reaches(2, 'passed');
   t.equal(site.serving(), 'slow:30');
 });
@@ -110,7 +140,10 @@ t.test('a lost uplink condemns no release', async (t) => {
 t.test('a release changes nothing before its dry run, its images and its backup', async (t) => {
   const awaited = ['n2 is copying web:4.'];
   const backup = Promise.withResolvers<void>();
-  const site = await simulateSite(t, [web('web:1'), db('db:1')], { awaitedImages: async () => awaited, backUp: () => backup.promise });
+  const site = await simulateSite(t, [web('web:1'), db('db:1')], {
+    awaitedImages: async () => awaited,
+    backUp: () => backup.promise,
+  });
   site.offer(2, [web('web:2'), db('db:2', { serviceName: 'other' })]);
   await site.reaches(2, 'undone');
   t.match(await site.problems(), [{ advice: /None of its objects.*StatefulSet default\/db.*Forbidden/ }]);
@@ -131,25 +164,35 @@ t.test('a release changes nothing before its dry run, its images and its backup'
 });
 
 t.test('an undo that lowers the replicas keeps their claims', async (t) => {
-  const storage = { volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claimSpec }], persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete', whenDeleted: 'Delete' } };
+  const storage = {
+    volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claimSpec }],
+    persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete', whenDeleted: 'Delete' },
+  };
   const site = await simulateSite(t, [db('db:1', { ...storage, replicas: 1 })]);
-  site.offer(2, [db('db:1', { ...storage, replicas: 2 }), workloadOf('StatefulSet', 'new', 'crash:2', storage)]);
+  site.offer(2, [
+    db('db:1', { ...storage, replicas: 2 }),
+    workloadOf('StatefulSet', 'new', 'crash:2', storage),
+  ]);
   await site.reaches(2, 'undone');
   await site.wait(30);
   t.equal(site.serving(), 'db:1');
   t.notOk(await site.has(resources.statefulSets, 'new'));
-  for (const name of ['data-db-1', 'data-new-0']) t.ok(await site.has(resources.persistentVolumeClaims, name), name);
+  for (const name of ['data-db-1', 'data-new-0'])
+    t.ok(await site.has(resources.persistentVolumeClaims, name), name);
 });
 
-t.test('the first update from a version without trials has one, and a restored backup has none', async (t) => {
-  let clusterId = 'one';
-  const site = await simulateSite(t, [web('web:1'), db('crash:1')], { clusterId: () => clusterId });
-  await removeTrial(site.client, imageInventory);
-  site.earlier = site.offered;
-  site.offer(2, [web('crash:2'), db('crash:1')]);
-  await site.reaches(2, 'undone');
-  t.notMatch((await site.problems())[0]?.advice, /default\/db/);
-  clusterId = 'two';
-  site.term.abort();
-  await site.reaches(2, 'passed', 5);
-});
+t.test(
+  'the first update from a version without trials has one, and a restored backup has none',
+  async (t) => {
+    let clusterId = 'one';
+    const site = await simulateSite(t, [web('web:1'), db('crash:1')], { clusterId: () => clusterId });
+    await removeTrial(site.client, imageInventory);
+    site.earlier = site.offered;
+    site.offer(2, [web('crash:2'), db('crash:1')]);
+    await site.reaches(2, 'undone');
+    t.notMatch((await site.problems())[0]?.advice, /default\/db/);
+    clusterId = 'two';
+    site.term.abort();
+    await site.reaches(2, 'passed', 5);
+  },
+);

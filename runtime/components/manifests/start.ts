@@ -1,5 +1,6 @@
 /** Starts the component that keeps the manifests of the image and of other sources applied. */
 
+import { headed, type Problem, problemOf } from '../../base/problems/problem.ts';
 import { sourcesSetIn } from '../../config/manifests-schema.ts';
 import { readImageFactsIfValid } from '../../machine/updates/device.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
@@ -21,17 +22,24 @@ export function start(context: ComponentContext): RunningComponent {
     clusterSources: () => sourcesSetIn(config().settings),
     fetchSource: fetchOnThread(() => startThread('manifests')),
   });
-  let waiting: readonly string[] = [];
+  let waiting: readonly Problem[] = [];
   const warn = (sentences: readonly string[]): void => {
-    waiting = sentences;
+    waiting =
+      sentences.length > 0
+        ? [
+            problemOf('ReleaseWaiting', 'Manifests image', {
+              ...headed(sentences.join(' ')),
+              command: 'trivet volumes',
+            }),
+          ]
+        : [];
   };
   return {
-    warnings: () => waiting,
     lead: (term, tracked) =>
       void awaitOffers(context, term, warn).then(() => term.signal.aborted || lead(term, tracked)),
     stop,
     methods,
-    problems: sites.problems,
+    problems: () => [...waiting, ...sites.problems()],
     clusterProblems: problems,
   };
 }

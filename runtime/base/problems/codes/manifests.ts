@@ -31,9 +31,6 @@ export const manifestCodes = {
   },
   ReleaseWaiting: {
     command: 'trivet update status',
-    help: 'A release waits for a backup, an image or a Job. The message names it.',
-  },
-  SettingNotApplied: {
-    help: 'The cluster has refused a setting of the fleet. Correct it, and run `trivet fleet apply`.',
+    help: 'A release waits for a backup, an image, a Job or a locked disk. The message names it.',
   },
 } as const satisfies Entries;

@@ -70,10 +70,15 @@ export class RequestRunner {
     }
     if (action === 'update') {
       await asOperator(caller, (agent) => agent.request('update.rollout', { action: 'now', retry: force }));
-      return { state: 'done', text: 'The site looks for a new version, and installs it without waiting for a window.' };
+      return {
+        state: 'done',
+        text: 'The site looks for a new version, and installs it without waiting for a window.',
+      };
     }
     if (action === 'rollback') {
-      const { origin } = await asOperator(caller, (agent) => agent.request('update.release', { action, list: 'image', force }));
+      const { origin } = await asOperator(caller, (agent) =>
+        agent.request('update.release', { action, list: 'image', force }),
+      );
       return { state: 'done', text: `The site is undoing the release of ${origin}.` };
     }
     if (action !== 'support-bundle')

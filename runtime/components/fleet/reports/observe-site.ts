@@ -18,6 +18,7 @@ import {
   isAllApplied,
 } from '../../manifests/inventory.ts';
 import { reportedSources } from '../../manifests/source-status.ts';
+import { trialRef, verdictsIn } from '../../manifests/trial/verdicts.ts';
 import type { Statuses } from '../../problems/read-statuses.ts';
 import { statusProblems } from '../../problems/status-problems.ts';
 import { readStored } from '../../rollout/stored-state.ts';
@@ -86,7 +87,9 @@ export async function observeCluster(client: ApiClient, state: SiteState): Promi
   const { manifests, releases } = await readManifests(client);
   const { revision, problems } = await readRecord(client);
   const hasObjects = manifests.some(({ origin, isApplied }) => isApplied && origin === originOf(revision));
-  const isUnproven = releases.some(({ origin, outcome }) => origin === originOf(revision) && outcome !== 'passed');
+  const isUnproven = releases.some(
+    ({ origin, outcome }) => origin === originOf(revision) && outcome !== 'passed',
+  );
   const hasBackups = state.addons.some(({ name }) => name === 'backup');
   return {
     ...state,
@@ -94,9 +97,10 @@ export async function observeCluster(client: ApiClient, state: SiteState): Promi
     machines: state.machines.map((one) => ({ ...one, system: one.system ?? systemOf(facts.get(one.name)) })),
     updates: await readUpdates(client, channel),
     manifests,
-releases,
+    releases,
     backup: hasBackups ? { completeAt: await readBackupTime(client) } : null,
-    configuration: revision === 0 ? null : { revision, isApplied: hasObjects && !isUnproven && problems.length === 0 },
+    configuration:
+      revision === 0 ? null : { revision, isApplied: hasObjects && !isUnproven && problems.length === 0 },
   };
 }
 
@@ -127,5 +131,8 @@ async function readManifests(client: ApiClient) {
   });
   const trials = all.map(([, inventory]) => client.find(trialRef(inventory)));
   const [lists, found] = await Promise.all([Promise.all(reads), Promise.all(trials)]);
-  return { manifests: lists.flat(), releases: found.flatMap(verdictsIn).map(({ origin, outcome }) => ({ origin, outcome })) };
+  return {
+    manifests: lists.flat(),
+    releases: found.flatMap(verdictsIn).map(({ origin, outcome }) => ({ origin, outcome })),
+  };
 }

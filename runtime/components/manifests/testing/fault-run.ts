@@ -1,6 +1,10 @@
 /** Takes a simulated site through good and bad releases, while leaders and power are lost. */
+
 import type { Test } from 'tap';
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { inChart, jobOf, objectOf, workloadOf } from './releases.ts';
+import { type Fault, simulateSite } from './simulated-site.ts';
 
 function releaseOf(version: number, program: string, migration?: string): readonly ApiObject[] {
   return [
@@ -31,11 +35,21 @@ export async function runFaults(t: Test, chooseFault: () => Fault): Promise<void
     await site.wait(60);
     t.equal(site.serving(), step.serving, `version ${version} is ${step.outcome}`);
     const { items } = await site.client.list({ ...resources.secrets, namespace: 'default' });
-    t.strictSame(items.map(({ metadata }) => metadata.name), step.stay.map((one) => `v${one}`));
+    t.strictSame(
+      items.map(({ metadata }) => metadata.name),
+      step.stay.map((one) => `v${one}`),
+    );
   }
   // A migration that fails after an interruption gets one more attempt.
-  t.match(site.applied.join('').replaceAll('shop ', ''), /^1232(42){1,2}56$/, 'the site does not go back and forth');
-  t.strictSame(site.pods.runs.filter((image) => image !== 'crash:4'), ['migrate:2', 'migrate:5']);
+  t.match(
+    site.applied.join('').replaceAll('shop ', ''),
+    /^1232(42){1,2}56$/,
+    'the site does not go back and forth',
+  );
+  t.strictSame(
+    site.pods.runs.filter((image) => image !== 'crash:4'),
+    ['migrate:2', 'migrate:5'],
+  );
   t.strictSame(await site.problems(), []);
   t.comment(`${site.writes} writes`);
 }

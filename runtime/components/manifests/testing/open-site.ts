@@ -1,8 +1,10 @@
 /** A real API server with machines that run `openManifests`. Time passes 200 times faster. */
+
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Test } from 'tap';
 import { createLog } from '../../../base/logging/log.ts';
+import { sentencesOf } from '../../../base/problems/problem.ts';
 import { type ManifestSource, sourcesSchema } from '../../../config/manifests-schema.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { ApiError } from '../../../kubernetes/api/status.ts';
@@ -16,6 +18,7 @@ import { systemAnnotation } from '../../rollout/system-facts.ts';
 import { fastClock } from '../../rollout/testing/fast-clock.ts';
 import { fetchSource } from '../fetch/fetch-source.ts';
 import { openManifests } from '../open-manifests.ts';
+import { testSite } from './test-site.ts';
 
 export interface TestImage {
   readonly version: string;
@@ -51,7 +54,7 @@ export async function openSite(t: Test, directory: string) {
       clock,
       log,
       file,
- siteOf: (term) => testSite(term),
+      siteOf: (term) => testSite(term),
       isImage: image !== null,
       sources: sourcesSchema.parse(image?.sources ?? []),
       clusterSources: () => state.sources,

@@ -1,14 +1,27 @@
 /** The objects of releases for `simulated-site.ts`, where the name of an image decides what its pods do. */
 
+import { rulesLabel } from '../../../config/release-schema.ts';
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+
 const labels = (app: string) => ({ app });
 
 export function objectOf(kind: string, name: string, more: object = {}, apiVersion = 'v1'): ApiObject {
   return { apiVersion, kind, metadata: { name }, ...more };
 }
 
-export function workloadOf(kind: 'Deployment' | 'StatefulSet', name: string, image: string, more: object = {}): ApiObject {
+export function workloadOf(
+  kind: 'Deployment' | 'StatefulSet',
+  name: string,
+  image: string,
+  more: object = {},
+): ApiObject {
   const template = { metadata: { labels: labels(name) }, spec: { containers: [{ name: 'main', image }] } };
-  return objectOf(kind, name, { spec: { selector: { matchLabels: labels(name) }, template, ...more } }, 'apps/v1');
+  return objectOf(
+    kind,
+    name,
+    { spec: { selector: { matchLabels: labels(name) }, template, ...more } },
+    'apps/v1',
+  );
 }
 
 export function jobOf(name: string, image: string, more: object = {}): ApiObject {

@@ -3,6 +3,12 @@
  * seconds in its startup probe, and any other works.
  */
 
+import type { ContainerStatus, Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
+import { resources } from '../../../kubernetes/client/object-ref.ts';
+import { clock } from '../../../kubernetes/controllers/testing/virtual-time.ts';
+import { hasEnded } from '../../problems/application-problems.ts';
+
 export class SimulatedPods {
   hasUplink = true;
   /** The images of the Jobs' pods that have ended, in their order. */
@@ -26,7 +32,11 @@ export class SimulatedPods {
       const image = pod.spec?.containers?.[0]?.image ?? '';
       this.#startedAt.set(uid, this.#startedAt.get(uid) ?? clock.now());
       const seconds = (clock.now() - (this.#startedAt.get(uid) ?? 0)) / 1000;
-      const { phase = 'Running', ready = false, ...more } = this.#stateOf(image, seconds, pod.spec?.restartPolicy === 'Never');
+      const {
+        phase = 'Running',
+        ready = false,
+        ...more
+      } = this.#stateOf(image, seconds, pod.spec?.restartPolicy === 'Never');
       const conditions = [{ type: 'Ready', status: ready ? 'True' : 'False' }];
       const container = { name: 'main', image, imageID: '', restartCount: 0, ready, ...more };
       const status = { phase, conditions, containerStatuses: [container] };
@@ -42,10 +52,18 @@ export class SimulatedPods {
     const [name, tag] = image.split(':');
     const failed = { terminated: { exitCode: 3 } };
     if (name === 'far' && !this.hasUplink)
-      return { state: { waiting: { reason: 'ImagePullBackOff', message: 'dial tcp: connect: network is unreachable' } } };
+      return {
+        state: {
+          waiting: { reason: 'ImagePullBackOff', message: 'dial tcp: connect: network is unreachable' },
+        },
+      };
     if (seconds < (name === 'slow' ? Number(tag) : 2)) return { started: false, state: { running: {} } };
     if (name === 'crash')
-      return isTask ? { phase: 'Failed', state: failed } : { state: { waiting: { reason: 'CrashLoopBackOff' } }, lastState: failed };
-    return isTask ? { phase: 'Succeeded', state: { terminated: { exitCode: 0 } } } : { ready: true, state: { running: {} } };
+      return isTask
+        ? { phase: 'Failed', state: failed }
+        : { state: { waiting: { reason: 'CrashLoopBackOff' } }, lastState: failed };
+    return isTask
+      ? { phase: 'Succeeded', state: { terminated: { exitCode: 0 } } }
+      : { ready: true, state: { running: {} } };
   }
 }

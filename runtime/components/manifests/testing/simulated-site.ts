@@ -1,6 +1,30 @@
 /** Runs the real API server, controllers and trials in virtual time, with leaders that can be lost at any write. */
+
 import type { Test } from 'tap';
-import { clock, until, openVirtualCluster } from '../../../kubernetes/controllers/testing/virtual-time.ts';
+import { pause } from '../../../base/clock.ts';
+import { createLog } from '../../../base/logging/log.ts';
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { readAnswer } from '../../../kubernetes/client/answers.ts';
+import { openInformers } from '../../../kubernetes/client/machinery/informers.ts';
+import type { ResourceName } from '../../../kubernetes/client/object-ref.ts';
+import { resources } from '../../../kubernetes/client/object-ref.ts';
+import { clientAs, masterUser, openContext } from '../../../kubernetes/client/open-context.ts';
+import { runControllers, runWorkloads } from '../../../kubernetes/controllers/testing/open-cluster.ts';
+import { clock, openVirtualCluster, until } from '../../../kubernetes/controllers/testing/virtual-time.ts';
+import type { Server } from '../../component.ts';
+import { isReady } from '../../problems/application-problems.ts';
+import { imageInventory } from '../inventory.ts';
+import type { ManifestList } from '../manifest-list.ts';
+import { runManifests } from '../run-manifests.ts';
+import { readProblems } from '../source-status.ts';
+import { answerAboutReleases } from '../trial/requests.ts';
+import { trialStateIn } from '../trial/stored-trial.ts';
+import type { TrialSite } from '../trial/trial-site.ts';
+import { trialRef, type Verdict, verdictsIn } from '../trial/verdicts.ts';
+import { rulesOf } from './releases.ts';
+import { SimulatedPods } from './simulated-pods.ts';
+import { testSite } from './test-site.ts';
 
 export const shortRules = { trialSeconds: 40, stableSeconds: 6 };
 
@@ -71,8 +95,10 @@ export async function simulateSite(t: Test, first: readonly ApiObject[], changes
   void repeat(lead);
   void repeat(() => pods.step(allPods.all()).catch(() => {}));
   await until('the first release has a baseline', () => trialStateIn(trial())?.baseline, 200);
-  const outcome = (version: number) => verdictsIn(trial()).find(({ origin }) => origin === `shop ${version}`)?.outcome;
-  const wait = (seconds: number, end = clock.now() + seconds * 1_000) => until('time passes', () => clock.now() >= end, seconds + 2);
+  const outcome = (version: number) =>
+    verdictsIn(trial()).find(({ origin }) => origin === `shop ${version}`)?.outcome;
+  const wait = (seconds: number, end = clock.now() + seconds * 1_000) =>
+    until('time passes', () => clock.now() >= end, seconds + 2);
   return Object.assign(site, {
     outcome,
     wait,
@@ -82,12 +108,23 @@ export async function simulateSite(t: Test, first: readonly ApiObject[], changes
     },
     /** Also gives the controllers a moment to act on the verdict. */
     reaches: async (version: number, expected: Verdict['outcome'], limitSeconds = 400): Promise<void> => {
-      await until(`version ${version} is ${expected}`, () => outcome(version) === expected || Promise.reject(new Error(stringAt(trial(), 'data', 'state'))), limitSeconds);
+      await until(
+        `version ${version} is ${expected}`,
+        () => outcome(version) === expected || Promise.reject(new Error(stringAt(trial(), 'data', 'state'))),
+        limitSeconds,
+      );
       await wait(4);
     },
     /** Returns the images of the ready pods. */
-    serving: () => allPods.all().filter(isReady).map((pod) => pod.spec?.containers?.[0]?.image).sort().join(' '),
-    has: async (of: ResourceName, name: string) => (await client.find({ ...of, namespace: 'default', name })) !== null,
+    serving: () =>
+      allPods
+        .all()
+        .filter(isReady)
+        .map((pod) => pod.spec?.containers?.[0]?.image)
+        .sort()
+        .join(' '),
+    has: async (of: ResourceName, name: string) =>
+      (await client.find({ ...of, namespace: 'default', name })) !== null,
     problems: () => readProblems(client),
     ask: (action: string, force = false) => answerAboutReleases(client, { action, force }),
   });

@@ -1,5 +1,10 @@
 /** The agent's side of a trial, for tests without an agent. The site's health is that of its workloads. */
 
+import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
+import { applicationProblems } from '../../problems/application-problems.ts';
+import { followWorkloads } from '../../problems/follow-workloads.ts';
+import type { TrialSite } from '../trial/trial-site.ts';
+
 export function testSite(term: ControllerContext, changes: Partial<TrialSite> = {}): TrialSite {
   const workloads = followWorkloads(term);
   return {

@@ -1,12 +1,13 @@
 /** Combines the site's health with the state of a release's own objects. Pure. */
 
-import type { StatefulSet } from '../../../kubernetes/api/schemas/generated/types/api-apps-v1.ts';
 import { manifestCodes } from '../../../base/problems/codes/manifests.ts';
 import type { Problem } from '../../../base/problems/problem.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { numberAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { StatefulSet } from '../../../kubernetes/api/schemas/generated/types/api-apps-v1.ts';
 import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
-import { idOf, isReady, ownerOf, type Workloads } from '../../problems/application-problems.ts';
+import { hasEnded, idOf, isReady, ownerOf, type Workloads } from '../../problems/application-problems.ts';
+import { explainPods } from '../../problems/explain-pod.ts';
 import { isTask } from '../hooks/plan-hook.ts';
 import type { Refusal } from '../inventory.ts';
 import type { Round } from '../manifests-keeper.ts';
@@ -154,9 +155,17 @@ function taskFindings(task: { subject: string; state: TaskState; pods: readonly 
 }
 
 /** Failing pods have their own subject, so that they count even if the workload lacked a replica before. */
-function podFindings({ subject, pods }: { readonly subject: string; readonly pods: readonly Pod[] }): readonly Finding[] {
+function podFindings({
+  subject,
+  pods,
+}: {
+  readonly subject: string;
+  readonly pods: readonly Pod[];
+}): readonly Finding[] {
   const cause = causeIn(pods.filter((pod) => !hasEnded(pod)));
-  return cause.isTelling ? [{ ...warning(aspectOf(subject, 'pods'), `A pod of ${subject} does not run.`), ...cause }] : [];
+  return cause.isTelling
+    ? [{ ...warning(aspectOf(subject, 'pods'), `A pod of ${subject} does not run.`), ...cause }]
+    : [];
 }
 
 function causeIn(pods: readonly Pod[]) {

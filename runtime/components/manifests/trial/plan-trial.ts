@@ -10,6 +10,7 @@ import {
   explainFindings,
   type Finding,
   findStarting,
+  objectIn,
   type TrialObservation,
 } from './observation.ts';
 import { enter, fail, obey, pass, resume, successorOf, withBarrier } from './outcomes.ts';
@@ -147,7 +148,9 @@ function watch(before: TrialState, last: Trial, look: TrialObservation): TrialSt
 }
 
 function isOnlyPulling(findings: readonly Finding[]): boolean {
-  const pulling = new Set(findings.filter(({ isOfUplink }) => isOfUplink).map(({ subject }) => objectIn(subject)));
+  const pulling = new Set(
+    findings.filter(({ isOfUplink }) => isOfUplink).map(({ subject }) => objectIn(subject)),
+  );
   return findings.every(({ subject, severity }) => severity !== 'critical' && pulling.has(objectIn(subject)));
 }
 

@@ -1,5 +1,7 @@
 import t from 'tap';
+import { pick, seededRandom } from '../../../raft/testing/seeded-random.ts';
 import { runFaults } from '../testing/fault-run.ts';
+import type { Fault } from '../testing/simulated-site.ts';
 
 t.setTimeout(1_800_000);
 

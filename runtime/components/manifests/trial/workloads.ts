@@ -1,12 +1,13 @@
 /** Finds out how far the workloads of a release have come. Pure. */
 
-import type { DaemonSet, Deployment, StatefulSet } from '../../../kubernetes/api/schemas/generated/types/api-apps-v1.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { booleanAt, numberAt, objectAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { numberAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type {
-  ContainerStatus,
-  Pod,
-} from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+  DaemonSet,
+  Deployment,
+  StatefulSet,
+} from '../../../kubernetes/api/schemas/generated/types/api-apps-v1.ts';
+import type { ContainerStatus, Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { idOf, isReady, type Workloads } from '../../problems/application-problems.ts';
 import { formatKey, parseKey } from '../object-key.ts';
 

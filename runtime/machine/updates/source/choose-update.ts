@@ -73,7 +73,13 @@ export function isInAudience(
 }
 
 /** Identifies a site in an index without revealing its name. */
-export function hashOfSite({ name, clusterId }: { readonly name: string; readonly clusterId: string }): string {
+export function hashOfSite({
+  name,
+  clusterId,
+}: {
+  readonly name: string;
+  readonly clusterId: string;
+}): string {
   return createHash('sha256').update(`${clusterId} ${name}`).digest('base64url').slice(0, 8);
 }
 
