@@ -1,4 +1,5 @@
 /** Two local clusters as sites of one fleet, with SeaweedFS as its bucket. */
+
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import net from 'node:net';
@@ -7,6 +8,7 @@ import { gunzipSync } from 'node:zlib';
 import t, { type Test } from 'tap';
 import { realClock } from '../../runtime/base/clock.ts';
 import { Bucket, locationSchema } from '../../runtime/components/fleet/bucket/bucket.ts';
+import { rulesOf } from '../../runtime/components/manifests/testing/releases.ts';
 import { until } from '../../runtime/testing/until.ts';
 import { openBucket } from '../sites/fleet-directory.ts';
 import { manifestOf, openDesk } from '../sites/testing/desk.ts';
@@ -90,6 +92,26 @@ t.test('a fleet of two sites', { skip: withNodes.skip || withSeaweed.skip, timeo
     const values = ['get', 'configmaps,secrets', '-o', 'jsonpath={..value}'];
     t.equal(await oslo.kubectl(values), `bread ${btoa('sesame')}`);
     t.equal(await rome.kubectl(values), 'pasta');
+  });
+
+  await step('a revision whose settings crash an addon is undone and reported', async (t) => {
+    const rules = JSON.stringify(rulesOf({ trialSeconds: 20, stableSeconds: 10 }));
+    const publish = (port: number, menu: string) => {
+      write({
+        'fleet/sites/rome/rules.yaml': rules,
+        'fleet/sites/rome/menu.yaml': manifestOf('ConfigMap', 'menu', menu),
+        'fleet/sites/rome/settings.yaml': `addons: { dashboard: { port: ${port} } }`,
+      });
+      return trivet('fleet apply');
+    };
+    t.match(await publish(8443, 'pasta'), /^0 /);
+    await untilPrints('fleet status', /2 healthy/);
+    t.match(await publish(10_250, 'pizza'), /^0 /);
+    t.match(await untilPrints('fleet show rome', /was undone/), /was undone\..*dashboard/s);
+    await until('the addon runs', async () => /dashboard +running/.test(await onSite(rome, 'addons')), 90);
+    t.equal(await rome.kubectl(['get', 'configmap', 'menu', '-o', 'jsonpath={..value}']), 'pasta');
+    t.match(await publish(8444, 'pizza'), /^0 /);
+    await untilPrints('fleet status', /2 healthy/);
   });
 
   await step('a requested support bundle arrives', async (t) => {

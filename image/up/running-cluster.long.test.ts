@@ -15,6 +15,7 @@ root.setTimeout(timeout);
 const recipeOf = (version: number): string => `
 extends: cloud-x86_64
 name: shop
+release: { stableSeconds: 10 }
 images:
   - name: web
     reference: trivet.local/web:${version}
@@ -72,7 +73,12 @@ root.test('a running cluster takes commands', { ...withNodes, timeout }, async (
 
   writeFileSync(recipe, recipeOf(2));
   t.strictSame((await up(recipe)).ports, ports, 'the next version keeps the ports');
-  t.match(await kubectl(['get', 'configmaps', '-o', 'name']), /kept\n.*\nconfigmap\/version-2$/);
+  const maps = () => kubectl(['get', 'configmaps', '-o', 'name']);
+  t.match(
+    await maps(),
+    /kept\n.*\nconfigmap\/version-1\nconfigmap\/version-2$/,
+    'nothing is pruned during the trial',
+  );
   await t.resolves(untilPage(floating?.httpPort, 'version 2'), 'the new image runs');
   await kubectl(['run', 'old', '--image=trivet.local/web:1']);
   await t.resolves(
@@ -89,6 +95,7 @@ root.test('a running cluster takes commands', { ...withNodes, timeout }, async (
     ),
     'a node that was off gets the version too',
   );
+  await until('the old object is pruned', async () => !(await maps()).includes('version-1'), 180);
 
   writeFileSync(recipe, recipeOf(3));
   t.match(await trivet('up', recipe, '--timeout', '1'), { code: 1, err: /start the previous version again/ });

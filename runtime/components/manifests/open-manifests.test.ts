@@ -113,7 +113,7 @@ t.test('each source prunes only its own objects, and two sources do not overwrit
   });
   set(pinned('first', 'empty', '# nothing'), pinned('second', 'bad', mapOf('a/b')));
   await machine.warns(/"first" stay as they are: There are no objects/);
-  await machine.warns(/Not applied from the manifests "second": .*a\/b/);
+  await machine.warns(/was undone.* is not applied.*a\/b/);
   set();
   await machine.isQuiet();
   t.equal(await maps(), 'a=1 b=1 both=2', 'the objects of a removed source stay');

@@ -1,8 +1,12 @@
 /** The application's side: claims, named `NAMESPACE/NAME`, and pods that write and read records in them. */
+
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { imageInventory, isAllApplied } from '../../../../runtime/components/manifests/inventory.ts';
 import { manifestsFile, recipeOrigin } from '../../../../runtime/components/manifests/manifest-list.ts';
+import { rulesOf } from '../../../../runtime/components/manifests/testing/releases.ts';
+import { trialStateIn } from '../../../../runtime/components/manifests/trial/stored-trial.ts';
+import { trialRef } from '../../../../runtime/components/manifests/trial/verdicts.ts';
 import type { ApiObject } from '../../../../runtime/kubernetes/api/objects/object-bytes.ts';
 import { listAt, stringAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { claimsOf } from '../../../../runtime/kubernetes/controllers/volumes/plan-protection.ts';
@@ -101,7 +105,14 @@ export function writeManifests({ paths }: Site, sets: readonly string[]): void {
       volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claimSpec }],
     },
   }));
-  writeFileSync(path.join(paths.system, manifestsFile), JSON.stringify({ items }));
+  // Other steps break these workloads on purpose, and the pruning is what the test is about.
+  const rules = rulesOf({
+    stableSeconds: 3,
+    trialSeconds: 10,
+    ignore: setNames.map((name) => `StatefulSet default/${name}`),
+  });
+  const all = items.length > 0 ? [...items, rules] : [];
+  writeFileSync(path.join(paths.system, manifestsFile), JSON.stringify({ items: all }));
 }
 
 export async function untilApplied({ api, paths }: Site): Promise<void> {
@@ -110,8 +121,15 @@ export async function untilApplied({ api, paths }: Site): Promise<void> {
     'the manifests are applied',
     async () => {
       const inventory = await api('GET', `/api/v1/namespaces/kube-system/configmaps/${imageInventory}`);
+      const trial = await api(
+        'GET',
+        `/api/v1/namespaces/kube-system/configmaps/${trialRef(imageInventory).name}`,
+      );
       return (
-        inventory !== null && stringAt(inventory, 'data', 'origin') === origin && isAllApplied(inventory)
+        trialStateIn(trial)?.good.origin === origin &&
+        inventory !== null &&
+        stringAt(inventory, 'data', 'origin') === origin &&
+        isAllApplied(inventory)
       );
     },
     limitSeconds,
