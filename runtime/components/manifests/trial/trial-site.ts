@@ -7,6 +7,7 @@ import type { HttpCheck } from '../../../config/release-schema.ts';
 import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import type { NodeServices } from '../../component.ts';
+import { awaitedImages } from '../../images/system/awaited-images.ts';
 import { followHealth, type ReadHealth } from '../../problems/follow-health.ts';
 import { runChecks } from './http-checks.ts';
 import { readLastLines } from './last-lines.ts';
