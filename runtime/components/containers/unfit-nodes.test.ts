@@ -1,6 +1,7 @@
 import os from 'node:os';
 import t from 'tap';
 import { createLog } from '../../base/logging/log.ts';
+import { sentencesOf } from '../../base/problems/problem.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { openCluster } from '../../kubernetes/controllers/testing/open-cluster.ts';
 import type { ComponentContext } from '../component.ts';
@@ -30,7 +31,7 @@ t.test('a small machine warns when its Node has the reason that it gives', async
   const { client, server } = await openCluster(t);
   const directory = t.testdirName;
   t.capture(os, 'totalmem', () => 300_000_000);
-  const { problem, clusterWarnings } = await start({
+  const { problem, clusterProblems } = await start({
     server,
     config: () => ({ node: {}, containers: { images: directory }, dataDirectory: directory }),
     credentials: () => ({}),
@@ -38,5 +39,5 @@ t.test('a small machine warns when its Node has the reason that it gives', async
   } as unknown as ComponentContext);
   const status = { conditions: [{ type: 'Ready', status: 'False', message: problem() }] };
   await client.create(resources.nodes, { apiVersion: 'v1', kind: 'Node', metadata: { name: 'n1' }, status });
-  t.match(await clusterWarnings?.(), [/^No node can run containers.* 300 MB of memory/]);
+  t.match((await clusterProblems?.())?.map(sentencesOf), [/^No node can run containers.* 300 MB of memory/]);
 });
