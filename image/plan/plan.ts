@@ -17,6 +17,7 @@ import {
 } from '../../runtime/config/machine/network-files.ts';
 import { proxyFiles } from '../../runtime/config/machine/proxy.ts';
 import { sysctlFiles } from '../../runtime/config/machine/sysctls.ts';
+import { formatsLine } from '../../runtime/machine/updates/data-formats.ts';
 import { quotaSupportLine } from '../../runtime/machine/updates/quota-support.ts';
 import { type Architecture, type ArchitectureName, architectureOf } from '../architecture.ts';
 import { installerNeeds } from '../installer/needs.ts';
@@ -279,6 +280,7 @@ function osRelease(name: string, version: string): string {
     `IMAGE_ID=${name}`,
     `IMAGE_VERSION=${version}`,
     quotaSupportLine,
+    formatsLine,
     '',
   ].join('\n');
 }

@@ -34,6 +34,8 @@ export interface ClusterStatus {
   readonly hasMembersBefore040?: boolean;
   /** The essential components that have just failed on this node. Missing if there are none. */
   readonly failingComponents?: readonly string[];
+  /** The state of each enabled addon on this node, for the trial of an update. Missing if there are none. */
+  readonly addonStates?: Readonly<Record<string, 'working' | 'waiting' | 'failing'>>;
   readonly clusterName: string;
   /** null until the node is a member. */
   readonly clusterId: string | null;
@@ -147,7 +149,23 @@ export interface RolloutAnswer {
      */
     readonly version: string | null;
     readonly state: string;
+    /** Whether its application has yet to pass its trial. */
+    readonly isUnproven?: boolean;
   }[];
+  /**
+   * The verdicts on the applications of recent versions. This and the next fields are missing before 0.4.0.
+   */
+  readonly verdicts?: readonly {
+    readonly origin: string;
+    readonly outcome: string;
+    readonly reason: string;
+  }[];
+  /** The versions that have failed, or that a machine could not install. */
+  readonly failures?: readonly { readonly version: string; readonly node: string; readonly reason: string }[];
+  /** The version from an operator's file, until all machines run it or it has failed. */
+  readonly offered?: string | null;
+  /** Whether a machine runs an image of Trivet 0.2 or 0.3. */
+  readonly hasEarlierVersions?: boolean;
 }
 
 /**

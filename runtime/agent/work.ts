@@ -109,10 +109,12 @@ export async function startNode(
 async function withProblems(status: ClusterStatus, api: ApiPort): Promise<ClusterStatus> {
   if (status.self.state !== 'member') return status;
   const failingComponents = api.failingComponents();
+  const addonStates = api.addonStates();
   return {
     ...status,
     ...(failingComponents.length > 0 && { failingComponents }),
     ...(await api.problems(status)),
+    ...(Object.keys(addonStates).length > 0 && { addonStates }),
   };
 }
 

@@ -5,13 +5,14 @@
 
 import { type FileHandle, open } from 'node:fs/promises';
 import path from 'node:path';
-import { askAgent } from '../admin/client.ts';
+import { type AgentAddress, askAgent } from '../admin/client.ts';
 import type { SystemStatus } from '../admin/protocol.ts';
 import { openRelay } from '../cluster/operator/session.ts';
 import { offerUpdate } from '../machine/updates/offered-update.ts';
 import { alpn } from '../peers/alpn.ts';
 import { awaitTrial } from './await-trial.ts';
 import { connectRemote } from './connect-remote.ts';
+import { followApplication } from './follow-update.ts';
 import { explain } from './remote-errors.ts';
 import { openSession, type RemoteOptions } from './remote-session.ts';
 import { CommandError } from './words/command-error.ts';
@@ -20,17 +21,12 @@ import { CommandError } from './words/command-error.ts';
 export async function offerUpdateCommand(
   file: string,
   remote: RemoteOptions,
-  how: { readonly retry: boolean; readonly restart: boolean },
+  how: { readonly retry: boolean; readonly restart: boolean; readonly force: boolean },
   waitSeconds: number | null = null,
 ): Promise<void> {
-  const handle = await open(file).catch((error: NodeJS.ErrnoException) => {
-    const reason = error.code === 'ENOENT' ? 'there is no such file' : error.message;
-    throw new CommandError(`The update ${file} cannot be read: ${reason}.`);
-  });
+  const handle = await openUpdateFile(file);
   try {
-    const { size, isFile } = await statOf(handle);
-    if (!isFile)
-      throw new CommandError(`${file} is not a file: name the .update file that trivet build wrote.`);
+    const { size } = await handle.stat();
     const before = await askSystem(remote);
     // Such a machine has no service that reads the update.
     if (before === null)
@@ -44,7 +40,7 @@ export async function offerUpdateCommand(
       const { ok, message } = await offerUpdate(
         socket,
         offer,
-        (at, length) => read(handle, at, length),
+        (at, length) => readPiece(handle, at, length),
         tell,
       );
       if (!ok) throw new CommandError(message);
@@ -53,29 +49,46 @@ export async function offerUpdateCommand(
       socket.destroy();
     }
     if (waitSeconds === null) return;
-    const { version, slot } = await awaitTrial(before, () => askSystem(remote), {
+    const { name, version, slot } = await awaitTrial(before, () => askSystem(remote), {
       limitSeconds: waitSeconds,
     });
-    tell(`The machine runs version ${version} in slot ${slot}, which has passed its trial.`);
+    tell(`The machine runs version ${version} in slot ${slot}, whose system has passed its trial.`);
+    const agent = () => connectRemote(remote);
+    if (!(await servesKubernetes(agent))) return;
+    const ask = () => askAgent(agent, 'update.rollout', { action: 'status' });
+    await followApplication({ name, version, ask, tell, limitSeconds: waitSeconds });
   } finally {
     await handle.close();
   }
+}
+
+/** A machine without a cluster or without the API has no application. */
+async function servesKubernetes(agent: AgentAddress): Promise<boolean> {
+  const { values } = await askAgent(agent, 'config.show');
+  if (values.some((one) => one.path.join('.') === 'api.enabled' && one.value === false)) return false;
+  return (await askAgent(agent, 'status')).self.state === 'member';
 }
 
 function askSystem(remote: RemoteOptions): Promise<SystemStatus | null> {
   return askAgent(() => connectRemote(remote), 'update.status');
 }
 
-async function statOf(handle: FileHandle): Promise<{ readonly size: number; readonly isFile: boolean }> {
-  const found = await handle.stat();
-  return { size: found.size, isFile: found.isFile() };
+/** Rejects with `CommandError`. */
+export async function openUpdateFile(file: string): Promise<FileHandle> {
+  const handle = await open(file).catch((error: NodeJS.ErrnoException) => {
+    const reason = error.code === 'ENOENT' ? 'there is no such file' : error.message;
+    throw new CommandError(`The update ${file} cannot be read: ${reason}.`);
+  });
+  if ((await handle.stat()).isFile()) return handle;
+  await handle.close();
+  throw new CommandError(`${file} is not a file: name the .update file that trivet build wrote.`);
 }
 
-async function read(handle: FileHandle, offset: number, length: number): Promise<Buffer> {
+export async function readPiece(handle: FileHandle, offset: number, length: number): Promise<Buffer> {
   const { buffer, bytesRead } = await handle.read(Buffer.allocUnsafe(length), 0, length, offset);
   return buffer.subarray(0, bytesRead);
 }
 
-function tell(sentence: string): void {
+export function tell(sentence: string): void {
   process.stdout.write(`trivet update: ${sentence}\n`);
 }

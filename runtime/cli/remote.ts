@@ -11,6 +11,7 @@ export { kubeconfigCommand } from './kubeconfig.ts';
 export { offerUpdateCommand } from './offer-update.ts';
 export { operatorsCommand } from './operators.ts';
 export { remoteStatusCommand } from './remote-status.ts';
+export { updateClusterCommand } from './update-cluster.ts';
 
 /**
  * Prints the log of a node. The function is defined here because it needs libraries that are only part of

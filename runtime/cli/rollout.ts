@@ -55,20 +55,36 @@ function formatDone(operation: RolloutOperation, version: string | undefined, an
 
 /** Returns lines for `trivet update status`. */
 export function formatRollout(answer: RolloutAnswer): readonly string[] {
-  const { sources, paused, pin, text, problems, machines } = answer;
-  if (sources.length === 0)
-    return [
-      'The images name no update source (update.source in the recipe), so the cluster does not update itself.',
-    ];
+  const { sources, paused, pin, text, problems, machines, verdicts = [] } = answer;
   const width = Math.max(...machines.map(({ name }) => name.length));
   return [
-    `Updates of the cluster, from ${sources.join(', ')}:`,
+    sources.length === 0
+      ? 'The images name no update source (update.source in the recipe), so the cluster does not update itself.'
+      : `Updates of the cluster, from ${sources.join(', ')}:`,
     ...machines.map(({ name, version, state }) => {
       return `  ${name.padEnd(width)}  ${version ?? 'unknown'}${state === 'trial' ? ' (on trial)' : ''}`;
     }),
+    ...verdicts.map(describeVerdict),
     ...(text === '' || problems.includes(text) ? [] : [text]),
     ...(paused && !text.includes('paused') ? ['Updates are paused (trivet update resume).'] : []),
     ...(pin === null ? [] : [`No version above ${pin} is installed (trivet update unpin).`]),
     ...problems.map((problem) => `Problem: ${problem}`),
   ];
+}
+
+const outcomes: Readonly<Record<string, string>> = {
+  trial: 'is on trial',
+  passed: 'has passed its trial',
+  undoing: 'has failed, and is being undone',
+  undone: 'has failed, and was undone',
+  postponed: 'was undone, and will be tried again',
+  stopped: 'has failed, and stays in place',
+};
+
+export function describeVerdict({
+  origin,
+  outcome,
+  reason,
+}: NonNullable<RolloutAnswer['verdicts']>[number]): string {
+  return `The application of ${origin} ${outcomes[outcome] ?? outcome}. ${reason}`.trim();
 }

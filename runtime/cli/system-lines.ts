@@ -8,7 +8,7 @@ const runningStates: Readonly<Record<SystemStatus['state'], string>> = {
 };
 const otherStates = {
   empty: 'empty',
-  good: 'good, kept as a fallback',
+  good: 'good, kept for trivet update rollback',
   trial: 'to be tried at the next start',
   failed: 'failed its trial',
 } as const;

@@ -8,21 +8,24 @@ import { Socket } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type AgentAddress, askAgent as askAgentOnce, connectAdmin } from '../admin/client.ts';
 import type { RolloutAnswer, SystemStatus } from '../admin/protocol.ts';
+import { workingAddons } from '../machine/updates/addon-health.ts';
 import { askAgent, askContainers } from '../machine/updates/ask-agent.ts';
 import { updateBootLoader } from '../machine/updates/boot-loader/update-loader.ts';
 import { confirmUpdate } from '../machine/updates/confirm.ts';
-import { type DevicePaths, type ImageFacts, readDevice, readImageFacts } from '../machine/updates/device.ts';
+import { type DevicePaths, readDevice, readImageFacts } from '../machine/updates/device.ts';
 import { updatePartitionName } from '../machine/updates/format.ts';
 import { type InstallOutcome, installUpdate } from '../machine/updates/install.ts';
 import { countNetworkDevices, noteBefore, noteOutcome } from '../machine/updates/notes.ts';
 import { OfferedUpdate } from '../machine/updates/offered-update.ts';
+import { acceptedKeys } from '../machine/updates/open-update.ts';
 import { keepImagesBefore } from '../machine/updates/other-slot/keep-images.ts';
-import { followRoots } from '../machine/updates/source/root-document.ts';
-import { type SignedDocument, toPem } from '../machine/updates/source/signed-document.ts';
+import { returnToPrevious } from '../machine/updates/return-to-previous.ts';
+import type { SignedDocument } from '../machine/updates/source/signed-document.ts';
 import { readSystemStatus } from '../machine/updates/status.ts';
 import type { UpdateSource } from '../machine/updates/update-file.ts';
 import { formatRollout } from './rollout.ts';
 import { formatSystem } from './system-lines.ts';
+import { prepareRestart } from './update-restart.ts';
 import { CommandError, usageError } from './words/command-error.ts';
 
 export interface UpdateOptions {
@@ -31,6 +34,8 @@ export interface UpdateOptions {
   readonly retry: boolean;
   /** Restart at once to start the new version. */
   readonly restart: boolean;
+  /** Restart even if that stops the cluster or a volume. */
+  readonly force: boolean;
 }
 
 /** An update to install. */
@@ -60,9 +65,10 @@ export async function updateCommand(
   switch (operation) {
     case 'install': {
       const name = file ?? `/dev/disk/by-partlabel/${updatePartitionName}`;
-      const isNew = await install({ place: name, name, retry: options.retry, tell }, socket);
-      if (isNew && options.restart) restart(tell);
-      return;
+      const version = await install({ place: name, name, retry: options.retry, tell }, socket);
+      if (version === null || !options.restart) return;
+      await prepareRestart(socket, { ...options, version, isUnattended: file === undefined, tell });
+      return restart(tell);
     }
     case 'receive':
       return receive();
@@ -79,17 +85,26 @@ export async function updateCommand(
   }
 }
 
-/** Installs an update that an operator offers. Standard input is the connection (`offered-update.ts`). */
+/**
+ * Installs an offered update, or returns to the other slot. Standard input is the connection
+ * (`offered-update.ts`).
+ */
 async function receive(): Promise<void> {
   const offered = await OfferedUpdate.receive(new Socket({ fd: 0, readable: true, writable: true }));
-  const { name, retry, roots, restart: isRestartWanted } = offered.offer;
+  const { name, retry, roots, back, force = false, restart: isRestartWanted } = offered.offer;
   const tellBoth = (sentence: string): void => {
     tell(sentence);
     offered.tell(sentence);
   };
   try {
-    const isNew = await install({ place: offered, name, retry, roots, tell: tellBoth }, ownSocket);
-    const willRestart = isNew && isRestartWanted;
+    let willRestart = back?.step === 'switch';
+    if (back !== undefined) await returnToPrevious(readDevice(), back);
+    else {
+      const version = await install({ place: offered, name, retry, roots, tell: tellBoth }, ownSocket);
+      willRestart = version !== null && isRestartWanted;
+      if (version !== null && willRestart)
+        await prepareRestart(ownSocket, { version, retry, force, isUnattended: false, tell: tellBoth });
+    }
     await offered.end(true, willRestart ? 'The machine restarts.' : 'The machine does not restart now.');
     if (willRestart) restart(tell);
   } catch (error) {
@@ -98,8 +113,11 @@ async function receive(): Promise<void> {
   }
 }
 
-/** Returns whether the next start tries a new version. */
-async function install({ place, name, retry, roots, tell: say }: Order, socket: string): Promise<boolean> {
+/** Returns the version that the next start tries; null if it runs already. */
+async function install(
+  { place, name, retry, roots, tell: say }: Order,
+  socket: string,
+): Promise<string | null> {
   const device = readDevice();
   say(`Checking the update ${name}.`);
   let outcome: InstallOutcome;
@@ -120,19 +138,7 @@ async function install({ place, name, retry, roots, tell: say }: Order, socket: 
   say(message);
   const isNew = outcome.kind !== 'running';
   if (isNew) await noteCondition(device.paths, socket);
-  return isNew;
-}
-
-/**
- * Returns the keys that may have signed an update, in PEM. If the update comes from an update source, these
- * are the keys in the newest root document. Otherwise only the key of the running image is accepted.
- */
-function acceptedKeys(
-  { publicKey, updateRoot }: ImageFacts,
-  roots: readonly SignedDocument[] | undefined,
-): readonly string[] {
-  if (roots === undefined || updateRoot === undefined) return [publicKey];
-  return followRoots(updateRoot, roots).root.images.keys.map(toPem);
+  return isNew ? outcome.version : null;
 }
 
 /**
@@ -146,6 +152,7 @@ async function noteCondition(paths: DevicePaths, socket: string): Promise<void> 
     noteBefore(paths, {
       wasMember: agent?.state === 'member',
       networkDevices: countNetworkDevices(paths),
+      addons: workingAddons(agent),
       ranContainers: agent?.state === 'member' && (await askContainers(socket)).kind === 'started',
     });
   } catch (error) {

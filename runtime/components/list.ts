@@ -24,7 +24,7 @@ export const components: readonly Component[] = [
   {
     name: 'rollout',
     lease: 'workloads',
-    methods: ['update.rollout'],
+    methods: ['update.rollout', 'update.restart', 'update.begin', 'update.piece', 'update.offer'],
     load: () => import('./rollout/start.ts'),
   },
   {

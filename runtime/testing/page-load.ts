@@ -11,6 +11,8 @@ export interface PageSource {
   /** Default: loopback, where a port can be forwarded to a virtual machine. */
   readonly host?: string;
   readonly port: number;
+  /** Default: `/`. */
+  readonly path?: string;
   /** The host name and the trusted CA. Default: plain HTTP. */
   readonly tls?: { readonly servername: string; readonly ca: string };
 }
@@ -94,14 +96,14 @@ export function maxOutageSeconds(requests: readonly PageRequest[]): number {
 
 /** @returns null if the page does not arrive in time. */
 export function requestPage(
-  { host = '127.0.0.1', port, tls }: Omit<PageSource, 'name'>,
+  { host = '127.0.0.1', port, path = '/', tls }: Omit<PageSource, 'name'>,
   limitMilliseconds = defaultLimitMilliseconds,
 ): Promise<string | null> {
   return new Promise((resolve) => {
     const signal = AbortSignal.timeout(limitMilliseconds);
     const secure = tls && { ...tls, headers: { host: tls.servername } };
     const request = (tls ? https : http).get(
-      { host, port, path: '/', agent: false, signal, ...secure },
+      { host, port, path, agent: false, signal, ...secure },
       (response) => {
         let text = '';
         response.setEncoding('utf8');

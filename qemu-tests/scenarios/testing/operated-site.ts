@@ -4,7 +4,7 @@ import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Test } from 'tap';
 import { findForward } from '../../../image/qemu/lab/find-forward.ts';
-import type { Forward } from '../../../image/qemu/lab/gateway.ts';
+import type { Forward, Gateway } from '../../../image/qemu/lab/gateway.ts';
 import type { Lab } from '../../../image/qemu/lab/lab.ts';
 import { readStatus, waitForHa } from '../../../image/qemu/lab/observe.ts';
 import { waitUntil } from '../../../image/qemu/lab/wait.ts';
@@ -43,18 +43,7 @@ export async function operateSite(lab: Lab, webPort: number | null = null): Prom
   const machines = await lab.startMachines(3);
   await waitForHa(machines, { limitSeconds });
   const keys = copyOperatorKey(lab.directory);
-  const reach = async (machine: Machine): Promise<SiteNode> => {
-    const forward = await findForward(gateway, machine);
-    const kubeconfig = path.join(lab.directory, `${machine.name}.kubeconfig`);
-    await patiently(`${kubeconfig} is written`, () => writeKubeconfig(forward, kubeconfig, keys));
-    return {
-      name: (await readStatus(machine)).self.name,
-      machine,
-      forward,
-      kubectl: (...words) => kubectl(kubeconfig, ['--request-timeout=60s', ...words]),
-      trivet: (...words) => trivet([...words, '--server', `127.0.0.1:${forward.peerPort}`, '--keys', keys]),
-    };
-  };
+  const reach = (machine: Machine) => reachNode({ lab, gateway, keys }, machine);
   return {
     lab,
     keys,
@@ -62,10 +51,33 @@ export async function operateSite(lab: Lab, webPort: number | null = null): Prom
   };
 }
 
+export async function reachNode(
+  { lab, gateway, keys }: Omit<OperatedSite, 'nodes'> & { readonly gateway: Gateway },
+  machine: Machine,
+): Promise<SiteNode> {
+  const forward = await findForward(gateway, machine);
+  const kubeconfig = path.join(lab.directory, `${machine.name}.kubeconfig`);
+  await patiently(`${kubeconfig} is written`, () => writeKubeconfig(forward, kubeconfig, keys));
+  return {
+    name: (await readStatus(machine)).self.name,
+    machine,
+    forward,
+    kubectl: (...words) => kubectl(kubeconfig, ['--request-timeout=60s', ...words]),
+    trivet: (...words) => trivet([...words, '--server', `127.0.0.1:${forward.peerPort}`, '--keys', keys]),
+  };
+}
+
 /** Saves the logs of the machines. With `TRIVET_KEEP_MACHINES=1`, it then waits for a person. */
-export async function inspectSite(t: Test, { lab, nodes }: OperatedSite): Promise<void> {
+export async function inspectSite(
+  t: Test,
+  { lab, nodes }: { readonly lab: Lab; readonly nodes: readonly SiteNode[] },
+): Promise<void> {
   const save = async (node: SiteNode): Promise<void> => {
     const parts = [
+      node.trivet('status'),
+      node.trivet('update', 'status'),
+      node.kubectl('get', 'configmaps', '-n', 'kube-system', '-l', 'trivet/trial', '-o', 'yaml'),
+      node.kubectl('get', 'configmap', '-n', 'kube-system', 'trivet-updates', '-o', 'yaml'),
       node.trivet('volumes'),
       node.kubectl('get', 'pods,events', '-o', 'wide'),
       node.trivet('logs', '--lines', '1000'),
@@ -74,6 +86,7 @@ export async function inspectSite(t: Test, { lab, nodes }: OperatedSite): Promis
     writeFileSync(path.join(lab.directory, `${node.machine.name}-state.txt`), texts.join('\n'));
   };
   await Promise.all(nodes.filter(({ machine }) => machine.isRunning).map(save));
+  t.comment(`The state and the log of each machine are in ${lab.directory}/*-state.txt`);
   if (process.env.TRIVET_KEEP_MACHINES !== '1') return;
   const file = path.join(lab.directory, 'keep');
   writeFileSync(file, '');

@@ -11,6 +11,7 @@ const repeated: readonly string[] = [
   'images.commit',
   'restore.piece',
   'restore.upload',
+  'update.piece',
 ];
 /**
  * Only these parameters are logged. They identify what a request changes. The others may be secret or large.

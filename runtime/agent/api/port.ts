@@ -270,6 +270,10 @@ export class ApiPort {
     return this.#components?.runner.failing() ?? [];
   }
 
+  addonStates() {
+    return this.#components?.runner.addonStates() ?? {};
+  }
+
   close(): Promise<void> {
     this.#closing ??= this.#end();
     return this.#closing;

@@ -118,20 +118,35 @@ export const machineCommands: readonly Command[] = [
     },
     options: [
       ['--retry', 'Install a version again although it has failed its trial (install, now)'],
+      ['--all', 'Update all machines of the cluster from the file, one after the other, and wait (install)'],
+      ['--force', 'Restart at once, even if this stops the cluster or a volume (install)'],
       ['--no-restart', 'Do not restart into the new version (install)'],
-      ['--wait', 'Wait up to an hour until the new version has passed or failed its trial (install)'],
+      [
+        '--wait',
+        'Wait until the new system and its application have passed or failed their trials (install)',
+      ],
       ['--json', 'Print JSON (status, now, pause, resume, pin, unpin)'],
       ...nodeOptions,
     ],
     examples: [
       'trivet update install trivet-usb-x86_64-0.4.0.update --server 192.0.2.11',
+      'trivet update install trivet-usb-x86_64-0.4.0.update --all',
       'trivet update now --server 192.0.2.11',
     ],
     place: 'node',
     run: async (input) => {
       const [operation = '', file] = input.args;
       const remote = remoteOf(input);
-      const how = { retry: input.flag('retry'), restart: input.flag('restart') };
+      const how = { retry: input.flag('retry'), restart: input.flag('restart'), force: input.flag('force') };
+      if (how.force && (operation !== 'install' || !how.restart || input.flag('all')))
+        throw usageError(
+          '--force restarts one machine at once: use it with "install", without --all and --no-restart.',
+        );
+      if (input.flag('all')) {
+        if (operation !== 'install' || file === undefined || !how.restart)
+          throw usageError('Usage: trivet update install FILE --all [--retry]');
+        return (await import('../remote.ts')).updateClusterCommand(file, agentOf(input), how.retry);
+      }
       const waits = input.flag('wait');
       if (waits && (operation !== 'install' || remote === null || !how.restart))
         throw usageError(

@@ -8,6 +8,7 @@ import { keyOf, resources } from '../../kubernetes/client/object-ref.ts';
 import { lostMachines } from '../../kubernetes/network/lost-machines.ts';
 import type { NodeNetwork } from '../../kubernetes/node/network/node-network.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
+import { isDraining } from '../rollout/node-marks.ts';
 import { ingressService } from './classes.ts';
 import { chooseEndpoints } from './endpoints.ts';
 import { followRoutes } from './follow-routes.ts';
@@ -58,7 +59,10 @@ export function runIngress(context: ComponentContext, network: NodeNetwork, prox
     const outcome = await proxy.apply({
       table,
       endpointsOf: (upstream) => chooseEndpoints(upstream, view),
-      settings: addonSettings(config(), 'ingress'),
+      settings: {
+        ...addonSettings(config(), 'ingress'),
+        isDraining: isDraining(nodes.lister.byKey(network.nodeName)),
+      },
       reserved: schemes.filter((scheme) => podWithPort(pods, scheme)),
     });
     if (outcome.kind === 'refused') {

@@ -4,7 +4,7 @@ import type { EndpointSlice } from '../../kubernetes/api/schemas/generated/types
 import {
   candidatesOf,
   chooseAnywhere,
-  chooseLocal,
+  chooseServing,
   type Viewpoint,
 } from '../../kubernetes/network/services/choose-endpoints.ts';
 import { isServedByHost } from '../../kubernetes/network/services/service-elements.ts';
@@ -29,12 +29,27 @@ export function canServe(sharers: readonly Backed[], view: NodeView): boolean {
   return view.hasQuorum || sharers.some((one) => reaches(one, view));
 }
 
+/** Whether the address is of use on another node. With the policy `Local`, it follows the pods instead. */
+export function canHandOver(sharers: readonly Backed[], view: NodeView): boolean {
+  const isLost: NodeView['isLost'] = (node, address) => node === view.nodeName || view.isLost(node, address);
+  return sharers.every(
+    ({ service, slices }) =>
+      !isLocal(service) ||
+      isServedByHost(service) ||
+      (service.spec?.ports ?? []).some(({ name = '', protocol = 'TCP' }) =>
+        candidatesOf(slices, name, protocol, { ...view, isLost }).some(({ isReady }) => isReady),
+      ),
+  );
+}
+
 function reaches({ service, slices }: Backed, view: NodeView): boolean {
   const ports = service.spec?.ports ?? [];
   if (isServedByHost(service)) return ports.every(({ port }) => view.listens(port));
   const own = slices.filter(({ addressType }) => addressType === 'IPv4');
   return ports.some(({ name = '', protocol = 'TCP' }) => {
     const all = candidatesOf(own, name, protocol, view);
-    return (isLocal(service) ? chooseLocal(all) : chooseAnywhere(all, view.zone)).length > 0;
+    // A terminating pod keeps the address here only while no other node has a ready one.
+    if (isLocal(service)) return chooseServing(all).some((endpoint) => endpoint.isLocal);
+    return chooseAnywhere(all, view.zone).length > 0;
   });
 }

@@ -1,4 +1,5 @@
 /** Follows the Services with floating addresses on this node. Works without a quorum. */
+
 import { pause } from '../../base/clock.ts';
 import { poolOf } from '../../config/addons/address-pool.ts';
 import { addonSettings } from '../../config/addons/list.ts';
@@ -8,13 +9,16 @@ import { lostMachines } from '../../kubernetes/network/lost-machines.ts';
 import { isServedByHost } from '../../kubernetes/network/services/service-elements.ts';
 import type { NodeNetwork } from '../../kubernetes/node/network/node-network.ts';
 import type { ComponentContext } from '../component.ts';
-import { type Backed, canServe } from './can-serve.ts';
+import { isLeaving } from '../rollout/node-marks.ts';
+import { type Backed, canHandOver, canServe } from './can-serve.ts';
 import type { Wanted } from './floating/address-keeper.ts';
 import { readListeningPorts } from './listening-ports.ts';
 import { floatingAddressOf, isExcluded } from './own-services.ts';
 
 export interface FollowedServices {
   readonly wanted: () => Wanted;
+  /** The addresses that another node must take, because this one is about to restart. */
+  readonly leaving: () => readonly string[];
   /** The keys of the Services at an address. */
   readonly at: (address: string) => readonly string[];
 }
@@ -31,6 +35,7 @@ export async function followServices(
   const floating = new Map<string, Backed & { readonly address: string }>();
   let listening = await readListeningPorts();
   let wanted: Wanted | null = null;
+  let leaving: readonly string[] = [];
   services.listen(
     guard((key) => {
       const service = services.service(key) ?? {};
@@ -62,10 +67,16 @@ export async function followServices(
     const all = [...Map.groupBy(floating.values(), ({ address }) => address)].filter(([address]) =>
       pool.has(address),
     );
+    const hasHeir = nodes.lister
+      .all()
+      .some((node) => !isLeaving(node) && !isExcluded(node) && !view.isLost(node.metadata.name ?? '', ''));
+    const leaves = view.hasQuorum && hasHeir && isLeaving(nodes.lister.byKey(nodeName));
+    leaving = all.flatMap(([address, sharers]) => (leaves && canHandOver(sharers, view) ? address : []));
     return new Map(all.map(([address, sharers]) => [address, isAllowed && canServe(sharers, view)]));
   };
   return {
     wanted: () => (wanted ??= observe()),
+    leaving: () => leaving,
     at: (address) => [...floating].flatMap(([key, one]) => (one.address === address ? key : [])).sort(),
   };
 }

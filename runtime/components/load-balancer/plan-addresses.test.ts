@@ -2,7 +2,7 @@ import t from 'tap';
 import { poolOf, validatePool } from '../../config/addons/address-pool.ts';
 import type { Typed } from '../../kubernetes/api/objects/object-bytes.ts';
 import type { Service } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
-import { canServe } from './can-serve.ts';
+import { canHandOver, canServe } from './can-serve.ts';
 import { place } from './floating/site-links.ts';
 import { addressesOf, chooseOwn, className, withStatus } from './own-services.ts';
 import { type ObservedServices, planAddresses } from './plan-addresses.ts';
@@ -118,6 +118,20 @@ t.test('beside another load balancer, only the own class gets addresses', async 
     [[node], []],
   );
   t.equal(at(high, once), null, 'an equal status is not written');
+});
+
+t.test('the address of a Local Service follows its ready pod, and stays with its last one', async (t) => {
+  const ending = { ready: false, serving: true, terminating: true };
+  const old = { addresses: ['10.42.0.2'], nodeName: 'a', conditions: ending };
+  const view = { nodeName: 'a', zone: '', isLost: () => false, hasQuorum: true, listens: () => false };
+  const decide = (ready: boolean) => {
+    const endpoints = [old, { addresses: ['10.42.1.2'], nodeName: 'b', conditions: { ready } }];
+    const slices = [{ addressType: 'IPv4', ports: [{ port: 80 }], endpoints }];
+    const sharers = [{ service: service('a', { externalTrafficPolicy: 'Local' }), slices }];
+    return { serves: canServe(sharers, view), handsOver: canHandOver(sharers, view) };
+  };
+  t.strictSame(decide(false), { serves: true, handsOver: false });
+  t.strictSame(decide(true), { serves: false, handsOver: true });
 });
 
 t.test('canServe needs a local pod, a listening host, or a way to any pod', async (t) => {

@@ -1,5 +1,6 @@
 /** Starts the addon `load-balancer`. One node assigns the addresses, and every node may hold some. */
 
+import { askHelper } from '../../base/helper.ts';
 import { problemIf } from '../../base/problems/problem.ts';
 import { listedProblems } from '../../base/problems/sentences.ts';
 import { poolOf } from '../../config/addons/address-pool.ts';
@@ -13,12 +14,13 @@ import { closePorts } from './close-ports.ts';
 import { cloudWarnings, runFloating, unheldProblem } from './floating/run-floating.ts';
 import { place, readSiteLinks } from './floating/site-links.ts';
 import { type FollowedServices, followServices } from './follow-services.ts';
+import { HandOver } from './hand-over.ts';
 import { withStatus } from './own-services.ts';
 import { type RunningAssignment, runAssignment } from './run-assignment.ts';
 
 export { rights } from './rights.ts';
 
-const withoutContainers: FollowedServices = { wanted: () => new Map(), at: () => [] };
+const withoutContainers: FollowedServices = { wanted: () => new Map(), leaving: () => [], at: () => [] };
 
 export function start(context: ComponentContext): RunningComponent {
   const { config, ranges, nodeName } = context;
@@ -27,10 +29,13 @@ export function start(context: ComponentContext): RunningComponent {
   let services: FollowedServices | null = null;
   let assignment: RunningAssignment | null = null;
   const ports = closePorts(context);
-  const { keeper, stop } = runFloating(
-    context,
-    'services',
-    () => (ports.isReady() && services?.wanted()) || null,
+  const handOver = new HandOver({
+    now: context.clock.now,
+    finishMilliseconds: Math.max(1_000, config().datastore.electionMilliseconds / 2),
+    writeRules: (input) => askHelper({ operation: 'nft', input }, config().containers.helper),
+  });
+  const { keeper, stop } = runFloating(context, 'services', () =>
+    ports.isReady() && services ? handOver.apply(services.wanted(), services.leaving()) : null,
   );
   void context.use('containers').then(async ({ node }) => {
     services = node === null ? withoutContainers : await followServices(context, await node.network);

@@ -2,10 +2,12 @@
  * Downloads an update into the data directory, and checks its hash. An interrupted download continues where
  * it ended.
  */
+
 import { createHash } from 'node:crypto';
 import { createReadStream, existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { open, statfs } from 'node:fs/promises';
 import path from 'node:path';
+import { syncDirectory } from '../../base/files/durable.ts';
 import { spareBytesOf } from '../../kubernetes/node/images/plentiful-disk.ts';
 import type { FileEntry } from '../../machine/updates/source/channel-index.ts';
 import { FleetError, TemporaryError } from '../../machine/updates/source/fleet-error.ts';
@@ -19,20 +21,43 @@ export async function downloadUpdate(
   { sha256, sizeBytes }: FileEntry,
   openBytes: OpenBytes,
 ): Promise<string> {
+  const present = await prepareDownload(directory, { sha256, sizeBytes });
+  if (present < sizeBytes)
+    await append(unfinishedFile(directory, sha256), present, sizeBytes, await openBytes(present));
+  if (await finishDownload(directory, sha256)) return path.join(directory, sha256);
+  throw new FleetError('The downloaded update is damaged, and will be downloaded again.');
+}
+
+export function unfinishedFile(directory: string, sha256: string): string {
+  return path.join(directory, `${sha256}.part`);
+}
+
+/** Makes room for a file. Returns how many of its bytes are present. */
+export async function prepareDownload(
+  directory: string,
+  { sha256, sizeBytes }: Omit<FileEntry, 'path'>,
+): Promise<number> {
   mkdirSync(directory, { recursive: true, mode: 0o700 });
-  const complete = path.join(directory, sha256);
-  if (existsSync(complete)) return complete;
-  const unfinished = `${complete}.part`;
+  if (existsSync(path.join(directory, sha256))) return sizeBytes;
   keepOnly(directory, sha256);
-  const present = existsSync(unfinished) ? statSync(unfinished).size : 0;
+  const present = statSync(unfinishedFile(directory, sha256), { throwIfNoEntry: false })?.size ?? 0;
   await requireRoom(directory, sizeBytes - present);
-  if (present < sizeBytes) await append(unfinished, present, sizeBytes, await openBytes(present));
-  if ((await hashOf(unfinished)) !== sha256) {
-    rmSync(unfinished);
-    throw new FleetError('The downloaded update is damaged, and will be downloaded again.');
+  return present;
+}
+
+/** Gives the file its final name. Returns false, and deletes it, if it has another hash. */
+export async function finishDownload(directory: string, sha256: string): Promise<boolean> {
+  const [unfinished, complete] = [unfinishedFile(directory, sha256), path.join(directory, sha256)];
+  if (existsSync(complete)) return true;
+  if (!existsSync(unfinished) || (await hashOf(unfinished)) !== sha256) {
+    rmSync(unfinished, { force: true });
+    return false;
   }
+  await using file = await open(unfinished, 'r+');
+  await file.sync();
   renameSync(unfinished, complete);
-  return complete;
+  syncDirectory(directory);
+  return true;
 }
 
 /** Removes all downloads except the one with this hash. */
@@ -87,7 +112,6 @@ async function append(
     await output.truncate(0);
     throw new FleetError('The update is larger than the index says: upload the files of the source again.');
   }
-  await output.sync();
 }
 
 /** Ends when the connection fails. The caller then notices that bytes are missing. */

@@ -1,27 +1,73 @@
-/** Finds the pods that must leave a machine before it restarts. (kubectl drain) Pure. */
+/**
+ * Plans how the pods leave a machine before it restarts. Each workload moves one pod at a time, and waits
+ * until the replacement is ready. Pure.
+ */
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import { listAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import { controllerOf } from '../../kubernetes/client/machinery/ownership.ts';
-import { hasEnded } from '../../kubernetes/client/machinery/pod-state.ts';
+import { hasEnded, isActive, isReady } from '../../kubernetes/client/machinery/pod-state.ts';
+
+export interface DrainObservation {
+  readonly node: string;
+  /** The pods of all nodes. */
+  readonly pods: readonly ApiObject[];
+  /** `moved` of the last plan. */
+  readonly moved: Readonly<Record<string, number>>;
+  /** Whether another machine could run the pod's replacement. */
+  readonly canMove: (pod: ApiObject) => boolean;
+  /** Whether the replacement may start while the pod still runs. */
+  readonly canSurge: (pod: ApiObject) => boolean;
+  /** Whether the replacement is worth waiting for. It is not if the workload was already broken. */
+  readonly isAwaited: (pod: ApiObject) => boolean;
+}
+
+export interface DrainPlan {
+  readonly evict: readonly ApiObject[];
+  /** These pods get their replacement first. */
+  readonly surge: readonly ApiObject[];
+  /** How many ready pods each workload had when its first pod was moved, by the uid of its controller. */
+  readonly moved: Readonly<Record<string, number>>;
+  /** The pods that have not left, and the replacements that are not ready. */
+  readonly podsLeft: number;
+}
+
+/** A Job's pod serves no visitor, and may end at any time. */
+const awaitedKinds = ['ReplicaSet', 'ReplicationController', 'StatefulSet'];
+
+export function planDrain(seen: DrainObservation): DrainPlan {
+  const plan = { evict: [] as ApiObject[], surge: [] as ApiObject[], moved: { ...seen.moved }, podsLeft: 0 };
+  const living = seen.pods.filter((pod) => !hasEnded(pod));
+  for (const [uid, pods] of Map.groupBy(living, (pod) => controllerOf(pod)?.uid ?? '')) {
+    const leaving = pods.filter((pod) => mustLeave(pod, seen));
+    if (leaving.length === 0 && !(uid in seen.moved)) continue;
+    const serving = pods.filter(isServing).length;
+    const wanted = seen.moved[uid] ?? serving;
+    const isPatient =
+      pods.every((pod) => awaitedKinds.includes(controllerOf(pod)?.kind ?? '') && seen.isAwaited(pod)) &&
+      !pods.some(isUnschedulable);
+    const isShort = isPatient && serving < wanted;
+    plan.moved[uid] = wanted;
+    plan.podsLeft += Math.max(leaving.length, Number(isShort && pods.some((pod) => !isServing(pod))));
+    plan.evict.push(...leaving.filter((pod) => isActive(pod) && !(isPatient && isReady(pod))));
+    const next = isPatient && !isShort ? leaving.find(isServing) : undefined;
+    if (next !== undefined) (serving === 1 && seen.canSurge(next) ? plan.surge : plan.evict).push(next);
+  }
+  return plan;
+}
 
 /**
  * Pods of a DaemonSet stay, because they belong to this machine. Pods without a controller stay too, because
- * nobody would recreate them on another machine. They run again after the restart. Pods whose data is on this
- * machine cannot run elsewhere, so they stay, too.
+ * nobody would recreate them on another machine. They run again after the restart.
  */
-export function podsToEvict(
-  pods: readonly ApiObject[],
-  node: string,
-  hasLocalData: (pod: ApiObject) => boolean,
-): readonly ApiObject[] {
-  return pods.filter((pod) => {
-    const owner = controllerOf(pod);
-    return (
-      stringAt(pod, 'spec', 'nodeName') === node &&
-      !hasEnded(pod) &&
-      owner !== null &&
-      owner.kind !== 'DaemonSet' &&
-      !hasLocalData(pod)
-    );
-  });
+function mustLeave(pod: ApiObject, { node, canMove }: DrainObservation): boolean {
+  const kind = controllerOf(pod)?.kind;
+  return stringAt(pod, 'spec', 'nodeName') === node && !!kind && kind !== 'DaemonSet' && canMove(pod);
+}
+
+function isServing(pod: ApiObject): boolean {
+  return isActive(pod) && isReady(pod);
+}
+
+function isUnschedulable(pod: ApiObject): boolean {
+  return listAt(pod, 'status', 'conditions').some((one) => stringAt(one, 'reason') === 'Unschedulable');
 }

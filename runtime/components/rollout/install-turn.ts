@@ -71,10 +71,16 @@ async function installFile(
   directory: string,
   file: Turn['file'],
   { version }: Turn,
-  { roots }: RolloutState,
+  { roots, offered }: RolloutState,
 ): Promise<void> {
-  const openBytes: OpenBytes = async (offset) =>
-    (await openShared(file.sha256, offset).catch(() => null)) ?? (await openDownload(url, file.path, offset));
+  const openBytes: OpenBytes = async (offset) => {
+    const shared = await openShared(file.sha256, offset).catch(() => null);
+    if (shared === null && offered?.file.sha256 === file.sha256)
+      throw new TemporaryError(
+        'No machine that answers has the file: repeat trivet update install FILE --all.',
+      );
+    return shared ?? (await openDownload(url, file.path, offset));
+  };
   await using handle = await open(await downloadUpdate(directory, file, openBytes));
   const connection = net.connect(socket);
   try {

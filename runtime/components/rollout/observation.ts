@@ -1,14 +1,15 @@
 /** Describes the cluster for the rollout, and decides whether a machine may restart now. Pure. */
+
+import type { Problem } from '../../base/problems/problem.ts';
 import type { ChannelIndex } from '../../machine/updates/source/channel-index.ts';
 import type { NamedSite } from '../../machine/updates/source/choose-update.ts';
+import type { Verdict } from '../manifests/trial/verdicts.ts';
+import type { RolloutMember } from './cluster.ts';
 import type { RolloutState } from './state.ts';
+import { type Times, type Turn, wholeSite } from './state.ts';
 import type { SystemFacts } from './system-facts.ts';
 
-export interface RolloutMachine {
-  readonly name: string;
-  readonly isOnline: boolean;
-  readonly role: 'voter' | 'standby' | 'spare';
-  readonly isLeader: boolean;
+export interface RolloutMachine extends RolloutMember {
   /** Null if the machine does not run an image of Trivet, or runs a version without rollouts. */
   readonly system: SystemFacts | null;
   /** Whether the rollout has cordoned the node. False if an operator has cordoned it. */
@@ -40,11 +41,27 @@ export interface RolloutObservation {
   /** Why no machine may restart at this time of day; null if one may. */
   readonly closedWindow: string | null;
   readonly hasWindows: boolean;
+  /** Why the source is not consulted, as a sentence. Missing if it is. */
+  readonly withoutIndex?: string | undefined;
+  /** The machines that have the only current copy of a replicated volume, each with the volume's title. */
+  readonly onlyCopies?: ReadonlyMap<string, string>;
+  /** Whether floating addresses can move to another machine. */
+  readonly hasAddresses?: boolean;
+  /** The verdicts of the application's trial. */
+  readonly verdicts?: readonly Verdict[];
+  /** The problems that visitors can notice; null while they are not known. */
+  readonly health?: readonly Problem[] | null;
+  /** The generations of the workloads that do not come from the image, by subject. */
+  readonly foreign?: Readonly<Record<string, number>>;
+  /** The time that the release's rules give its pods to start. */
+  readonly trialMilliseconds?: number;
   /**
-   * How long the turn has been in its current phase. Starts again at 0 when `isHighlyAvailable` changes, when
-   * the machine goes offline or returns, and when another node becomes the leader.
+   * Whether the leader's agent has just started, so that the whole site may be recovering from a power cut.
    */
+  readonly hasJustStarted?: boolean;
+  /** How long the turn or return has been in its current phase. */
   readonly phaseMilliseconds: number;
+  readonly times?: Times;
   /** The number of pods that still have to leave the machine that is being updated. */
   readonly podsLeft: number;
   /** Why one of these pods was not evicted, as a sentence; null if no eviction was refused. */
@@ -55,19 +72,54 @@ export interface RolloutObservation {
 /** In a cluster with fewer machines than this, a restart interrupts the cluster. */
 export const minMachines = 3;
 
-/** Why no machine may restart now; null if one may. */
-export function findObstacle(observation: RolloutObservation): string | null {
+/** Why the machine of this turn may not restart now; null if it may. */
+export function findObstacle(
+  observation: RolloutObservation,
+  { node, version, isByHand }: Turn,
+): string | null {
   const { state, machines, isHighlyAvailable, closedWindow, hasWindows } = observation;
-  const { turn, paused, startedByOperator } = state;
-  if (paused) return 'Updates are paused (trivet update resume).';
-  if (observation.index?.paused) return 'The publisher has paused all updates.';
-  const trial = machines.find(({ name, system }) => system?.state === 'trial' && name !== turn?.node);
-  if (trial !== undefined) return `${trial.name} is trying a new version now.`;
-  if (machines.length >= minMachines && !isHighlyAvailable)
-    return 'The cluster is not highly available, so no machine may restart.';
-  if (observation.incompleteVolume) return observation.incompleteVolume;
-  if (startedByOperator) return null;
+  if (isByHand) return findLoss(observation, node);
+  const isOffered = state.offered?.version === version;
+  if (state.paused) return 'Updates are paused (trivet update resume).';
+  if (observation.index?.paused && !isOffered) return 'The publisher has paused all updates.';
+  // A failed version may itself be the reason why the cluster or a volume is incomplete.
+  const running = machines.find(({ name }) => name === node)?.system?.version;
+  if (!state.failures.some((failure) => failure.node === wholeSite && failure.version === running)) {
+    if (machines.length >= minMachines && !isHighlyAvailable)
+      return 'The cluster is not highly available, so no machine may restart.';
+    if (observation.incompleteVolume) return observation.incompleteVolume;
+  }
+  const risk = findRisk(observation, node);
+  if (risk !== null || state.startedByOperator || isOffered) return risk;
   if (machines.length < minMachines && !hasWindows)
     return `A restart interrupts a cluster with fewer than three machines: set the times when restarts are allowed (updates.windows), or start the update with trivet update now.`;
   return closedWindow;
+}
+
+type Site = Pick<RolloutObservation, 'state' | 'machines' | 'onlyCopies'>;
+
+/** Like `findLoss`, but also waits for a machine on trial, which may restart at any time. */
+export function findRisk(site: Site, node: string): string | null {
+  const own = site.state.turn?.node;
+  const trial = site.machines.find(
+    ({ name, isOnline, system }) => isOnline && system?.state === 'trial' && name !== own,
+  );
+  return trial ? `${trial.name} is trying a new version now.` : findLoss(site, node);
+}
+
+/** Says what a restart of this machine would stop; null if nothing that a later restart could spare. */
+export function findLoss({ machines, onlyCopies }: Omit<Site, 'state'>, node: string): string | null {
+  const voters = machines.filter(({ role }) => role === 'voter');
+  const remaining = voters.filter(({ name, isOnline }) => isOnline && name !== node).length;
+  if (voters.length >= minMachines && remaining <= voters.length / 2)
+    return `Without ${node}, only ${remaining} of ${voters.length} voters remain, so the cluster would stop.`;
+  const volume = onlyCopies?.get(node);
+  return volume ? `${node} has the only current copy of the volume ${volume}: see trivet volumes.` : null;
+}
+
+/** Spares come first and the leader last, so that roles move as rarely as possible. */
+export function compareTurns(a: RolloutMachine, b: RolloutMachine): number {
+  const rank = ({ role, isLeader }: RolloutMachine): number =>
+    isLeader ? 3 : ['spare', 'standby', 'voter'].indexOf(role);
+  return rank(a) - rank(b) || (a.name < b.name ? -1 : 1);
 }

@@ -9,11 +9,14 @@ import type { Log } from '../../base/logging/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
+import type { ReturnRequest } from '../../machine/updates/offered-update.ts';
 import { requestedPause } from '../downloads/download-error.ts';
+import { uncordon } from './run-drain.ts';
 import { publishedSource } from './source-credentials.ts';
 import type { RolloutState, Turn } from './state.ts';
+import { departureOf, firstState, type Return } from './state.ts';
 import { readStored } from './stored-state.ts';
-import { factsOf, type SourceFacts, type SystemFacts, systemAnnotation } from './system-facts.ts';
+import { factsOf, hasFailed, type SourceFacts, type SystemFacts, systemAnnotation } from './system-facts.ts';
 
 export interface OwnMachineOptions {
   readonly client: ApiClient;
@@ -36,22 +39,35 @@ export interface OwnMachineOptions {
   /** Deletes downloads that no machine needs any more. */
   readonly tidy: (turn: Turn | null) => void;
   readonly restart: () => void;
+  /**
+   * Does a step of the return to the other slot; `switch` also restarts. Returns a clause if it is refused.
+   */
+  readonly goBack: (step: ReturnRequest['step'], from: string) => Promise<string | null>;
+  /** Says what a restart would stop right now; null if nothing. */
+  readonly findLoss: () => Promise<string | null>;
 }
 
 const restMilliseconds = 15_000;
 const busyMilliseconds = 3_000;
+/**
+ * After an installation by hand, the installing service gets this long to answer the operator and restart.
+ */
+const byHandMilliseconds = 30_000;
 const firstRetryMilliseconds = 60_000;
 const maxRetryMilliseconds = 1_800_000;
 
-export function startOwnMachine(options: OwnMachineOptions): { readonly stop: () => void } {
+export function startOwnMachine(options: OwnMachineOptions): {
+  readonly stop: () => void;
+  readonly publish: () => Promise<void>;
+} {
   const stopping = new AbortController();
-  void keepUp(options, stopping.signal);
-  return { stop: () => stopping.abort() };
+  const machine = new OwnMachine(options);
+  void keepUp(machine, options, stopping.signal);
+  return { stop: () => stopping.abort(), publish: () => machine.publish() };
 }
 
-async function keepUp(options: OwnMachineOptions, signal: AbortSignal): Promise<void> {
+async function keepUp(machine: OwnMachine, options: OwnMachineOptions, signal: AbortSignal): Promise<void> {
   const { clock, log } = options;
-  const machine = new OwnMachine(options);
   while (!signal.aborted) {
     const isBusy = await machine.step().catch((error: unknown) => {
       log.debug({ error: messageOf(error) }, 'the state of the updates cannot be read now');
@@ -70,6 +86,8 @@ class OwnMachine {
   #problem: string | null = null;
   #retry = { version: '', afterMilliseconds: 0, waitMilliseconds: firstRetryMilliseconds };
   #hasRestarted = false;
+  #restartAtMilliseconds: number | null = null;
+  #noReturn: SystemFacts['noReturn'];
 
   constructor(options: OwnMachineOptions) {
     this.#options = options;
@@ -81,31 +99,51 @@ class OwnMachine {
    */
   async step(): Promise<boolean | null> {
     const { client, nodeName, readSystem, tidy } = this.#options;
-    // Read the slots again only while the running version is on trial. At other times, the slots change only
-    // during an installation.
-    if (this.#system === null || this.#system.state !== 'good') this.#system = readSystem();
+    this.#system = readSystem();
     if (this.#system === null) return null;
     const name = nodeName();
     if (name === null) return false;
-    await this.#publish(name);
-    const stored = await readStored(client);
-    const turn = stored?.state.turn ?? null;
-    tidy(turn);
-    if (stored === null || turn === null || turn.node !== name) {
-      this.#problem = null;
-      return false;
+    await this.publish();
+    const { state } = (await readStored(client)) ?? { state: firstState };
+    const { turn, returning, offered } = state;
+    if (offered === null) tidy(turn);
+    if (turn?.node === name) await this.#takeTurn(turn, state);
+    else [this.#problem, this.#restartAtMilliseconds] = [null, null];
+    if (returning?.node === name && returning.version === this.#system?.version)
+      await this.#return(returning);
+    else this.#noReturn = undefined;
+    await this.publish();
+    return departureOf(state)?.node === name;
+  }
+
+  async #return({ node, version, phase }: Return): Promise<void> {
+    const { client, goBack, findLoss, log } = this.#options;
+    if (this.#hasRestarted || this.#system?.state !== 'good') return;
+    if (this.#noReturn === undefined) {
+      // This takes a while, so the state must be read again afterwards.
+      this.#noReturn = await goBack('verify', version);
+      return;
     }
-    await this.#takeTurn(turn, stored.state);
-    await this.#publish(name);
-    return true;
+    if (phase !== 'restart' || this.#noReturn !== null || (await findLoss()) !== null) return;
+    // The previous version may be one that uncordons nothing without an update source.
+    await uncordon(client, node);
+    log.warn(
+      { version },
+      'this machine leaves a version that has failed, and restarts with the previous one',
+    );
+    this.#noReturn = await goBack('switch', version);
+    this.#hasRestarted = this.#noReturn === null;
   }
 
   async #takeTurn(turn: Turn, state: RolloutState): Promise<void> {
-    const { restart, log } = this.#options;
+    const { restart, findLoss, clock, log } = this.#options;
+    if (turn.isFresh && hasFailed(this.#system, turn.version)) return;
     const isInstalled = this.#system?.other?.version === turn.version && this.#system.other.state === 'trial';
-    if (turn.phase === 'install' && !isInstalled && this.#system?.version !== turn.version)
+    if (turn.phase === 'install' && !isInstalled && !turn.isByHand && this.#system?.version !== turn.version)
       await this.#install(turn, state);
     if (turn.phase !== 'restart' || !isInstalled || this.#hasRestarted) return;
+    this.#restartAtMilliseconds ??= clock.now() + (turn.isByHand ? byHandMilliseconds : 0);
+    if (clock.now() < this.#restartAtMilliseconds || (await findLoss()) !== null) return;
     this.#hasRestarted = true;
     log.warn({ version: turn.version }, 'this machine restarts with a new version of the system');
     restart();
@@ -135,12 +173,15 @@ class OwnMachine {
     this.#system = readSystem();
   }
 
-  async #publish(name: string): Promise<void> {
-    if (this.#system === null) return;
+  async publish(): Promise<void> {
+    const name = this.#options.nodeName();
+    if (this.#system === null || name === null) return;
     const { source, readStatus, holds, manifests = null } = this.#options;
     const facts: SystemFacts = factsOf(this.#system, {
       problem: this.#problem,
       holds: holds(),
+      canReturn: true,
+      noReturn: this.#noReturn,
       source: readStatus ? await publishedSource(source, readStatus) : source,
       ...(manifests === null ? {} : { manifests }),
     });

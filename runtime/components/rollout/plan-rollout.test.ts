@@ -1,11 +1,13 @@
 import t from 'tap';
+import { problemOf } from '../../base/problems/problem.ts';
 import type { ChannelIndex } from '../../machine/updates/source/channel-index.ts';
 import { empty } from '../../testing/empty.ts';
 import { fc } from '../../testing/fast-check.ts';
 import type { RolloutMachine, RolloutObservation } from './observation.ts';
 import { planRollout, type RolloutPlan } from './plan-rollout.ts';
-import { installLimitMilliseconds, returnLimitMilliseconds } from './plan-turn.ts';
-import { firstState, type RolloutState } from './state.ts';
+import { installLimitMilliseconds } from './plan-turn.ts';
+import { firstState, noFile, type RolloutState } from './state.ts';
+import { returnLimitMilliseconds } from './step.ts';
 import type { SystemFacts } from './system-facts.ts';
 
 const hash = 'a'.repeat(64);
@@ -137,7 +139,7 @@ t.test('planRollout installs, drains, restarts, and waits until the machine is h
   t.match(during('restart', facts('2', { state: 'trial' })), { state: { turn: { phase: 'restart' } } });
   t.has(during('restart', facts('2')), { state: { turn: { phase: 'settle' } }, uncordon: ['b'] });
   t.match(during('settle', facts('2')), { state: { turn: { phase: 'settle' } } });
-  const later = { phaseMilliseconds: rules.settleMilliseconds };
+  const later = { times: { healthy: rules.settleMilliseconds } };
   t.equal(during('settle', facts('2'), later).state.turn, null);
   t.ok(during('settle', facts('2'), { ...later, isHighlyAvailable: false }).state.turn);
 });
@@ -173,8 +175,7 @@ t.test('planRollout does not try a failed version on any other machine', async (
 t.test('planRollout does not continue while an updated spare is offline', async (t) => {
   const spare = machine('b', { role: 'spare', isOnline: false, system: facts('2') });
   const machines = [machine('a'), spare, machine('c'), machine('d')];
-  const after = (phaseMilliseconds: number) =>
-    during('settle', facts('2'), { machines, phaseMilliseconds }).state;
+  const after = (offline: number) => during('settle', facts('2'), { machines, times: { offline } }).state;
   t.equal(after(rules.settleMilliseconds).turn?.node, 'b');
   t.match(after(returnLimitMilliseconds + 1), { turn: null, failures: [{ reason: /offline for an hour/ }] });
 });
@@ -248,6 +249,7 @@ t.test('in a random cluster, planRollout restarts one machine at a time, and the
           })),
           isHighlyAvailable: away === 0,
           phaseMilliseconds: phaseSteps * 120_000,
+          times: { healthy: phaseSteps * 120_000 },
         });
         state = result.state;
         phaseSteps = state.turn?.phase === before.turn?.phase ? phaseSteps + 1 : 0;
@@ -302,3 +304,39 @@ t.test(
     }
   },
 );
+
+t.test('a lasting regression fails the version, unless something else may be its cause', async (t) => {
+  const subject = 'Deployment d/web';
+  const down = problemOf('ApplicationDown', subject, { title: 'It is down.', namespace: 'd' });
+  const before = { baseline: {}, offline: [], foreign: { [subject]: 1 } };
+  const turn = { node: 'b', version: '2', file: noFile, patch: null, phase: 'settle', before } as const;
+  const machines = [machine('a'), machine('b', { system: facts('2') }), machine('c')];
+  const seen = { machines, health: [down], foreign: before.foreign, times: { regressed: 900_000 } };
+  const after = (change: Partial<RolloutObservation>) =>
+    plan({ ...seen, state: { ...firstState, turn: { ...turn, before } }, ...change });
+  t.match(after({}).text, /failed on this site.*before b was updated: It is down/);
+  const excuses: readonly Partial<RolloutObservation>[] = [
+    { health: [{ ...down, isOfUplink: true }] },
+    { health: null },
+    { foreign: { [subject]: 2 } },
+    { machines: [...machines, machine('d', { isOnline: false })] },
+    { hasJustStarted: true },
+    { trialMilliseconds: 3_600_000 },
+  ];
+  for (const excuse of excuses) t.equal(after(excuse).state.turn?.phase, 'settle');
+});
+
+t.test('a return waits for the quorum and the volumes, and holds up no repair', async (t) => {
+  const system = facts('2', { canReturn: true, other: { version: '1', state: 'good' } });
+  const machines = [machine('a'), machine('b', { system }), machine('c')];
+  const verdicts = [{ origin: 'kitchen 2', outcome: 'undone', reason: '' }] as const;
+  const after = (change: Partial<RolloutObservation>) => plan({ machines, verdicts, ...change });
+  const onlyCopies = new Map([['b', 'd/data']]);
+  t.has(after({ isHighlyAvailable: false, closedWindow: 'closed' }).state.returning, { node: 'b' });
+  t.match(after({ onlyCopies }).text, /b waits to return.*only current copy/);
+  t.match(
+    after({ machines: machines.with(2, machine('c', { isOnline: false })) }).text,
+    /cluster would stop/,
+  );
+  t.has(after({ onlyCopies, index: indexOf('2', '3') }).state.turn, { node: 'a', version: '3' });
+});

@@ -1,108 +1,125 @@
 /**
  * Plans the update of a cluster: one machine after the other, the leader last. The next machine begins only
- * when the cluster is highly available again, and a version that fails on one machine is not tried on others.
+ * when the site works as well as before, and a version that fails on one machine is not tried on others.
  * Pure.
  */
 
 import { compareVersions } from '../../base/version-order.ts';
-import type { ChannelIndex, VersionEntry } from '../../machine/updates/source/channel-index.ts';
-import { chooseUpdate } from '../../machine/updates/source/choose-update.ts';
-import { findObstacle, type RolloutMachine, type RolloutObservation } from './observation.ts';
-import { describeTurn, planTurn, type Step } from './plan-turn.ts';
-import type { RolloutState, Turn } from './state.ts';
+import type { TrialRequest } from '../manifests/trial/verdicts.ts';
+import { beginTurn, fromFile } from './next-turn.ts';
+import type { RolloutObservation } from './observation.ts';
+import { beginReturn, planReturn } from './plan-return.ts';
+import { planTurn } from './plan-turn.ts';
+import { isOvertaken, undoRequest, verdictOn, withVerdicts } from './site-failures.ts';
+import { departureOf, type Failure, noFile, type RolloutState, type Turn, wholeSite } from './state.ts';
+import { describeTurn, returnLimitMilliseconds, type Step } from './step.ts';
 
 export interface RolloutPlan extends Step {
   /** The node to cordon and drain; null for none. */
   readonly drain: string | null;
   /** The nodes to uncordon, so that they accept new pods again. */
   readonly uncordon: readonly string[];
+  /** A request for the application's trial; null for none. */
+  readonly request: TrialRequest | null;
 }
 
-export function planRollout(observation: RolloutObservation): RolloutPlan {
-  const { state, machines } = observation;
-  const { turn } = state;
-  const step = turn === null ? (resume(observation) ?? begin(observation)) : planTurn(observation, turn);
-  const next = step.state.turn;
+export function planRollout(seen: RolloutObservation): RolloutPlan {
+  const observation = { ...seen, state: withVerdicts(seen) };
+  const step = planStep(observation);
+  const next = departureOf(step.state);
   const isAway = next !== null && (next.phase === 'drain' || next.phase === 'restart');
   return {
     ...step,
     drain: next?.phase === 'drain' ? next.node : null,
-    uncordon: machines
+    uncordon: seen.machines
       .filter(({ name, isCordoned }) => isCordoned && !(isAway && next.node === name))
       .map(({ name }) => name),
+    request: undoRequest({ ...observation, state: step.state }),
   };
+}
+
+function planStep(observation: RolloutObservation): Step {
+  const { state, machines } = observation;
+  const { turn, returning } = state;
+  if (turn !== null) {
+    const step = planTurn(observation, turn);
+    return (step.state === state && overtake(observation, turn)) || step;
+  }
+  if (returning !== null) return planReturn(observation, returning);
+  if (state.retrying !== null) return { state, text: 'The application’s trial forgets the failed versions.' };
+  // A return goes first, because an installation would overwrite the last good version.
+  const steps = [resume(observation), beginReturn(observation), beginTurn(observation, machines)];
+  const acting = steps.find((step) => step !== null && step.state !== state);
+  if (acting) return acting;
+  const [, waitingReturn, waitingTurn] = steps;
+  const idle = waitingTurn ?? rest(observation);
+  return { ...idle, text: waitingReturn?.text ?? idle.text };
+}
+
+/** Gives a settling machine a newer version, if an operator offers it or if the wait may not end. */
+function overtake(observation: RolloutObservation, turn: Turn): Step | null {
+  const { state, machines, verdicts, phaseMilliseconds } = observation;
+  const own = machines.find(({ name }) => name === turn.node);
+  if (turn.phase !== 'settle' || !own?.system) return null;
+  const isStuck = phaseMilliseconds > returnLimitMilliseconds + observation.rules.settleMilliseconds;
+  const outcome = verdictOn(verdicts, own.system)?.outcome;
+  // A running trial may still need the other slot.
+  const isOffered = outcome !== 'trial' && fromFile(observation, own) !== null;
+  if (!isStuck && !isOffered && outcome !== 'postponed') return null;
+  const step = beginTurn(observation, [own]);
+  return step?.state === state ? null : step;
 }
 
 /**
  * Continues the turn of a machine that counted as failed, but now runs the version after all. Such a machine
  * was without power or network for a long time, so the version is not the cause.
  */
-function resume({ state, index, machines }: RolloutObservation): Step | null {
+function resume({ state, machines }: RolloutObservation): Step | null {
   for (const failure of state.failures) {
     const { node, version } = failure;
     const { isOnline, system } = machines.find(({ name }) => name === node) ?? {};
     if (!isOnline || system?.version !== version || system.state !== 'good') continue;
-    const entry = index?.versions.find((one) => one.version === version);
-    if (entry === undefined) continue;
-    const turn: Turn = { node, version, file: entry.file, patch: null, phase: 'settle' };
+    const turn: Turn = { node, version, file: noFile, patch: null, phase: 'settle' };
     const failures = state.failures.filter((one) => one !== failure);
     return { state: { ...state, turn, failures }, text: describeTurn(turn) };
   }
   return null;
 }
 
-function begin(observation: RolloutObservation): Step {
-  const { state, index, machines } = observation;
-  const wait = (text: string): Step => ({ state, text });
-  if (index === null) return wait('The update source has not been read yet.');
-  if (index.paused) return wait('The publisher has paused all updates.');
-  const next = machines
-    .toSorted(compareTurns)
-    .map((machine) => ({ machine, entry: updateOf(observation, index, machine) }))
-    .find(({ entry }) => entry !== null);
-  if (next === undefined || next.entry === null) {
-    return { state: finish(observation), text: 'No machine needs an update.' };
-  }
-  const { machine, entry } = next;
-  const obstacle = findObstacle(observation);
-  if (obstacle !== null)
-    return wait(`Version ${entry.version} is available for ${machine.name}. ${obstacle}`);
-  const { version, file, patches } = entry;
-  const patch = patches.find(({ fromVersion }) => fromVersion === machine.system?.version) ?? null;
-  const turn: Turn = { node: machine.name, version, file, patch, phase: 'install' };
-  return { state: { ...state, turn }, text: describeTurn(turn) };
+/** Ends the requests of an operator when no machine needs them any more. */
+function rest(observation: RolloutObservation): Step {
+  const { state, index, machines, withoutIndex } = observation;
+  const absent = machines.find((machine) => fromFile(observation, machine) !== null);
+  const isWaiting = index === null ? withoutIndex === undefined : index.paused;
+  const next: RolloutState = {
+    ...withoutOldProblems(observation),
+    offered: absent ? state.offered : null,
+    startedByOperator: state.startedByOperator && isWaiting,
+  };
+  const say = (text: string): Step => ({
+    state: JSON.stringify(next) === JSON.stringify(state) ? state : next,
+    text,
+  });
+  if (absent)
+    return say(`${absent.name} is offline, and gets version ${state.offered?.version} when it returns.`);
+  if (index === null) return say(withoutIndex ?? 'The update source has not been read yet.');
+  return say(index.paused ? 'The publisher has paused all updates.' : 'No machine needs an update.');
 }
 
 /**
- * Ends the request of an operator. Forgets the problems of a version when every machine runs that version or
- * a later one, so that `status` does not show them for ever.
+ * Forgets the problems of a version that all machines have passed, so that `status` does not show them for
+ * ever.
  */
-function finish({ state, machines }: RolloutObservation): RolloutState {
-  const isOpen = ({ version }: { readonly version: string }): boolean =>
-    machines.some(({ system }) => system !== null && compareVersions(system.version, version) < 0);
-  const [failures, skipped] = [state.failures.filter(isOpen), state.skipped.filter(isOpen)];
-  const isSame = failures.length === state.failures.length && skipped.length === state.skipped.length;
-  return isSame && !state.startedByOperator
-    ? state
-    : { ...state, startedByOperator: false, failures, skipped };
-}
-
-/** Spares come first and the leader last, so that roles move as rarely as possible. */
-function compareTurns(a: RolloutMachine, b: RolloutMachine): number {
-  const rank = ({ role, isLeader }: RolloutMachine): number =>
-    isLeader ? 3 : ['spare', 'standby', 'voter'].indexOf(role);
-  return rank(a) - rank(b) || (a.name < b.name ? -1 : 1);
-}
-
-function updateOf(
-  { state, clusterId, site }: RolloutObservation,
-  index: ChannelIndex,
-  { name, isOnline, system }: RolloutMachine,
-): VersionEntry | null {
-  if (!isOnline || system === null) return null;
-  const failed = [
-    ...state.failures.map(({ version }) => version),
-    ...state.skipped.filter(({ node }) => node === name).map(({ version }) => version),
-  ];
-  return chooseUpdate(index, system, { pin: state.pin, failed, clusterId, site });
+function withoutOldProblems({ state, machines }: RolloutObservation): RolloutState {
+  const isOpen = ({ version, node }: Failure): boolean =>
+    node === wholeSite
+      ? !isOvertaken(machines, version)
+      : machines.some(({ system }) => system !== null && compareVersions(system.version, version) < 0);
+  const failures = state.failures.filter(isOpen);
+  const stranded = state.stranded.filter(
+    ({ node, version }) =>
+      failures.some((one) => one.version === version) &&
+      machines.some(({ name, system }) => name === node && system?.version === version),
+  );
+  return { ...state, failures, stranded, skipped: state.skipped.filter(isOpen) };
 }

@@ -1,19 +1,18 @@
 /** Plans the next step in the update of one machine: install, drain, restart, settle. Pure. */
-import { compareVersions } from '../../base/version-order.ts';
-import { findObstacle, minMachines, type RolloutMachine, type RolloutObservation } from './observation.ts';
-import type { RolloutState, Turn } from './state.ts';
 
-export interface Step {
-  /** The same object as before if nothing changes. */
-  readonly state: RolloutState;
-  /** The current step of the rollout, or the reason why it waits, as a sentence. */
-  readonly text: string;
-}
+import { compareVersions } from '../../base/version-order.ts';
+import { findObstacle, type RolloutMachine, type RolloutObservation } from './observation.ts';
+import { isHeldBack, planDeparture, recordBefore } from './plan-departure.ts';
+import { settle } from './plan-settle.ts';
+import { siteFailureOf } from './site-failures.ts';
+import type { RolloutState, Turn } from './state.ts';
+import { describeTurn, explainFailure, fail, returnLimitMilliseconds, type Step } from './step.ts';
+import { hasFailed } from './system-facts.ts';
 
 /** The rollout skips a machine that cannot install a version within this time. */
 export const installLimitMilliseconds = 2 * 3_600_000;
-/** A machine counts as failed if it is not back within this time after its restart. */
-export const returnLimitMilliseconds = 3_600_000;
+/** A turn waits this long for the health of the site, and then goes on without a baseline. */
+const healthLimitMilliseconds = 120_000;
 
 export function planTurn(observation: RolloutObservation, turn: Turn): Step {
   const { state, machines } = observation;
@@ -23,12 +22,19 @@ export function planTurn(observation: RolloutObservation, turn: Turn): Step {
   const { system } = machine;
   if (turn.phase !== 'settle' && system?.version === turn.version && system.state === 'good')
     return enter(state, turn, 'settle');
-  if (turn.phase === 'restart' && system?.other?.version === turn.version && system.other.state === 'failed')
+  // A power cut can start the version before its restart is due.
+  if ((turn.phase !== 'install' || turn.isFresh) && hasFailed(system, turn.version))
     return fail(
       state,
       turn,
       'The new version did not become healthy, and the machine returned to the old one.',
     );
+  const failure = siteFailureOf(state, turn.version);
+  if (failure !== undefined && turn.phase !== 'restart')
+    return { state: { ...state, turn: null }, text: explainFailure(failure) };
+  const order = compareVersions(system?.version ?? turn.version, turn.version);
+  if (order > 0 || (order < 0 && turn.phase === 'settle'))
+    return { state: { ...state, turn: null }, text: `${turn.node} runs version ${system?.version}.` };
   const objection =
     turn.phase === 'install' || turn.phase === 'drain' ? objectionTo(observation, turn) : null;
   if (objection !== null)
@@ -39,17 +45,24 @@ export function planTurn(observation: RolloutObservation, turn: Turn): Step {
     case 'drain':
       return drain(observation, turn);
     case 'restart':
+      if (isHeldBack(observation, machine) && system?.other?.state === 'trial')
+        return enter(state, turn, 'drain');
       return observation.phaseMilliseconds > returnLimitMilliseconds
         ? fail(state, turn, 'The machine did not return from its restart within an hour.')
         : { state, text: describeTurn(turn) };
     case 'settle':
-      return settle(observation, turn, machine);
+      return settle(observation, turn);
   }
 }
 
 /** Why the version of the current turn must no longer be installed; null if the turn may continue. */
-function objectionTo({ index, state: { pin } }: RolloutObservation, { version }: Turn): string | null {
-  if (index?.withdrawn.includes(version)) return `The publisher has withdrawn version ${version}.`;
+function objectionTo(
+  { index, state: { pin, offered } }: RolloutObservation,
+  { version, isByHand }: Turn,
+): string | null {
+  if (isByHand) return null;
+  if (index?.withdrawn.includes(version) && offered?.version !== version)
+    return `The publisher has withdrawn version ${version}.`;
   const isAbovePin = pin !== null && compareVersions(version, pin) > 0;
   return isAbovePin ? `Version ${version} is above the pinned version ${pin}.` : null;
 }
@@ -58,11 +71,16 @@ function install(observation: RolloutObservation, turn: Turn, { isOnline, system
   const { state, phaseMilliseconds } = observation;
   const { node, version } = turn;
   if (system?.other?.version === version && system.other.state === 'trial') {
-    const obstacle = findObstacle(observation);
+    const isBlind = observation.health === null && phaseMilliseconds < healthLimitMilliseconds;
+    const obstacle =
+      findObstacle(observation, turn) ?? (isBlind ? 'The health of the site is not known yet.' : null);
     return obstacle === null
-      ? enter(state, turn, 'drain')
+      ? enter(state, withBaseline(observation, turn), 'drain')
       : { state, text: `${node} has installed version ${version} and waits for its restart. ${obstacle}` };
   }
+  // After a power cut, the machine would start the version without a drain.
+  if (turn.before === undefined && observation.health)
+    return enter(state, withBaseline(observation, turn), 'install');
   const problem = isOnline ? (system?.problem ?? null) : 'The machine is offline.';
   if (phaseMilliseconds > installLimitMilliseconds) {
     const reason = problem ?? 'The installation took more than two hours.';
@@ -72,47 +90,26 @@ function install(observation: RolloutObservation, turn: Turn, { isOnline, system
   return { state, text: problem === null ? describeTurn(turn) : `${describeTurn(turn)} ${problem}` };
 }
 
-function drain(observation: RolloutObservation, turn: Turn): Step {
-  const { state, podsLeft, refusal, phaseMilliseconds, rules } = observation;
-  if (findObstacle(observation) !== null) return enter(state, turn, 'install');
-  if (podsLeft === 0) return enter(state, turn, 'restart');
-  const isOver = !rules.isStrict && phaseMilliseconds >= rules.drainMilliseconds;
-  const step = enter(state, turn, isOver ? 'restart' : 'drain');
-  const why = refusal === null ? '' : ` ${refusal}`;
-  return { ...step, text: `${step.text} Pods that remain: ${podsLeft}.${why}` };
+/**
+ * The installation or the wait for a window may have taken long, so the baseline is renewed. But after a
+ * power cut or an interrupted drain, pods are only starting: a turn that was just sent back keeps its
+ * baseline.
+ */
+function withBaseline(observation: RolloutObservation, turn: Turn): Turn {
+  const isRecent = observation.hasJustStarted || observation.phaseMilliseconds < healthLimitMilliseconds;
+  return turn.before !== undefined && isRecent ? turn : { ...turn, ...recordBefore(observation) };
 }
 
-function settle(observation: RolloutObservation, turn: Turn, { isOnline }: RolloutMachine): Step {
-  const { state, machines, isHighlyAvailable, phaseMilliseconds, rules } = observation;
-  const isWhole = machines.length < minMachines || isHighlyAvailable;
-  // A large cluster is highly available without this machine, but the new version may be why it is offline.
-  if (!isOnline && isWhole && phaseMilliseconds > returnLimitMilliseconds)
-    return fail(state, turn, 'The machine started the new version, but has been offline for an hour since.');
-  const isSettled = isOnline && isWhole && phaseMilliseconds >= rules.settleMilliseconds;
-  if (!isSettled) return { state, text: describeTurn(turn) };
-  return { state: { ...state, turn: null }, text: `${turn.node} runs version ${turn.version}.` };
+function drain(observation: RolloutObservation, turn: Turn): Step {
+  const { state } = observation;
+  const { moved: _moved, isLeaving: _isLeaving, ...undrained } = turn;
+  if (findObstacle(observation, turn) !== null)
+    return enter(state, { ...undrained, isFresh: true }, 'install');
+  const { next, details } = planDeparture(observation, turn);
+  return { state: next === turn ? state : { ...state, turn: next }, text: describeTurn(next) + details };
 }
 
 function enter(state: RolloutState, turn: Turn, phase: Turn['phase']): Step {
   const next = { ...turn, phase };
-  return { state: phase === turn.phase ? state : { ...state, turn: next }, text: describeTurn(next) };
-}
-
-function fail(state: RolloutState, { version, node }: Turn, reason: string): Step {
-  const failures = [...state.failures, { version, node, reason }];
-  return { state: { ...state, turn: null, failures }, text: explainFailure({ version, node, reason }) };
-}
-
-export function explainFailure({ version, node, reason }: RolloutState['failures'][number]): string {
-  return `Version ${version} failed on ${node}, so no other machine installs it. ${reason} To try it again: trivet update now --retry`;
-}
-
-export function describeTurn({ node, version, phase }: Turn): string {
-  const texts: Readonly<Record<Turn['phase'], string>> = {
-    install: `${node} installs version ${version}.`,
-    drain: `The pods of ${node} move to other machines, before it starts version ${version}.`,
-    restart: `${node} restarts with version ${version}.`,
-    settle: `${node} runs version ${version}. The next machine follows when this one has been healthy for a while.`,
-  };
-  return texts[phase];
+  return { state: { ...state, turn: next }, text: describeTurn(next) };
 }

@@ -2,15 +2,21 @@
  * An operator's requests about the updates of the cluster (`trivet update status`, `now`, `pause`, `resume`,
  * `pin`). Any node can answer these requests.
  */
+
+import { randomUUID } from 'node:crypto';
 import * as z from 'zod';
 import type { RolloutAnswer } from '../../admin/protocol.ts';
-import { ApiError } from '../../kubernetes/api/status.ts';
+import { headed, type Problem, problemOf, sentencesOf } from '../../base/problems/problem.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { showUrl } from '../downloads/download-error.ts';
-import { explainFailure } from './plan-turn.ts';
-import type { RolloutState } from './state.ts';
-import { readStored, type StoredState, writeStored } from './stored-state.ts';
+import { imageInventory } from '../manifests/inventory.ts';
+import { sendRequest, trialRef, verdictsIn } from '../manifests/trial/verdicts.ts';
+import { explainStranded } from './plan-return.ts';
+import { explainUnproven } from './site-failures.ts';
+import { type Failure, type RolloutState, wholeSite } from './state.ts';
+import { explainFailure } from './step.ts';
+import { changeStored, laterVersion, readStored, type StoredState } from './stored-state.ts';
 import { factsIn } from './system-facts.ts';
 
 export const rolloutParams = z.discriminatedUnion('action', [
@@ -21,24 +27,33 @@ export const rolloutParams = z.discriminatedUnion('action', [
 ]);
 export type RolloutParams = z.infer<typeof rolloutParams>;
 
-const maxAttempts = 5;
-const laterVersion =
-  'A newer version of Trivet manages the updates of this cluster: send the command to a machine that runs it.';
-
 /** Rejects with an `ApiError` if the API does not answer. */
 export async function serveRollout(client: ApiClient, params: RolloutParams): Promise<RolloutAnswer> {
-  for (let attempt = 1; params.action !== 'status'; attempt += 1) {
-    const stored = await readStored(client);
-    if (stored === null) throw new ApiError('Conflict', laterVersion);
-    try {
-      await writeStored(client, stored, { ...stored, state: changed(stored.state, params) });
-      break;
-    } catch (error) {
-      const isConflict = error instanceof ApiError && ['Conflict', 'AlreadyExists'].includes(error.reason);
-      if (!isConflict || attempt >= maxAttempts) throw error;
-    }
-  }
+  if (params.action === 'now' && params.retry) await retryVersions(client, null);
+  if (params.action !== 'status')
+    await changeStored(client, ({ state }) => ({ state: changed(state, params) }));
   return describe(client);
+}
+
+/** Makes the rollout and the application's trial forget the failures of one version, or of all. */
+export async function retryVersions(
+  client: ApiClient,
+  release: { readonly name: string; readonly version: string } | null,
+): Promise<void> {
+  const origin = release === null ? '' : `${release.name} ${release.version}`;
+  if ((await client.find(trialRef(imageInventory))) !== null)
+    await sendRequest(client, imageInventory, { id: randomUUID(), action: 'retry', origin, reason: '' });
+  const isKept = ({ version }: Failure): boolean => release !== null && version !== release.version;
+  await changeStored(client, ({ state }) => ({
+    state: {
+      ...state,
+      failures: state.failures.filter(isKept),
+      skipped: state.skipped.filter(isKept),
+      stranded: state.stranded.filter(isKept),
+      retrying: release?.version ?? '',
+      requestNumber: state.requestNumber + 1,
+    },
+  }));
 }
 
 function changed(state: RolloutState, params: RolloutParams): RolloutState {
@@ -52,9 +67,8 @@ function changed(state: RolloutState, params: RolloutParams): RolloutState {
     case 'unpin':
       return { ...state, pin: null };
     case 'now': {
-      const again = params.retry ? { failures: [], skipped: [] } : {};
       const requestNumber = state.requestNumber + 1;
-      return { ...state, ...again, paused: false, startedByOperator: true, requestNumber };
+      return { ...state, paused: false, startedByOperator: true, requestNumber };
     }
     case 'status':
       return state;
@@ -62,41 +76,58 @@ function changed(state: RolloutState, params: RolloutParams): RolloutState {
 }
 
 async function describe(client: ApiClient): Promise<RolloutAnswer> {
-  const [stored, nodes] = await Promise.all([
+  const [trial, stored, nodes] = await Promise.all([
+    client.find(trialRef(imageInventory)),
     readStored(client),
     client.list({ ...resources.nodes, namespace: '' }),
   ]);
   const machines = nodes.items.map((node) => ({ name: node.metadata.name ?? '', facts: factsIn(node) }));
   const sources = new Set(machines.flatMap(({ facts }) => facts?.source?.url ?? []));
   const state = stored?.state ?? null;
+  const verdicts = verdictsIn(trial);
+  const seen = { verdicts, machines: machines.map(({ facts }) => ({ system: facts })) };
   return {
     sources: [...sources].map(showSource),
     paused: state?.paused ?? false,
     pin: state?.pin ?? null,
     text: stored === null ? laterVersion : stored.text,
-    problems: problemsIn(stored),
+    problems: problemsIn(stored).map(sentencesOf),
     machines: machines.map(({ name, facts }) => ({
       name,
       version: facts?.version ?? null,
       state: facts?.state ?? 'unknown',
+      isUnproven: facts !== null && explainUnproven(seen, facts) !== null,
     })),
+    verdicts,
+    hasEarlierVersions: machines.some(({ facts }) => facts !== null && !facts.canReturn),
+    failures: [...(state?.failures ?? []), ...(state?.skipped ?? [])],
+    offered: state?.offered?.version ?? null,
   };
 }
 
-/** Returns a sentence for each problem, for `trivet status`. Rejects with an `ApiError`. */
-export async function readWarnings(client: ApiClient): Promise<readonly string[]> {
-  return problemsIn(await readStored(client)).map((problem) => `Updates: ${problem}`);
+/** Rejects with an `ApiError`. */
+export async function readProblems(client: ApiClient): Promise<readonly Problem[]> {
+  return problemsIn(await readStored(client)).map((one) => ({ ...one, title: `Updates: ${one.title}` }));
 }
 
-function problemsIn(stored: StoredState | null): readonly string[] {
+function problemsIn(stored: StoredState | null): readonly Problem[] {
   if (stored === null) return [];
   const { problem, state } = stored;
   return [
-    ...(problem ? [problem] : []),
-    ...state.failures.map(explainFailure),
-    ...state.skipped.map(
-      ({ node, version, reason }) =>
+    ...(problem
+      ? [problemOf('UpdateSourceUnusable', 'UpdateSource', { ...headed(problem), isOfUplink: true })]
+      : []),
+    // The application's trial reports its own verdicts.
+    ...state.failures
+      .filter(({ node, undoId }) => node !== wholeSite || undoId)
+      .map((one) => problemOf('UpdateFailed', `Version ${one.version}`, explainFailure(one))),
+    ...state.stranded.map((one) => problemOf('UpdateNotUndone', `Node ${one.node}`, explainStranded(one))),
+    ...state.skipped.map(({ node, version, reason }) =>
+      problemOf(
+        'UpdateSkipped',
+        `Node ${node}`,
         `${node} could not install version ${version}, and waits for the next version. ${reason}`,
+      ),
     ),
   ];
 }

@@ -1,52 +1,41 @@
 /**
- * Updates the cluster from its update source. This controller runs only on the node that runs the scheduler.
- * `plan-rollout.ts` decides which machine's turn it is, and that machine updates itself (`own-machine.ts`).
+ * Updates the cluster from its source or a file. This controller runs only on the node that runs the
+ * scheduler. `plan-rollout.ts` decides which machine's turn it is, and that machine updates itself
+ * (`own-machine.ts`).
  */
 
 import { pause } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { compareVersions } from '../../base/version-order.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { isSet, listAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
-import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
-import { localProvisioner, provisionerAnnotation } from '../../kubernetes/controllers/volumes/local-class.ts';
+import { resources } from '../../kubernetes/client/object-ref.ts';
 import type { ChannelIndex } from '../../machine/updates/source/channel-index.ts';
 import type { NamedSite } from '../../machine/updates/source/choose-update.ts';
 import { requestedPause } from '../downloads/download-error.ts';
-import { explainIncomplete } from '../storage/incomplete-volumes.ts';
-import { podsToEvict } from './drain.ts';
-import { evict } from './evict.ts';
+import { imageInventory } from '../manifests/inventory.ts';
+import { requestIn, sendRequest, trialRef, verdictsIn } from '../manifests/trial/verdicts.ts';
+import { explainIncomplete, findOnlyCopies } from '../storage/incomplete-volumes.ts';
+import type { RolloutCluster, RolloutMember } from './cluster.ts';
+import type { ReadCountedHealth } from './counted-health.ts';
+import type { DrainPlan } from './drain.ts';
 import { explainAge, withIndexNumber } from './index-age.ts';
-import type { RolloutMachine, RolloutRules } from './observation.ts';
-import { planRollout } from './plan-rollout.ts';
+import { isDraining } from './node-marks.ts';
+import type { RolloutMachine, RolloutObservation, RolloutRules } from './observation.ts';
+import { planRollout, type RolloutPlan } from './plan-rollout.ts';
+import { cordon, endSurges, movePods, observeDrain, uncordon } from './run-drain.ts';
 import type { ReadSource } from './source.ts';
-import { forSource, type RolloutState } from './state.ts';
+import { departureOf, forSource, type RolloutState } from './state.ts';
+import { Stopwatch } from './stopwatch.ts';
 import { readStored, type StoredState, writeStored } from './stored-state.ts';
-import { factsIn, type SourceFacts } from './system-facts.ts';
+import { factsIn, type SourceFacts, type SystemFacts } from './system-facts.ts';
 import { explainClosed, type Windows } from './window.ts';
-
-/**
- * A node with this annotation was cordoned by the rollout. The value is the version that the node installs.
- */
-export const cordonAnnotation = 'trivet/cordoned-for-update';
-
-export interface RolloutMember {
-  readonly name: string;
-  readonly isOnline: boolean;
-  readonly role: RolloutMachine['role'];
-  readonly isLeader: boolean;
-}
-
-export interface RolloutCluster {
-  readonly id: string;
-  readonly isHighlyAvailable: boolean;
-  readonly members: readonly RolloutMember[];
-}
 
 export interface RolloutSettings extends Windows {
   readonly automatic: boolean;
+  /** Whether visitors use an ingress or floating addresses. */
+  readonly hasAddresses?: boolean;
   readonly site?: NamedSite | null;
   readonly rules: RolloutRules;
 }
@@ -56,12 +45,17 @@ export interface RolloutOptions {
   readonly cluster: () => RolloutCluster | null;
   readonly settings: () => RolloutSettings;
   readonly read: (source: SourceFacts, state: RolloutState) => Promise<ReadSource>;
+  readonly health: ReadCountedHealth;
+  /** When this node's agent has started. */
+  readonly startedAtMilliseconds: number;
   /** A client with all permissions, because a drain may evict the pods of every namespace. */
   readonly client: ApiClient;
 }
 
 const busyMilliseconds = 5_000;
-const restMilliseconds = 30_000;
+const restMilliseconds = 15_000;
+/** After a power cut of the whole site, its pods get this long to start. */
+const startMilliseconds = 300_000;
 const readMilliseconds = 3_600_000;
 const retryMilliseconds = 300_000;
 
@@ -93,8 +87,7 @@ class Rollout {
   #requestNumber = 0;
   /** Why a pod was not evicted in the last step; null if no eviction was refused. */
   #refusal: string | null = null;
-  /** The current phase of the turn, and the time at which this node first saw it. */
-  #phase = { key: '', sinceMilliseconds: 0 };
+  readonly #stopwatch = new Stopwatch();
 
   constructor(context: ControllerContext, options: RolloutOptions) {
     this.#context = context;
@@ -104,60 +97,93 @@ class Rollout {
   /** Returns whether a machine is being updated. */
   async step(): Promise<boolean> {
     const { informers, clock } = this.#context;
-    const { client, settings } = this.#options;
-    const cluster = this.#options.cluster();
-    if (cluster === null) return true;
-    const [nodes, pods] = [informers.of(resources.nodes), informers.of(resources.pods)];
-    await Promise.all([nodes.synced, pods.synced]);
-    const machines = cluster.members.map((member) => machineOf(member, nodes.lister.byKey(member.name)));
-    const source = newestSource(machines);
-    if (source === null) return false;
-    const stored = await readStored(client);
+    const { client, health } = this.#options;
+    const nodes = informers.of(resources.nodes);
+    await nodes.synced;
+    const systems = nodes.lister.all().flatMap((node) => factsIn(node) ?? []);
+    const stored = systems.length === 0 ? null : await readStored(client);
     if (stored === null) return false;
-    const state = await this.#refresh(
-      source,
-      source.hasCredentials ? forSource(stored.state, source) : stored.state,
-    );
-    const { turn } = state;
-    const { automatic, rules, site, ...windows } = settings();
-    const isIdle = turn === null && !automatic && !state.startedByOperator;
-    const remaining = turn === null ? [] : await this.#podsOf(turn.node);
-    const volumes = this.#context.informers.of(resources.persistentVolumes);
+    const source = newestSource(systems);
+    const known = source?.hasCredentials ? forSource(stored.state, source) : stored.state;
+    const state = source === null ? known : await this.#refresh(source, known);
+    const trial = await client.find(trialRef(imageInventory));
+    const idle = await this.#observe(state, source, trial);
+    if (idle === null) return true;
+    // Reading the health asks all nodes, so it is done only for a turn or return. It can take seconds.
+    const isBusy = departureOf(state) !== null || departureOf(planRollout(idle).state) !== null;
+    const problems = isBusy ? await health(trial) : { health: null };
+    const look = isBusy ? await this.#observe(state, source, trial) : idle;
+    if (look === null) return true;
+    const observation = this.#stopwatch.measure({ ...look, ...problems }, clock.now());
+    const departure = departureOf(state);
+    const drain = departure?.phase === 'drain' ? await observeDrain(informers, departure, observation) : null;
+    const plan = planRollout({ ...observation, podsLeft: drain?.podsLeft ?? 0 });
+    const problem = source && (this.#problem ?? explainAge(state, clock.wallNow()));
+    await this.#write(stored, {
+      state: this.#stopwatch.record(withMoved(plan, drain)),
+      text: plan.text,
+      problem,
+    });
+    if (plan.request !== null && plan.request.id !== requestIn(trial)?.id)
+      await sendRequest(client, imageInventory, plan.request);
+    await this.#move(plan, drain);
+    return isBusy || plan.state !== state;
+  }
+
+  /** Leaves out times, health and pods. Null while the cluster has no leader. */
+  async #observe(
+    state: RolloutState,
+    source: SourceFacts | null,
+    trial: ApiObject | null,
+  ): Promise<RolloutObservation | null> {
+    const { informers, clock } = this.#context;
+    const volumes = informers.of(resources.persistentVolumes);
     await volumes.synced;
-    const plan = planRollout({
+    const cluster = this.#options.cluster();
+    if (cluster === null) return null;
+    const { members } = cluster;
+    const { automatic, rules, site, hasAddresses = false, ...windows } = this.#options.settings();
+    const isIdle = state.turn === null && !automatic && !state.startedByOperator;
+    const byHand = isIdle ? 'Updates start only by hand (trivet update now).' : undefined;
+    return {
       state,
-      index: isIdle ? null : this.#index,
+      index: isIdle || source === null ? null : this.#index,
+      withoutIndex: source === null ? '' : byHand,
       clusterId: cluster.id,
       site,
-      machines,
+      machines: members.map((one) => machineOf(one, informers.of(resources.nodes).lister.byKey(one.name))),
       isHighlyAvailable: cluster.isHighlyAvailable,
-      incompleteVolume: explainIncomplete(volumes.lister.all(), cluster.members),
+      incompleteVolume: explainIncomplete(volumes.lister.all(), members),
+      onlyCopies: findOnlyCopies(volumes.lister.all(), members),
+      hasAddresses: hasAddresses && members.filter(({ isOnline }) => isOnline).length > 1,
       closedWindow: explainClosed(windows, clock.wallNow()),
       hasWindows: windows.windows.length > 0,
-      phaseMilliseconds: this.#phaseMilliseconds(state, cluster),
-      podsLeft: remaining.length,
+      verdicts: verdictsIn(trial),
+      hasJustStarted: clock.now() - this.#options.startedAtMilliseconds < startMilliseconds,
+      phaseMilliseconds: 0,
+      podsLeft: 0,
       refusal: this.#refusal,
       rules,
-    });
-    const text = isIdle ? 'Updates start only by hand (trivet update now).' : plan.text;
-    const problem = this.#problem ?? explainAge(state, clock.wallNow());
-    await this.#write(stored, { state: plan.state, text, problem });
-    for (const name of plan.uncordon) await this.#cordon(nodes.lister.byKey(name), null);
+    };
+  }
+
+  async #move(plan: RolloutPlan, drain: DrainPlan | null): Promise<void> {
+    const { informers } = this.#context;
+    const { client } = this.#options;
+    const departure = departureOf(plan.state);
+    for (const name of plan.uncordon) await uncordon(client, name);
     this.#refusal = null;
-    if (plan.drain !== null) {
-      await this.#cordon(nodes.lister.byKey(plan.drain), plan.state.turn?.version ?? '');
-      for (const pod of await this.#podsOf(plan.drain))
-        this.#refusal = (await evict(client, pod)) ?? this.#refusal;
-    }
-    return plan.state.turn !== null;
+    if (departure?.phase === 'drain') {
+      await cordon(client, informers.of(resources.nodes).lister.byKey(departure.node), departure);
+      if (drain !== null) this.#refusal = await movePods(client, drain);
+    } else if (departure?.phase !== 'restart')
+      await endSurges(client, informers.of(resources.pods).lister.all());
   }
 
   async #write(stored: StoredState, next: Pick<StoredState, 'state' | 'text' | 'problem'>): Promise<void> {
-    const before = stored.state.turn;
     await writeStored(this.#options.client, stored, next);
-    const { turn } = next.state;
-    if (turn?.phase === before?.phase && turn?.node === before?.node) return;
-    this.#context.log.info(next.text);
+    const [before, now] = [departureOf(stored.state), departureOf(next.state)];
+    if (now?.phase !== before?.phase || now?.node !== before?.node) this.#context.log.info(next.text);
   }
 
   /**
@@ -183,64 +209,23 @@ class Rollout {
       return state;
     }
   }
-
-  /**
-   * Returns how long the turn has been in its phase. A new leader starts at 0 again, so a time limit can
-   * expire late, but never early.
-   */
-  #phaseMilliseconds({ turn }: RolloutState, { isHighlyAvailable, members }: RolloutCluster): number {
-    const nowMilliseconds = this.#context.clock.now();
-    const isOnline = members.find(({ name }) => name === turn?.node)?.isOnline;
-    const key = [turn?.node, turn?.version, turn?.phase, isHighlyAvailable, isOnline].join();
-    if (key !== this.#phase.key) this.#phase = { key, sinceMilliseconds: nowMilliseconds };
-    return nowMilliseconds - this.#phase.sinceMilliseconds;
-  }
-
-  async #podsOf(node: string): Promise<readonly ApiObject[]> {
-    const { informers } = this.#context;
-    const claims = informers.of(resources.persistentVolumeClaims);
-    const volumes = informers.of(resources.persistentVolumes);
-    await Promise.all([claims.synced, volumes.synced]);
-    const isLocal = (pod: ApiObject, claimName: string): boolean => {
-      const claim = claims.lister.get(pod.metadata.namespace ?? '', claimName);
-      const volume = volumes.lister.byKey(stringAt(claim, 'spec', 'volumeName'));
-      return stringAt(volume, 'metadata', 'annotations', provisionerAnnotation) === localProvisioner;
-    };
-    return podsToEvict(informers.of(resources.pods).lister.all(), node, (pod) =>
-      listAt(pod, 'spec', 'volumes').some((volume) =>
-        isLocal(pod, stringAt(volume as ApiObject, 'persistentVolumeClaim', 'claimName')),
-      ),
-    );
-  }
-
-  /**
-   * Cordons or uncordons a node. A node that an operator has cordoned is left alone.
-   * @param version the version that the node installs; null to let the node take pods again
-   */
-  async #cordon(node: ApiObject | null, version: string | null): Promise<void> {
-    if (node === null) return;
-    const isCordoned = isSet(node.spec as object, 'unschedulable');
-    if (version !== null && isCordoned) return;
-    const body = {
-      metadata: { annotations: { [cordonAnnotation]: version } },
-      spec: { unschedulable: version === null ? null : true },
-    };
-    await this.#options.client.patch(refIn(resources.nodes, node.metadata), { kind: 'merge', body });
-  }
 }
 
 /**
  * Returns the update source of the machine with the newest version, because a new version can name a
  * different source. The leader itself may have no source, for example if it runs an ordinary Debian.
  */
-function newestSource(machines: readonly RolloutMachine[]): SourceFacts | null {
-  const systems = machines.flatMap(({ system }) =>
-    system === null || system.source === null ? [] : [system],
-  );
-  return systems.toSorted((a, b) => compareVersions(b.version, a.version))[0]?.source ?? null;
+function newestSource(systems: readonly SystemFacts[]): SourceFacts | null {
+  const sorted = systems.toSorted((a, b) => compareVersions(b.version, a.version));
+  return sorted.find(({ source }) => source !== null)?.source ?? null;
 }
 
-function machineOf(member: RolloutMember, node: ApiObject | null): RolloutMachine {
-  const isCordoned = stringAt(node, 'metadata', 'annotations', cordonAnnotation) !== '';
-  return { ...member, system: factsIn(node), isCordoned };
+export function machineOf(member: RolloutMember, node: ApiObject | null): RolloutMachine {
+  return { ...member, system: factsIn(node), isCordoned: isDraining(node) };
+}
+
+/** The workloads are stored before their pods are evicted, so that the next leader waits for them too. */
+function withMoved({ state, drain: node }: RolloutPlan, drain: DrainPlan | null): RolloutState {
+  if (node === null || drain === null) return state;
+  return { ...state, [state.turn ? 'turn' : 'returning']: { ...departureOf(state), moved: drain.moved } };
 }

@@ -10,19 +10,25 @@ import type { LiveConfig } from '../../config/live-config.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
+import { featureFormats } from '../../machine/updates/data-formats.ts';
 import { devicePaths, type ImageFacts, readImageFactsIfValid } from '../../machine/updates/device.ts';
 import { readSystemStatus } from '../../machine/updates/status.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
 import { hashOfManifests, manifestsFile } from '../manifests/manifest-list.ts';
 import { callNode } from '../runner/node-calls.ts';
+import { followCountedHealth } from './counted-health.ts';
 import { openInstaller } from './install-turn.ts';
+import { findLoss } from './observation.ts';
 import { startOwnMachine } from './own-machine.ts';
-import { readWarnings, rolloutParams, serveRollout } from './requests.ts';
+import { requestReturn } from './own-return.ts';
+import { readProblems, rolloutParams, serveRollout } from './requests.ts';
 import { type RolloutSettings, runRollout } from './run-rollout.ts';
+import { type RestartSite, readMachines, serveRestart } from './serve-restart.ts';
 import { openSharedUpdate, serveSharedUpdate } from './shared-update.ts';
 import { readSource } from './source.ts';
 import { wholeUrl } from './source-credentials.ts';
 import { factsIn, type SourceFacts } from './system-facts.ts';
+import { Upload } from './upload.ts';
 
 const userAgent = 'trivet-updates/1';
 const minuteMilliseconds = 60_000;
@@ -33,15 +39,23 @@ export function start(context: ComponentContext): RunningComponent {
   const client = clientAs({ server, userAgent }, masterUser);
   const image = readImageFactsIfValid();
   const source = sourceOf(image);
+  const socket = path.join(path.dirname(admin.socket), 'update.sock');
+  const startedAtMilliseconds = clock.now();
+  const site = (): RestartSite => {
+    const [cluster, node] = [members.cluster(), nodeName()];
+    if (cluster === null || node === null) throw new Error('The cluster has no leader: try again.');
+    return { client, node, members: cluster.members, rules: settingsOf(config()).rules };
+  };
   const installer = openInstaller({
     url: source?.url ?? '',
-    socket: path.join(path.dirname(admin.socket), 'update.sock'),
+    socket,
     dataDirectory,
     openShared: async (sha256, offset) => {
       const { items } = await client.list({ ...resources.nodes, namespace: '' });
-      const holder = items.find(
-        (node) => node.metadata.name !== nodeName() && factsIn(node)?.holds === sha256,
-      );
+      const holder = items.find((node) => {
+        const { name = '' } = node.metadata;
+        return name !== nodeName() && members.isOnline(name) && factsIn(node)?.holds === sha256;
+      });
       const name = holder?.metadata.name;
       return name === undefined ? null : await openSharedUpdate(server, name, sha256, offset);
     },
@@ -58,7 +72,11 @@ export function start(context: ComponentContext): RunningComponent {
     manifests: image && hashOfManifests(manifestsFile, base.manifests.sources),
     ...installer,
     restart: () => writeFileSync(devicePaths.powerRequests.reboot, ''),
+    goBack: (step, from) =>
+      requestReturn(socket, { step, from, features: featureFormats.filter(members.hasFeature) }),
+    findLoss: async () => findLoss(await readMachines(client, site().members), site().node),
   });
+  const upload = new Upload({ client, image, directory: installer.directory, publish: own.publish });
   const ownUrl = async (): Promise<string> => source?.url ?? '';
   const askUrl = (node: string): Promise<string> =>
     node === nodeName()
@@ -69,6 +87,8 @@ export function start(context: ComponentContext): RunningComponent {
     lead: (term, tracked) =>
       void runRollout(term, {
         cluster: members.cluster,
+        health: followCountedHealth(context, term),
+        startedAtMilliseconds,
         settings: () => settingsOf(config()),
         client: clientAs({ server: tracked, userAgent }, masterUser),
         read: async (published, { roots, indexNumber }) => {
@@ -83,8 +103,14 @@ export function start(context: ComponentContext): RunningComponent {
           });
         },
       }),
-    methods: { 'update.rollout': (params) => answer(client, params) },
-    clusterWarnings: async () => (source === null ? [] : await readWarnings(client)),
+    methods: {
+      'update.rollout': (params) => answer(client, params),
+      'update.restart': (params) => refusing(() => serveRestart(site(), params)),
+      'update.begin': (params) => refusing(() => upload.begin(params)),
+      'update.piece': (params) => refusing(() => upload.piece(params)),
+      'update.offer': (params) => refusing(() => upload.offer(params)),
+    },
+    clusterProblems: async () => (image === null ? [] : await readProblems(client)),
     pages: { updates: (name, query) => serveSharedUpdate(installer.directory, name, query) },
     stop: own.stop,
   };
@@ -99,6 +125,14 @@ async function answer(client: ApiClient, params: unknown): Promise<RolloutAnswer
   });
 }
 
+async function refusing<Result>(work: () => Promise<Result>): Promise<Result> {
+  try {
+    return await work();
+  } catch (error) {
+    throw error instanceof AdminRefusal ? error : new AdminRefusal('notPossible', messageOf(error));
+  }
+}
+
 function sourceOf(image: ImageFacts | null): SourceFacts | null {
   if (image?.updateSource === undefined || image.updateRoot === undefined) return null;
   return { url: image.updateSource, channel: image.updateChannel ?? 'stable', root: image.updateRoot };
@@ -108,6 +142,7 @@ function settingsOf({ updates, addons }: LiveConfig): RolloutSettings {
   const { automatic, windows, timeZone, drainMinutes, strict, settleMinutes } = updates;
   return {
     automatic,
+    hasAddresses: !!(addons.ingress?.enabled || addons['load-balancer']?.enabled),
     site: fleetSiteOf({ addons }),
     windows,
     timeZone,

@@ -1,6 +1,8 @@
 /** Reads and writes the ConfigMap with the state of the cluster's updates. */
+
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import { ApiError } from '../../kubernetes/api/status.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { type RolloutState, readState, stateName } from './state.ts';
@@ -55,4 +57,25 @@ export async function writeStored(
 
 function sorted(data: object): readonly [string, unknown][] {
   return Object.entries(data).toSorted(([a], [b]) => (a < b ? -1 : 1));
+}
+
+const maxAttempts = 5;
+export const laterVersion =
+  'A newer version of Trivet manages the updates of this cluster: send the command to a machine that runs it.';
+
+/** Applies a change, and tries again if another node was faster. Rejects with an `ApiError`. */
+export async function changeStored(
+  client: ApiClient,
+  change: (stored: StoredState) => Partial<Pick<StoredState, 'state' | 'text'>>,
+): Promise<void> {
+  for (let attempt = 1; ; attempt += 1) {
+    const stored = await readStored(client);
+    if (stored === null) throw new ApiError('Conflict', laterVersion);
+    try {
+      return await writeStored(client, stored, { ...stored, ...change(stored) });
+    } catch (error) {
+      const isConflict = error instanceof ApiError && ['Conflict', 'AlreadyExists'].includes(error.reason);
+      if (!isConflict || attempt >= maxAttempts) throw error;
+    }
+  }
 }

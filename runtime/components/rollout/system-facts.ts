@@ -41,12 +41,18 @@ const factsSchema = z.object({
   source: sourceSchema.nullable(),
   /** A hash of the manifests in the image. Left out if it has none. */
   manifests: z.string().optional(),
+  /** Left out by versions before 0.4.0, which know neither returns nor operators' files. */
+  canReturn: z.boolean().optional(),
+  /**
+   * During the machine's return: a clause on why it is impossible, or null once the other slot is verified.
+   */
+  noReturn: z.string().nullable().optional(),
 });
 export type SystemFacts = z.infer<typeof factsSchema>;
 
 export function factsOf(
   system: SystemStatus,
-  more: Pick<SystemFacts, 'problem' | 'holds' | 'source' | 'manifests'>,
+  more: Pick<SystemFacts, 'problem' | 'holds' | 'source' | 'manifests' | 'canReturn' | 'noReturn'>,
 ): SystemFacts {
   const { name, architecture, target, version, state, other } = system;
   const slot = other === null ? null : { version: other.version, state: other.state };
@@ -61,4 +67,8 @@ export function factsIn(node: ApiObject | null): SystemFacts | null {
   } catch {
     return null;
   }
+}
+
+export function hasFailed(system: Pick<SystemFacts, 'other'> | null, version: string): boolean {
+  return system?.other?.version === version && system.other.state === 'failed';
 }

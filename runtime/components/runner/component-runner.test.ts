@@ -100,3 +100,14 @@ t.test('a component stands for a lease of its own, and stops even if the release
   await Promise.all([runner.close(), clock.advance(2_000)]);
   t.strictSame(leases, ['a']);
 });
+
+t.test('addonStates tells the trial of an update which addons crash or wait', async (t) => {
+  const addons = [
+    component('a', () => JSON.parse('{')),
+    component('b', () => ({ waitsFor: () => 'Its port is closed.' })),
+    component('c', () => ({})),
+    component('off', () => ({})),
+  ].map((one) => ({ ...one, isEnabled: () => one.name !== 'off' }));
+  const { runner } = await run(t, addons);
+  t.strictSame(runner.addonStates(), { a: 'failing', b: 'waiting', c: 'working' });
+});

@@ -135,6 +135,22 @@ export class ComponentRunner {
     );
   }
 
+  /**
+   * Problems do not count here, because most are about users' objects or about servers outside of the site.
+   */
+  addonStates(): Readonly<Record<string, 'working' | 'waiting' | 'failing'>> {
+    const addons = this.#supervisors.filter(({ component, isEnabled }) => component.isEnabled && isEnabled);
+    return Object.fromEntries(
+      addons.map(({ component, isFailing, current: { value: run } }) => {
+        if (isFailing) return [component.name, 'failing'];
+        return [
+          component.name,
+          !run || run.scope.attempt(() => run.running.waitsFor?.()) ? 'waiting' : 'working',
+        ];
+      }),
+    );
+  }
+
   nodeCall(name: string): NodeCall | null {
     const run = this.#runs().find(({ running }) => Object.hasOwn(running.calls ?? {}, name));
     const call = run?.running.calls?.[name];

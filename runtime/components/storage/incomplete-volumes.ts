@@ -20,3 +20,22 @@ export function explainIncomplete(
   if (waiting === undefined) return null;
   return `The volume ${titleOf(waiting)} has only one current copy, so no machine may restart: see trivet volumes.`;
 }
+
+/**
+ * Returns the machines whose restart would stop a volume that has a second copy, each with the volume's
+ * title.
+ */
+export function findOnlyCopies(
+  volumes: readonly ApiObject[],
+  members: readonly { readonly name: string; readonly isOnline: boolean }[],
+): ReadonlyMap<string, string> {
+  const memberOf = ({ node }: { readonly node: string }) => members.find(({ name }) => name === node);
+  return new Map(
+    volumes.flatMap((volume) => {
+      const record = recordOf(volume);
+      if (record?.copies.filter(memberOf).length !== 2) return [];
+      const [only, second] = usableCopies(record).filter((copy) => memberOf(copy)?.isOnline);
+      return only && !second ? [[only.node, titleOf(volume)] as const] : [];
+    }),
+  );
+}

@@ -22,7 +22,11 @@ export async function askAgent(socket: string): Promise<HealthLook['agent']> {
   if (client === null) return null;
   try {
     const info = await client.request('node.info', {}, patience);
-    const { self, leader, nodes, failingComponents } = await client.request('status', {}, patience);
+    const { self, leader, nodes, failingComponents, addonStates } = await client.request(
+      'status',
+      {},
+      patience,
+    );
     const voters = nodes.filter((node) => node.role === 'voter');
     return {
       uptimeSeconds: info.uptimeSeconds,
@@ -31,6 +35,7 @@ export async function askAgent(socket: string): Promise<HealthLook['agent']> {
       votersOnline: voters.filter((node) => node.online).length,
       voters: voters.length,
       ...(failingComponents && { failingComponents }),
+      ...(addonStates && { addons: addonStates }),
     };
   } catch {
     return null;

@@ -49,31 +49,31 @@ export async function markGood(device: Device, slot: Slot): Promise<void> {
       return;
     }
     if (device.image.bootChain === 'pi-firmware') return writeSelection(device, { good: slot, trial: null });
-    return takeCounterAway(device, slot);
+    return moveKernelImage(device, slot, `trivet-${slot}.efi`);
   });
 }
 
 /**
- * Copies the kernel image to a file name without a counter. Removes the old file after the copy is complete.
+ * Copies the kernel image to a name with another counter. Removes the old file after the copy is complete.
  * If there is no room for a copy, the file is renamed instead. After a power cut during the rename, the
  * machine may start the previous version.
  */
-async function takeCounterAway(device: Device, slot: Slot): Promise<void> {
-  const good = path.join(entriesDirectory(device), `trivet-${slot}.efi`);
-  const counted = kernelImagesOf(device, slot).find((file) => file !== good && isStartable(file));
-  if (counted === undefined) {
+export async function moveKernelImage(device: Device, slot: Slot, name: string): Promise<void> {
+  const target = path.join(entriesDirectory(device), name);
+  const present = kernelImagesOf(device, slot).find((file) => file !== target && isStartable(file));
+  if (present === undefined) {
     throw new UpdateError('device', `The boot partition no longer has a kernel image of slot ${slot}.`);
   }
   try {
-    makeStartable(good, await writeKernelImage(good, createReadStream(counted)));
+    makeStartable(target, await writeKernelImage(target, createReadStream(present)));
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error;
-    removeDurably([good]);
-    renameSync(counted, good);
+    removeDurably([target]);
+    renameSync(present, target);
     syncDirectory(entriesDirectory(device));
     return;
   }
-  removeDurably([counted]);
+  removeDurably([present]);
 }
 
 /**
@@ -143,7 +143,15 @@ export function writeSlots(
   device: Device,
   values: { readonly good: Slot; readonly trial: Slot | ''; readonly id: string },
 ): void {
-  const file = environmentFile(device, 'slots');
+  writeEnvironment(device, 'slots', values);
+}
+
+export function writeEnvironment(
+  device: Device,
+  name: 'slots' | 'tries',
+  values: Readonly<Record<string, string>>,
+): void {
+  const file = environmentFile(device, name);
   const isNew = !existsSync(file);
   mkdirSync(path.dirname(file), { recursive: true });
   const descriptor = openSync(file, isNew ? 'w' : 'r+');

@@ -28,7 +28,7 @@ export interface BootState {
   readonly other: SlotStatus;
 }
 
-const maxTries = 3;
+export const maxTries = 3;
 const entryPattern = /^trivet-([ab])(?:\+(\d+)(?:-\d+)?)?\.efi$/;
 
 interface Entry {

@@ -52,6 +52,8 @@ interface Scenario {
   readonly bootChain?: ImageFacts['bootChain'];
   /** File name of the kernel image in the running slot. */
   readonly entry?: string;
+  /** The addons that worked before the update. */
+  readonly addons?: readonly string[] | undefined;
   /** If set, the machine ran containers before the update. */
   readonly containers?: (seconds: number) => ContainerCheck;
 }
@@ -62,14 +64,14 @@ interface Scenario {
  */
 async function confirmScenario(
   t: Test,
-  { looks, containers, bootChain = 'systemd-boot', entry = 'trivet-b+2-1.efi' }: Scenario,
+  { looks, addons, containers, bootChain = 'systemd-boot', entry = 'trivet-b+2-1.efi' }: Scenario,
 ) {
   const { device, directory, remounts } = makeDevice({ slot: 'b', version: '2.0', bootChain });
   t.teardown(() => rmSync(directory, { recursive: true }));
   const linux = path.join(device.paths.bootPartition, 'EFI/Linux');
   if (bootChain === 'systemd-boot') renameSync(path.join(linux, 'trivet-b.efi'), path.join(linux, entry));
   else writeSlots(device, { good: 'a', trial: 'b', id: '7' });
-  noteBefore(device.paths, { ...before, ranContainers: containers !== undefined });
+  noteBefore(device.paths, { ...before, addons, ranContainers: containers !== undefined });
   let seconds = 0;
   const said: string[] = [];
   const confirm = () =>
@@ -201,4 +203,17 @@ t.test('a machine that ran containers passes its trial only if it starts one', a
   );
   t.equal(await confirmWith((seconds) => (seconds < 100 ? noEngine : { kind: 'started' })), true);
   t.equal(await confirmWith(() => ({ kind: 'off' })), true);
+});
+
+t.test('confirmUpdate requires the addons that worked before, and no others', async (t) => {
+  const run = async (addons: Scenario['addons'], ...agents: Parameters<typeof lookOf>[0][]) =>
+    await (await confirmScenario(t, { addons, looks: agents.map((agent) => lookOf(agent)) })).run;
+  const ingress = (state: 'working' | 'waiting' | 'failing') => ({ addons: { ingress: state } });
+  await t.rejects(run(['ingress'], ingress('working'), ingress('failing')), /"ingress" keeps failing/);
+  await t.rejects(run(['ingress'], ingress('waiting')), /"ingress" does not start/);
+  t.ok(await run(['ingress'], ingress('failing'), ingress('waiting'), ingress('working')), 'it starts late');
+  t.ok(await run(['backup'], ingress('failing')), 'one was broken before, and the other is disabled now');
+  t.ok(await run(undefined, ingress('failing')), 'the previous version has recorded nothing');
+  t.ok(await run(['fleet'], { addons: { fleet: 'waiting' } }), 'it waits for its uplink');
+  t.ok(await run(['ingress'], { ...ingress('waiting'), seesLeader: false, votersOnline: 1 }), 'no quorum');
 });

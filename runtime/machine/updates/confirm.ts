@@ -4,7 +4,9 @@
  * not become healthy in time and this version may be the cause, the command fails and systemd restarts the
  * machine. If the cause must lie elsewhere, the version is marked good anyway.
  */
+
 import { readdirSync } from 'node:fs';
+import { findBrokenAddon } from './addon-health.ts';
 import { markGood, removeCountedCopies } from './boot-partition.ts';
 import { type BootState, readBootState } from './boot-state.ts';
 import type { Device } from './device.ts';
@@ -27,6 +29,9 @@ const pauseSeconds = 1;
  * The containers have their own time limit, because a recipe's `healthSeconds` may allow only for the agent.
  */
 const containersSeconds = 180;
+const addonsSeconds = 300;
+/** Addons must work at this many looks in a row, because one may crash soon after its start. */
+const addonLooks = 3;
 
 /**
  * @returns true if the version was on trial and is good now; false if it was not on trial.
@@ -62,8 +67,16 @@ export async function confirmUpdate(device: Device, options: ConfirmOptions): Pr
       `Version ${version} cannot start a container, but the previous version could: ${problem}. ${rollback}`,
     );
   }
+  const broken = await waitForAddons(readBefore(device.paths)?.addons ?? [], options);
+  if (broken !== null)
+    throw new UpdateError(
+      'unhealthy',
+      `With version ${version}, ${broken}, but it worked before. ${rollback}`,
+    );
   await markGood(device, slot);
-  tell(`Version ${version} is good: ${verdict.why}.`);
+  tell(
+    `Version ${version} is good: ${verdict.why}. If it brings an application, that has its own trial next.`,
+  );
   return true;
 }
 
@@ -119,5 +132,19 @@ async function waitForContainers({
     if (check.kind !== 'failed') return null;
     if (now() >= deadline) return check.problem;
     await pause(5 * pauseSeconds);
+  }
+}
+
+/** Returns a clause about an addon that has not come back in time; null if all have. */
+async function waitForAddons(
+  before: readonly string[],
+  { look, now, pause }: ConfirmOptions,
+): Promise<string | null> {
+  if (before.length === 0) return null;
+  const deadline = now() + addonsSeconds;
+  for (let goodLooks = 0; ; await pause(5 * pauseSeconds)) {
+    const broken = findBrokenAddon((await look()).agent, before);
+    goodLooks = broken === null ? goodLooks + 1 : 0;
+    if (goodLooks >= addonLooks || (broken !== null && now() >= deadline)) return broken;
   }
 }

@@ -19,6 +19,7 @@ export interface HealthLook {
     readonly votersOnline: number;
     readonly voters: number;
     readonly failingComponents?: readonly string[];
+    readonly addons?: ClusterStatus['addonStates'];
   } | null;
   /** The number of network devices with a driver (`countNetworkDevices`). */
   readonly networkDevices: number;
@@ -28,6 +29,8 @@ export interface HealthLook {
 export interface HealthBefore {
   readonly wasMember: boolean;
   readonly ranContainers?: boolean | undefined;
+  /** The addons that worked. Versions before 0.4.0 do not record them. */
+  readonly addons?: readonly string[] | undefined;
   readonly networkDevices: number;
 }
 

@@ -37,9 +37,13 @@ export function isStartable(file: string): boolean {
 
 /** `IMAGE_VERSION` of the kernel image, or null if it cannot be read. */
 export function readImageVersion(file: string): string | null {
+  return /^IMAGE_VERSION="?([^"\n]*)"?$/m.exec(readOsRelease(file) ?? '')?.[1] ?? null;
+}
+
+/** Null if it cannot be read. */
+export function readOsRelease(file: string): string | null {
   try {
-    const text = readSection(file, '.osrel');
-    return text === null ? null : (/^IMAGE_VERSION="?([^"\n]*)"?$/m.exec(text)?.[1] ?? null);
+    return readSection(file, '.osrel');
   } catch {
     return null;
   }

@@ -13,6 +13,7 @@ const beforeSchema = z.object({
   wasMember: z.boolean(),
   networkDevices: z.int(),
   ranContainers: z.boolean().optional(),
+  addons: z.array(z.string()).optional(),
 });
 const outcomeSchema = z.object({ ok: z.boolean(), message: z.string() });
 
@@ -40,6 +41,22 @@ export function readBefore(paths: DevicePaths): HealthBefore | null {
   const key = statSync(path.join(paths.notes, '../trivet/wireguard.key'), { throwIfNoEntry: false });
   const ranContainers = before.wasMember && key !== undefined && key.mtimeMs <= statSync(file).mtimeMs;
   return { ...before, ranContainers };
+}
+
+/**
+ * Replaces the note of `noteBefore`, so that the next installation forgets it, also by an earlier version.
+ */
+export function noteLeftVersion(paths: DevicePaths, leftVersion: string): void {
+  mkdirSync(paths.notes, { recursive: true, mode: 0o700 });
+  writeFileDurably(path.join(paths.notes, 'before.json'), JSON.stringify({ leftVersion }));
+}
+
+/** The version from which the machine has returned since its last installation; null if there is none. */
+export function readLeftVersion(paths: DevicePaths): string | null {
+  return (
+    readJson(path.join(paths.notes, 'before.json'), z.object({ leftVersion: z.string() }))?.leftVersion ??
+    null
+  );
 }
 
 export function noteOutcome(paths: DevicePaths, outcome: LastOutcome): void {

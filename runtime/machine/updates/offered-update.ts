@@ -13,12 +13,26 @@ import { signedDocumentSchema } from './source/signed-document.ts';
 import { UpdateError } from './update-error.ts';
 import type { UpdateSource } from './update-file.ts';
 
+const returnSchema = z.object({
+  /** `verify` changes nothing. It is a step of its own, because it is slow and must come before the drain. */
+  step: z.enum(['verify', 'switch']),
+  /** The running version, so that a late request cannot end another one. */
+  from: z.string().max(64),
+  /** The features that the cluster has switched on. */
+  features: z.array(z.string().max(63)).max(100),
+});
+export type ReturnRequest = z.infer<typeof returnSchema>;
+
 const offerSchema = z.object({
   /** The name of the file, for messages. */
   name: z.string().max(255),
   sizeBytes: z.int().min(0),
   retry: z.boolean(),
   restart: z.boolean(),
+  /** Restart at once, even if that stops the cluster or a volume. */
+  force: z.boolean().optional(),
+  /** Instead of reading a file, the machine returns to its other slot. */
+  back: returnSchema.optional(),
   /** The root documents of the update source that are newer than the root document in the image. */
   roots: z.array(signedDocumentSchema).max(100).optional(),
 });
@@ -53,6 +67,8 @@ export class OfferedUpdate implements UpdateSource {
    * @throws `UpdateError` `notAnUpdate`
    */
   static async receive(socket: Socket): Promise<OfferedUpdate> {
+    // The restart must follow even if the operator has left. Reads notice a lost connection by themselves.
+    socket.on('error', () => {});
     const bytes = new ByteReader(socket);
     for (;;) {
       const line = parseJson(await bytes.line(maxLineBytes));
@@ -77,6 +93,7 @@ export class OfferedUpdate implements UpdateSource {
 
   /** Sends the result and closes the connection. Resolves when the result was sent. */
   end(ok: boolean, message: string): Promise<void> {
+    if (this.#socket.destroyed) return Promise.resolve();
     return new Promise((resolve) => {
       this.#socket.once('close', resolve);
       this.#send({ end: { ok, message } });

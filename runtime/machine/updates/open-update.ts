@@ -1,8 +1,11 @@
 /** Opens a full update or a patch. The first bytes of the file tell which of the two it is. */
-import type { Device } from './device.ts';
+
+import type { Device, ImageFacts } from './device.ts';
 import { PatchFile, readPatchStart } from './patch-file.ts';
 import { isPatch } from './patch-format.ts';
 import { runningVersion } from './running-version.ts';
+import { followRoots } from './source/root-document.ts';
+import { type SignedDocument, toPem } from './source/signed-document.ts';
 import { openSource, UpdateFile, type UpdateSource } from './update-file.ts';
 
 /** A new version that can be installed. */
@@ -28,4 +31,30 @@ export async function openUpdate(
     await source.close();
     throw error;
   }
+}
+
+/**
+ * Reads the signed manifest from the first bytes of a file. `fromVersion` is null for a full update.
+ * @throws `UpdateError` `notAnUpdate`, `damaged` or `signature`
+ */
+export async function readUpdateHead(head: Buffer, publicKeys: readonly string[]) {
+  const source: UpdateSource = {
+    read: async (at, length) => head.subarray(at, at + length),
+    close: async () => {},
+  };
+  const patch = isPatch(head.subarray(0, 8)) ? await readPatchStart(source) : null;
+  const { manifest } = await UpdateFile.open(patch?.update ?? source, ...publicKeys);
+  return { manifest, fromVersion: patch?.description.fromVersion ?? null };
+}
+
+/**
+ * Returns the keys that may have signed an update, in PEM. If the update comes from an update source, these
+ * are the keys in the newest root document. Otherwise only the key of the running image is accepted.
+ */
+export function acceptedKeys(
+  { publicKey, updateRoot }: ImageFacts,
+  roots: readonly SignedDocument[] | undefined,
+): readonly string[] {
+  if (roots === undefined || updateRoot === undefined) return [publicKey];
+  return followRoots(updateRoot, roots).root.images.keys.map(toPem);
 }

@@ -17,6 +17,8 @@ export type UpdateErrorCode =
   | 'onTrial'
   /** This machine has no slots, or they cannot be read or written. */
   | 'device'
+  /** The machine cannot return to the version in its other slot. */
+  | 'noReturn'
   | 'unhealthy';
 
 export class UpdateError extends Error {

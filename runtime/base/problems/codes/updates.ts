@@ -6,4 +6,20 @@ export const updateCodes = {
     command: 'trivet update status',
     help: 'The last update could not be installed on a machine. Correct the cause in the message, and install it again.',
   },
+  UpdateFailed: {
+    command: 'trivet update status',
+    help: 'A version has failed, so no further machine installs it. Install a repaired version with a higher number. If the cause was elsewhere, repeat the update with `--retry`.',
+  },
+  UpdateSkipped: {
+    command: 'trivet update status',
+    help: 'A machine could not install a version within two hours. Correct the cause in the message, and repeat the update with `--retry`.',
+  },
+  UpdateNotUndone: {
+    command: 'trivet update status',
+    help: 'A machine cannot [return to its previous version](updates.md#when-a-version-fails). Install a repaired version with a higher number.',
+  },
+  UpdateSourceUnusable: {
+    command: 'trivet update status',
+    help: 'The update source cannot be read, or has not changed for 30 days. Check the uplink and [the published files](updates.md#publish-updates).',
+  },
 } as const satisfies Entries;

@@ -19,6 +19,8 @@ export interface ProxyHost {
 export interface ProxySettings {
   readonly maxConnections: number;
   readonly timeoutSeconds: number;
+  /** The machine is about to restart, so no connection may outlast its request. */
+  readonly isDraining?: boolean;
 }
 
 export interface ConfigOptions extends ProxyHost, ProxySettings {
@@ -94,7 +96,7 @@ function globalSection({ directory, threads, isRoot, maxConnections }: ConfigOpt
   ]);
 }
 
-function defaultsSection({ timeoutSeconds }: ConfigOptions): string {
+function defaultsSection({ timeoutSeconds, isDraining }: ConfigOptions): string {
   return section('defaults', [
     'mode http',
     'balance roundrobin',
@@ -109,12 +111,16 @@ function defaultsSection({ timeoutSeconds }: ConfigOptions): string {
     'option redispatch 1',
     // Closing an idle connection at a reload would lose a request that is just on its way.
     'option idle-close-on-response',
+    ...(isDraining ? ['option httpclose'] : []),
   ]);
 }
 
 function frontend(scheme: Scheme, table: RoutingTable, options: ConfigOptions, define: Definitions): string {
+  // HTTP/2 keeps its connection in spite of `httpclose`. A client that has nothing else, such as gRPC, still
+  // gets it.
+  const protocols = options.isDraining ? 'http/1.1,h2' : 'h2,http/1.1';
   const tls =
-    scheme === 'https' ? ` ssl crt-list ${certificateList(table, options, define)} alpn h2,http/1.1` : '';
+    scheme === 'https' ? ` ssl crt-list ${certificateList(table, options, define)} alpn ${protocols}` : '';
   const { actions, choices } = routingLines(
     table.routes.filter(({ match }) => match.scheme === scheme),
     define,

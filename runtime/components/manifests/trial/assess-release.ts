@@ -110,7 +110,7 @@ function hasRun({ status }: Pod): boolean {
 }
 
 /** Workloads with an owner are left out, because a release can create them through an operator. */
-function foreignWorkloads(
+export function foreignWorkloads(
   all: ReadonlyMap<string, Workload>,
   { pods, jobs = [] }: Workloads,
   own: ReadonlySet<string>,
@@ -124,7 +124,9 @@ function foreignWorkloads(
   );
 }
 
-/** A release is not blamed for what it drops, nor for what others have created or changed during its trial. */
+/**
+ * A release is not blamed for what it drops, nor for what others have created or changed during its trial.
+ */
 function excuses({ round, foreignBefore }: ReleaseFacts, foreign: Trial['foreign']) {
   const left = new Set(round.left.map(subjectOfKey));
   return ({ code, subject }: Problem): boolean =>

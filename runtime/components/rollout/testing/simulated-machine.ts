@@ -11,7 +11,9 @@ export interface MachineOptions {
   readonly client: ApiClient;
   readonly clock: Clock;
   readonly log: Log;
-  readonly source: SourceFacts;
+  readonly source: SourceFacts | null;
+  /** A hash of the images' manifests. Default: they have none. */
+  readonly manifests?: string | null;
   /** Whether this version becomes healthy. */
   readonly isGood: (version: string) => boolean;
   /** Called when the machine starts a version. */
@@ -76,6 +78,7 @@ export class SimulatedMachine {
       clock,
       log,
       source,
+      manifests: this.#options.manifests ?? null,
       nodeName: () => this.name,
       readSystem: () => this.system,
       install: async ({ version }) => {
@@ -84,6 +87,15 @@ export class SimulatedMachine {
       holds: () => null,
       tidy: () => {},
       restart: () => this.restart(),
+      findLoss: async () => null,
+      goBack: async (step, from) => {
+        if (step === 'verify') return null;
+        const version = this.system.other?.version ?? '';
+        this.#options.onStart(version);
+        this.restart();
+        this.system = { ...this.system, version, other: { slot: 'b', state: 'failed', version: from } };
+        return null;
+      },
     });
   }
 }

@@ -32,6 +32,13 @@ export interface ObservedReplicaSet {
   readonly nowMilliseconds: number;
 }
 
+/** Trivet's own: the pod's machine is about to restart, so its ReplicaSet starts the replacement now. */
+export const replaceFirstAnnotation = 'trivet/replace-first';
+
+export function isReplacedFirst(pod: ApiObject): boolean {
+  return stringAt(pod, 'metadata', 'annotations', replaceFirstAnnotation) !== '';
+}
+
 export function planReplicaSet({
   set,
   pods,
@@ -43,7 +50,9 @@ export function planReplicaSet({
   const { owned, writes } = claimOwned(set, resources.pods, pods.filter(isActive));
   const isDeleted = isSet(set.metadata, 'deletionTimestamp');
   const { spec } = set;
-  const missing = isDeleted ? 0 : (spec?.replicas ?? 1) - owned.length;
+  const { replicas = 1 } = spec ?? {};
+  const surge = replicas > 0 && owned.some(isReplacedFirst) ? 1 : 0;
+  const missing = isDeleted ? 0 : replicas + surge - owned.length;
   const status = {
     ...statusOf(set, owned, { failure: missing === 0 ? null : failure, nowMilliseconds }),
     ...(since(35) &&

@@ -167,6 +167,7 @@ export function makeUpdate({ version, content, change, stranger = false }: Updat
 function makeHashTree(root: Buffer, version: string): Buffer {
   const superblock = Buffer.alloc(hashBlockBytes);
   superblock.write('verity\0\0', 'latin1');
+  superblock.writeBigUInt64LE(BigInt(root.length / hashBlockBytes), 72);
   superblock.writeUInt16LE(version.length, 80);
   superblock.write(version, 88, 'latin1');
   const salt = Buffer.from(version, 'latin1');
@@ -174,14 +175,14 @@ function makeHashTree(root: Buffer, version: string): Buffer {
 }
 
 /** A small PE file with a section `.osrel`, followed by the hash of the root. */
-function makeKernelImage(version: string, rootHash: string): Buffer {
+export function makeKernelImage(version: string, rootHash: string, moreLines = ''): Buffer {
   const image = Buffer.alloc(4096);
   image.write('MZ', 'latin1');
   image.writeUInt32LE(64, 0x3c);
   image.write('PE\0\0', 64, 'latin1');
   image.writeUInt16LE(1, 64 + 6);
   image.write('.osrel', 88, 'latin1');
-  const text = Buffer.from(`ID=trivet\nIMAGE_VERSION=${version}\n`);
+  const text = Buffer.from(`ID=trivet\nIMAGE_VERSION=${version}\n${moreLines}`);
   image.writeUInt32LE(text.length, 88 + 8);
   image.writeUInt32LE(512, 88 + 16);
   image.writeUInt32LE(1024, 88 + 20);

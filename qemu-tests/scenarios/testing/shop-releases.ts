@@ -1,0 +1,29 @@
+/**
+ * Three releases of a shop with a page (a Deployment) and a ledger (a StatefulSet). Each has new image tags.
+ * The programs of release 3 end at once. The test creates the ledger's claim, so that all sites share the
+ * builds.
+ */
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { oncePerRun } from '../../../image/cache/testing/once-per-run.ts';
+import { buildRecipe, readBuildReport } from '../../trivet-command.ts';
+
+const directory = path.resolve(import.meta.dirname, '../../../out/shop');
+
+/** With `TRIVET_IMAGE_IS_BUILT=1`, the files in out/ are used as they are. */
+export async function buildShop(version: 1 | 2 | 3): Promise<{ raw: string; update: string }> {
+  const outputDirectory = path.join(directory, String(version));
+  if (process.env.TRIVET_IMAGE_IS_BUILT !== '1')
+    await oncePerRun(`shop ${version}`, () => {
+      process.stdout.write(`# building release ${version}\n`);
+      const recipe = path.join(directory, `shop-${version}.yaml`);
+      const text = readFileSync(path.join(import.meta.dirname, 'shop.yaml.in'), 'utf8')
+        .replaceAll('@VERSION@', String(version))
+        .replaceAll('@TRIAL@', version === 3 ? '120' : '900');
+      mkdirSync(directory, { recursive: true });
+      writeFileSync(recipe, text);
+      return buildRecipe(recipe, { outputDirectory, quiet: true });
+    });
+  const { raw, update } = readBuildReport(outputDirectory).files;
+  return { raw: path.join(outputDirectory, raw), update: path.join(outputDirectory, update) };
+}

@@ -1,0 +1,62 @@
+/** `trivet update install FILE --all`: sends the file to one machine, and follows the cluster's update. */
+import { createHash } from 'node:crypto';
+import type { FileHandle } from 'node:fs/promises';
+import { type AgentAddress, askAgent, connectAdmin, isAdminError } from '../admin/client.ts';
+import { updatePieceBytes } from '../admin/updates.ts';
+import { followCluster } from './follow-update.ts';
+import { openUpdateFile, readPiece, tell } from './offer-update.ts';
+import { CommandError } from './words/command-error.ts';
+
+/** A slow machine needs minutes to hash and sync a large file. */
+const patience = { timeoutMilliseconds: 600_000 };
+/** The longest step without news is an installation, which the cluster ends after two hours. */
+const limitSeconds = 3 * 3_600;
+
+export async function updateClusterCommand(file: string, agent: AgentAddress, retry: boolean): Promise<void> {
+  await using handle = await openUpdateFile(file);
+  const version = await upload(handle, agent, retry).catch((error: unknown) => {
+    if (!isAdminError(error) || error.reason === null) throw error;
+    const why =
+      error.reason === 'unknownMethod'
+        ? 'The machine runs Trivet 0.3 or earlier: update the machines one by one, without --all.'
+        : error.message;
+    throw new CommandError(`The update ${file} was not installed. ${why}`);
+  });
+  tell('The cluster updates one machine after the other, also if you end this command.');
+  await followCluster({
+    version,
+    limitSeconds,
+    tell,
+    ask: () => askAgent(agent, 'update.rollout', { action: 'status' }),
+  });
+}
+
+/** Continues an upload that was interrupted. Returns the file's version. */
+async function upload(handle: FileHandle, agent: AgentAddress, retry: boolean): Promise<string> {
+  const { size: sizeBytes } = await handle.stat();
+  const pieceAt = (offset: number) => readPiece(handle, offset, updatePieceBytes);
+  const hash = createHash('sha256');
+  for (let offset = 0; offset < sizeBytes; offset += updatePieceBytes) hash.update(await pieceAt(offset));
+  const sha256 = hash.digest('hex');
+  const client = await connectAdmin(agent);
+  try {
+    const head = (await pieceAt(0)).toString('base64');
+    const { version, presentBytes } = await client.request(
+      'update.begin',
+      { sha256, sizeBytes, head, retry },
+      patience,
+    );
+    for (let offset = presentBytes, told = -1; offset < sizeBytes; offset += updatePieceBytes) {
+      const percent = 20 * Math.floor((5 * offset) / sizeBytes);
+      if (percent > told)
+        tell(`Sending version ${version}: ${percent}% of ${Math.ceil(sizeBytes / 1e6)} MB.`);
+      told = percent;
+      const data = (await pieceAt(offset)).toString('base64');
+      await client.request('update.piece', { sha256, offset, data }, patience);
+    }
+    await client.request('update.offer', { sha256 }, patience);
+    return version;
+  } finally {
+    client.close();
+  }
+}

@@ -1,0 +1,36 @@
+/** Asks this machine's agent before `trivet update install` restarts the machine. */
+import { setTimeout as pause } from 'node:timers/promises';
+import { askAgent } from '../admin/client.ts';
+import type { RestartAnswer } from '../admin/updates.ts';
+import { explainQuorumLoss } from '../agent/administration/reset-plan.ts';
+import { awaitRestart, type RestartOptions } from '../machine/updates/await-restart.ts';
+import { CommandError } from './words/command-error.ts';
+
+interface RestartOrder extends Pick<RestartOptions, 'isUnattended' | 'tell'> {
+  readonly version: string;
+  readonly retry: boolean;
+  readonly force: boolean;
+}
+
+/** Resolves when the machine may restart. Rejects with `CommandError` if it must not. */
+export async function prepareRestart(socket: string, order: RestartOrder): Promise<void> {
+  const { version, retry, force, isUnattended } = order;
+  const refusal = await awaitRestart({
+    ...order,
+    pause: (seconds) => pause(seconds * 1_000),
+    ask: (waitedSeconds) =>
+      askAgent(socket, 'update.restart', { version, retry, force, waitedSeconds }).catch(() =>
+        force || isUnattended ? null : checkQuorum(socket),
+      ),
+  });
+  if (refusal !== null)
+    throw new CommandError(`Version ${version} is installed, but the machine does not restart. ${refusal}`);
+}
+
+/** For a machine without the Kubernetes API. Two voters always lose their quorum in a restart. */
+async function checkQuorum(socket: string): Promise<RestartAnswer | null> {
+  const status = await askAgent(socket, 'status').catch(() => null);
+  if (status === null || status.nodes.filter(({ role }) => role === 'voter').length < 3) return null;
+  const text = explainQuorumLoss(status);
+  return text === null ? null : { kind: 'risk', text };
+}

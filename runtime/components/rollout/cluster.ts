@@ -1,0 +1,14 @@
+/** The members of the cluster, as its leader sees them. */
+
+export interface RolloutMember {
+  readonly name: string;
+  readonly isOnline: boolean;
+  readonly role: 'voter' | 'standby' | 'spare';
+  readonly isLeader: boolean;
+}
+
+export interface RolloutCluster {
+  readonly id: string;
+  readonly isHighlyAvailable: boolean;
+  readonly members: readonly RolloutMember[];
+}

@@ -1,0 +1,44 @@
+/** Chooses the problems for which a version can be blamed, by the same rules as the application's trial. */
+import { manifestCodes } from '../../base/problems/codes/manifests.ts';
+import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
+import type { NodeServices } from '../component.ts';
+import { imageInventory, partOfLabel, setIdOf } from '../manifests/inventory.ts';
+import { foreignWorkloads } from '../manifests/trial/assess-release.ts';
+import { appliedRelease } from '../manifests/trial/state.ts';
+import { trialStateIn } from '../manifests/trial/stored-trial.ts';
+import { workloadsBySubject } from '../manifests/trial/workloads.ts';
+import { followHealth, type ReadHealth } from '../problems/follow-health.ts';
+import { followWorkloads } from '../problems/follow-workloads.ts';
+import type { RolloutObservation } from './observation.ts';
+
+/** @param trial the ConfigMap of the application's trial */
+export type ReadCountedHealth = (
+  trial: ApiObject | null,
+) => Promise<Pick<RolloutObservation, 'health' | 'foreign' | 'trialMilliseconds'>>;
+
+/** Watches nothing before the first call, because most terms of a leader see no update. */
+export function followCountedHealth(services: NodeServices, term: ControllerContext): ReadCountedHealth {
+  let read: ReadHealth | undefined;
+  const imageSet = setIdOf(imageInventory);
+  return async (trial) => {
+    read ??= followHealth(services, term);
+    const problems = await read().catch(() => null);
+    const workloads = followWorkloads(term)();
+    if (problems === null || workloads === null) return { health: null };
+    const state = trialStateIn(trial);
+    const rules = state && appliedRelease(state).rules;
+    const all = workloadsBySubject(workloads);
+    const own = [...all].flatMap(([subject, { metadata }]) =>
+      metadata?.labels?.[partOfLabel] === imageSet ? subject : [],
+    );
+    return {
+      health: problems.filter(
+        ({ code, subject }) =>
+          !rules?.ignore.includes(subject) && (code === 'CheckFailed' || !(code in manifestCodes)),
+      ),
+      foreign: foreignWorkloads(all, workloads, new Set(own)),
+      trialMilliseconds: 1_000 * (rules?.trialSeconds ?? 0),
+    };
+  };
+}

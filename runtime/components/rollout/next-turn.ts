@@ -1,0 +1,74 @@
+/** Chooses the machine and the version of the next turn, from an operator's file or from the source. Pure. */
+import { compareVersions } from '../../base/version-order.ts';
+import { chooseUpdate } from '../../machine/updates/source/choose-update.ts';
+import { compareTurns, findObstacle, type RolloutMachine, type RolloutObservation } from './observation.ts';
+import { recordBefore } from './plan-departure.ts';
+import { explainUnproven, siteFailureOf } from './site-failures.ts';
+import type { Offered, RolloutState, Turn } from './state.ts';
+import { describeTurn, type Step } from './step.ts';
+import { hasFailed, type SystemFacts } from './system-facts.ts';
+
+/** Returns null if none of these machines needs an update, and the same state if none may begin now. */
+export function beginTurn(observation: RolloutObservation, machines: readonly RolloutMachine[]): Step | null {
+  const { state } = observation;
+  const isBroken = ({ system }: RolloutMachine) =>
+    Number(siteFailureOf(state, system?.version) !== undefined);
+  const ordered = machines
+    .filter(({ isOnline }) => isOnline)
+    .toSorted((a, b) => isBroken(b) - isBroken(a) || compareTurns(a, b));
+  let waiting: Step | null = null;
+  for (const choose of [fromFile, fromSource]) {
+    for (const machine of ordered) {
+      const update = choose(observation, machine);
+      if (update === null) continue;
+      const isFresh = !hasFailed(machine.system, update.version);
+      const turn: Turn = {
+        node: machine.name,
+        ...update,
+        isFresh,
+        phase: 'install',
+        ...recordBefore(observation),
+      };
+      const release = { name: machine.system?.name ?? '', version: turn.version };
+      const obstacle = findObstacle(observation, turn) ?? explainUnproven(observation, release);
+      if (obstacle === null) return { state: { ...state, turn }, text: describeTurn(turn) };
+      waiting ??= { state, text: `Version ${turn.version} is available for ${turn.node}. ${obstacle}` };
+    }
+  }
+  return waiting;
+}
+
+type Update = Pick<Turn, 'version' | 'file' | 'patch'>;
+
+export function fromFile({ state }: RolloutObservation, { name, system }: RolloutMachine): Update | null {
+  const { offered, pin } = state;
+  if (offered === null || system === null || !isFor(offered, system)) return null;
+  const { version, file } = offered;
+  const isAllowed =
+    compareVersions(version, pin ?? version) <= 0 && !barredFor(state, name).includes(version);
+  return isAllowed && compareVersions(version, system.version) > 0 ? { version, file, patch: null } : null;
+}
+
+export function isFor(update: Omit<Offered, 'file'>, system: SystemFacts): boolean {
+  return (['name', 'architecture', 'target'] as const).every((field) => update[field] === system[field]);
+}
+
+function fromSource(
+  { state, index, clusterId, site }: RolloutObservation,
+  { name, system }: RolloutMachine,
+): Update | null {
+  if (index === null || system === null) return null;
+  const entry = chooseUpdate(index, system, {
+    pin: state.pin,
+    failed: barredFor(state, name),
+    clusterId,
+    site,
+  });
+  if (entry === null) return null;
+  const patch = entry.patches.find(({ fromVersion }) => fromVersion === system.version) ?? null;
+  return { version: entry.version, file: entry.file, patch };
+}
+
+function barredFor({ failures, skipped }: RolloutState, name: string): readonly string[] {
+  return [...failures, ...skipped.filter(({ node }) => node === name)].map(({ version }) => version);
+}

@@ -1,0 +1,26 @@
+/** The annotations by which the rollout tells the addons of a node that it will restart. Pure. */
+import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
+
+/** The rollout has cordoned this node. The value is the version that the node installs or leaves. */
+export const cordonAnnotation = 'trivet/cordoned-for-update';
+/** The pods have left, and the addresses must follow. It has the same value. */
+export const leavingAnnotation = 'trivet/leaving';
+
+/** A merge patch that lets a node take pods and addresses again. */
+export const uncordoned = {
+  metadata: { annotations: { [cordonAnnotation]: null, [leavingAnnotation]: null } },
+  spec: { unschedulable: null },
+};
+
+export function isDraining(node: object | null): boolean {
+  return markOf(node, cordonAnnotation) !== '';
+}
+
+/** A leader with an earlier version removes only the first annotation, so the second does not count alone. */
+export function isLeaving(node: object | null): boolean {
+  return isDraining(node) && markOf(node, leavingAnnotation) === markOf(node, cordonAnnotation);
+}
+
+function markOf(node: object | null, annotation: string): string {
+  return stringAt(node, 'metadata', 'annotations', annotation);
+}

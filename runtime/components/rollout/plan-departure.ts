@@ -1,0 +1,42 @@
+/** Decides when a machine has been drained: first its pods leave, then its floating addresses. Pure. */
+
+import { baselineOf } from '../problems/regressions.ts';
+import type { RolloutObservation } from './observation.ts';
+import { findLoss, type RolloutMachine } from './observation.ts';
+import type { Before, Departure } from './state.ts';
+
+/** The ingress closes idle connections after 30 s. */
+const connectionsMilliseconds = 35_000;
+const addressesMilliseconds = 15_000;
+
+/** Returns the next form of a turn or return whose phase is `drain`, and sentences about the pods. */
+export function planDeparture<One extends Departure>(
+  { podsLeft, refusal, phaseMilliseconds, rules, hasAddresses }: RolloutObservation,
+  one: One,
+): { readonly next: One; readonly details: string } {
+  const gone = { ...one, phase: 'restart' };
+  if (one.isLeaving) return { next: phaseMilliseconds < addressesMilliseconds ? one : gone, details: '' };
+  const details = podsLeft === 0 ? '' : ` Pods that remain: ${podsLeft}. ${refusal ?? ''}`.trimEnd();
+  const isOver = !rules.isStrict && phaseMilliseconds >= rules.drainMilliseconds;
+  if (podsLeft > 0 && !isOver) return { next: one, details };
+  if (!hasAddresses) return { next: gone, details };
+  return { next: phaseMilliseconds < connectionsMilliseconds ? one : { ...one, isLeaving: true }, details };
+}
+
+/** Returns the field `before` of a turn or return. It is left out while the health is not known. */
+export function recordBefore({ health = [], foreign, machines }: RolloutObservation): {
+  readonly before?: Before;
+} {
+  const offline = machines.filter(({ isOnline }) => !isOnline).map(({ name }) => name);
+  return health === null ? {} : { before: { baseline: baselineOf(health), offline, foreign } };
+}
+
+/** A machine that has begun to restart goes offline within this time. */
+const shutdownMilliseconds = 300_000;
+
+/** Whether a machine in the phase `restart` has stayed, because another one was lost at the last moment. */
+export function isHeldBack(observation: RolloutObservation, { name, isOnline }: RolloutMachine): boolean {
+  return (
+    isOnline && observation.phaseMilliseconds > shutdownMilliseconds && findLoss(observation, name) !== null
+  );
+}

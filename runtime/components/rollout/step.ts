@@ -1,0 +1,38 @@
+/** One decision of the rollout, and the sentences that describe it. Pure. */
+import type { Failure, RolloutState, Turn } from './state.ts';
+
+export interface Step {
+  /** The same object as before if nothing changes. */
+  readonly state: RolloutState;
+  /** The current step of the rollout, or the reason why it waits, as a sentence. */
+  readonly text: string;
+}
+
+/** A machine counts as failed if it is not back within this time after its restart. */
+export const returnLimitMilliseconds = 3_600_000;
+
+export function fail(
+  state: RolloutState,
+  { version, node, undoId }: Omit<Failure, 'reason'>,
+  reason: string,
+): Step {
+  const failure = { version, node, reason, ...(undoId && { undoId }) };
+  return {
+    state: { ...state, turn: null, failures: [...state.failures, failure] },
+    text: explainFailure(failure),
+  };
+}
+
+export function explainFailure({ version, node, reason }: Failure): string {
+  return `Version ${version} failed on ${node}, so no other machine installs it. ${reason} To try it again: trivet update now --retry`;
+}
+
+export function describeTurn({ node, version, phase }: Turn): string {
+  const texts: Readonly<Record<Turn['phase'], string>> = {
+    install: `${node} installs version ${version}.`,
+    drain: `The pods of ${node} move to other machines, before it starts version ${version}.`,
+    restart: `${node} restarts with version ${version}.`,
+    settle: `${node} runs version ${version}. The next machine follows when this one has been healthy for a while.`,
+  };
+  return texts[phase];
+}

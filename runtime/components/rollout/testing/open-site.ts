@@ -1,0 +1,113 @@
+/** A real API and the real rollout, with simulated machines. */
+
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import type { Test } from 'tap';
+import { createLog } from '../../../base/logging/log.ts';
+import type { Problem } from '../../../base/problems/problem.ts';
+import { openInformers } from '../../../kubernetes/client/machinery/informers.ts';
+import { resources } from '../../../kubernetes/client/object-ref.ts';
+import { openContext } from '../../../kubernetes/client/open-context.ts';
+import { openCluster } from '../../../kubernetes/controllers/testing/open-cluster.ts';
+import { signDocument } from '../../../machine/updates/source/signed-document.ts';
+import { makeKey, makeRoot, type RootKeys } from '../../../machine/updates/source/testing/source-keys.ts';
+import { runRollout } from '../run-rollout.ts';
+import { readSource } from '../source.ts';
+import { fastClock } from './fast-clock.ts';
+import { type MachineOptions, SimulatedMachine } from './simulated-machine.ts';
+
+const hash = 'a'.repeat(64);
+const keys: RootKeys = { root: [makeKey()], index: makeKey(), image: makeKey() };
+
+/** Serves an update source whose index the test can change. */
+async function openSource(t: Test) {
+  let number = 0;
+  let reads = 0;
+  let index = '';
+  const publish = (...versions: readonly string[]): void => {
+    number += 1;
+    const content = {
+      format: 'trivet-index-1',
+      channel: 'stable',
+      number,
+      date: '2026-12-24T12:00:00Z',
+      versions: versions.map((version) => ({
+        name: 'kitchen',
+        architecture: 'x86_64',
+        target: 'cloud',
+        version,
+        file: { path: `files/${hash}.update`, sizeBytes: 1, sha256: hash },
+      })),
+    };
+    index = JSON.stringify(signDocument(content, [keys.index]));
+  };
+  const server = createServer((request, response) => {
+    const isIndex = request.url === '/updates/stable.json';
+    if (isIndex) reads += 1;
+    response.writeHead(isIndex ? 200 : 404).end(isIndex ? index : '');
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  t.teardown(() => server.close());
+  const { port } = server.address() as AddressInfo;
+  return { publish, countReads: () => reads, url: `http://127.0.0.1:${port}/updates/` };
+}
+
+/** Opens a cluster of three simulated machines that is led by `n1`. Time passes `factor` times faster. */
+export async function openSite(
+  t: Test,
+  isGood: (version: string) => boolean,
+  factor = 600,
+  more: Partial<MachineOptions> = {},
+) {
+  const { client, server } = await openCluster(t);
+  const source = await openSource(t);
+  const clock = fastClock(factor);
+  const log = createLog(() => {});
+  const problems: Problem[] = [];
+  const started: string[] = [];
+  const facts = { url: source.url, channel: 'stable', root: makeRoot(1, keys) };
+  const machines: SimulatedMachine[] = [];
+  for (const name of ['n1', 'n2', 'n3']) {
+    await client.create(resources.nodes, { kind: 'Node', apiVersion: 'v1', metadata: { name } });
+    const onStart = (version: string): void => void started.push(`${name} ${version}`);
+    machines.push(
+      new SimulatedMachine({ name, client, clock, log, source: facts, isGood, onStart, ...more }),
+    );
+  }
+  t.teardown(() => {
+    for (const machine of machines) machine.stop();
+  });
+  /** Starts the rollout, as if a new node had taken it over. The returned controller ends it. */
+  const lead = (): AbortController => {
+    const term = new AbortController();
+    const dependencies = { clock, random: Math.random, log, signal: term.signal };
+    // The usual informers need roles that do not exist in this cluster.
+    const informers = openInformers({ client, ...dependencies });
+    void runRollout(
+      { ...openContext({ server, ...dependencies }), informers },
+      {
+        client,
+        health: async () => ({ health: problems }),
+        startedAtMilliseconds: 0,
+        cluster: () => ({
+          id: 'c',
+          isHighlyAvailable: machines.every(({ isOnline }) => isOnline),
+          members: machines.map(({ name, isOnline }) => {
+            return { name, isOnline, role: 'voter', isLeader: name === 'n1' };
+          }),
+        }),
+        settings: () => ({
+          automatic: true,
+          windows: [],
+          timeZone: 'UTC',
+          rules: { drainMilliseconds: 900_000, isStrict: false, settleMilliseconds: 600_000 },
+        }),
+        read: ({ url, channel, root }, { roots, indexNumber }) =>
+          readSource({ url, channel, firstRoot: root, knownRoots: roots, indexNumber }),
+      },
+    );
+    t.teardown(() => term.abort());
+    return term;
+  };
+  return { client, source, machines, started, problems, lead };
+}

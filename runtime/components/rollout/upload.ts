@@ -1,0 +1,138 @@
+/**
+ * Receives the file of `trivet update install --all`, and offers it to the cluster. The other machines copy
+ * it from this one. Its signature is checked here only to refuse early: each machine checks it again as root.
+ */
+import { statSync } from 'node:fs';
+import { appendFile } from 'node:fs/promises';
+import * as z from 'zod';
+import { checkParams } from '../../admin/check-params.ts';
+import { updatePieceBytes } from '../../admin/updates.ts';
+import { compareVersions } from '../../base/version-order.ts';
+import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import { resources } from '../../kubernetes/client/object-ref.ts';
+import type { ImageFacts } from '../../machine/updates/device.ts';
+import { acceptedKeys, readUpdateHead } from '../../machine/updates/open-update.ts';
+import { finishDownload, prepareDownload, unfinishedFile } from './download.ts';
+import { isFor } from './next-turn.ts';
+import { retryVersions } from './requests.ts';
+import { firstState, type Offered, type RolloutState } from './state.ts';
+import { changeStored, readStored } from './stored-state.ts';
+import { factsIn, type SystemFacts } from './system-facts.ts';
+
+type Params = Readonly<Record<string, unknown>>;
+
+const offerParams = z.object({ sha256: z.string().regex(/^[0-9a-f]{64}$/) });
+const base64 = z.string().max(2 * updatePieceBytes);
+const beginParams = offerParams.extend({ sizeBytes: z.int().min(1), head: base64, retry: z.boolean() });
+const pieceParams = offerParams.extend({ offset: z.int().min(0), data: base64 });
+
+export interface UploadOptions {
+  readonly client: ApiClient;
+  readonly directory: string;
+  readonly image: ImageFacts | null;
+  /** Tells the other machines which file this one has. */
+  readonly publish: () => Promise<void>;
+}
+
+/** All methods reject with sentences for the operator. */
+export class Upload {
+  readonly #options: UploadOptions;
+  #open: { readonly offered: Offered; readonly retry: boolean } | null = null;
+
+  constructor(options: UploadOptions) {
+    this.#options = options;
+  }
+
+  async begin(params: Params): Promise<{ version: string; presentBytes: number }> {
+    const { client, directory, image } = this.#options;
+    const { sha256, sizeBytes, head, retry } = checkParams(beginParams, params);
+    if (image === null)
+      throw new Error('This machine does not run a Trivet image: name another with --node.');
+    const state = (await readStored(client))?.state ?? firstState;
+    const keys = acceptedKeys(image, state.roots);
+    const { manifest, fromVersion } = await readUpdateHead(Buffer.from(head, 'base64'), keys);
+    const { name, architecture, target, version } = manifest;
+    const file = { path: `files/${sha256}.${fromVersion === null ? 'update' : 'patch'}`, sizeBytes, sha256 };
+    const offered = { name, architecture, target, version, file };
+    const { items } = await client.list({ ...resources.nodes, namespace: '' });
+    const systems = items.flatMap((node) => factsIn(node) ?? []);
+    const objection =
+      objectionOfMachines(offered, fromVersion, systems) ?? objectionOfState(version, state, retry);
+    if (objection !== null) throw new Error(objection);
+    this.#open = { offered, retry };
+    return { version, presentBytes: await prepareDownload(directory, file) };
+  }
+
+  async piece(params: Params): Promise<Record<string, never>> {
+    const { sha256, offset, data } = checkParams(pieceParams, params);
+    const { sizeBytes } = this.#require(sha256).offered.file;
+    const file = unfinishedFile(this.#options.directory, sha256);
+    const bytes = Buffer.from(data, 'base64');
+    if (
+      offset !== (statSync(file, { throwIfNoEntry: false })?.size ?? 0) ||
+      offset + bytes.length > sizeBytes
+    )
+      throw new Error(interrupted);
+    await appendFile(file, bytes);
+    return {};
+  }
+
+  async offer(params: Params): Promise<Record<string, never>> {
+    const { client, directory, publish } = this.#options;
+    const { offered, retry } = this.#require(checkParams(offerParams, params).sha256);
+    if (!(await finishDownload(directory, offered.file.sha256))) throw new Error(interrupted);
+    await publish();
+    if (retry) await retryVersions(client, offered);
+    await changeStored(client, ({ state }) => {
+      const skipped = state.skipped.filter(({ version }) => version !== offered.version);
+      // The file of an earlier offer has just been deleted.
+      const isReplaced = state.turn?.phase === 'install' && state.turn.file.sha256 !== offered.file.sha256;
+      const turn = isReplaced ? null : state.turn;
+      return {
+        state: { ...state, offered, skipped, turn },
+        text: `The cluster has received version ${offered.version}.`,
+      };
+    });
+    return {};
+  }
+
+  #require(sha256: string) {
+    if (this.#open?.offered.file.sha256 !== sha256) throw new Error(interrupted);
+    return this.#open;
+  }
+}
+
+const interrupted = 'The file has changed, or another transfer has interrupted this one: repeat the command.';
+
+function objectionOfMachines(
+  offered: Offered,
+  fromVersion: string | null,
+  all: readonly SystemFacts[],
+): string | null {
+  const { name, architecture, target, version } = offered;
+  const versions = all.filter((system) => isFor(offered, system)).map((system) => system.version);
+  if (versions.length === 0)
+    return `It is for the image ${name} (${architecture}, ${target}), which no machine runs. Build it from the machines’ recipe.`;
+  if (all.some(({ canReturn }) => !canReturn))
+    return 'Some machines run Trivet 0.3 or earlier: update these one by one, without --all.';
+  if (versions.every((one) => compareVersions(one, version) > 0))
+    return `It has version ${version}, but the machines run a newer one: build it with a higher version.`;
+  const other = versions.find((one) => one !== (fromVersion ?? one) && compareVersions(one, version) < 0);
+  return other
+    ? `It is a patch for version ${fromVersion}, but a machine runs ${other}: use the full update file.`
+    : null;
+}
+
+function objectionOfState(
+  version: string,
+  { paused, pin, failures }: RolloutState,
+  retry: boolean,
+): string | null {
+  if (paused) return 'Updates are paused: first run trivet update resume.';
+  if (compareVersions(version, pin ?? version) > 0)
+    return `Version ${version} is above the pinned version ${pin}: first run trivet update unpin.`;
+  const failure = retry ? undefined : failures.find((one) => one.version === version);
+  return failure
+    ? `Version ${version} failed on ${failure.node}. ${failure.reason} To try it again, add --retry.`
+    : null;
+}

@@ -1,0 +1,34 @@
+/**
+ * Makes the other slot the one that starts. The running slot then looks as after a failed trial, also to
+ * earlier versions. After a power cut at any step, one of the two slots starts as a good one.
+ */
+import { randomUUID } from 'node:crypto';
+import {
+  moveKernelImage,
+  withWritableBootPartition,
+  writeEnvironment,
+  writeSelection,
+  writeSlots,
+} from './boot-partition.ts';
+import { maxTries } from './boot-state.ts';
+import { type Device, otherSlot } from './device.ts';
+
+/** Checks nothing: the caller must know that the other slot is good. */
+export function switchToOtherSlot(device: Device): Promise<void> {
+  const { slot } = device;
+  const good = otherSlot(slot);
+  return withWritableBootPartition(device, () => {
+    switch (device.image.bootChain) {
+      case 'systemd-boot':
+        return moveKernelImage(device, slot, `trivet-${slot}+0-${maxTries}.efi`);
+      case 'pi-firmware':
+        return writeSelection(device, { good, trial: 'failed' });
+      case 'u-boot': {
+        // The boot script ignores these tries until `slots.env` names their id.
+        const id = randomUUID();
+        writeEnvironment(device, 'tries', { tried: id, count: String(maxTries) });
+        return writeSlots(device, { good, trial: slot, id });
+      }
+    }
+  });
+}
