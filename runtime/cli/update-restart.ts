@@ -8,23 +8,29 @@ import { CommandError } from './words/command-error.ts';
 
 interface RestartOrder extends Pick<RestartOptions, 'isUnattended' | 'tell'> {
   readonly version: string;
-  readonly retry: boolean;
   readonly force: boolean;
 }
 
 /** Resolves when the machine may restart. Rejects with `CommandError` if it must not. */
 export async function prepareRestart(socket: string, order: RestartOrder): Promise<void> {
-  const { version, retry, force, isUnattended } = order;
+  const { version, force, isUnattended } = order;
   const refusal = await awaitRestart({
     ...order,
     pause: (seconds) => pause(seconds * 1_000),
     ask: (waitedSeconds) =>
-      askAgent(socket, 'update.restart', { version, retry, force, waitedSeconds }).catch(() =>
+      askAgent(socket, 'update.restart', { version, retry: false, force, waitedSeconds }).catch(() =>
         force || isUnattended ? null : checkQuorum(socket),
       ),
   });
   if (refusal !== null)
     throw new CommandError(`Version ${version} is installed, but the machine does not restart. ${refusal}`);
+}
+
+/** Makes the site forget that this version has failed. With `force`, the request begins no turn. */
+export async function announceRetry(socket: string, version: string): Promise<void> {
+  await askAgent(socket, 'update.restart', { version, retry: true, force: true, waitedSeconds: 0 }).catch(
+    () => null,
+  );
 }
 
 /** For a machine without the Kubernetes API. Two voters always lose their quorum in a restart. */

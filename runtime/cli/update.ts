@@ -25,7 +25,7 @@ import { readSystemStatus } from '../machine/updates/status.ts';
 import type { UpdateSource } from '../machine/updates/update-file.ts';
 import { formatRollout } from './rollout.ts';
 import { formatSystem } from './system-lines.ts';
-import { prepareRestart } from './update-restart.ts';
+import { announceRetry, prepareRestart } from './update-restart.ts';
 import { CommandError, usageError } from './words/command-error.ts';
 
 export interface UpdateOptions {
@@ -103,7 +103,7 @@ async function receive(): Promise<void> {
       const version = await install({ place: offered, name, retry, roots, tell: tellBoth }, ownSocket);
       willRestart = version !== null && isRestartWanted;
       if (version !== null && willRestart)
-        await prepareRestart(ownSocket, { version, retry, force, isUnattended: false, tell: tellBoth });
+        await prepareRestart(ownSocket, { version, force, isUnattended: false, tell: tellBoth });
     }
     await offered.end(true, willRestart ? 'The machine restarts.' : 'The machine does not restart now.');
     if (willRestart) restart(tell);
@@ -137,6 +137,8 @@ async function install(
   noteOutcome(device.paths, { ok: true, message });
   say(message);
   const isNew = outcome.kind !== 'running';
+  // Only the rollout sends `roots`. It always sets `retry`, which is then not an operator's word.
+  if (isNew && retry && roots === undefined) await announceRetry(socket, outcome.version);
   if (isNew) await noteCondition(device.paths, socket);
   return isNew ? outcome.version : null;
 }

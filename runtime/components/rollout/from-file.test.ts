@@ -121,3 +121,13 @@ t.test(
     t.strictSame(started, ['n1 2']);
   },
 );
+
+t.test('a machine discards an installed version that has failed on another one', async (t) => {
+  const { machines, lead, judge, started } = await openOffline(t);
+  const machine = machines[0]!;
+  machine.system = { ...machine.system, other: { slot: 'b', state: 'trial', version: '2' } };
+  await judge('stopped');
+  lead();
+  await until('the slot has failed', () => machine.system.other?.state === 'failed');
+  t.strictSame(started, []);
+});

@@ -12,6 +12,7 @@ import { resources } from '../../kubernetes/client/object-ref.ts';
 import type { ReturnRequest } from '../../machine/updates/offered-update.ts';
 import { requestedPause } from '../downloads/download-error.ts';
 import { uncordon } from './run-drain.ts';
+import { siteFailureOf } from './site-failures.ts';
 import { publishedSource } from './source-credentials.ts';
 import type { RolloutState, Turn } from './state.ts';
 import { departureOf, firstState, type Return } from './state.ts';
@@ -86,6 +87,7 @@ class OwnMachine {
   #problem: string | null = null;
   #retry = { version: '', afterMilliseconds: 0, waitMilliseconds: firstRetryMilliseconds };
   #hasRestarted = false;
+  #keptVersion = '';
   #restartAtMilliseconds: number | null = null;
   #noReturn: SystemFacts['noReturn'];
 
@@ -108,12 +110,23 @@ class OwnMachine {
     const { turn, returning, offered } = state;
     if (offered === null) tidy(turn);
     if (turn?.node === name) await this.#takeTurn(turn, state);
-    else [this.#problem, this.#restartAtMilliseconds] = [null, null];
+    else await this.#rest(state);
     if (returning?.node === name && returning.version === this.#system?.version)
       await this.#return(returning);
     else this.#noReturn = undefined;
     await this.publish();
     return departureOf(state)?.node === name;
+  }
+
+  /** A version may fail elsewhere after its installation here. The next power cut must not start it. */
+  async #rest(state: RolloutState): Promise<void> {
+    [this.#problem, this.#restartAtMilliseconds] = [null, null];
+    const other = this.#system?.other;
+    const failure = other?.state === 'trial' && siteFailureOf(state, other.version ?? '');
+    if (!failure || this.#keptVersion === failure.version) return;
+    // After a refusal, the service is not started again and again.
+    if ((await this.#options.goBack('discard', failure.version)) !== null)
+      this.#keptVersion = failure.version;
   }
 
   async #return({ node, version, phase }: Return): Promise<void> {

@@ -35,8 +35,7 @@ export async function serveRestart(
   const request = checkParams(restartParams, params);
   const { machines, onlyCopies } = await readMachines(client, members);
   const name = machines.find((one) => one.name === node)?.system?.name ?? '';
-  if (request.retry && request.waitedSeconds === 0)
-    await retryVersions(client, { name, version: request.version });
+  if (request.retry) await retryVersions(client, { name, version: request.version });
   const seen = { ...request, node, machines, rules, onlyCopies };
   let answer: RestartAnswer = { kind: 'now' };
   await changeStored(client, (stored) => {

@@ -24,7 +24,7 @@ export function fail(
 }
 
 export function explainFailure({ version, node, reason }: Failure): string {
-  return `Version ${version} failed on ${node}, so no other machine installs it. ${reason} To try it again: trivet update now --retry`;
+  return `Version ${version} failed on ${node}, so no other machine installs it. ${reason} To try it again: trivet update now --retry, or install its file with --retry.`;
 }
 
 export function describeTurn({ node, version, phase }: Turn): string {

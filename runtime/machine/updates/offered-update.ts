@@ -14,9 +14,12 @@ import { UpdateError } from './update-error.ts';
 import type { UpdateSource } from './update-file.ts';
 
 const returnSchema = z.object({
-  /** `verify` changes nothing. It is a step of its own, because it is slow and must come before the drain. */
-  step: z.enum(['verify', 'switch']),
-  /** The running version, so that a late request cannot end another one. */
+  /**
+   * `verify` changes nothing. It is a step of its own, because it is slow and must come before the drain.
+   * `discard` gives up a version that is installed, but has not started yet.
+   */
+  step: z.enum(['verify', 'switch', 'discard']),
+  /** The version to leave, so that a late request cannot end another one. */
   from: z.string().max(64),
   /** The features that the cluster has switched on. */
   features: z.array(z.string().max(63)).max(100),

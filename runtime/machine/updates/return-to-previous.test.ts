@@ -99,3 +99,19 @@ t.test('data-formats.ts lists every feature, and the format of the datastore', a
   t.strictSame(featureFormats.toSorted(), [...knownFeatures, ...releases.map(featureOf)].sort());
   t.match(formatsLine, new RegExp(`\\bstate-${stateFormat}\\b`));
 });
+
+t.test('a version that waits for its first start can be discarded, but no other one', async (t) => {
+  for (const chain of ['systemd-boot', 'u-boot'] as const) {
+    const { device, directory } = openDevice(t, chain);
+    const discard = async (from: string) => {
+      await returnToPrevious(device, { step: 'discard', from, features: [] });
+      return readBootState(device);
+    };
+    t.equal((await discard('0.9')).other.state, 'good');
+    const file = path.join(directory, 'x.update');
+    writeFileSync(file, makeUpdate({ version: '2.0' }));
+    await installUpdate(file, device, { retry: false, tell: () => {} });
+    t.equal((await discard('1.9')).other.state, 'trial');
+    t.has(await discard('2.0'), { running: { state: 'good' }, other: { state: 'failed' } });
+  }
+});

@@ -8,12 +8,13 @@ import { explainUnreadableData } from './data-formats.ts';
 import { type Device, otherSlot } from './device.ts';
 import { noteLeftVersion, readLeftVersion } from './notes.ts';
 import type { ReturnRequest } from './offered-update.ts';
-import { switchToOtherSlot } from './switch-slot.ts';
+import { markFailed, switchToOtherSlot } from './switch-slot.ts';
 import { UpdateError } from './update-error.ts';
 import { isSlotIntact } from './verify-slot.ts';
 
 /** @throws `UpdateError` `noReturn`, with a clause as its message, or `device` */
 export async function returnToPrevious(device: Device, request: ReturnRequest): Promise<void> {
+  if (request.step === 'discard') return await discard(device, request.from);
   const { version } = device.image;
   const obstacle =
     request.from === version ? explainNoReturn(device, request.features) : `it runs version ${version}`;
@@ -28,6 +29,12 @@ export async function returnToPrevious(device: Device, request: ReturnRequest): 
   } catch {
     // The data partition may be full. The rollout's time limit then ends further attempts.
   }
+}
+
+async function discard(device: Device, version: string): Promise<void> {
+  const { running, other } = readBootState(device);
+  if (running.state === 'good' && other.state === 'trial' && other.version === version)
+    await markFailed(device, other.slot);
 }
 
 /** Returns a clause on why the machine must stay with its version; null if it may return. */

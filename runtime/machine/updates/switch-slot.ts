@@ -11,11 +11,14 @@ import {
   writeSlots,
 } from './boot-partition.ts';
 import { maxTries } from './boot-state.ts';
-import { type Device, otherSlot } from './device.ts';
+import { type Device, otherSlot, type Slot } from './device.ts';
 
 /** Checks nothing: the caller must know that the other slot is good. */
 export function switchToOtherSlot(device: Device): Promise<void> {
-  const { slot } = device;
+  return markFailed(device, device.slot);
+}
+
+export function markFailed(device: Device, slot: Slot): Promise<void> {
   const good = otherSlot(slot);
   return withWritableBootPartition(device, () => {
     switch (device.image.bootChain) {

@@ -51,8 +51,8 @@ export function describeSystem(
 function rolloutLines(rollout: RolloutAnswer | null): readonly string[] {
   if (rollout === null) return ['The state of the updates cannot be read now.'];
   const { sources, text, paused, pin, problems } = rollout;
-  if (sources.length === 0) return ['This site has no update source, so it does not update by itself.'];
   const limits = [
+    sources.length === 0 ? 'This site has no update source, so it does not update by itself.' : '',
     paused ? 'Updates are paused.' : '',
     pin === null ? '' : `The highest allowed version is ${pin}.`,
   ];

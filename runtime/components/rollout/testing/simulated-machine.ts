@@ -89,7 +89,9 @@ export class SimulatedMachine {
       restart: () => this.restart(),
       findLoss: async () => null,
       goBack: async (step, from) => {
-        if (step === 'verify') return null;
+        if (step === 'discard')
+          this.system = { ...this.system, other: { slot: 'b', state: 'failed', version: from } };
+        if (step !== 'switch') return null;
         const version = this.system.other?.version ?? '';
         this.#options.onStart(version);
         this.restart();
