@@ -127,6 +127,15 @@ root.test('a site undoes bad releases', { ...withNodes, timeout }, async (t) => 
   await until('a record is written', () => inDatabase('echo kept >/data/record').then(() => true), 120);
   await ended();
 
+  await step('a crashing addon is undone and reported', async (t) => {
+    const { code, err } = await trivet('up', next({ dashboardPort: 10_250 }));
+    t.comment(err);
+    t.match({ code, err }, { code: 1, err: /dashboard.*start the previous version again/s });
+    await ended();
+    await serves(1);
+    await until('the addon runs', async () => /dashboard +running/.test((await trivet('addons')).out), 60);
+  });
+
   for (const [name, flaws, reason] of badReleases)
     await step(`${name} is undone and reported`, async (t) => {
       await up(next(flaws));
@@ -136,15 +145,6 @@ root.test('a site undoes bad releases', { ...withNodes, timeout }, async (t) => 
       t.comment(out);
       t.match(out.slice(out.indexOf('was undone.')), reason);
     });
-
-  await step('a crashing addon is undone and reported', async (t) => {
-    const { code, err } = await trivet('up', next({ dashboardPort: 10_250 }));
-    t.comment(err);
-    t.match({ code, err }, { code: 1, err: /dashboard.*start the previous version again/s });
-    await ended();
-    await serves(1);
-    await until('the addon runs', async () => /dashboard +running/.test((await trivet('addons')).out), 60);
-  });
 
   await step('a slow but good release stays, until an operator consents to a rollback', async (t) => {
     await up(next({ start: 'sleep 70', migration: 'true' }));

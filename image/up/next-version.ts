@@ -19,11 +19,12 @@ import {
   readListText,
   recipeOrigin,
 } from '../../runtime/components/manifests/manifest-list.ts';
-import { describeVerdict } from '../../runtime/components/manifests/trial/release-problems.ts';
+import { describeVerdict } from '../../runtime/components/manifests/trial/describe-verdict.ts';
 import { trialStateIn } from '../../runtime/components/manifests/trial/stored-trial.ts';
 import { trialRef, verdictsIn } from '../../runtime/components/manifests/trial/verdicts.ts';
 import type { ApiObject } from '../../runtime/kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../runtime/kubernetes/api/objects/read-path.ts';
+import { prepareAddonTrial } from './addon-trial.ts';
 import { carryImages, readWantedImages } from './carry-images.ts';
 import { type ClusterPlan, pathsOf } from './cluster-plan.ts';
 import type { ControlledCluster } from './local-cluster.ts';
@@ -62,6 +63,10 @@ export async function applyVersion(
     );
   });
   carryImages(system, next.system, await readWantedImages(read));
+  const requireAddons = await prepareAddonTrial(
+    plan,
+    cluster.endpoints.find(({ name }) => cluster.isOn(name))!,
+  );
   // The switch keeps running from the first files, so those stay.
   const first = `${system}-first`;
   const previous = existsSync(first) ? mkdtempSync(`${system}-`) : first;
@@ -73,6 +78,7 @@ export async function applyVersion(
     await cluster.restart(next.settings, exchange(previous, next.system));
     const retry = retrying(cluster, next.limitSeconds);
     await retry(requireApi);
+    await requireAddons();
     const problems = await retry(() => requireManifests(path.join(system, manifestsFile), read));
     if (previous !== first) rmSync(previous, { recursive: true });
     return problems;

@@ -32,7 +32,7 @@ t.test('followApplication waits for the verdict, and fails on a bad one', async 
   const told = await run(followApplication, null, unproven, verdict('trial'), verdict('passed'));
   t.match(told, [/waits for its trial/, /is on trial/, /has passed/]);
   for (const outcome of ['undoing', 'undone', 'stopped', 'postponed'])
-    await t.rejects(run(followApplication, verdict(outcome)), /The application of shop 2 .* Why\./);
+    await t.rejects(run(followApplication, verdict(outcome)), /The release of shop 2 .* Why\./);
 });
 
 t.test('followApplication does not wait for a verdict that cannot come', async (t) => {

@@ -2,6 +2,7 @@
 
 import { setTimeout as pause } from 'node:timers/promises';
 import { type AgentAddress, askAgent } from '../admin/client.ts';
+import { describeVerdict } from '../components/manifests/trial/describe-verdict.ts';
 import type { ListReleases } from '../components/manifests/trial/requests.ts';
 import { CommandError } from './words/command-error.ts';
 
@@ -32,7 +33,9 @@ export async function releaseCommand(
   const verdict = done.verdicts.find((one) => one.origin === origin);
   if (action === 'rollback' && verdict?.outcome !== 'undone')
     throw new CommandError(
-      verdict?.text ?? `Another release has replaced ${origin}: see trivet update status.`,
+      verdict
+        ? describeVerdict(verdict)
+        : `Another release has replaced ${origin}: see trivet update status.`,
     );
   if (action === 'accept' && verdict?.outcome !== 'passed')
     throw new CommandError(`The site is no longer offered ${origin}: publish or install it again.`);

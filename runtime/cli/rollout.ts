@@ -1,6 +1,8 @@
 /** `trivet update now`, `pause`, `resume`, `pin` and `unpin`: the updates of the whole cluster. */
+
 import { type AgentAddress, askAgent } from '../admin/client.ts';
 import type { RolloutAnswer } from '../admin/protocol.ts';
+import { describeVerdict } from '../components/manifests/trial/describe-verdict.ts';
 import { usageError } from './words/command-error.ts';
 
 export const rolloutOperations = ['now', 'pause', 'resume', 'pin', 'unpin'] as const;
@@ -70,21 +72,4 @@ export function formatRollout(answer: RolloutAnswer): readonly string[] {
     ...(pin === null ? [] : [`No version above ${pin} is installed (trivet update unpin).`]),
     ...problems.map((problem) => `Problem: ${problem}`),
   ];
-}
-
-const outcomes: Readonly<Record<string, string>> = {
-  trial: 'is on trial',
-  passed: 'has passed its trial',
-  undoing: 'has failed, and is being undone',
-  undone: 'has failed, and was undone',
-  postponed: 'was undone, and will be tried again',
-  stopped: 'has failed, and stays in place',
-};
-
-export function describeVerdict({
-  origin,
-  outcome,
-  reason,
-}: NonNullable<RolloutAnswer['verdicts']>[number]): string {
-  return `The application of ${origin} ${outcomes[outcome] ?? outcome}. ${reason}`.trim();
 }

@@ -8,6 +8,7 @@ import { Socket } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type AgentAddress, askAgent as askAgentOnce, connectAdmin } from '../admin/client.ts';
 import type { RolloutAnswer, SystemStatus } from '../admin/protocol.ts';
+import { describeVerdict } from '../components/manifests/trial/describe-verdict.ts';
 import { workingAddons } from '../machine/updates/addon-health.ts';
 import { askAgent, askContainers } from '../machine/updates/ask-agent.ts';
 import { updateBootLoader } from '../machine/updates/boot-loader/update-loader.ts';
@@ -23,6 +24,7 @@ import { returnToPrevious } from '../machine/updates/return-to-previous.ts';
 import type { SignedDocument } from '../machine/updates/source/signed-document.ts';
 import { readSystemStatus } from '../machine/updates/status.ts';
 import type { UpdateSource } from '../machine/updates/update-file.ts';
+import { readReleases } from './release.ts';
 import { formatRollout } from './rollout.ts';
 import { formatSystem } from './system-lines.ts';
 import { announceRetry, prepareRestart } from './update-restart.ts';
@@ -80,7 +82,7 @@ export async function updateCommand(
       return updateLoader();
     default:
       throw usageError(
-        `There is no "update ${operation}": use install, status, now, pause, resume, pin or unpin. See: trivet update --help`,
+        `There is no "update ${operation}": use install, status, now, pause, resume, pin, unpin, rollback, accept or retry. See: trivet update --help`,
       );
   }
 }
@@ -177,10 +179,19 @@ function restart(say: (sentence: string) => void): void {
 
 async function showStatus({ agent, json }: UpdateOptions): Promise<void> {
   const system = await askSystem(agent);
-  if (system === null) throw new CommandError("The agent's machine does not run a Trivet image.");
-  const cluster = await askRollout(agent);
-  const lines = [...formatSystem(system), ...(cluster === null ? [] : ['', ...formatRollout(cluster)])];
-  const text = json ? JSON.stringify({ ...system, cluster }, null, 2) : lines.join('\n');
+  const releases = await readReleases(agent);
+  if (system === null && releases.length === 0)
+    throw new CommandError("The agent's machine does not run a Trivet image.");
+  const cluster = system && (await askRollout(agent));
+  const lines = [
+    ...(system === null ? [] : formatSystem(system)),
+    ...(cluster === null ? [] : ['', ...formatRollout(cluster)]),
+    // The lines of the cluster have the verdicts on its images.
+    ...releases
+      .filter(({ list }) => list !== 'image' || cluster === null)
+      .flatMap(({ verdicts }) => verdicts.map(describeVerdict)),
+  ];
+  const text = json ? JSON.stringify({ ...system, cluster, releases }, null, 2) : lines.join('\n');
   process.stdout.write(`${text}\n`);
 }
 

@@ -70,8 +70,8 @@ function sumOf(tallies: readonly Tally[]): (key: keyof Tally) => number {
 }
 
 /**
- * Returns the hashes of the sites that get a version first, as their repair. Sites that still work are limited
- * to a tenth of the fleet, because the repair itself is untried.
+ * Returns the hashes of the sites that get a version first, as their repair. Sites that still work are
+ * limited to a tenth of the fleet, because the repair itself is untried.
  */
 export function chooseUrgent({ labels }: WaveRules, all: readonly WaveSite[]): string[] {
   const sites = all.filter((site) => hasLabels(site.labels, labels) && !site.isUpdated);

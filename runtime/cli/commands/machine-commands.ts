@@ -110,6 +110,10 @@ export const machineCommands: readonly Command[] = [
       resume: 'Let the cluster update itself again',
       'pin VERSION': 'Keep the cluster from installing versions above VERSION',
       unpin: 'Remove the pin, so that the cluster installs every new version',
+      'rollback [LIST]':
+        'Return to the previous release of the application. LIST is image, fleet or a source',
+      'accept [LIST]': 'Let a release of the application pass its trial as it is',
+      'retry [LIST]': 'Give a failed release of the application another trial',
     },
     internalOperations: {
       confirm: 'Decide whether a version has passed its trial (runs at every start)',
@@ -119,13 +123,16 @@ export const machineCommands: readonly Command[] = [
     options: [
       ['--retry', 'Install a version again although it has failed its trial (install, now)'],
       ['--all', 'Update all machines of the cluster from the file, one after the other, and wait (install)'],
-      ['--force', 'Restart at once, even if this stops the cluster or a volume (install)'],
+      [
+        '--force',
+        'Restart even if this stops the cluster or a volume (install), or undo after a Job (rollback)',
+      ],
       ['--no-restart', 'Do not restart into the new version (install)'],
       [
         '--wait',
         'Wait until the new system and its application have passed or failed their trials (install)',
       ],
-      ['--json', 'Print JSON (status, now, pause, resume, pin, unpin)'],
+      ['--json', 'Print JSON (not for install)'],
       ...nodeOptions,
     ],
     examples: [
@@ -138,10 +145,12 @@ export const machineCommands: readonly Command[] = [
       const [operation = '', file] = input.args;
       const remote = remoteOf(input);
       const how = { retry: input.flag('retry'), restart: input.flag('restart'), force: input.flag('force') };
-      if (how.force && (operation !== 'install' || !how.restart || input.flag('all')))
-        throw usageError(
-          '--force restarts one machine at once: use it with "install", without --all and --no-restart.',
-        );
+      if (
+        how.force &&
+        operation !== 'rollback' &&
+        (operation !== 'install' || !how.restart || input.flag('all'))
+      )
+        throw usageError('Use --force with "rollback", or with "install" without --all and --no-restart.');
       if (input.flag('all')) {
         if (operation !== 'install' || file === undefined || !how.restart)
           throw usageError('Usage: trivet update install FILE --all [--retry]');
@@ -152,6 +161,9 @@ export const machineCommands: readonly Command[] = [
         throw usageError(
           '--wait follows another machine through its restart: use it with "install FILE --server ADDRESS", without --no-restart.',
         );
+      const { isReleaseOperation, releaseCommand } = await import('../release.ts');
+      if (isReleaseOperation(operation))
+        return releaseCommand(operation, file, { agent: agentOf(input), json: input.flag('json'), ...how });
       const { isRolloutOperation, rolloutCommand } = await import('../rollout.ts');
       if (isRolloutOperation(operation))
         return rolloutCommand(operation, file, { agent: agentOf(input), json: input.flag('json'), ...how });

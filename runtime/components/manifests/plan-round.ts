@@ -33,7 +33,9 @@ export interface RoundFacts extends Observation {
 
 export interface RoundPlan extends ManifestsPlan {
   readonly releases: readonly Release[];
-  /** These objects of an undone release go first, because they could change data, or refuse the old objects. */
+  /**
+   * These objects of an undone release go first, because they could change data, or refuse the old objects.
+   */
   readonly urgentRemovals: readonly Removal[];
 }
 
@@ -55,7 +57,10 @@ export function planRound(list: ManifestList, mode: KeepMode, facts: RoundFacts)
   return { ...plan, releases, urgentRemovals: [], removals: mode === 'trial' ? [] : plan.removals };
 }
 
-/** The inventory records all runs as finished, so that an earlier version of Trivet does not repeat them either. */
+/**
+ * The inventory records all runs as finished, so that an earlier version of Trivet does not repeat them
+ * either.
+ */
 function planRestore({ origin, mayBeEmpty }: ManifestList, facts: RoundFacts): RoundPlan {
   const { setId, wanted, shared, inventory } = facts;
   const releases = planReleases(wanted, origin, finishReleases(wanted, origin, releasesIn(inventory)));

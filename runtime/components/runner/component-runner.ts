@@ -143,10 +143,11 @@ export class ComponentRunner {
     return Object.fromEntries(
       addons.map(({ component, isFailing, current: { value: run } }) => {
         if (isFailing) return [component.name, 'failing'];
-        return [
-          component.name,
-          !run || run.scope.attempt(() => run.running.waitsFor?.()) ? 'waiting' : 'working',
-        ];
+        const isClosed = ({ code }: Problem) => code === 'AddonPortClosed' || code === 'IngressDown';
+        const waits =
+          !run ||
+          run.scope.attempt(() => run.running.waitsFor?.() || run.running.problems?.().some(isClosed));
+        return [component.name, waits ? 'waiting' : 'working'];
       }),
     );
   }

@@ -1,4 +1,6 @@
-/** Carries out the steps of a release until one must wait. `../manifests-keeper.ts` calls it in each round. */
+/**
+ * Carries out the steps of a release until one must wait. `../manifests-keeper.ts` calls it in each round.
+ */
 import type { Clock } from '../../../base/clock.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import type { Refusal, ReleaseProgress } from '../inventory.ts';

@@ -1,6 +1,6 @@
 /**
- * Plays the node agent in virtual time. The image `crash:N` fails, `far:N` needs the uplink, `slow:N` spends N
- * seconds in its startup probe, and any other works.
+ * Plays the node agent in virtual time. The image `crash:N` fails, `far:N` needs the uplink, `slow:N` spends
+ * N seconds in its startup probe, and any other works.
  */
 
 import type { ContainerStatus, Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';

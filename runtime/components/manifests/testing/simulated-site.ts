@@ -1,4 +1,7 @@
-/** Runs the real API server, controllers and trials in virtual time, with leaders that can be lost at any write. */
+/**
+ * Runs the real API server, controllers and trials in virtual time, with leaders that can be lost at any
+ * write.
+ */
 
 import type { Test } from 'tap';
 import { pause } from '../../../base/clock.ts';
@@ -30,8 +33,6 @@ export const shortRules = { trialSeconds: 40, stableSeconds: 6 };
 
 /** `leader`: the write is stored, but the leader never learns it. `power`: all pods restart too. */
 export type Fault = 'leader' | 'power' | null;
-
-export type SimulatedSite = Awaited<ReturnType<typeof simulateSite>>;
 
 /** @param first the objects of version 1, which is healthy or has had its time when this resolves */
 export async function simulateSite(t: Test, first: readonly ApiObject[], changes: Partial<TrialSite> = {}) {

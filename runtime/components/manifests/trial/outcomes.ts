@@ -1,4 +1,6 @@
-/** The changes of the state by which a release begins its trial, passes, fails, or obeys an operator. Pure. */
+/**
+ * The changes of the state by which a release begins its trial, passes, fails, or obeys an operator. Pure.
+ */
 
 import type { ReleaseLook, TrialObservation } from './observation.ts';
 import {

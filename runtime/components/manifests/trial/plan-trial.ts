@@ -18,13 +18,18 @@ import { appliedRelease, noTime, type ReleaseRecord, type Trial, type TrialState
 
 /** A release that is visibly at work gets this many times its `trialSeconds`. */
 const workFactor = 6;
-/** A release is applied after this time even if a machine lacks an image, so that one full disk blocks no repair. */
+/**
+ * A release is applied after this time even if a machine lacks an image, so that one full disk blocks no
+ * repair.
+ */
 const imagesSeconds = 1_800;
 /** After a power cut, pods get this long to start, even if the release's time is over. */
 const restartSeconds = 180;
 /** The good release gets this long to become healthy again, before machines return to their other slot. */
 const undoSeconds = 120;
-/** The pauses before further attempts of a postponed release. After the last one, only an operator retries. */
+/**
+ * The pauses before further attempts of a postponed release. After the last one, only an operator retries.
+ */
 export const retrySeconds = [600, 3_600, 14_400, 43_200, 86_400, 259_200] as const;
 
 export function planTrial(before: TrialState, look: TrialObservation): TrialState {
@@ -62,7 +67,9 @@ function considerOffer(state: TrialState, look: TrialObservation): TrialState {
   return enter(state, offered, 'prepare');
 }
 
-/** An older image is offered when the last machine with the newer one is removed, or starts its other slot. */
+/**
+ * An older image is offered when the last machine with the newer one is removed, or starts its other slot.
+ */
 function isBarredFallback(state: TrialState, offered: ReleaseRecord): boolean {
   const { version, barrier } = appliedRelease(state);
   return !!barrier && !!version && !!offered.version && compareVersions(offered.version, version) < 0;

@@ -1,4 +1,7 @@
-/** Finds the rules of the trial among a release's objects. The builder and `trivet fleet apply` use it too. Pure. */
+/**
+ * Finds the rules of the trial among a release's objects. The builder and `trivet fleet apply` use it too.
+ * Pure.
+ */
 
 import { parse } from 'yaml';
 import { messageOf } from '../../../base/message-of.ts';

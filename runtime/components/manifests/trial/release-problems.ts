@@ -1,24 +1,11 @@
 /** Describes the state of a list's releases for people. Pure. */
 
 import { type Problem, problemOf } from '../../../base/problems/problem.ts';
+import { describeVerdict } from './describe-verdict.ts';
 import { retrySeconds } from './plan-trial.ts';
 import { appliedRelease, type TrialState } from './state.ts';
-import type { Verdict } from './verdicts.ts';
-
-const headlines: Readonly<Record<Verdict['outcome'], string>> = {
-  trial: 'is on trial',
-  passed: 'has passed its trial',
-  undoing: 'is being undone',
-  undone: 'was undone',
-  postponed: 'was undone for now',
-  stopped: 'has failed, and is still applied',
-};
 
 const codes = { undone: 'ReleaseUndone', postponed: 'ReleasePostponed', stopped: 'ReleaseStopped' } as const;
-
-export function describeVerdict({ origin, outcome, reason }: Verdict): string {
-  return `The release of ${origin} ${headlines[outcome]}. ${reason}`.trim();
-}
 
 /** @param name the list's name on the command line: `image`, `fleet`, or a source's name */
 export function releaseProblems(state: TrialState, name: string): readonly Problem[] {

@@ -9,7 +9,6 @@ import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { fleetInventory, imageInventory, inventoryOf } from '../inventory.ts';
 import { listNameOf, reportedSources } from '../source-status.ts';
 import { findObstacle } from './outcomes.ts';
-import { describeVerdict } from './release-problems.ts';
 import { appliedRelease, type TrialState, verdictsOf } from './state.ts';
 import { trialStateIn } from './stored-trial.ts';
 import { requestIn, sendRequest, type TrialRequest, trialRef, type Verdict } from './verdicts.ts';
@@ -27,7 +26,7 @@ export interface ListReleases {
   readonly applied: string;
   /** Whether the last request is still to be carried out. */
   readonly isPending: boolean;
-  readonly verdicts: readonly (Verdict & { readonly text: string })[];
+  readonly verdicts: readonly Verdict[];
 }
 
 interface ReleaseAnswer {
@@ -133,8 +132,6 @@ function describe({ name, state, request }: NamedList): ListReleases {
     list: name,
     applied: appliedRelease(state).origin,
     isPending: state.trial?.phase === 'undo' || (request !== null && request.id !== state.handled),
-    verdicts: verdictsOf(state)
-      .filter(({ origin }) => !outdated.has(origin))
-      .map((verdict) => ({ ...verdict, text: describeVerdict(verdict) })),
+    verdicts: verdictsOf(state).filter(({ origin }) => !outdated.has(origin)),
   };
 }

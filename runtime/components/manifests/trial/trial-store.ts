@@ -7,7 +7,7 @@ import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { inventoryRef } from '../inventory.ts';
 import type { ManifestList } from '../manifest-list.ts';
 import type { KeeperOptions } from '../manifests-keeper.ts';
-import { describeVerdict } from './release-problems.ts';
+import { describeVerdict } from './describe-verdict.ts';
 import { firstTrialState, keptReleases, type ReleaseRecord, type TrialState, verdictsOf } from './state.ts';
 import {
   dropReleasesExcept,

@@ -38,7 +38,10 @@ const versionSchema = z.object({
   file: fileSchema,
   /** The fraction of all clusters that may install this version, from 0 to 1. It allows staged rollouts. */
   share: z.number().min(0).max(1).default(1),
-  /** Replaces `share`. With labels or canaries that is 0, so that a version that ignores them installs nothing. */
+  /**
+   * Replaces `share`. With labels or canaries that is 0, so that a version that ignores them installs
+   * nothing.
+   */
   audience: audienceSchema.optional(),
   /** Patches, which are smaller than `file`. Each is for machines that run the version `fromVersion`. */
   patches: z
