@@ -56,6 +56,7 @@ export interface AdminMethods {
     params: { node: string; force?: boolean | undefined };
     result: { id: string; name: string; done: boolean };
   };
+  'node.retire': { params: { id: string }; result: Empty };
   'nodes.enrolment': {
     params: { action: 'list' | 'open' | 'close' } | { action: 'approve' | 'refuse'; node: string };
     result: EnrolmentAnswer;

@@ -209,6 +209,8 @@ export interface SettingsAnswer {
 
 /** The answer to `nodes.enrolment`. */
 export interface EnrolmentAnswer {
+  /** The replaced machines that may still return. Versions before 0.4.0 leave it out. */
+  readonly retired?: readonly Pick<NodeStatus, 'id' | 'name' | 'address'>[];
   /**
    * Why no more machines can join with the enrolment secret, as a sentence without a full stop. Null while
    * enrolment is open.

@@ -52,6 +52,7 @@ export function formatNodes(nodes: ClusterStatus['nodes'], enrolment: EnrolmentA
       role,
       online ? 'online' : 'offline',
     ]),
+    ...(enrolment.retired ?? []).map(({ id, name, address }) => [name, id, address, 'retired']),
     ...enrolment.applicants.map(({ id, name, address, serial, approved }) => [
       name,
       id,

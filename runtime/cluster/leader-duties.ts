@@ -35,6 +35,7 @@ import { readFeatures, switchFeaturesOn } from './members/features.ts';
 import { Liveness } from './members/liveness.ts';
 import { beginRemoval, finishRemovals, type RemoveParams } from './members/removal.ts';
 import { type Report, type ReportAnswer, ReportBook, roleIn } from './members/reports.ts';
+import { reinstateMembers, retireMember } from './members/retirement.ts';
 import { RoleKeeper } from './members/role-keeper.ts';
 import { RoleObserver } from './members/role-observer.ts';
 import {
@@ -203,6 +204,19 @@ export class LeaderDuties {
     return beginRemoval(this.#context, params, (id) => this.#liveness.isOnline(id, status, now));
   }
 
+  /** Retires a replaced node. Throws like `remove`. */
+  async retire(params: { readonly id: string }): Promise<object> {
+    const status = this.#context.replica.status();
+    if (status.role !== 'leader') throw new RpcError('notLeader', 'This node does not lead.');
+    const now = performance.now();
+    await retireMember(
+      this.#context,
+      params,
+      (id) => this.#book.isFresh(id, now) || this.#liveness.isOnline(id, status, now),
+    );
+    return {};
+  }
+
   /**
    * Whether a node that wants to stop may stop now. It must wait only if its seat can still be handed over to
    * another node.
@@ -287,6 +301,7 @@ export class LeaderDuties {
       { name: 'store the certificate authority', run: () => this.#storeAuthority() },
       { name: 'store the key of the enrolment secret', run: () => context.enrolmentKey.store() },
       { name: 'update the list of members', run: () => this.#roster.update() },
+      { name: 'take retired machines back', run: () => reinstateMembers(context, this.#book) },
       { name: 'finish the removal of a node', run: () => finishRemovals(context) },
       { name: 'replace the certificate authority', run: () => rotateIfDue(context) },
       { name: 'store the time of the cluster clock', run: () => context.clock.keep() },

@@ -32,6 +32,7 @@ t.test('settableFields contains only fields of the configuration', async (t) => 
     'cluster.imageSharing',
     'cluster.imageMegabitsPerSecond',
     'cluster.trashDays',
+    'cluster.retireAfterMinutes',
     'cluster.blockedForPods',
     'cluster.enrolment.nodes',
     'cluster.enrolment.hours',

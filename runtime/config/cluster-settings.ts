@@ -36,6 +36,7 @@ export const settableFields: Readonly<Record<string, 'now' | 'nextStart'>> = {
   'cluster.imageSharing': 'now',
   'cluster.imageMegabitsPerSecond': 'now',
   'cluster.trashDays': 'now',
+  'cluster.retireAfterMinutes': 'now',
   'cluster.blockedForPods': 'now',
   'cluster.enrolment.nodes': 'now',
   'cluster.enrolment.hours': 'now',

@@ -147,6 +147,14 @@ export const clusterFields = z.strictObject({
     .max(100_000)
     .optional()
     .describe('The highest rate at which a node sends images to all other nodes together. Default: 200.'),
+  retireAfterMinutes: z
+    .int()
+    .min(0)
+    .max(525_600)
+    .optional()
+    .describe(
+      'A machine that has been offline for this long is retired, if another machine has taken its place and it has no volume. 0: never. Default: 30.',
+    ),
   trashDays: z
     .int()
     .min(0)

@@ -15,6 +15,7 @@ import { tokenParams } from '../../cluster/enrolment/tokens.ts';
 import type { Identity } from '../../cluster/identity.ts';
 import { apiKeysParams } from '../../cluster/keys/api-key-rotation.ts';
 import { type RemoveParams, removeParams } from '../../cluster/members/removal.ts';
+import { retireParams } from '../../cluster/members/retirement.ts';
 import { userKeys } from '../../cluster/members/roster.ts';
 import { settingsParams } from '../../cluster/settings.ts';
 import { teamParams } from '../../cluster/team/protocol.ts';
@@ -84,6 +85,7 @@ function handlersOf(target: AdminTarget): AdminHandlers {
     'node.info': () => describeNode(target.identity),
     'node.formation': () => target.formation(),
     'node.remove': (params) => target.removeNode(checkParams(removeParams, params)),
+    'node.retire': (params) => askLeader('cluster.retire', checkParams(retireParams, params)),
     'nodes.enrolment': (params) => askLeader('cluster.enrolment', checkParams(enrolmentActionParams, params)),
     ca: (params) => askLeader('cluster.authority', checkParams(authorityParams, params)),
     'api-keys': (params) => askLeader('cluster.apiKeyRotation', checkParams(apiKeysParams, params)),

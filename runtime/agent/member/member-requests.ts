@@ -34,6 +34,7 @@ import {
 } from '../../cluster/members/removal.ts';
 import type { Reporter } from '../../cluster/members/reporter.ts';
 import { reportSchema } from '../../cluster/members/reports.ts';
+import { retireParams } from '../../cluster/members/retirement.ts';
 import type { RemovedMember } from '../../cluster/members/roster.ts';
 import { fencedStatus } from '../../cluster/members/status.ts';
 import { serveSettings, settingsParams } from '../../cluster/settings.ts';
@@ -62,6 +63,7 @@ export interface Forwarded {
   'cluster.vouchers': 'vouchers';
   'cluster.settings': 'settings';
   'cluster.team': 'team';
+  'cluster.retire': 'node.retire';
 }
 
 export interface MemberRequestsOptions {
@@ -151,6 +153,8 @@ export class MemberRequests {
         return { history: await authorityHistory(this.#context, null) };
       case 'cluster.remove':
         return duties.remove(removeParams.parse(params));
+      case 'cluster.retire':
+        return duties.retire(retireParams.parse(params));
       case 'cluster.enrol': {
         return admit(this.#context, this.#issued, params, relaySchema.parse(params));
       }

@@ -2,11 +2,13 @@
  * The operator's actions on enrolment: list the waiting machines, approve or refuse one, and open or close
  * enrolment for machines that know the secret. Runs on the leader.
  */
+
 import * as z from 'zod';
 import type { EnrolmentAnswer } from '../../admin/protocol.ts';
 import type { StateView } from '../../datastore/state-machine/reading.ts';
 import { findNode } from '../find-node.ts';
 import type { MemberContext } from '../member-context.ts';
+import { readRetired } from '../members/roster.ts';
 import { trustedKeys } from '../vouchers/admission.ts';
 import { type EnrolmentRecord, isTimeOver, objectToAdmission } from './admission.ts';
 import {
@@ -105,6 +107,7 @@ function describe(context: MemberContext): EnrolmentAnswer {
     closed: whyClosed(context),
     vouchers: trustedKeys(view, settings.now.cluster.enrolment.vouchers).length > 0,
     admitted: record.admitted,
+    retired: readRetired(view).map(({ id, name, address }) => ({ id, name, address })),
     applicants: readApplicants(view).map(({ since, ...applicant }) => ({
       ...applicant,
       waitingSeconds: Math.max(0, clock.now() - since),

@@ -5,6 +5,7 @@
  * any more, it is deleted from the roster, and every member refuses its connections. With `force`, the node
  * is deleted at once.
  */
+
 import * as z from 'zod';
 import { RpcError } from '../../peers/rpc.ts';
 import type { NodeId, RaftStatus } from '../../raft/types.ts';
@@ -17,9 +18,11 @@ import {
   nodeKey,
   type RemovedMember,
   readRemoving,
+  readRetired,
   readRoster,
   removedKey,
   removingKey,
+  retiredKey,
   rotationDueKey,
 } from './roster.ts';
 
@@ -57,13 +60,17 @@ export async function beginRemoval(
 ): Promise<RemovedMember> {
   const { replica, identity, store } = context;
   const members = readRoster(replica.machine.view);
-  const { id, name } = findNode(members, node, { none: 'There is no node', known: 'The nodes are' });
-  if (members.length === 1)
+  const { id, name } = findNode([...members, ...readRetired(replica.machine.view)], node, {
+    none: 'There is no node',
+    known: 'The nodes are',
+  });
+  if (members.length === 1 && members[0]?.id === id)
     throw new RpcError(
       'lastNode',
       `${name} is the only node. To delete the cluster, run trivet reset on it.`,
     );
-  if (!force) {
+  // A retired machine has no seat to hand over.
+  if (!force && members.some((one) => one.id === id)) {
     await store.transact({
       success: [{ operation: 'put', key: removingKey(id), value: encodeRemoved({ id, name }) }],
     });
@@ -104,6 +111,7 @@ async function deleteMember({ store, log, replica }: MemberContext, removed: Rem
     success: [
       { operation: 'put', key: removedKey(id), value: encodeRemoved(removed) },
       { operation: 'delete', key: nodeKey(id) },
+      { operation: 'delete', key: retiredKey(id) },
       { operation: 'delete', key: removingKey(id) },
       { operation: 'put', key: enrolmentKey, value: encodeEnrolment({ ...record, closed: 'removal' }) },
       { operation: 'delete', ...allTokens },

@@ -30,6 +30,7 @@ export const apiKeysDueKey = text.encode(`${ownPrefix}api-keys-due`);
 export const apiKeysPendingKey = text.encode(`${ownPrefix}api-keys-pending`);
 export const predecessorsKey = text.encode(`${ownPrefix}predecessors`);
 const nodesPrefix = `${ownPrefix}nodes/`;
+const retiredPrefix = `${ownPrefix}retired/`;
 const removingPrefix = `${ownPrefix}removing/`;
 const removedPrefix = `${ownPrefix}removed/`;
 
@@ -77,7 +78,20 @@ export function encodeMember(member: Member): Uint8Array {
 
 /** The members in this node's copy of the state, sorted by id. */
 export function readRoster(view: StateView): Member[] {
-  const prefix = text.encode(nodesPrefix);
+  return readMembersBelow(view, nodesPrefix);
+}
+
+/** The key for a replaced machine that may still return (`retirement.ts`). Earlier versions ignore it. */
+export function retiredKey(id: NodeId): Uint8Array {
+  return text.encode(retiredPrefix + id);
+}
+
+export function readRetired(view: StateView): Member[] {
+  return readMembersBelow(view, retiredPrefix);
+}
+
+function readMembersBelow(view: StateView, below: string): Member[] {
+  const prefix = text.encode(below);
   return view.items({ key: prefix, end: prefixEnd(prefix) }).flatMap((item) => {
     const parsed = parseMember(item.value);
     return parsed ? [parsed] : [];

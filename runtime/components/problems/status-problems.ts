@@ -73,7 +73,7 @@ function offlineProblem(name: string, survivesAnother: boolean): Problem {
     key: `MachineOffline/${name}`,
     severity: survivesAnother ? 'warning' : 'critical',
     title: `${name} is offline.`,
-    advice: `${risk}Check its power and its network cable. If it is broken for good, see trivet remove-node --help.`,
+    advice: `${risk}Check its power and its network cable. If it is broken for good, put a blank machine in its place, or see trivet remove-node --help.`,
     command: survivesAnother ? 'trivet status' : 'trivet status --wait-ha',
     nodes: [name],
   });

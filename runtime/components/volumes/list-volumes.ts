@@ -21,20 +21,11 @@ export interface VolumesAnswer {
 
 const limitMilliseconds = 20_000;
 
-export async function listVolumes({
-  store,
-  server,
-  status,
-}: Pick<ComponentContext, 'store' | 'server' | 'status'>): Promise<VolumesAnswer> {
-  const [own, copy] = await Promise.all([status(), within(limitMilliseconds, readSiteCopy(store, null))]);
-  if (copy === null)
-    throw new AdminRefusal(
-      'unavailable',
-      'This node cannot read the cluster’s data. Ask a voter: see "trivet status".',
-    );
-  const rights = new Rights(masterUser, copy);
-  const hasQuorum = own.leader !== null && own.time !== null;
-  const volumes = describeVolumes(rights, hasQuorum ? own.nodes : null);
+type Services = Pick<ComponentContext, 'store' | 'server' | 'status'>;
+
+export async function listVolumes(services: Services): Promise<VolumesAnswer> {
+  const { server } = services;
+  const { own, hasQuorum, volumes, warnings } = await readVolumes(services);
   const asked = own.nodes.filter(
     ({ name, online }) => hasQuorum && online && volumes.some(({ node }) => node === name),
   );
@@ -50,6 +41,25 @@ export async function listVolumes({
   const used = usedBytesIn(await Promise.all(summaries));
   return {
     volumes: volumes.map((one) => ({ ...one, usedBytes: used.get(`${one.namespace}/${one.name}`) ?? null })),
+    warnings,
+  };
+}
+
+/** The list is complete and current if there are no warnings. */
+export async function readVolumes({ store, status }: Services) {
+  const [own, copy] = await Promise.all([status(), within(limitMilliseconds, readSiteCopy(store, null))]);
+  if (copy === null)
+    throw new AdminRefusal(
+      'unavailable',
+      'This node cannot read the cluster’s data. Ask a voter: see "trivet status".',
+    );
+  const rights = new Rights(masterUser, copy);
+  const hasQuorum = own.leader !== null && own.time !== null;
+  const volumes = describeVolumes(rights, hasQuorum ? own.nodes : null);
+  return {
+    own,
+    hasQuorum,
+    volumes,
     warnings: [
       ...(hasQuorum ? [] : [`${own.self.name} reaches no quorum, so this list may be out of date.`]),
       ...rights.shortened.map((name) => `Only the first ${maxObjects} ${name} were read.`),

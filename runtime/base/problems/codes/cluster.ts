@@ -13,6 +13,10 @@ export const clusterCodes = {
     command: 'trivet status',
     help: 'A member does not answer. Check its power and its cable.',
   },
+  MachineHasData: {
+    command: 'trivet volumes',
+    help: 'A dead machine was replaced, but has the data of a claim, so it is [not retired](cluster.md#replace-a-machine).',
+  },
   NotHighlyAvailable: {
     kind: 'NotHighlyAvailable',
     followsOffline: true,

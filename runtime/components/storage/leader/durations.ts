@@ -1,4 +1,4 @@
-/** Measures for how long conditions have held in every round. A new leader begins at zero. */
+/** Measures for how long conditions have held in every round. */
 export class Durations {
   readonly #now: () => number;
   #earlier = new Map<string, number>();
@@ -8,9 +8,11 @@ export class Durations {
     this.#now = now;
   }
 
-  /** Notes that the condition holds in this round, and returns its milliseconds. */
-  of(condition: string): number {
-    const since = this.#earlier.get(condition) ?? this.#now();
+  /**
+   * Notes that the condition holds in this round, and returns its milliseconds. A new one begins at `start`.
+   */
+  of(condition: string, start = 0): number {
+    const since = this.#earlier.get(condition) ?? this.#now() - start;
     this.#current.set(condition, since);
     return this.#now() - since;
   }

@@ -1,4 +1,5 @@
 /** Runs on one node: provisions and repairs volumes, judges their health, and moves their pods. */
+
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
@@ -8,7 +9,6 @@ import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform } from '../../../kubernetes/client/writes.ts';
 import type { Member } from '../../../kubernetes/controllers/nodes/watch-nodes.ts';
 import {
-  type Copy,
   healthAnnotation,
   recordOf,
   replicatedClass,
@@ -23,6 +23,7 @@ import { planClaim, requestedBytesOf, volumeNameOf, whyRefused } from './plan-cl
 import { isFenced, isMisplaced } from './plan-pods.ts';
 import { isStalled, type ObservedVolume, planVolume } from './plan-volume.ts';
 import { isReleased, isTerminating, nodeOf, Site } from './site.ts';
+import { measureStalled, stalledAnnotation } from './stalled-times.ts';
 
 export interface VolumesOptions {
   readonly client: ApiClient;
@@ -108,24 +109,40 @@ export class VolumeKeeper {
   async #keep(volume: ApiObject, site: Site): Promise<ApiObject | null> {
     const record = recordOf(volume);
     if (record === null) return null;
-    const seen = this.#observe(volume, record, site);
+    const copies = record.copies.map((copy) => ({
+      id: copy.id,
+      isStalled: isStalled(copy, site.isOnline(copy.node)),
+    }));
+    const stalled = measureStalled(
+      volume,
+      copies,
+      this.#durations,
+      this.#options.settings().replaceAfterSeconds,
+    );
+    const seen = this.#observe(volume, record, site, stalled.milliseconds);
     const next = planVolume(seen);
     const health = JSON.stringify(healthOf({ ...seen, record: next ?? record }, titleOf(volume)));
-    if (next === null && stringAt(volume.metadata, 'annotations', healthAnnotation) === health) return null;
+    const notes = { [healthAnnotation]: health, [stalledAnnotation]: stalled.annotation };
+    const isNoted = Object.entries(notes).every(
+      ([name, text]) => stringAt(volume.metadata, 'annotations', name) === text,
+    );
+    if (next === null && isNoted) return null;
     const { metadata, ...rest } = next === null ? volume : withRecord(volume, next);
-    const annotations = { ...objectAt(metadata, 'annotations'), [healthAnnotation]: health };
+    const annotations = { ...objectAt(metadata, 'annotations'), ...notes };
     const object = { ...rest, metadata: { ...metadata, annotations } };
     return await this.#options.client.update<unknown>(resources.persistentVolumes, object);
   }
 
-  #observe(volume: ApiObject, record: VolumeRecord, site: Site): ObservedVolume {
+  #observe(
+    volume: ApiObject,
+    record: VolumeRecord,
+    site: Site,
+    stalled: ReadonlyMap<number, number>,
+  ): ObservedVolume {
     const { clusterId, settings } = this.#options;
     // A newer claim may have the name of a released volume's claim.
     const title = isReleased(volume) ? '' : titleOf(volume);
     const claim = this.#informers.claims.lister.byKey(title);
-    const stalledFor = (copy: Copy): number =>
-      isStalled(copy, site.isOnline(copy.node)) ? this.#durations.of(`${volume.metadata.uid} ${copy.id}`) : 0;
-    const stalled = new Map(record.copies.map((copy) => [copy.id, stalledFor(copy)]));
     return {
       record,
       origin: originOf(clusterId, volume),

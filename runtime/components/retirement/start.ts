@@ -1,0 +1,109 @@
+/**
+ * Starts the component that retires replaced machines. A ConfigMap tells the next leader what this one knew.
+ */
+
+import { askAgent } from '../../admin/client.ts';
+import { pause } from '../../base/clock.ts';
+import { messageOf } from '../../base/message-of.ts';
+import { problemOf } from '../../base/problems/problem.ts';
+import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
+import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
+import type { ComponentContext, RunningComponent, Server } from '../component.ts';
+import { formatSightings, parseSightings } from '../problems/sightings.ts';
+import { componentClient } from '../runner/rights.ts';
+import { planRetirement, type SiteLook, type SiteRecord, volumesKeeping } from './plan-retirement.ts';
+
+const metadata = { namespace: 'kube-system', name: 'trivet-machines' };
+const recordRef = refIn(resources.configMaps, metadata);
+const roundMilliseconds = 15_000;
+const defaultMinutes = 30;
+const maxNamedVolumes = 5;
+
+export function start(context: ComponentContext): RunningComponent {
+  const client = clientOf(context.server);
+  return {
+    lead: (term, tracked) => void run(context, term, clientOf(tracked)),
+    clusterProblems: async () => {
+      if (context.members.known()?.every(({ isOnline }) => isOnline) !== false) return [];
+      const lines = stringAt(await client.find(recordRef), 'data', 'kept').matchAll(/^(\S+) (\S+) (.+)$/gm);
+      return [...lines].map(([, id, name, volumes]) =>
+        problemOf('MachineHasData', `Node ${name}`, {
+          title: `${name} was replaced, but stays a member because it has the data of ${volumes}.`,
+          advice: `Move its disk to a running machine, or restore the claims from a backup. To give the data up: trivet remove-node ${id}`,
+        }),
+      );
+    },
+  };
+}
+
+async function run(
+  context: ComponentContext,
+  { clock, log, signal }: ControllerContext,
+  client: ApiClient,
+): Promise<void> {
+  let record: SiteRecord | null = null;
+  const round = async (): Promise<void> => {
+    const { expect, retireAfterMinutes = defaultMinutes } = context.config().cluster;
+    const [members, cluster] = [context.members.known(), context.members.cluster()];
+    if (members === null || cluster === null) return;
+    const isAtRest = record?.size === members.length && record.sightings.size === 0;
+    if (isAtRest && members.every(({ isOnline }) => isOnline)) return;
+    const [{ nodes, time }, found] = [await context.status(), await client.find(recordRef)];
+    if (time === null) return;
+    const stored = (key: string): string => stringAt(found, 'data', key);
+    // A restored backup has the record of another site.
+    if (stored('cluster') === cluster.id)
+      record ??= {
+        size: Number(stored('size')) || nodes.length,
+        sightings: parseSightings(stored('sightings')),
+      };
+    const times = { elapsedSeconds: roundMilliseconds / 1000, wallNow: clock.wallNow() };
+    const plan = planRetirement(record, {
+      ...times,
+      nodes,
+      expected: expect,
+      retireSeconds: retireAfterMinutes * 60,
+    });
+    record = plan.record;
+    const kept = await retire(context, retireAfterMinutes > 0 ? plan.due : [], nodes);
+    const data = {
+      cluster: cluster.id,
+      size: String(record.size),
+      sightings: formatSightings(record.sightings),
+      kept,
+    };
+    if (Object.entries(data).every(([key, text]) => stored(key) === text)) return;
+    const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data };
+    await client.patch(recordRef, { kind: 'apply', force: true, body });
+  };
+  for (; !signal.aborted; await pause(clock, roundMilliseconds, signal))
+    await round().catch((error: unknown) => {
+      record = null;
+      log.debug({ error: messageOf(error) }, 'replaced machines wait for the next attempt');
+    });
+}
+
+/** Returns a line for each member that must stay. */
+async function retire(
+  context: ComponentContext,
+  due: SiteLook['nodes'],
+  nodes: SiteLook['nodes'],
+): Promise<string> {
+  if (due.length === 0) return '';
+  const { readVolumes } = await import('../volumes/list-volumes.ts');
+  const { volumes, warnings } = await readVolumes(context);
+  if (warnings.length > 0) throw new Error(warnings.join(' '));
+  const lines: string[] = [];
+  for (const { id, name } of due) {
+    const held = volumesKeeping(name, nodes, volumes);
+    if (held.length > 0) lines.push(`${id} ${name} ${held.slice(0, maxNamedVolumes).join(', ')}`);
+    else await askAgent(context.config().admin.socket, 'node.retire', { id });
+  }
+  return lines.join('\n');
+}
+
+function clientOf(server: Server): ApiClient {
+  return componentClient(server, 'trivet-retirement/1');
+}
