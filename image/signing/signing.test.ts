@@ -253,6 +253,7 @@ t.test('under Secure Boot, a device reads the other slot only if its kernel imag
     return requireSigned(path.join(directory, 'kernel.efi'), directory);
   };
   const signed = signProgram(db, 'it', program);
+  await t.resolves(requireSigned('unread', directory), 'firmware without variables has no Secure Boot');
   await t.resolves(check(signed));
   await t.resolves(check(program, 0));
   for (const refused of [program, signed.with(5000, signed[5000]! ^ 1), signProgram(KEK, 'it', program)])

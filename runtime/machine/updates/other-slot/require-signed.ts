@@ -4,7 +4,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import { createReadStream, existsSync } from 'node:fs';
+import { createReadStream, existsSync, readdirSync } from 'node:fs';
 import { askSecureBoot, isSecureBootOff } from '../boot-loader/secure-boot.ts';
 import { readSignedContent } from '../boot-loader/signed-data.ts';
 import { headerPointerOffset, readingFile } from '../kernel-image.ts';
@@ -15,7 +15,8 @@ const [signatureHeaderBytes, maxSignatureBytes] = [8, 64 * 1024];
 
 /** @param variables where efivarfs is mounted */
 export async function requireSigned(kernelImage: string, variables: string): Promise<void> {
-  if (!existsSync(variables) || isSecureBootOff(variables)) return;
+  // Boards such as the Raspberry Pi have no variables.
+  if (!existsSync(variables) || readdirSync(variables).length === 0 || isSecureBootOff(variables)) return;
   const program = await readSigner(kernelImage).catch(() => null);
   if (program === null || askSecureBoot(variables, program) !== 'accepted')
     throw new Error(`Secure Boot does not accept ${kernelImage}`);
