@@ -2,6 +2,7 @@
  * Makes the initrd from shell scripts, busybox, dmsetup and kernel modules. An image with an encrypted data
  * partition gets a further script.
  */
+
 import { lstat, readFile, readlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { constants, zstdCompressSync } from 'node:zlib';
@@ -14,6 +15,7 @@ import { type ModuleList, moduleStages } from '../root/module-list.ts';
 import { type KernelModules, moduleDirectory } from '../root/modules.ts';
 import { placeCopy, placeLink, placeText } from '../root/place.ts';
 import { listTree } from '../root/select.ts';
+import { leaveFiles } from './leave-files.ts';
 
 const sources = new URL('../root/initrd/', import.meta.url);
 /** The script for an encrypted data partition, which the initrd's main script includes. */
@@ -37,6 +39,10 @@ const applets = [
   'usleep',
   'watchdog',
   'cat',
+  'cmp',
+  'grep',
+  'mv',
+  'reboot',
 ];
 const encryptedApplets = ['chroot'];
 const directories = ['data', 'dev', 'etc', 'proc', 'run', 'sys', 'sysroot', 'usr'];
@@ -63,7 +69,9 @@ export interface InitrdOptions {
 export async function buildInitrd(options: InitrdOptions): Promise<string> {
   const scripts = { init: await readFile(options.init?.script ?? new URL('init', sources), 'utf8') };
   if (options.init === undefined) {
-    Object.assign(scripts, { 'etc/boot-disk': await readFile(new URL('boot-disk', sources), 'utf8') });
+    for (const name of ['boot-disk', 'damaged-slot'])
+      Object.assign(scripts, { [`etc/${name}`]: await readFile(new URL(name, sources), 'utf8') });
+    Object.assign(scripts, leaveFiles());
   }
   if (options.encryptsData) {
     Object.assign(scripts, { 'etc/encrypted-data': await readFile(encryptedSource, 'utf8') });
@@ -91,7 +99,7 @@ export async function buildInitrd(options: InitrdOptions): Promise<string> {
 
 async function composeInitrd(
   tree: string,
-  scripts: Readonly<Record<string, string>>,
+  scripts: Readonly<Record<string, string | Uint8Array>>,
   names: readonly string[],
   options: InitrdOptions,
 ): Promise<void> {

@@ -120,7 +120,12 @@ async function buildKernelImage(
     modules,
     sourceDateEpoch,
     encryptsData: false,
-    stages: { always: stages.always, watchdog: [], disks: [...stages.disks, ...installerNeeds.modules] },
+    stages: {
+      always: stages.always,
+      watchdog: [],
+      rescue: [],
+      disks: [...stages.disks, ...installerNeeds.modules],
+    },
     init: { script: new URL('init', import.meta.url), applets, programs: ['usr/bin/efibootmgr'] },
   });
   const blocks = root.dataBytes / verityBlockSize;

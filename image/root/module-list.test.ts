@@ -35,6 +35,7 @@ t.test(
       'virtio_scsi',
     ]);
     t.same(cloud.stages, {
+      rescue: [],
       always: ['dm-verity'],
       watchdog: ['sbsa_gwdt', 'softdog'],
       disks: ['virtio_scsi'],

@@ -8,7 +8,7 @@ import type { KernelFlavour, Target } from '../targets.ts';
 import { parseAssignments } from './list-file.ts';
 
 /** The stages in the order in which the initrd loads them. */
-export const moduleStages = ['always', 'watchdog', 'disks'] as const;
+export const moduleStages = ['always', 'watchdog', 'disks', 'rescue'] as const;
 export type ModuleStage = (typeof moduleStages)[number];
 
 export interface ModuleList {
@@ -42,7 +42,7 @@ export function selectModuleNames(
   const root = parseAssignments(rootText).flatMap(([selector, names]) =>
     selects(selector, place) ? names : [],
   );
-  const stages: Record<ModuleStage, string[]> = { always: [], watchdog: [], disks: [] };
+  const stages: Record<ModuleStage, string[]> = { always: [], watchdog: [], disks: [], rescue: [] };
   for (const [key, names] of parseAssignments(initrdText)) {
     const [stage, selector = 'all'] = key.split(' ');
     if (selects(selector, place)) stages[stage as ModuleStage].push(...names);

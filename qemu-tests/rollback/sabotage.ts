@@ -143,7 +143,7 @@ async function toolsOf(subject: Subject): Promise<Tools> {
   return toolsFor(openCache(), await readLock(lockFile(subject)));
 }
 
-function partitionOf(disk: string, name: string): Partition {
+export function partitionOf(disk: string, name: string): Partition {
   const start = Buffer.alloc(primarySectors * sectorSize);
   const descriptor = openSync(disk, 'r');
   try {

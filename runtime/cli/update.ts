@@ -28,6 +28,7 @@ import { readReleases } from './release.ts';
 import { formatRollout } from './rollout.ts';
 import { formatSystem } from './system-lines.ts';
 import { announceRetry, prepareRestart } from './update-restart.ts';
+import { answerSlotRequest } from './update-slots.ts';
 import { CommandError, usageError } from './words/command-error.ts';
 
 export interface UpdateOptions {
@@ -74,6 +75,13 @@ export async function updateCommand(
     }
     case 'receive':
       return receive();
+    case 'slots': {
+      const version = await answerSlotRequest();
+      if (version === undefined) return;
+      await noteCondition(readDevice().paths, socket);
+      await prepareRestart(socket, { version, force: false, isUnattended: true, tell });
+      return restart(tell);
+    }
     case 'status':
       return showStatus(options);
     case 'confirm':

@@ -68,6 +68,7 @@ export const components: readonly Component[] = [
     load: () => import('./backup/addon/start.ts'),
   },
   { name: 'problems', lease: 'workloads', load: () => import('./problems/start.ts') },
+  { name: 'slots', load: () => import('./slots/start.ts') },
   { name: 'retirement', lease: 'workloads', load: () => import('./retirement/start.ts') },
   { name: 'autoscaler', load: () => import('./autoscaler/start.ts') },
   {

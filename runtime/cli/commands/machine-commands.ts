@@ -118,6 +118,7 @@ export const machineCommands: readonly Command[] = [
     internalOperations: {
       confirm: 'Decide whether a version has passed its trial (runs at every start)',
       'boot-loader': 'Install the boot loader of a version that is good (started by systemd)',
+      slots: 'Check or repair the slots for the agent (started by systemd)',
       receive: 'Install the update that an operator offers (started by systemd)',
     },
     options: [

@@ -112,7 +112,7 @@ export function isDisturbed(nodes: readonly ApiObject[]): boolean {
 /** A cache, so that each Node is parsed only once: the leader needs the facts every few seconds. */
 const parsedFacts = new WeakMap<ApiObject, SystemFacts | null>();
 
-function factsOf(nodes: readonly ApiObject[]): readonly SystemFacts[] {
+export function factsOf(nodes: readonly ApiObject[]): readonly SystemFacts[] {
   return nodes.flatMap((node) => {
     if (!parsedFacts.has(node)) parsedFacts.set(node, factsIn(node));
     return parsedFacts.get(node) ?? [];

@@ -13,6 +13,7 @@ import { type ClientOptions, clientAs, masterUser } from '../../kubernetes/clien
 import type { FetchSource } from './fetch/fetched.ts';
 import { followSource } from './follow-source.ts';
 import {
+  factsOf,
   imageManifestsReader,
   isDisturbed,
   type OwnManifests,
@@ -98,6 +99,7 @@ function lead(
     // A developer waits for a local cluster, whose pods start quickly.
     calmSeconds: own.isImage ? 300 : 30,
     isDisturbed: () => isDisturbed(nodes.lister.all()),
+    otherSlots: () => factsOf(nodes.lister.all()).flatMap(({ other }) => other?.version ?? []),
     earlier: () => readEarlierList(client),
   };
   void runManifests(context, { inventory: imageInventory, inventories, client, list, site, restarts });

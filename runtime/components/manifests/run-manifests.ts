@@ -31,6 +31,7 @@ export interface ManifestsOptions extends KeeperOptions {
     readonly calmSeconds: number;
     /** Whether a machine is away or on trial. */
     readonly isDisturbed: () => boolean;
+    readonly otherSlots: () => TrialObservation['otherSlots'];
     /** Returns the list that an earlier version of Trivet has applied. */
     readonly earlier: () => Promise<ManifestList | null>;
   };
@@ -134,6 +135,7 @@ class ReleaseFollower {
       ...times,
       ...((await this.#preparation?.look(release, list, isCalm)) ?? unprepared),
       offered: release,
+      otherSlots: restarts?.otherSlots() ?? [],
       request: this.#store.request,
       ledSeconds: this.#ledSeconds,
       absent: trial ? await site.absent() : [],

@@ -12,9 +12,10 @@ const ownFormats = ['state-2'];
 /** Formats that are in use only if the cluster has switched on the feature with this name. */
 export const featureFormats: readonly string[] = ['leader-leases', 'kubernetes-1.32', 'kubernetes-1.36'];
 /** Version 0.3.0 has no list. It is the only such version that mounts quotas. */
-const formatsOf030 = ['state-2', 'leader-leases', 'kubernetes-1.32', 'kubernetes-1.36'];
+export const formatsOf030 = ['state-2', 'leader-leases', 'kubernetes-1.32', 'kubernetes-1.36'];
 
-export const formatsLine = `TRIVET_READS="${[...ownFormats, ...featureFormats].join(' ')}"`;
+export const allFormats = [...ownFormats, ...featureFormats];
+export const formatsLine = `TRIVET_READS="${allFormats.join(' ')}"`;
 
 /**
  * Returns a clause on why the other slot's version may not open the data; null if it can.

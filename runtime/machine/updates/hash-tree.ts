@@ -9,7 +9,7 @@ export const hashBlockBytes = 4096;
 const digestBytes = 32;
 
 /** The superblock, which is in the block before the tree. Offsets in bytes; numbers are little endian. */
-const superblock = { magic: 'verity\0\0', dataBlocks: 72, saltBytes: 80, salt: 88, maxSalt: 256 };
+const superblock = { magic: 'verity\0\0', saltBytes: 80, salt: 88, maxSalt: 256 };
 
 /** Returns null if the block is not a superblock. */
 export function saltOf(block: Uint8Array): Uint8Array | null {
@@ -19,11 +19,6 @@ export function saltOf(block: Uint8Array): Uint8Array | null {
   const length = bytes.readUInt16LE(superblock.saltBytes);
   if (length > superblock.maxSalt) return null;
   return bytes.subarray(superblock.salt, superblock.salt + length);
-}
-
-/** Returns the size of the root that a superblock describes. */
-export function dataBytesOf(block: Buffer): number {
-  return Number(block.readBigUInt64LE(superblock.dataBlocks)) * hashBlockBytes;
 }
 
 /**

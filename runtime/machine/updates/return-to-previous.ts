@@ -2,15 +2,17 @@
  * Returns a machine to the version in its other slot, at the request of its agent. The request names no slot
  * and no file, so it can only start an older version that has already passed its trial here.
  */
+
 import { compareVersions } from '../../base/version-order.ts';
 import { readBootState } from './boot-state.ts';
 import { explainUnreadableData } from './data-formats.ts';
-import { type Device, otherSlot } from './device.ts';
+import type { Device } from './device.ts';
 import { noteLeftVersion, readLeftVersion } from './notes.ts';
 import type { ReturnRequest } from './offered-update.ts';
+import { findOtherRoot } from './other-slot/find-root.ts';
+import { SlotBlocks } from './repair/slot-blocks.ts';
 import { markFailed, switchToOtherSlot } from './switch-slot.ts';
 import { UpdateError } from './update-error.ts';
-import { isSlotIntact } from './verify-slot.ts';
 
 /** @throws `UpdateError` `noReturn`, with a clause as its message, or `device` */
 export async function returnToPrevious(device: Device, request: ReturnRequest): Promise<void> {
@@ -20,7 +22,7 @@ export async function returnToPrevious(device: Device, request: ReturnRequest): 
     request.from === version ? explainNoReturn(device, request.features) : `it runs version ${version}`;
   if (obstacle !== null) throw new UpdateError('noReturn', obstacle);
   if (request.step === 'verify') {
-    if (isSlotIntact(device, otherSlot(device.slot))) return;
+    if (isOtherSlotIntact(device)) return;
     throw new UpdateError('noReturn', 'the other slot is damaged');
   }
   await switchToOtherSlot(device);
@@ -29,6 +31,12 @@ export async function returnToPrevious(device: Device, request: ReturnRequest): 
   } catch {
     // The data partition may be full. The rollout's time limit then ends further attempts.
   }
+}
+
+function isOtherSlotIntact(device: Device): boolean {
+  const other = findOtherRoot(device);
+  using blocks = other && new SlotBlocks(other.verity);
+  return blocks?.damaged().next().done === true;
 }
 
 async function discard(device: Device, version: string): Promise<void> {

@@ -2,6 +2,7 @@
  * Makes the other slot the one that starts. The running slot then looks as after a failed trial, also to
  * earlier versions. After a power cut at any step, one of the two slots starts as a good one.
  */
+
 import { randomUUID } from 'node:crypto';
 import {
   moveKernelImage,
@@ -12,6 +13,7 @@ import {
 } from './boot-partition.ts';
 import { maxTries } from './boot-state.ts';
 import { type Device, otherSlot, type Slot } from './device.ts';
+import { beginTrial } from './pi-firmware/trial.ts';
 
 /** Checks nothing: the caller must know that the other slot is good. */
 export function switchToOtherSlot(device: Device): Promise<void> {
@@ -34,4 +36,14 @@ export function markFailed(device: Device, slot: Slot): Promise<void> {
       }
     }
   });
+}
+
+/** Gives a slot that counts as failed its tries again. */
+export function markForTrial(device: Device, slot: Slot): Promise<void> {
+  if (device.image.bootChain === 'pi-firmware') return beginTrial(device);
+  return withWritableBootPartition(device, () =>
+    device.image.bootChain === 'u-boot'
+      ? writeSlots(device, { good: otherSlot(slot), trial: slot, id: randomUUID() })
+      : moveKernelImage(device, slot, `trivet-${slot}+${maxTries}.efi`),
+  );
 }

@@ -22,4 +22,11 @@ export const updateCodes = {
     command: 'trivet update status',
     help: 'The update source cannot be read, or has not changed for 30 days. Check the uplink and [the published files](updates.md#publish-updates).',
   },
+  SlotDamaged: {
+    command: 'trivet update status',
+    help: 'Blocks of a system slot are damaged, and the machine has not been able to [repair them](updates.md#a-damaged-slot). Install an update, or replace the disk.',
+  },
+  SlotRepaired: {
+    help: 'The machine has repaired a damaged slot. This is shown for up to a week. Replace the disk if it happens again.',
+  },
 } as const satisfies Entries;

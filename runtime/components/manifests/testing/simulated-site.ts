@@ -53,6 +53,7 @@ export async function simulateSite(t: Test, first: readonly ApiObject[], changes
     earlier: null as ManifestList | null,
     /** Asked after each write that changes an object. */
     chooseFault: (): Fault => null,
+    otherSlots: [] as string[],
     writes: 0,
     /** The origins that were applied, without repetitions in a row. */
     applied: [] as string[],
@@ -83,7 +84,12 @@ export async function simulateSite(t: Test, first: readonly ApiObject[], changes
       client: clientAs({ server: { handleAs }, userAgent: `${imageInventory}/1` }, masterUser),
       list: async () => site.offered,
       site: testSite(term, changes),
-      restarts: { calmSeconds: 10, isDisturbed: () => false, earlier: async () => site.earlier },
+      restarts: {
+        calmSeconds: 10,
+        isDisturbed: () => false,
+        otherSlots: () => site.otherSlots,
+        earlier: async () => site.earlier,
+      },
       onApplied: async ({ origin }) => void (site.applied.at(-1) === origin || site.applied.push(origin)),
     });
   };

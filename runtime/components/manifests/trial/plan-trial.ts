@@ -14,7 +14,7 @@ import {
   type TrialObservation,
 } from './observation.ts';
 import { enter, fail, obey, pass, resume, successorOf, withBarrier } from './outcomes.ts';
-import { appliedRelease, noTime, type ReleaseRecord, type Trial, type TrialState } from './state.ts';
+import { appliedRelease, noTime, type Trial, type TrialState } from './state.ts';
 
 /** A release that is visibly at work gets this many times its `trialSeconds`. */
 const workFactor = 6;
@@ -36,7 +36,7 @@ export function planTrial(before: TrialState, look: TrialObservation): TrialStat
   const marked = withBarrier(before, look.succeededTask && `${look.succeededTask} has run`);
   const state = {
     ...marked,
-    barredOffer: isBarredFallback(marked, look.offered) ? look.offered.origin : null,
+    barredOffer: isBarredFallback(marked, look) ? look.offered.origin : null,
   };
   const { trial } = state;
   if (trial?.phase === 'undo') return awaitUndo(state, look);
@@ -70,9 +70,11 @@ function considerOffer(state: TrialState, look: TrialObservation): TrialState {
 /**
  * An older image is offered when the last machine with the newer one is removed, or starts its other slot.
  */
-function isBarredFallback(state: TrialState, offered: ReleaseRecord): boolean {
+function isBarredFallback(state: TrialState, { offered, otherSlots }: TrialObservation): boolean {
   const { version, barrier } = appliedRelease(state);
-  return !!barrier && !!version && !!offered.version && compareVersions(offered.version, version) < 0;
+  if (!version || !offered.version || compareVersions(offered.version, version) >= 0) return false;
+  // A damaged slot is no reason to give months of data to an older program.
+  return barrier !== null || (state.unproven === null && otherSlots.includes(version));
 }
 
 /** A source that offers the good release again has withdrawn the bad one. Machines only fall back. */

@@ -32,7 +32,7 @@ export function releaseProblems(state: TrialState, name: string): readonly Probl
 function barredOffer(state: TrialState): readonly Problem[] {
   if (state.barredOffer === null) return [];
   const { origin, barrier } = appliedRelease(state);
-  const text = `The machines run ${state.barredOffer}, but the application stays at ${origin}, because ${barrier}. Update the machines again.`;
+  const text = `The machines run ${state.barredOffer}, but the application stays at ${origin}, because ${barrier ?? 'that release has passed its trial'}. Update the machines again, or run: trivet update rollback image`;
   return [problemOf('ReleaseWaiting', `Release ${state.barredOffer}`, text)];
 }
 

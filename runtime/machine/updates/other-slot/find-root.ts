@@ -2,7 +2,7 @@
 
 import type { VeritySlot } from '../../../base/helper.ts';
 import { kernelImagesOf, readBootState, type SlotStatus } from '../boot-state.ts';
-import { type Device, partitionFile } from '../device.ts';
+import { type Device, partitionFile, type Slot } from '../device.ts';
 import { isStartable, readSection } from '../kernel-image.ts';
 
 export interface OtherRoot extends Pick<SlotStatus, 'version' | 'state'> {
@@ -15,10 +15,19 @@ export function findOtherRoot(device: Device): OtherRoot | null {
   const { slot, version, state } = readBootState(device).other;
   const kernelImage = kernelImagesOf(device, slot).find(isStartable);
   if (kernelImage === undefined) return null;
-  const words = (readSection(kernelImage, '.cmdline') ?? '').split(/\s+/);
+  return {
+    version,
+    state,
+    kernelImage,
+    verity: verityIn(device, slot, readSection(kernelImage, '.cmdline') ?? ''),
+  };
+}
+
+export function verityIn(device: Device, slot: Slot, commandLine: string): VeritySlot {
+  const words = commandLine.split(/\s+/);
   const option = (name: string) => words.findLast((word) => word.startsWith(name))?.slice(name.length);
   const [rootHash, [blocks, salt] = []] = [option('roothash='), option('trivet.verity=')?.split(',')];
-  if (!rootHash || !salt) throw new Error(`${kernelImage} names no root hash`);
+  if (!rootHash || !salt) throw new Error(`the kernel image of slot ${slot} names no root hash`);
   const [data, hashes] = [partitionFile(device, `root-${slot}`), partitionFile(device, `verity-${slot}`)];
-  return { version, state, kernelImage, verity: { data, hashes, blocks: Number(blocks), rootHash, salt } };
+  return { data, hashes, blocks: Number(blocks), rootHash, salt };
 }

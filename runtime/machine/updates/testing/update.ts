@@ -107,7 +107,7 @@ export interface Content {
 
 /** The parts of a version. Most of their blocks differ between versions. */
 export function makeContent(version: string): Content {
-  const root = Buffer.alloc(3 * 1024 * 1024 + 4096, `root of ${version} `);
+  const root = rootOf(version);
   return {
     root,
     verity: makeHashTree(root, version),
@@ -163,6 +163,17 @@ export function makeUpdate({ version, content, change, stranger = false }: Updat
   return Buffer.concat([encodeHead(bytes, sign(null, bytes, key)), bytes, ...pieces]);
 }
 
+function rootOf(version: string): Buffer {
+  return Buffer.alloc(3 * 1024 * 1024 + 4096, `root of ${version} `);
+}
+
+/** The options with which dm-verity would accept the root of `makeContent`. */
+export function commandLineOf(version: string): string {
+  const [root, salt] = [rootOf(version), Buffer.from(version, 'latin1')];
+  const top = makeHashTree(root, version).subarray(hashBlockBytes, 2 * hashBlockBytes);
+  return `roothash=${hashBlocks(top, salt).toString('hex')} trivet.verity=${root.length / hashBlockBytes},${salt.toString('hex')}`;
+}
+
 /** The hash tree of dm-verity, with the version as salt. */
 function makeHashTree(root: Buffer, version: string): Buffer {
   const superblock = Buffer.alloc(hashBlockBytes);
@@ -174,13 +185,17 @@ function makeHashTree(root: Buffer, version: string): Buffer {
   return Buffer.concat([superblock, buildTree(hashBlocks(root, salt), salt)]);
 }
 
-/** A small PE file with a section `.osrel`, followed by the hash of the root. */
+/** A small PE file with the sections `.osrel` and `.cmdline`, and between them the SHA-256 of the root. */
 export function makeKernelImage(version: string, rootHash: string, moreLines = ''): Buffer {
   const image = Buffer.alloc(4096);
   image.write('MZ', 'latin1');
   image.writeUInt32LE(64, 0x3c);
   image.write('PE\0\0', 64, 'latin1');
-  image.writeUInt16LE(1, 64 + 6);
+  image.writeUInt16LE(2, 64 + 6);
+  image.write('.cmdline', 128, 'latin1');
+  image.writeUInt32LE(image.write(commandLineOf(version), 3072, 'latin1'), 128 + 8);
+  image.writeUInt32LE(512, 128 + 16);
+  image.writeUInt32LE(3072, 128 + 20);
   image.write('.osrel', 88, 'latin1');
   const text = Buffer.from(`ID=trivet\nIMAGE_VERSION=${version}\n${moreLines}`);
   image.writeUInt32LE(text.length, 88 + 8);

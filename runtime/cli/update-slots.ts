@@ -1,0 +1,31 @@
+/** `trivet update slots`: answers one request of the agent. Standard input is the connection. */
+
+import { Socket } from 'node:net';
+import { readBody } from '../base/http/read-body.ts';
+import { messageOf } from '../base/message-of.ts';
+import { readDevice } from '../machine/updates/device.ts';
+import { serveSlots, slotRequestSchema } from '../machine/updates/repair/serve-slots.ts';
+
+const maxRequestBytes = 2 * 1024 * 1024;
+
+/** Returns the version that the next start tries, if the request has brought a repaired slot back. */
+export async function answerSlotRequest(): Promise<string | undefined> {
+  const socket = new Socket({ fd: 0, readable: true, writable: true, allowHalfOpen: true }).on(
+    'error',
+    () => {},
+  );
+  try {
+    const body = await readBody(socket.iterator({ destroyOnReturn: false }), maxRequestBytes);
+    const request = slotRequestSchema.parse(JSON.parse(body?.toString() ?? ''));
+    const answer = await serveSlots(readDevice(), request);
+    await send(socket, answer);
+    return request.action === 'return' ? answer.slots?.[0]?.version : undefined;
+  } catch (error) {
+    await send(socket, { error: messageOf(error) });
+    return undefined;
+  }
+}
+
+function send(socket: Socket, answer: object): Promise<void> {
+  return new Promise((resolve) => socket.end(JSON.stringify(answer), () => resolve()));
+}

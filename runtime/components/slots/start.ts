@@ -1,0 +1,79 @@
+/**
+ * Starts the component that checks this machine's two slots, and repairs them from peers or the update
+ * source.
+ */
+
+import { existsSync } from 'node:fs';
+import net from 'node:net';
+import path from 'node:path';
+import { json } from 'node:stream/consumers';
+import { pause } from '../../base/clock.ts';
+import type { SlotAnswer, SlotRequest } from '../../machine/updates/repair/serve-slots.ts';
+import { readSystemStatus } from '../../machine/updates/status.ts';
+import type { ComponentContext, RunningComponent } from '../component.ts';
+import { removeOldDownloads } from '../rollout/download.ts';
+import { callNode } from '../runner/node-calls.ts';
+import { type BlockSource, SlotKeeper } from './slot-keeper.ts';
+
+/** The initrd writes this file if it has started a damaged slot. */
+const damagedFile = '/run/trivet-slot-damaged';
+const minuteMilliseconds = 60_000;
+/** The first check leaves the disk to the pods that are starting. */
+const firstMinutes = 20;
+const restMinutes = 7 * 24 * 60;
+const maxRetryMinutes = 6 * 60;
+
+export function start(context: ComponentContext): RunningComponent {
+  const { config, members, nodeName, signal, log } = context;
+  const system = readSystemStatus();
+  if (system === null) return {};
+  const ask = (request: SlotRequest) =>
+    askService(path.join(path.dirname(config().admin.socket), 'slots.sock'), request);
+  const fromPeer =
+    (name: string): BlockSource =>
+    async ({ rootHash, damaged: blocks }) => {
+      const limit = AbortSignal.any([signal, AbortSignal.timeout(5 * minuteMilliseconds)]);
+      return (
+        (await callNode<SlotAnswer>(context, name, 'slots.read', { rootHash, blocks }, limit)).blocks ?? []
+      );
+    };
+  const sources = (): readonly BlockSource[] => [
+    ...(members.known() ?? []).flatMap(({ name, isOnline }) =>
+      isOnline && name !== nodeName() ? fromPeer(name) : [],
+    ),
+    async (slot) => (await import('./source-blocks.ts')).readFromSource(downloadsOf(context), slot),
+  ];
+  const keeper = new SlotKeeper({ ask, sources, log, hasStartedDamaged: existsSync(damagedFile) });
+  void run(context, keeper, system.other?.state === 'failed');
+  return {
+    problems: () => keeper.problems,
+    calls: { 'slots.read': (params) => ask({ ...(params as object), action: 'read' } as SlotRequest) },
+  };
+}
+
+function downloadsOf({ config }: ComponentContext): string {
+  return path.join(config().dataDirectory, 'slot-repair');
+}
+
+async function run(context: ComponentContext, keeper: SlotKeeper, hasFailedSlot: boolean): Promise<void> {
+  const { clock, signal } = context;
+  const wait = (minutes: number) => pause(clock, minutes * minuteMilliseconds, signal);
+  const untilRepaired = async (scope: 'all' | 'left'): Promise<void> => {
+    for (let minutes = 0.5; !signal.aborted && !(await keeper.round(scope)); minutes *= 2)
+      await wait(Math.min(minutes, maxRetryMinutes));
+    if (!signal.aborted) removeOldDownloads(downloadsOf(context), 0);
+  };
+  if (!existsSync(damagedFile)) {
+    if (hasFailedSlot) await untilRepaired('left');
+    await wait(firstMinutes);
+  }
+  for (; !signal.aborted; await wait(restMinutes)) await untilRepaired('all');
+}
+
+async function askService(socket: string, request: SlotRequest): Promise<SlotAnswer> {
+  const answer = (await json(net.connect(socket).end(JSON.stringify(request)))) as SlotAnswer & {
+    readonly error?: string;
+  };
+  if (answer.error !== undefined) throw new Error(answer.error);
+  return answer;
+}
