@@ -45,6 +45,16 @@ t.test('a reload keeps WebSockets, and idle connections get the new routes', asy
   t.has(last, { name: 'b', sent: { 'x-forwarded-for': '127.0.0.5' } });
 });
 
+t.test('a draining node closes each connection after its request', async (t) => {
+  const { serve, get, proxy } = await openProxy(t);
+  const ask = async () =>
+    (await get('shop.test/', { headers: { connection: 'keep-alive' } })).headers.connection;
+  await serve(shop, proxy, true);
+  t.equal(await ask(), 'close');
+  await serve(shop);
+  await until('connections are kept again', async () => (await ask()) !== 'close');
+});
+
 t.test('requests avoid a dead endpoint, and do not wait for a lost machine', async (t) => {
   const { serve, get, endpoints, lost, a, b } = await openProxy(t);
   endpoints['default/a'] = [a, b];

@@ -69,12 +69,12 @@ export async function openProxy(t: Test) {
   const refusals = new Map<ApiObject, string>();
   const proxy = new Haproxy(unit.host);
   /** Resolves when HAProxy serves these objects. */
-  const serve = async (objects: readonly ApiObject[], controller = proxy) => {
+  const serve = async (objects: readonly ApiObject[], controller = proxy, isDraining = false) => {
     const step = async () => {
       const table = planRoutes(objectsOf(objects, refusals));
       const outcome = await controller.apply({
         table,
-        settings,
+        settings: { ...settings, isDraining },
         reserved: [],
         endpointsOf: ({ service }) => ({ serving: endpoints[service] ?? [], lost }),
       });
