@@ -16,6 +16,8 @@ interface Flaws {
   readonly migration?: string;
   readonly service?: string;
   readonly page?: string;
+  /** A further object. */
+  readonly object?: object;
   readonly dashboardPort?: number;
 }
 
@@ -62,9 +64,32 @@ manifests:
       spec:
         rules:
           - http: { paths: [{ path: /, pathType: Prefix, backend: { service: { name: ${service}, port: { number: 80 } } } }] }
+      ${flaws.object ? `---\n      ${JSON.stringify(flaws.object)}` : ''}
       ${migration ? `---\n      { apiVersion: batch/v1, kind: Job, metadata: { name: migrate }, spec: ${job} }` : ''}
 `;
 }
+
+const deadWebhook = {
+  apiVersion: 'admissionregistration.k8s.io/v1',
+  kind: 'ValidatingWebhookConfiguration',
+  metadata: { name: 'guard' },
+  webhooks: [
+    {
+      name: 'guard.example.com',
+      sideEffects: 'None',
+      admissionReviewVersions: ['v1'],
+      clientConfig: { service: { namespace: 'default', name: 'guard' } },
+      rules: [
+        {
+          apiGroups: ['', 'apps'],
+          apiVersions: ['*'],
+          operations: ['*'],
+          resources: ['configmaps', 'secrets', 'pods', 'deployments'],
+        },
+      ],
+    },
+  ],
+};
 
 const badReleases: readonly (readonly [string, Flaws, RegExp])[] = [
   ['a crashing program', { start: 'echo no such column; exit 3' }, /db is down.*no such column/s],
@@ -75,6 +100,7 @@ const badReleases: readonly (readonly [string, Flaws, RegExp])[] = [
     /migrate has failed.*table is locked/s,
   ],
   ['a broken route', { service: 'typo' }, /Ingress default\/web/],
+  ['a webhook that refuses all writes', { object: deadWebhook }, /default\/db/],
   ['a wrong page', { page: 'oops' }, /web.default.svc\/ fails.*lacks "version"/s],
 ];
 

@@ -105,7 +105,8 @@ t.test('an older image does not bring its manifests back behind a Job that has d
 
 t.test('a slow release stays, and a running Job is not interrupted', async (t) => {
   const site = await simulateSite(t, [db('db:1', { replicas: 3 })]);
-  site.offer(2, [db('slow:30', { replicas: 3 })], { trialSeconds: 10 });
+  const hook = inChart(jobOf('migrate', 'slow:40'), 'pre-upgrade');
+  site.offer(2, [hook, inChart(db('slow:30', { replicas: 3 }))], { trialSeconds: 10, undo: 'always' });
   await site.reaches(2, 'passed');
   t.equal(site.serving(), 'slow:30 slow:30 slow:30');
   site.offer(3, [jobOf('import', 'slow:100')], { trialSeconds: 10 });

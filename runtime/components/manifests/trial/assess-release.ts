@@ -83,7 +83,9 @@ export function assessRelease(facts: ReleaseFacts): Assessment {
   const isUnknown = round.tasks === null && objects.some(isTask);
   return {
     findings,
-    progress: own.reduce((sum, { live }) => sum + progressOf(live), succeeded.length),
+    progress: own.reduce((sum, { live }) => sum + progressOf(live), 0),
+    succeededTasks: succeeded.length,
+    generations: own.reduce((sum, { live }) => sum + numberAt(live, 'metadata', 'generation'), 0),
     isWorking: running !== undefined || [...own, ...tasks].some(({ pods }) => pods.some(isAtWork)),
     deadlineSeconds: Math.max(
       0,

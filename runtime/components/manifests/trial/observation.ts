@@ -15,8 +15,11 @@ export interface Finding extends Pick<Problem, 'subject' | 'severity' | 'title' 
 /** The state of the release that is applied. */
 export interface ReleaseLook {
   readonly findings: readonly Finding[];
-  /** Grows with each pod that becomes ready, and with each Job or hook that succeeds. */
+  /** Grows with each pod that becomes ready. */
   readonly progress: number;
+  /** The sum of the workloads' generations. When it changes, `progress` begins again with the new pods. */
+  readonly generations: number;
+  readonly succeededTasks: number;
   /** Whether something is visibly at work, such as a pull, an init container or a Job. */
   readonly isWorking: boolean;
   /** The longest `progressDeadlineSeconds` that a waiting workload's manifest names. */

@@ -23,8 +23,16 @@ interface Condemnation {
 const maxFailures = 5;
 
 export function enter(state: TrialState, release: ReleaseRecord, phase: Trial['phase']): TrialState {
-  const unset = { progress: 0, absent: [], foreign: {}, wasInterrupted: false };
-  const trial = { ...unset, ...(state.unproven && state.trial), release, phase, reason: '', progress: 0 };
+  const unset = { generations: 0, absent: [], foreign: {}, wasInterrupted: false };
+  const trial = {
+    ...unset,
+    ...(state.unproven && state.trial),
+    release,
+    phase,
+    reason: '',
+    progress: 0,
+    succeededTasks: 0,
+  };
   return { ...state, trial, timers: noTime };
 }
 

@@ -129,11 +129,14 @@ function watch(before: TrialState, last: Trial, look: TrialObservation): TrialSt
   const lost = look.absent.find((one) => !last.absent.includes(one));
   const trial = {
     ...last,
-    progress: Math.max(last.progress, look.progress),
+    progress: Math.max(look.generations === last.generations ? last.progress : 0, look.progress),
+    generations: look.generations,
+    succeededTasks: Math.max(last.succeededTasks, look.succeededTasks),
     wasInterrupted: last.wasInterrupted || look.ledSeconds === 0 || lost !== undefined,
     reason: findings[0]?.title ?? `It is healthy, and must stay so for ${stableSeconds} seconds.`,
   };
-  const waited = trial.progress > last.progress ? 0 : count(before, look, 2 * limitSeconds).timers.waited;
+  const hasAdvanced = look.succeededTasks > last.succeededTasks || trial.progress > last.progress;
+  const waited = hasAdvanced ? 0 : count(before, look, 2 * limitSeconds).timers.waited;
   const healthy = findings.length === 0 ? before.timers.healthy + look.elapsedSeconds : 0;
   if (healthy >= stableSeconds) return pass(before, appliedRelease(before));
   if (last.phase === 'stopped') return { ...before, timers: { waited: 0, healthy } };

@@ -28,8 +28,10 @@ const trialSchema = z.object({
   phase: z.enum(['prepare', 'watch', 'stopped', 'undo']),
   /** A sentence on what the phase waits for. */
   reason: z.string(),
-  /** The highest `progress` that was observed. */
+  /** The highest `progress` that was observed with these `generations`. */
   progress: z.number(),
+  generations: z.number(),
+  succeededTasks: z.number(),
   /** The machines and outside servers that were missing before the release was applied. */
   absent: z.array(z.string()),
   /** The generations of other people's workloads before the release was applied, by subject. */

@@ -61,7 +61,9 @@ export class TrialStore {
     // A leader of an earlier version applies a source without a trial, and may have run its Jobs.
     const isOvertaken =
       stored && origin === offer.list.origin && keptReleases(stored).every((one) => one.origin !== origin);
-    if (stored?.clusterId === site.clusterId() && !isOvertaken) {
+    // Only the releases of an image depend on the machines, which a restore may have replaced.
+    const isOwn = stored?.clusterId === site.clusterId() || this.#options.restarts === undefined;
+    if (stored !== null && isOwn && !isOvertaken) {
       this.#stored = stored;
       this.#state = stored;
       return stored;

@@ -61,9 +61,11 @@ function fitsResource(pattern: string, resource: string, subresource: string): b
 
 /**
  * Webhook configurations and policies are exempt: otherwise a broken webhook or policy could prevent its own
- * deletion.
+ * deletion. So are the agent's records of manifests, without which it could not undo such a release.
  */
-export function isExempt({ resource: { group, resource } }: Asked): boolean {
+export function isExempt({ resource: { group, resource }, user, namespace, name }: Asked): boolean {
+  if (user.name === 'system:apiserver' && namespace === 'kube-system' && group === '')
+    return /^(configmaps|secrets) (trial\.)?trivet-(fleet-)?manifests\b/.test(`${resource} ${name}`);
   return group === 'admissionregistration.k8s.io' && exempt.has(resource);
 }
 
