@@ -69,10 +69,6 @@ export interface RunningComponent {
   readonly problems?: () => readonly Problem[];
   /** Reads problems from the API, with the same result on every node. Not called without a quorum. */
   readonly clusterProblems?: () => Promise<readonly Problem[]>;
-  /** Returns full sentences about this node for `trivet status`. */
-  readonly warnings?: () => readonly string[];
-  /** Reads more such sentences from the API. Not called without a quorum. */
-  readonly clusterWarnings?: () => Promise<readonly string[]>;
   /** For `trivet addons`: a full sentence on why the addon cannot work on this node yet; otherwise null. */
   readonly waitsFor?: () => string | null;
   /** For `trivet addons`: facts such as the addresses in use, one line each. */

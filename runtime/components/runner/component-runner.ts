@@ -5,7 +5,6 @@ import type { AddonStatus } from '../../admin/addons.ts';
 import { type AdminCall, AdminRefusal, dispatch } from '../../admin/server.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { sentencesOf } from '../../base/problems/problem.ts';
-import { opaqueProblem } from '../../base/problems/sentences.ts';
 import type { MetricPage } from '../../kubernetes/apiserver/metrics/metric-page.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import type { PageFolder } from '../../kubernetes/node/connections/agent-pages.ts';
@@ -81,7 +80,7 @@ export class ComponentRunner {
   }
 
   problems(): readonly Problem[] {
-    const own = this.#runs().flatMap(({ scope, running }) => scope.attempt(() => problemsOf(running)) ?? []);
+    const own = this.#runs().flatMap(({ scope, running }) => scope.attempt(() => running.problems?.()) ?? []);
     return [...this.#supervisors.flatMap((supervisor) => supervisor.problem() ?? []), ...own];
   }
 
@@ -92,12 +91,7 @@ export class ComponentRunner {
     const { scope, running } = supervisor.current.value ?? {};
     const isDue = (one: Problem) => delayOf(one) === 0 || this.get('problems')?.isDue(one);
     const awaited = scope?.attempt(() => running?.waitsFor?.());
-    const warnings =
-      scope?.attempt(() =>
-        problemsOf(running ?? {})
-          .filter(isDue)
-          .map(sentencesOf),
-      ) ?? [];
+    const warnings = scope?.attempt(() => running?.problems?.().filter(isDue).map(sentencesOf)) ?? [];
     const problems = [...new Set([supervisor.failure() ?? [], awaited ?? [], warnings].flat())];
     const details = scope?.attempt(() => running?.details?.()) ?? [];
     if (awaited) return { state: 'waiting', problems, details };
@@ -116,7 +110,8 @@ export class ComponentRunner {
     const sources = new Map<string, ProblemSource>();
     for (const { component, current } of this.#supervisors) {
       const run = current.value;
-      if (run) sources.set(component.name, () => run.scope.run(() => clusterProblemsOf(run.running)));
+      const read = run?.running.clusterProblems;
+      if (run && read) sources.set(component.name, async () => await run.scope.run(read));
     }
     return sources;
   }
@@ -227,12 +222,4 @@ export class ComponentRunner {
     if (lease === 'workloads') this.#workloads.follow((term) => leadInScope(term, term.server), run.signal);
     else await this.#elect(name, leadInScope, run.signal);
   }
-}
-
-function problemsOf({ warnings, problems }: RunningComponent): readonly Problem[] {
-  return [...(warnings?.() ?? []).map(opaqueProblem), ...(problems?.() ?? [])];
-}
-
-async function clusterProblemsOf({ clusterWarnings, clusterProblems }: RunningComponent) {
-  return [...((await clusterWarnings?.()) ?? []).map(opaqueProblem), ...((await clusterProblems?.()) ?? [])];
 }
