@@ -5,13 +5,13 @@ cluster: { expect: 1 }
 images:
   - name: early
     debian: [busybox-static]
-    command: [/usr/bin/busybox, sh, -c, "cat /word /etc/hostname; trap exit TERM; sleep 9999 & wait"]
-    files: [{ path: /word, content: "version 1 of " }]
+    command: [/usr/bin/busybox, sh, -c, "cat /word; trap exit TERM; sleep 9999 & wait"]
+    files: [{ path: /word, content: "version 1 of early\n" }]
   - name: late
     debian: [busybox-static]
-    command: [/usr/bin/busybox, sh, -c, "cat /word /etc/hostname; trap exit TERM; sleep 9999 & wait"]
-    files: [{ path: /word, content: "version 1 of " }]
+    command: [/usr/bin/busybox, sh, -c, "cat /word; trap exit TERM; sleep 9999 & wait"]
+    files: [{ path: /word, content: "version 1 of late\n" }]
   - name: rollback
     debian: [busybox-static]
-    command: [/usr/bin/busybox, sh, -c, "cat /word /etc/hostname; trap exit TERM; sleep 9999 & wait"]
-    files: [{ path: /word, content: "version 1 of " }]
+    command: [/usr/bin/busybox, sh, -c, "cat /word; trap exit TERM; sleep 9999 & wait"]
+    files: [{ path: /word, content: "version 1 of rollback\n" }]
