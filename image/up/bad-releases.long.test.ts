@@ -53,6 +53,7 @@ images:
   - name: web
     reference: trivet.local/web:${version}
     debian: [busybox-static]
+    command: [/usr/bin/busybox]
     files: [{ path: /www/index.html, content: "${flaws.page ?? `version ${version}`}" }]
 manifests:
   - content: |${workload('Deployment', 'web')}${workload('StatefulSet', 'db', 'volumeMounts: [{ name: data, mountPath: /data }]', `volumeClaimTemplates: [${claim}]`)}
