@@ -153,9 +153,12 @@ export class LeaderDuties {
       role: roleIn(status.configuration, id),
       settled: !status.changing,
       mayLeave: leading && report.leaving && this.mayLeave(id),
-      members: leading
-        ? this.#roster.members().map((member) => ({ id: member.id, address: member.address }))
-        : [],
+      // A follower names only the leader, which may have joined while the reporting node was away.
+      members: this.#roster
+        .members()
+        .flatMap((member) =>
+          leading || member.id === status.leader ? { id: member.id, address: member.address } : [],
+        ),
       removed: [...this.#context.removed.denied.ids],
       bundleHash: this.#bundleHash(),
       clock: this.#context.clock.now(),

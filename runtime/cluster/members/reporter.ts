@@ -245,7 +245,10 @@ export class Reporter {
   #learn(from: NodeId, answer: ReportAnswer): void {
     const { addresses, identity, replica, log, removed } = this.#context;
     this.#leaderHint = answer.leading ? from : answer.leader;
-    if (!answer.leading) return;
+    if (!answer.leading) {
+      for (const { id, address } of answer.members) if (id !== identity.id) addresses.learn(id, address);
+      return;
+    }
     removed.learn(answer.removed);
     this.#bundleHash = answer.bundleHash;
     this.#context.clock.hear(answer.clock);

@@ -13,7 +13,7 @@ export interface SiteRecord {
 
 export interface SiteLook extends Pick<Look, 'elapsedSeconds' | 'wallNow'> {
   readonly nodes: readonly Pick<NodeStatus, 'id' | 'name' | 'online' | 'role'>[];
-  /** `cluster.expect` */
+  /** `cluster.expect`. Up to three count, because a larger site may have been made smaller since. */
   readonly expected: number;
   readonly retireSeconds: number;
 }
@@ -27,7 +27,7 @@ const growthSeconds = 300;
 export function planRetirement(before: SiteRecord | null, look: SiteLook) {
   const { nodes, expected, retireSeconds } = look;
   const offline = nodes.filter(({ online }) => !online);
-  const known = Math.min(nodes.length, Math.max(before?.size ?? nodes.length, expected));
+  const known = Math.min(nodes.length, Math.max(before?.size ?? nodes.length, Math.min(expected, 3)));
   const delays = new Map(offline.map(({ id }) => [id, retireSeconds]));
   const growth = `size ${nodes.length}`;
   if (offline.length === 0 && nodes.length > known) delays.set(growth, growthSeconds);
