@@ -1,6 +1,7 @@
 import t from 'tap';
+import type { VolumeView } from '../dashboard/views.ts';
 import { formatSightings, parseSightings } from '../problems/sightings.ts';
-import { planRetirement, type SiteLook, type SiteRecord } from './plan-retirement.ts';
+import { planRetirement, type SiteLook, type SiteRecord, volumesKeeping } from './plan-retirement.ts';
 
 /**
  * Each phase is minutes and members: a capital letter is online, a small one offline, and `!` marks a dead
@@ -40,4 +41,22 @@ t.test('planRetirement retires only a member that another machine has replaced',
   t.equal(dueAfter([1, 'A'], [900, 'A b']), '', 'a site that is forming has its expected size');
   t.equal(dueAfter([900, 'A B c D']), '', 'nothing is guessed without a record');
   t.equal(dueAfter([9, 'A B C D'], [1, 'A B C'], [45, 'A B c E']), 'c', 'a removal makes the site smaller');
+});
+
+t.test('a dead member stays for a claim that a new machine with its name has not found', async (t) => {
+  const lost: VolumeView = {
+    namespace: 'shop',
+    name: 'data',
+    volume: 'one',
+    node: 'c',
+    sizeBytes: 1,
+    storageClass: '',
+    users: [],
+    state: { tone: 'critical', text: 'Lost' },
+    advice: '',
+    copies: [],
+  };
+  t.strictSame(volumesKeeping('c', [{ id: 'new', name: 'c', online: true, role: 'voter' }], [lost]), [
+    'shop/data',
+  ]);
 });

@@ -50,10 +50,11 @@ export function volumesKeeping(
   const hasNamesake = nodes.some((one) => one.online && one.name === name);
   return (
     volumes
-      .filter(
-        ({ copies, state }) =>
-          copies.some(({ node }) => node === name) && (!hasNamesake || state.tone === 'critical'),
-      )
+      .filter(({ copies, node, state }) => {
+        const hasCopy = copies.some((copy) => copy.node === name);
+        // A local volume that the namesake lacks counts as lost, and lists no copy.
+        return hasNamesake ? (hasCopy || node === name) && state.tone === 'critical' : hasCopy;
+      })
       // The addon `monitoring` replaces a lost copy of its history by itself.
       .filter((one) => !(one.namespace === addonNamespace && copyNames.some((copy) => copy === one.name)))
       .map((one) => (one.namespace === '' ? one.name : `${one.namespace}/${one.name}`))
