@@ -16,6 +16,8 @@ export interface Problem {
   readonly isHealth: boolean;
   /** Set if a server outside of the site cannot be reached. Such a problem says nothing about a version. */
   readonly isOfUplink?: boolean;
+  /** The subjects that hold the route, port or address that it lacks, if that is its only known fault. */
+  readonly rivals?: readonly string[];
   /** One sentence that describes the problem. */
   readonly title: string;
   /** Further sentences with the cause and the remedy. May be ''. */

@@ -28,9 +28,16 @@ export function routeProblems(
     const upstreams = upstreamsOf(routesOf.get(owner) ?? []);
     const empty = upstreams.filter((one) => !hasEndpoints(one));
     const severity = owner.kind !== 'Gateway' && empty.length === upstreams.length ? 'critical' : 'warning';
-    const broken = faults.find(({ reason }) => !ofCertificates.includes(reason));
+    const breaking = faults.filter(({ reason }) => !ofCertificates.includes(reason));
+    const [broken] = breaking;
+    const rivals = breaking.flatMap(({ rival }) => rival ?? []);
+    const isOnlyConflict = rivals.length === breaking.length && empty.length === 0;
     if (broken)
-      return { ...describe('RouteBroken', owner, 'is not served as written', broken.message), severity };
+      return {
+        ...describe('RouteBroken', owner, 'is not served as written', broken.message),
+        severity,
+        ...(isOnlyConflict && { rivals }),
+      };
     if (empty[0]) {
       const advice = `The Service ${empty[0].service} has no ready pod: check its selector, its port and its pods.`;
       return { ...describe('RouteUnavailable', owner, 'answers 503', advice), severity };

@@ -5,7 +5,7 @@ import type { Service } from '../../kubernetes/api/schemas/generated/types/api-c
 import { canHandOver, canServe } from './can-serve.ts';
 import { place } from './floating/site-links.ts';
 import { addressesOf, chooseOwn, className, withStatus } from './own-services.ts';
-import { type ObservedServices, planAddresses } from './plan-addresses.ts';
+import { type ObservedServices, planAddresses, rivalsOf } from './plan-addresses.ts';
 
 type Own = Typed<Service>;
 const [low, high, node] = ['192.0.2.9', '192.0.2.10', '192.0.2.1'];
@@ -148,4 +148,17 @@ t.test('canServe needs a local pod, a listening host, or a way to any pod', asyn
     [can(hosted('kube-system')), can(hosted('kube-system'), { listens: () => true }), can(hosted('shop'))],
     [false, true, true],
   );
+});
+
+t.test('a refused Service names the one that has its port or its address', async (t) => {
+  const rivals = (pool: readonly string[], spec = {}) => {
+    const renamed = service('b', spec);
+    const services = [service('a', spec), renamed];
+    const site = { userOf: () => undefined, nodeAddresses: () => [node], hostPorts: new Map() };
+    return rivalsOf(renamed, planAddresses({ ...site, services, pool, check: () => ({ kind: 'free' }) }));
+  };
+  t.strictSame(rivals([]), ['Service shop/a']);
+  t.strictSame(rivals([low]), ['Service shop/a']);
+  t.strictSame(rivals([low, high], { loadBalancerIP: low }), ['Service shop/a']);
+  t.strictSame(rivals([low], { loadBalancerIP: high }), []);
 });

@@ -37,6 +37,21 @@ export function planAddresses(observed: ObservedServices): Plan {
   return new Map([...planFloating(all.filter(floats), observed), ...planOnNodes(others, observed)]);
 }
 
+/** Returns the subjects of the Services that have the port or the address which this one was refused. */
+export function rivalsOf(service: Own, plan: ReadonlyMap<Own, Assignment | null>): readonly string[] {
+  const refused = plan.get(service)?.reason;
+  const isRival = (other: Own, { reason, addresses }: Assignment): boolean => {
+    const hasPort = portsOf(other).some((port) => portsOf(service).includes(port));
+    if (refused === 'PortInUse') return reason === 'NodeAddresses' && hasPort;
+    if (reason !== 'Floating' || !obstacleToSharing(service, other)) return false;
+    if (refused === 'RangeExhausted') return hasPort;
+    return refused === 'AddressUnavailable' && addresses[0] === requestedAddress(service);
+  };
+  return [...plan].flatMap(([other, given]) =>
+    given && isRival(other, given) ? `Service ${keyOf(other)}` : [],
+  );
+}
+
 function planFloating(services: readonly Own[], observed: ObservedServices): Plan {
   const plan: Plan = new Map();
   const users: Users = new Map();

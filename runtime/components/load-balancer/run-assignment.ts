@@ -31,7 +31,7 @@ import {
   isExcluded,
   withStatus,
 } from './own-services.ts';
-import { type ObservedServices, planAddresses } from './plan-addresses.ts';
+import { type ObservedServices, planAddresses, rivalsOf } from './plan-addresses.ts';
 import { isLocal } from './sharing.ts';
 
 export interface AssignmentOptions
@@ -82,7 +82,9 @@ export function runAssignment(context: ControllerContext, options: AssignmentOpt
       ),
     });
     problems = [...plan]
-      .flatMap(([service, one]) => (one?.problem ? withoutAddress(service, one.problem) : []))
+      .flatMap<Problem>(([service, one]) =>
+        one?.problem ? { ...withoutAddress(service, one.problem), rivals: rivalsOf(service, plan) } : [],
+      )
       .concat(withoutClass === 'auto' ? others.flatMap(leftToRival) : []);
     return { plan, dropped: others.filter(conditionOf) };
   };

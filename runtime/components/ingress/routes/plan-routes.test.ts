@@ -145,3 +145,11 @@ t.test('a route that answers 503 is a problem of health, and an ignored annotati
   t.same(found(false, ingressOf('shop')), ['RouteUnavailable/Ingress default/shop critical true']);
   t.same(found(true, annotated('auth-type')), ['RouteBroken/Ingress default/shop critical true']);
 });
+
+t.test('a route that has only lost a conflict names its rival', async (t) => {
+  const renamed = withMetadata(ingressOf('shop'), { name: 'store' });
+  t.match(
+    routeProblems(plan(ingressOf('shop'), renamed), () => true),
+    [{ subject: 'Ingress default/store', isHealth: true, rivals: ['Ingress default/shop'] }],
+  );
+});

@@ -80,6 +80,7 @@ function chooseRoutes(
       problems.push({
         about: owner,
         reason: 'RouteConflict',
+        rival: titleOf(winner.owner),
         message: `The ${titleOf(winner.owner)} already serves ${place}; change the host or the path in one of them.`,
       });
     }

@@ -123,6 +123,8 @@ export interface Problem {
   readonly about: ApiObject;
   readonly reason: string;
   readonly message: string;
+  /** The title of the object that has won a conflict. */
+  readonly rival?: string;
 }
 
 /** Such as `Ingress default/shop`. */
