@@ -11,6 +11,7 @@ import { ApiError } from '../../kubernetes/api/status.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import { eventRecorder, type RecordEvent } from '../../kubernetes/client/machinery/record-events.ts';
+import { beforeRecreate } from './fit-manifest.ts';
 import { holdsObjects } from './hooks/plan-releases.ts';
 import { runRelease } from './hooks/run-release.ts';
 import {
@@ -142,6 +143,7 @@ export class ManifestsKeeper {
     // steps would leave objects that nobody deletes later.
     const isListed = plan.keys.every((key) => knownKeys.includes(key));
     const problems = [...plan.problems, ...(await this.#remove(plan.urgentRemovals, mode))];
+    for (const { place, body } of plan.expiries) await client.patch(place, { kind: 'merge', body });
     let hasAdvanced = false;
     let listed = isListed ? before : await this.#write(before, { ...content, problems: null });
     for (const apply of plan.applies) {
@@ -200,6 +202,8 @@ export class ManifestsKeeper {
     const patch = (object: ApiObject) => client.patch(place, { kind: 'apply', body: object, force });
     try {
       if (job?.action === 'replace') await this.#removeJob(place, live);
+      const interim = beforeRecreate(body, live, this.#options.inventory);
+      if (interim !== null) await patch(interim);
       let applied = await patch(body).catch(async (error: unknown) => {
         // A Job from 0.2.0 has no run, so only the API can tell that its manifest has changed.
         if (job?.action !== 'apply' || live === null || !messageOf(error).includes('field is immutable'))

@@ -5,10 +5,10 @@ import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { isSet, stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ObjectRef } from '../../kubernetes/client/object-ref.ts';
 import { compareKinds } from './apply-order.ts';
+import { fitManifest } from './fit-manifest.ts';
 import { partOfLabel, type Refusal } from './inventory.ts';
 import { isJob, type JobRuns, type JobStep, planJob, withRun } from './job-runs.ts';
 import { parseKey } from './object-key.ts';
-import { followRebound } from './rebound-claims.ts';
 
 /** With the value `true`, this annotation allows the deletion of an object of `protectedKinds`. */
 export const pruneAnnotation = 'trivet/prune';
@@ -127,7 +127,7 @@ function applyOf(
   const isOwn = live === null || isPartOf(live, setId);
   // Two sources that both force different values would overwrite each other forever.
   const force = isOwn || !shared.has(key);
-  const body = followRebound(isOwn ? withLabel(manifest, setId) : manifest, live);
+  const body = fitManifest(isOwn ? withLabel(manifest, setId) : manifest, live);
   return [{ key, manifest, place, live, force, body }];
 }
 

@@ -1,9 +1,11 @@
 /** Plans one pass over a list: its charts and objects, and how a trial or an undo changes that plan. Pure. */
 
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { objectAt } from '../../kubernetes/api/objects/read-path.ts';
-import { isTask } from './hooks/plan-hook.ts';
-import { planReleases, type Release } from './hooks/plan-releases.ts';
+import { isSet, objectAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { ObjectRef } from '../../kubernetes/client/object-ref.ts';
+import { eventsOf } from './hooks/annotations.ts';
+import { contentOf, isTask, withoutExpiry } from './hooks/plan-hook.ts';
+import { isTemporary, planReleases, type Release } from './hooks/plan-releases.ts';
 import { type InventoryContent, releasesIn, runsIn } from './inventory.ts';
 import { isJob, nameRun, runOf } from './job-runs.ts';
 import type { ManifestList } from './manifest-list.ts';
@@ -34,9 +36,12 @@ export interface RoundFacts extends Observation {
 export interface RoundPlan extends ManifestsPlan {
   readonly releases: readonly Release[];
   /**
-   * These objects of an undone release go first, because they could change data, or refuse the old objects.
+   * These objects of an undone release go first, because they could change data, refuse the old objects, or
+   * hold their ports.
    */
   readonly urgentRemovals: readonly Removal[];
+  /** Merge patches that give Jobs their `ttlSecondsAfterFinished` after the trial. */
+  readonly expiries: readonly { readonly place: ObjectRef; readonly body: object }[];
 }
 
 export function planRound(list: ManifestList, mode: KeepMode, facts: RoundFacts): RoundPlan {
@@ -54,7 +59,19 @@ export function planRound(list: ManifestList, mode: KeepMode, facts: RoundFacts)
     held,
     mayBeEmpty,
   );
-  return { ...plan, releases, urgentRemovals: [], removals: mode === 'trial' ? [] : plan.removals };
+  if (mode === 'proven') {
+    const own = wanted.filter(({ key, live }) => !held.has(key) && live !== null && isPartOf(live, setId));
+    return { ...plan, releases, urgentRemovals: [], expiries: own.flatMap(expiryOf) };
+  }
+  // A failed Job that has deleted itself would count as succeeded.
+  const applies = plan.applies.map((one) => (one.job ? { ...one, body: withoutExpiry(one.body) } : one));
+  return { ...plan, applies, releases, urgentRemovals: [], removals: [], expiries: [] };
+}
+
+function expiryOf({ manifest, place, live }: WantedObject): RoundPlan['expiries'] {
+  const field = 'ttlSecondsAfterFinished';
+  const isDue = isJob(manifest) && isSet(manifest, 'spec', field) && !isSet(live, 'spec', field);
+  return place && isDue ? [{ place, body: { spec: { [field]: objectAt(manifest, 'spec')[field] } } }] : [];
 }
 
 /**
@@ -65,6 +82,7 @@ function planRestore({ origin, mayBeEmpty }: ManifestList, facts: RoundFacts): R
   const { setId, wanted, shared, inventory } = facts;
   const releases = planReleases(wanted, origin, finishReleases(wanted, origin, releasesIn(inventory)));
   const hooks = new Set(releases.flatMap((release) => release.held));
+  for (const { key } of wanted.filter(isReplacedHook)) hooks.delete(key);
   const jobs = wanted.filter(({ key, manifest }) => isJob(manifest) && !hooks.has(key));
   const started = new Map(jobs.map(({ key, manifest }) => [key, nameRun(manifest, origin).run]));
   const stay = wanted.filter(({ live }) => live !== null && live.kind !== 'Namespace' && holdsData(live));
@@ -79,10 +97,31 @@ function planRestore({ origin, mayBeEmpty }: ManifestList, facts: RoundFacts): R
     return goes ? { key, place, uid: live.metadata.uid ?? '' } : [];
   });
   const { urgent = [], other = [] } = Object.groupBy(plan.removals, ({ place }) =>
-    ['batch', 'admissionregistration.k8s.io'].includes(place.group) ? 'urgent' : 'other',
+    ['batch', 'admissionregistration.k8s.io'].includes(place.group) || place.resource === 'services'
+      ? 'urgent'
+      : 'other',
   );
   const applies = plan.applies.map((apply) => ({ ...apply, body: retainingClaims(apply.body) }));
-  return { ...plan, applies, releases, urgentRemovals: [...foreignRuns, ...urgent], removals: other };
+  return {
+    ...plan,
+    applies,
+    releases,
+    urgentRemovals: [...foreignRuns, ...urgent],
+    removals: other,
+    expiries: [],
+  };
+}
+
+/**
+ * Charts often make their ConfigMaps and Secrets hooks, so that a migration can read them. The workloads read
+ * them too. Such a hook is applied only once, because the apply removes the run of the undone release.
+ */
+function isReplacedHook(hook: WantedObject): boolean {
+  const { manifest, live } = hook;
+  const runsAt = (action: string): boolean => eventsOf(manifest).some((event) => event.endsWith(action));
+  if (isTask(manifest) || isTemporary(hook) || !runsAt('upgrade')) return false;
+  if (live === null) return runsAt('install');
+  return runOf(live) !== '' && !runOf(live).startsWith(contentOf(manifest));
 }
 
 /** An installation that was never complete still needs its hooks. */

@@ -128,7 +128,9 @@ class ReleaseFollower {
     this.#lookedAt = clock.now();
     this.#ledSeconds += times.elapsedSeconds;
     const isPreparing = trial?.phase === 'prepare' && trial.release.id === release.id;
-    this.#preparation = isPreparing ? (this.#preparation ?? new Preparation(client, site, clock)) : null;
+    this.#preparation = isPreparing
+      ? (this.#preparation ?? new Preparation(this.#options, site, clock))
+      : null;
     const isCalm = findStarting(state, release, { ...assessment, ...times }) === undefined;
     return {
       ...assessment,

@@ -31,7 +31,7 @@ export function planHook({ kind, event, hook: { manifest } }: HookStep, facts: H
   const { live, setId } = facts;
   const isOwn = live === null || isPartOf(live, setId);
   if (kind === 'delete') return live === null || !isOwn || isTerminating(live) ? done : remove;
-  const content = hashOf(stringifyJson(manifest));
+  const content = contentOf(manifest);
   const run = `${content}-${facts.run}-${event}`;
   const body = withRun(withoutExpiry(manifest), run);
   const apply: HookAction = { kind: 'apply', body: isOwn ? withLabel(body, setId) : body };
@@ -50,12 +50,17 @@ export function planHook({ kind, event, hook: { manifest } }: HookStep, facts: H
     : { kind: 'remove', propagation: 'Foreground' };
 }
 
+/** Returns the hash with which the run of a hook begins. */
+export function contentOf(hook: ApiObject): string {
+  return hashOf(stringifyJson(hook));
+}
+
 export function isTask(object: ApiObject): boolean {
   return isJob(object) || (object.apiVersion === 'v1' && object.kind === 'Pod');
 }
 
 /** A Job that deletes itself could be gone before its result is read. */
-function withoutExpiry(manifest: ApiObject): ApiObject {
+export function withoutExpiry(manifest: ApiObject): ApiObject {
   if (!isJob(manifest)) return manifest;
   const { ttlSecondsAfterFinished: _, ...spec } = objectAt(manifest, 'spec');
   return { ...manifest, spec };

@@ -105,7 +105,7 @@ function compareHooks({ manifest: a }: WantedObject, { manifest: b }: WantedObje
   );
 }
 
-function isTemporary({ manifest }: WantedObject): boolean {
+export function isTemporary({ manifest }: WantedObject): boolean {
   const expires = isJob(manifest) && isSet(manifest, 'spec', 'ttlSecondsAfterFinished');
   return !holdsData(manifest) && (expires || deletePoliciesOf(manifest).includes('hook-succeeded'));
 }

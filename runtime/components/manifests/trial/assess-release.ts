@@ -6,10 +6,12 @@ import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts'
 import { numberAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { StatefulSet } from '../../../kubernetes/api/schemas/generated/types/api-apps-v1.ts';
 import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { stringifyJson } from '../../../kubernetes/api/schemas/json-text.ts';
 import { hasEnded, idOf, isReady, ownerOf, type Workloads } from '../../problems/application-problems.ts';
 import { explainPods } from '../../problems/explain-pod.ts';
 import { isTask } from '../hooks/plan-hook.ts';
 import type { Refusal } from '../inventory.ts';
+import { hashOf } from '../job-runs.ts';
 import type { Round } from '../manifests-keeper.ts';
 import { isAboutSecret } from '../object-key.ts';
 import { aspectOf, type Finding, type ReleaseLook } from './observation.ts';
@@ -85,7 +87,7 @@ export function assessRelease(facts: ReleaseFacts): Assessment {
     findings,
     progress: own.reduce((sum, { live }) => sum + progressOf(live), 0),
     succeededTasks: succeeded.length,
-    generations: own.reduce((sum, { live }) => sum + numberAt(live, 'metadata', 'generation'), 0),
+    templates: hashOf(stringifyJson(own.map(({ live }) => live.spec?.template))),
     isWorking: running !== undefined || [...own, ...tasks].some(({ pods }) => pods.some(isAtWork)),
     deadlineSeconds: Math.max(
       0,
@@ -131,11 +133,14 @@ export function foreignWorkloads(
  */
 function excuses({ round, foreignBefore }: ReleaseFacts, foreign: Trial['foreign']) {
   const left = new Set(round.left.map(subjectOfKey));
-  return ({ code, subject }: Problem): boolean =>
+  return ({ code, subject, rivals = [] }: Problem): boolean =>
     // The trial has fresher facts about its own list, and the other lists have their own trials.
     (code in manifestCodes && code !== 'CheckFailed') ||
     (foreignBefore !== null &&
-      (left.has(subject) || (subject in foreign && foreign[subject] !== foreignBefore[subject])));
+      (left.has(subject) ||
+        // A renamed object gets its route or address only when its predecessor is pruned.
+        (rivals.length > 0 && rivals.every((rival) => left.has(rival))) ||
+        (subject in foreign && foreign[subject] !== foreignBefore[subject])));
 }
 
 export function refusalFinding({ what, reason }: Refusal): Finding {

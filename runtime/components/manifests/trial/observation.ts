@@ -17,8 +17,8 @@ export interface ReleaseLook {
   readonly findings: readonly Finding[];
   /** Grows with each pod that becomes ready. */
   readonly progress: number;
-  /** The sum of the workloads' generations. When it changes, `progress` begins again with the new pods. */
-  readonly generations: number;
+  /** A hash of the workloads' templates. When it changes, `progress` begins again with the new pods. */
+  readonly templates: string;
   readonly succeededTasks: number;
   /** Whether something is visibly at work, such as a pull, an init container or a Job. */
   readonly isWorking: boolean;

@@ -23,7 +23,7 @@ interface Condemnation {
 const maxFailures = 5;
 
 export function enter(state: TrialState, release: ReleaseRecord, phase: Trial['phase']): TrialState {
-  const unset = { generations: 0, absent: [], foreign: {}, wasInterrupted: false };
+  const unset = { templates: '', absent: [], foreign: {}, wasInterrupted: false };
   const trial = {
     ...unset,
     ...(state.unproven && state.trial),

@@ -129,8 +129,8 @@ function watch(before: TrialState, last: Trial, look: TrialObservation): TrialSt
   const lost = look.absent.find((one) => !last.absent.includes(one));
   const trial = {
     ...last,
-    progress: Math.max(look.generations === last.generations ? last.progress : 0, look.progress),
-    generations: look.generations,
+    progress: Math.max(look.templates === last.templates ? last.progress : 0, look.progress),
+    templates: look.templates,
     succeededTasks: Math.max(last.succeededTasks, look.succeededTasks),
     wasInterrupted: last.wasInterrupted || look.ledSeconds === 0 || lost !== undefined,
     reason: findings[0]?.title ?? `It is healthy, and must stay so for ${stableSeconds} seconds.`,

@@ -4,16 +4,15 @@ import type { Clock } from '../../../base/clock.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { ApiError } from '../../../kubernetes/api/status.ts';
-import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
+import { beforeRecreate, fitManifest } from '../fit-manifest.ts';
 import { annotationOf, eventsOf, releaseAnnotation } from '../hooks/annotations.ts';
 import { isTask } from '../hooks/plan-hook.ts';
 import { isJob } from '../job-runs.ts';
 import type { ManifestList } from '../manifest-list.ts';
-import { reasonOf } from '../manifests-keeper.ts';
+import { type KeeperOptions, reasonOf } from '../manifests-keeper.ts';
 import { isAboutSecret } from '../object-key.ts';
 import { observe } from '../observe.ts';
 import { holdsData, isTerminating } from '../plan-manifests.ts';
-import { followRebound } from '../rebound-claims.ts';
 import { refusalFinding } from './assess-release.ts';
 import type { Finding, TrialObservation } from './observation.ts';
 import { readRules } from './read-rules.ts';
@@ -29,21 +28,21 @@ const backingUp = 'A backup is being made first.';
 
 /** One leader's work for one release. The next leader begins again, so the backup is never old. */
 export class Preparation {
-  readonly #client: ApiClient;
+  readonly #keeper: KeeperOptions;
   readonly #site: TrialSite;
   readonly #clock: Clock;
   #refusals: readonly Finding[] | null = null;
   #backup: { readonly wait: string | null; readonly dueAt: number } = { wait: backingUp, dueAt: -Infinity };
 
-  constructor(client: ApiClient, site: TrialSite, clock: Clock) {
-    this.#client = client;
+  constructor(keeper: KeeperOptions, site: TrialSite, clock: Clock) {
+    this.#keeper = keeper;
     this.#site = site;
     this.#clock = clock;
   }
 
   /** @param isCalm whether the running release has had its time to start, which the hooks of a backup need */
   async look({ images, rules }: ReleaseRecord, list: ManifestList, isCalm: boolean): Promise<Prepared> {
-    this.#refusals ??= await findRefusals(this.#client, list);
+    this.#refusals ??= await findRefusals(this.#keeper, list);
     const [awaitedImage = null] = await this.#site.awaitedImages(images);
     if (rules.backupFirst && isCalm && this.#clock.now() >= this.#backup.dueAt) void this.#backUp();
     return {
@@ -66,7 +65,10 @@ export class Preparation {
 }
 
 /** Returns the objects that the API would refuse, whatever else the release applies before them. */
-async function findRefusals(client: ApiClient, { objects }: ManifestList): Promise<readonly Finding[]> {
+async function findRefusals(
+  { client, inventory }: KeeperOptions,
+  { objects }: ManifestList,
+): Promise<readonly Finding[]> {
   const { fault } = readRules(objects);
   if (fault !== null) return [{ subject: 'Rules', severity: 'warning', title: fault }];
   const { wanted } = await observe(client, objects.filter(canBeCheckedAlone(objects)), [], new WeakMap());
@@ -76,7 +78,7 @@ async function findRefusals(client: ApiClient, { objects }: ManifestList): Promi
     try {
       await client.patch(place, {
         kind: 'apply',
-        body: followRebound(manifest, live),
+        body: beforeRecreate(manifest, live, inventory) ?? fitManifest(manifest, live),
         force: true,
         dryRun: true,
       });

@@ -28,9 +28,9 @@ const trialSchema = z.object({
   phase: z.enum(['prepare', 'watch', 'stopped', 'undo']),
   /** A sentence on what the phase waits for. */
   reason: z.string(),
-  /** The highest `progress` that was observed with these `generations`. */
+  /** The highest `progress` that was observed with these `templates`. */
   progress: z.number(),
-  generations: z.number(),
+  templates: z.string(),
   succeededTasks: z.number(),
   /** The machines and outside servers that were missing before the release was applied. */
   absent: z.array(z.string()),
