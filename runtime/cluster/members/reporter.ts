@@ -246,7 +246,8 @@ export class Reporter {
     const { addresses, identity, replica, log, removed } = this.#context;
     this.#leaderHint = answer.leading ? from : answer.leader;
     if (!answer.leading) {
-      for (const { id, address } of answer.members) if (id !== identity.id) addresses.learn(id, address, 'leader');
+      for (const { id, address } of answer.members)
+        if (id !== identity.id) addresses.learn(id, address, 'leader');
       return;
     }
     removed.learn(answer.removed);

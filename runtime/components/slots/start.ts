@@ -58,8 +58,12 @@ function downloadsOf({ config }: ComponentContext): string {
 async function run(context: ComponentContext, keeper: SlotKeeper, hasFailedSlot: boolean): Promise<void> {
   const { clock, signal } = context;
   const wait = (minutes: number) => pause(clock, minutes * minuteMilliseconds, signal);
-  const untilRepaired = async (scope: 'all' | 'left'): Promise<void> => {
-    for (let minutes = 0.5; !signal.aborted && !(await keeper.round(scope)); minutes *= 2)
+  const untilRepaired = async (first: 'all' | 'left'): Promise<void> => {
+    for (
+      let minutes = 0.5;
+      !signal.aborted && !(await keeper.round(minutes < firstMinutes ? first : 'all'));
+      minutes *= 2
+    )
       await wait(Math.min(minutes, maxRetryMinutes));
     if (!signal.aborted) removeOldDownloads(downloadsOf(context), 0);
   };

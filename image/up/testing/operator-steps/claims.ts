@@ -127,6 +127,7 @@ export async function untilApplied({ api, paths }: Site): Promise<void> {
       );
       return (
         trialStateIn(trial)?.good.origin === origin &&
+        trialStateIn(trial)?.trial === null &&
         inventory !== null &&
         stringAt(inventory, 'data', 'origin') === origin &&
         isAllApplied(inventory)

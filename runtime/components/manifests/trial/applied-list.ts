@@ -68,7 +68,7 @@ export class AppliedList {
       tasks: await Promise.all(own.map(async (task) => ({ task, live: await client.find(task.place) }))),
       workloads,
       health: [...checked, ...health],
-      foreignBefore: state.unproven && (state.trial?.foreign ?? null),
+      foreignBefore: state.unproven || state.trial?.phase === 'prune' ? (state.trial?.foreign ?? null) : null,
       restarted: this.#findRestarted(workloads.pods),
     });
     await this.#deleteStuck(assessment.stuck);

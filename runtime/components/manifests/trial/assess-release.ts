@@ -86,6 +86,7 @@ export function assessRelease(facts: ReleaseFacts): Assessment {
   return {
     findings,
     progress: own.reduce((sum, { live }) => sum + progressOf(live), 0),
+    dropsObjects: round.left.length > 0,
     succeededTasks: succeeded.length,
     templates: hashOf(stringifyJson(own.map(({ live }) => live.spec?.template))),
     isWorking: running !== undefined || [...own, ...tasks].some(({ pods }) => pods.some(isAtWork)),

@@ -20,6 +20,7 @@ export interface ReleaseLook {
   /** A hash of the workloads' templates. When it changes, `progress` begins again with the new pods. */
   readonly templates: string;
   readonly succeededTasks: number;
+  readonly dropsObjects: boolean;
   /** Whether something is visibly at work, such as a pull, an init container or a Job. */
   readonly isWorking: boolean;
   /** The longest `progressDeadlineSeconds` that a waiting workload's manifest names. */

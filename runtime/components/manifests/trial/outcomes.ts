@@ -3,6 +3,7 @@
  */
 
 import type { ReleaseLook, TrialObservation } from './observation.ts';
+import { countedFindings, objectIn } from './observation.ts';
 import {
   appliedRelease,
   type Failure,
@@ -81,11 +82,16 @@ export function fail(
   look: ReleaseLook,
   { reason, outcome, force }: Condemnation,
 ): TrialState {
+  const subjects = [
+    ...new Set(countedFindings(before, release, look.findings).map(({ subject }) => objectIn(subject))),
+  ];
   if (release.id !== appliedRelease(before).id) return resume(record(before, release, 'undone', reason));
   const state = withRunningTask(before, look);
   const obstacle = findObstacle(state, force);
   if (obstacle !== null)
-    return resume(record(state, release, 'stopped', `${reason} It is not undone, because ${obstacle}.`));
+    return resume(
+      record(state, release, 'stopped', `${reason} It is not undone, because ${obstacle}.`, subjects),
+    );
   const back = state.unproven ? { unproven: null } : { good: state.previous ?? state.good, previous: null };
   const undone = { ...record(state, release, outcome ?? 'undone', reason), ...back, isRestored: true };
   return enter(undone, release, 'undo');
@@ -102,9 +108,20 @@ function record(
   { id, origin, version }: ReleaseRecord,
   outcome: Failure['outcome'],
   reason: string,
+  subjects: string[] = [],
 ): TrialState {
   const { attempts = 0, log = '' } = state.failures.find((one) => one.id === id) ?? {};
-  const failure = { id, origin, version, outcome, reason, log, attempts: attempts + 1, isOutdated: false };
+  const failure = {
+    id,
+    origin,
+    version,
+    outcome,
+    reason,
+    log,
+    subjects,
+    attempts: attempts + 1,
+    isOutdated: false,
+  };
   return {
     ...state,
     failures: [...state.failures.filter((one) => one.id !== id), failure].slice(-maxFailures),

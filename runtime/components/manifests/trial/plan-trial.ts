@@ -114,11 +114,20 @@ function prepare(before: TrialState, trial: Trial, look: TrialObservation): Tria
 }
 
 /**
- * A repair is compared with the good release, as long as the site can return to that. Otherwise, it only has
- * to be no worse than the broken release that it replaces.
+ * A repair is compared with the good release, or one with the same fault would pass. But a stopped release
+ * may have stayed for weeks, and what else has broken in that time must not hold its repair up.
  */
-function chooseBaseline({ baseline, unproven }: TrialState, { findings }: TrialObservation): Baseline {
-  return baseline === null || unproven?.barrier ? baselineOf(findings) : baseline;
+function chooseBaseline(
+  { baseline, unproven, failures }: TrialState,
+  { findings }: TrialObservation,
+): Baseline {
+  if (baseline === null) return baselineOf(findings);
+  const stopped = failures.find(({ id, outcome }) => id === unproven?.id && outcome === 'stopped');
+  if (stopped === undefined) return baseline;
+  return {
+    ...baseline,
+    ...baselineOf(findings.filter(({ subject }) => !stopped.subjects.includes(objectIn(subject)))),
+  };
 }
 
 function watch(before: TrialState, last: Trial, look: TrialObservation): TrialState {
@@ -138,13 +147,19 @@ function watch(before: TrialState, last: Trial, look: TrialObservation): TrialSt
   const hasAdvanced = look.succeededTasks > last.succeededTasks || trial.progress > last.progress;
   const waited = hasAdvanced ? 0 : count(before, look, 2 * limitSeconds).timers.waited;
   const healthy = findings.length === 0 ? before.timers.healthy + look.elapsedSeconds : 0;
-  if (healthy >= stableSeconds) return pass(before, appliedRelease(before));
+  const passed = pass(before, appliedRelease(before));
+  if (healthy >= stableSeconds)
+    return look.dropsObjects && last.phase !== 'prune'
+      ? { ...passed, trial: { ...trial, phase: 'prune' } }
+      : passed;
   if (last.phase === 'stopped') return { ...before, timers: { waited: 0, healthy } };
   const state = { ...before, trial, timers: { waited, healthy } };
   if (findings.length === 0) return state;
   const reason = explainFindings(findings);
   const postpone = (excuse: string) =>
-    fail(state, release, look, { reason: `${reason} ${excuse}`, outcome: 'postponed' });
+    last.phase === 'prune'
+      ? passed
+      : fail(state, release, look, { reason: `${reason} ${excuse}`, outcome: 'postponed' });
   if (findings[0]?.isFinal)
     return trial.wasInterrupted && !state.failures.some(({ id }) => id === release.id)
       ? postpone('A restart or a lost connection may be the cause.')

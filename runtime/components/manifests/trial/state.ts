@@ -22,10 +22,11 @@ export type ReleaseRecord = z.infer<typeof recordSchema>;
 const trialSchema = z.object({
   release: recordSchema,
   /**
-   * `prepare`: no object has changed yet. `watch`: the objects are applied. `stopped`: the release has
-   * failed and stays, but can still become healthy. `undo`: the good release is being applied again.
+   * `prepare`: no object has changed yet. `watch`: the objects are applied. `stopped`: the release has failed
+   * and stays, but can still become healthy. `undo`: the good release is being applied again. `prune`: it has
+   * passed, and must also stay healthy without the objects that it has dropped.
    */
-  phase: z.enum(['prepare', 'watch', 'stopped', 'undo']),
+  phase: z.enum(['prepare', 'watch', 'stopped', 'undo', 'prune']),
   /** A sentence on what the phase waits for. */
   reason: z.string(),
   /** The highest `progress` that was observed with these `templates`. */
@@ -46,6 +47,8 @@ const failureSchema = recordSchema.pick({ id: true, origin: true, version: true 
   reason: z.string(),
   /** The last lines of the container that has failed. */
   log: z.string(),
+  /** The objects that it has broken. */
+  subjects: z.array(z.string()),
   attempts: z.int(),
   /** Whether a later release has passed. The failure is then remembered, but not reported. */
   isOutdated: z.boolean(),

@@ -126,3 +126,28 @@ t.test('a renamed Ingress passes, but one that conflicts with a remaining one do
   await site.reaches(3, 'passed', 100);
   t.notOk(await has('old'));
 });
+
+t.test('a repair with the same fault is stopped too', async (t) => {
+  const site = await simulateSite(t, [workloadOf('StatefulSet', 'db', 'db:1')]);
+  site.offer(2, [workloadOf('StatefulSet', 'db', 'crash:2'), jobOf('migrate', 'migrate:2')]);
+  await site.reaches(2, 'stopped');
+  site.offer(3, [workloadOf('StatefulSet', 'db', 'crash:3')]);
+  await site.reaches(3, 'stopped');
+  site.offer(4, [workloadOf('StatefulSet', 'db', 'db:4')]);
+  await site.reaches(4, 'passed');
+  t.equal(site.serving(), 'db:4');
+});
+
+t.test('a release is undone if pruning breaks the site', async (t) => {
+  let isServed = async (): Promise<boolean> => true;
+  const broken = problemOf('RouteBroken', 'Ingress default/web', 'Its Service is missing.');
+  const site = await simulateSite(t, [objectOf('ConfigMap', 'needed')], {
+    health: async () => ((await isServed()) ? [] : [broken]),
+  });
+  isServed = () => site.has(resources.configMaps, 'needed');
+  site.offer(2, []);
+  await site.reaches(2, 'undone');
+  t.ok(await isServed());
+  await site.wait(700);
+  t.strictSame(site.applied, ['shop 1', 'shop 2', 'shop 1']);
+});
