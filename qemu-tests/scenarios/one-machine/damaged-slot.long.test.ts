@@ -48,6 +48,8 @@ const offset = partitionOf(image.file, 'root-b').firstLba * 512;
 execFileSync('qemu-io', ['-c', `write -P 7 ${offset} 8192`, machine.diskFile]);
 await machine.powerOn();
 
-t.has((await runsGood('a')).other, { version: '9.0.0' }, 'the other slot takes over');
-t.has(await runsGood('b'), { version: '9.0.0', other: { state: 'good' } }, 'the repaired slot returns');
-t.equal(await getKey(machine, 'before'), 'the damage');
+await t.test('the machine repairs itself', { timeout: 1_800_000 }, async (t) => {
+  t.has((await runsGood('a')).other, { version: '9.0.0' }, 'the other slot takes over');
+  t.has(await runsGood('b'), { version: '9.0.0', other: { state: 'good' } }, 'the repaired slot returns');
+  t.equal(await getKey(machine, 'before'), 'the damage');
+});
