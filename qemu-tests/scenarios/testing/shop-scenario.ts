@@ -43,7 +43,10 @@ export async function takeReleases(root: Test, count: 1 | 3): Promise<ShopVisito
     await expectRecords(t, visitor, 2);
   });
   await step('a bad release is undone, and its machine returns', async (t) => {
-    await t.rejects(install(bad.update), /ended with 1.*(Version 3 failed on this site|shop 3 has failed)/s);
+    await t.rejects(
+      install(bad.update),
+      /ended with 1.*(Version 3 failed on this site|shop 3 (is being|was) undone)/s,
+    );
     const wait = { what: 'all machines run release 2', limitSeconds: 2_400, pauseMilliseconds: 10_000 };
     const systems = await waitUntil(wait, async () => {
       const all = await readSystems(nodes);
