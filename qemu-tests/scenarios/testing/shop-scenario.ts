@@ -12,11 +12,10 @@ import { buildShop } from './shop-releases.ts';
 import { note, ShopVisitor } from './shop-visitor.ts';
 import { stageDirectory, stageLab, withBootFiles } from './stage.ts';
 
-const timeout = 3 * 3_600_000;
+export const timeout = 3 * 3_600_000;
 
 /** Returns the visitor's count of requests for the page. */
 export async function takeReleases(root: Test, count: 1 | 3): Promise<ShopVisitor['pages']> {
-  root.setTimeout(timeout);
   const [first, good, bad] = [await buildShop(1), await buildShop(2), await buildShop(3)];
   const site = await bootSite(root, first.raw, count);
   const { nodes, visitor } = site;
