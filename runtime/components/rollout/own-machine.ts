@@ -72,6 +72,7 @@ async function keepUp(machine: OwnMachine, options: OwnMachineOptions, signal: A
   while (!signal.aborted) {
     const isBusy = await machine.step().catch((error: unknown) => {
       log.debug({ error: messageOf(error) }, 'the state of the updates cannot be read now');
+      machine.publishAgain();
       return false;
     });
     if (isBusy === null) return;
@@ -184,6 +185,11 @@ class OwnMachine {
       );
     }
     this.#system = readSystem();
+  }
+
+  /** A machine that was cut off may have been retired, and then gets a new Node without its facts. */
+  publishAgain(): void {
+    this.#published = '';
   }
 
   async publish(): Promise<void> {
