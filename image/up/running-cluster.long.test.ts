@@ -30,6 +30,8 @@ manifests:
       metadata: { name: web }
       spec:
         selector: { matchLabels: { app: web } }
+        # The node that is off counts as one unavailable pod.
+        updateStrategy: { rollingUpdate: { maxUnavailable: 2 } }
         template:
           metadata: { labels: { app: web } }
           spec: { containers: [{ name: web, image: "trivet.local/web:${version}" }] }
