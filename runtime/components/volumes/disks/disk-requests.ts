@@ -1,5 +1,5 @@
 /** Answers an operator's requests about the disks of Trivet that this machine has, but does not use. */
-import { existsSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import * as z from 'zod';
 import { checkParams } from '../../../admin/check-params.ts';
 import { AdminRefusal } from '../../../admin/server.ts';
@@ -39,7 +39,8 @@ export function orderErasure({ name, clusterName }: DiskNode, params: unknown): 
 export function orderUnlocking({ name, clusterName }: DiskNode, params: unknown): Acceptance {
   const { uuid, recoveryKey: key } = checkParams(unlockSchema, params);
   const { description } = requireUnused(name, uuid);
-  if (!existsSync(diskPaths.encryptedData))
+  // `existsSync` asks for access to the device, which the agent's `DevicePolicy` denies.
+  if (!statSync(diskPaths.encryptedData, { throwIfNoEntry: false }))
     throw new AdminRefusal(
       'refused',
       `${name} cannot keep a key safe: connect the disk to a machine with data.encrypt.`,
