@@ -44,6 +44,7 @@ async function run(
   client: ApiClient,
 ): Promise<void> {
   let record: SiteRecord | null = null;
+  let logged = '';
   const round = async (): Promise<void> => {
     const { expect, retireAfterMinutes = defaultMinutes } = context.config().cluster;
     const [members, cluster] = [context.members.known(), context.members.cluster()];
@@ -81,7 +82,9 @@ async function run(
   for (; !signal.aborted; await pause(clock, roundMilliseconds, signal))
     await round().catch((error: unknown) => {
       record = null;
-      log.debug({ error: messageOf(error) }, 'replaced machines wait for the next attempt');
+      if (signal.aborted || logged === messageOf(error)) return;
+      logged = messageOf(error);
+      log.info({ error: logged }, 'replaced machines wait for the next attempt');
     });
 }
 
