@@ -1,11 +1,11 @@
 /** Writes the site's name, its labels and the published settings into the cluster's settings. */
 import { isDeepStrictEqual } from 'node:util';
+import { asOperator } from '../../../admin/as-operator.ts';
 import { askAgent, isAdminError } from '../../../admin/client.ts';
 import { formatLabels } from '../../../config/addons/fleet.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import type { SiteKey } from '../format/site-key.ts';
 import { type Accepted, readRecord, writeRecord } from '../own-objects.ts';
-import { asOperator } from './as-operator.ts';
 import { namesIn, planSettings } from './plan-settings.ts';
 
 const ownKey = 'addons.fleet';

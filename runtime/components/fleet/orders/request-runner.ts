@@ -3,6 +3,7 @@
  * last request on its own disk, so that requests also work without a quorum.
  */
 import * as z from 'zod';
+import { asOperator } from '../../../admin/as-operator.ts';
 import { collectParts, packBundle } from '../../../admin/support-bundle.ts';
 import { type Clock, timeOf } from '../../../base/clock.ts';
 import { readTextIfPresent, writeFileDurablySoon } from '../../../base/files/durable.ts';
@@ -13,7 +14,6 @@ import { pathOf } from '../format/layout.ts';
 import { requestSchema, type SiteRequest } from '../format/orders.ts';
 import { type Outcome, outcomeSchema } from '../format/report.ts';
 import type { Site } from '../site-identity.ts';
-import { asOperator } from './as-operator.ts';
 import { fetchOrder } from './fetch-order.ts';
 
 export interface RunnerOptions {

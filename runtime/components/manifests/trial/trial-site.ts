@@ -1,6 +1,6 @@
 /** The parts of the agent that trials need besides the API's objects. */
 
-import { connectAdmin } from '../../../admin/client.ts';
+import { asOperator } from '../../../admin/as-operator.ts';
 import type { Problem } from '../../../base/problems/problem.ts';
 import { faultsOf } from '../../../cluster/backup/manifest.ts';
 import type { HttpCheck } from '../../../config/release-schema.ts';
@@ -67,11 +67,10 @@ export function openTrialSites(services: NodeServices): TrialSites {
 }
 
 async function backUp({ config }: NodeServices): Promise<void> {
-  const agent = await connectAdmin(config().admin.socket);
-  agent.nameOperator('a release with backupFirst');
-  const { manifest } = await agent
-    .request('backups.run', {}, { timeoutMilliseconds: 0 })
-    .finally(() => agent.close());
+  const caller = { socket: config().admin.socket, operator: 'a release with backupFirst' };
+  const { manifest } = await asOperator(caller, (agent) =>
+    agent.request('backups.run', {}, { timeoutMilliseconds: 0 }),
+  );
   const [fault] = faultsOf(manifest);
   if (fault !== undefined) throw new Error(`The backup is incomplete: ${fault}.`);
 }

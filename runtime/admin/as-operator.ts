@@ -1,5 +1,5 @@
-/** Carries out orders through the agent's own socket, with the checks and the audit log of any operator. */
-import { type AdminClient, connectAdmin } from '../../../admin/client.ts';
+/** Sends requests through the agent's own socket, with the checks and the audit log of any operator. */
+import { type AdminClient, connectAdmin } from './client.ts';
 
 export async function asOperator<Result>(
   { socket, operator }: { readonly socket: string; readonly operator: string },
