@@ -1,6 +1,7 @@
 /** Calls the CNI plugins as a container runtime does, in network namespaces of their own. */
 import path from 'node:path';
 import t from 'tap';
+import { until } from '../../runtime/testing/until.ts';
 import { cannotCreate, Namespaces, type Output } from './testing/namespaces.ts';
 import { linkJobs } from './testing/programs.ts';
 
@@ -159,6 +160,9 @@ t.test('ADD takes the address that has been free for longest', { skip: cannotCre
   t.match(JSON.parse(refused.stdout), { code: 11 });
   // A pod's namespace can disappear without DEL, for example if the runtime was killed.
   await host.machine.ip('netns delete b');
+  // The kernel clears a namespace in the background.
+  const countLinks = async () => (await host.machine.ip('-oneline link')).match(/: pod/g)?.length;
+  await until('the link of the pod is gone', async () => (await countLinks()) === 4);
   t.same(await host.add('c', smallNetwork), ['10.42.1.3/32']);
 });
 

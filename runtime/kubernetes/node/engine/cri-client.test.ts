@@ -24,7 +24,7 @@ t.test('openCriClient works with a real containerd', { skip: whyNoContainers() }
       'echo started; until [ -e /end ]; do sleep 0.1; done; echo problem >&2; exit 7',
     ];
     const pod = await startPod(engine, 'logs', { command });
-    await until('the container writes', () => readLog(pod.log) === 'started', 10);
+    await until('the container writes', () => readLog(pod.log) === 'started');
     const result = await client.execSync({
       containerId: pod.container,
       cmd: ['sh', '-c', 'echo $PATH; exit 3'],
@@ -32,7 +32,7 @@ t.test('openCriClient works with a real containerd', { skip: whyNoContainers() }
     t.match(result, { exitCode: 3 });
     t.equal(Buffer.from(result.stdout).toString(), '/bin\n');
     await client.execSync({ containerId: pod.container, cmd: ['touch', '/end'] });
-    await until('the container ends', () => isExited(engine, pod.container), 10);
+    await until('the container ends', () => isExited(engine, pod.container));
     const { status } = await client.containerStatus({ containerId: pod.container });
     t.match(status, { exitCode: 7, reason: 'Error', metadata: { name: 'main', attempt: 0 } });
     t.ok(status!.finishedAt > status!.startedAt, 'times are numbers');
@@ -71,18 +71,20 @@ t.test('openCriClient works with a real containerd', { skip: whyNoContainers() }
         events.events
           .filter((event) => event.containerId === pod.container)
           .map((event) => event.containerEventType);
-      await until('the events of the start arrive', () => typesOf().includes(cri.containerEvent.started), 10);
+      await until('the events of the start arrive', () => typesOf().includes(cri.containerEvent.started));
       const startedAt = (await client.containerStatus({ containerId: pod.container })).status!.startedAt;
 
       await containerd.kill();
       await t.rejects(client.version({}), { code: 'unavailable' });
+      const before = events.interruptions;
       await containerd.start();
-      await until('the interruption is reported', () => events.interruptions === 2, 10);
+      // containerd accepts connections before it serves events, and each refusal is one more interruption.
+      await until('the interruption is reported', () => events.interruptions > before);
       const { status } = await client.containerStatus({ containerId: pod.container });
       t.match(status, { state: cri.containerState.running, startedAt });
 
       await client.stopContainer({ containerId: pod.container, timeout: 0 });
-      await until('the event of the end arrives', () => typesOf().includes(cri.containerEvent.stopped), 10);
+      await until('the event of the end arrives', () => typesOf().includes(cri.containerEvent.stopped));
       const last = events.events.findLast((event) => event.containerId === pod.container);
       t.match(last, {
         podSandboxStatus: { metadata: { name: 'survivor' } },
