@@ -2,7 +2,7 @@
 import { type AdminClient, AdminError } from '../admin/client.ts';
 import type { ClusterStatus } from '../admin/protocol.ts';
 import type { VolumeView } from '../components/dashboard/views.ts';
-import { namespace as addonNamespace, copyNames } from '../components/monitoring/names.ts';
+import { isHistoryClaim } from '../components/monitoring/names.ts';
 import { CommandError } from './words/command-error.ts';
 
 export interface VolumeCosts {
@@ -41,8 +41,7 @@ export function costsOf(volumes: readonly VolumeView[], node: string): VolumeCos
 }
 
 function survives({ namespace, name, copies, state }: VolumeView, node: string): boolean {
-  // The addon `monitoring` replaces a lost copy of its history by itself.
-  if (namespace === addonNamespace && copyNames.some((one) => one === name)) return true;
+  if (isHistoryClaim({ namespace, name })) return true;
   const hasOther = copies.some((copy) => copy.node !== node && copy.notes.every((note) => note === 'writer'));
   return hasOther && state.tone !== 'critical';
 }

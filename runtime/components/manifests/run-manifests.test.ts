@@ -202,3 +202,18 @@ t.test(
     await site.reaches(2, 'passed', 5);
   },
 );
+
+t.test('a release that cannot be stored is shown, and continues when there is space', async (t) => {
+  let shown: readonly object[] = [];
+  const show = (_: string, problems: readonly object[]): void => {
+    shown = problems;
+  };
+  const site = await simulateSite(t, [], { show });
+  site.isFull = true;
+  site.offer(2, [objectOf('ConfigMap', 'new')]);
+  await site.wait(70);
+  t.match(shown, [{ code: 'ReleaseWaiting', title: /shop 2/, advice: /the datastore is full/ }]);
+  site.isFull = false;
+  await site.reaches(2, 'passed');
+  t.strictSame(shown, []);
+});

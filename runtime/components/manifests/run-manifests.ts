@@ -7,10 +7,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import { pause } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { type Problem, problemOf } from '../../base/problems/problem.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import { inventoryRef, runsIn } from './inventory.ts';
 import type { ManifestList } from './manifest-list.ts';
-import type { KeeperOptions } from './manifests-keeper.ts';
+import { type KeeperOptions, reasonOf } from './manifests-keeper.ts';
 import { AppliedList } from './trial/applied-list.ts';
 import type { Assessment } from './trial/assess-release.ts';
 import { countedFindings, findStarting, objectIn, type TrialObservation } from './trial/observation.ts';
@@ -44,22 +45,27 @@ const restMilliseconds = 30_000;
 /** The timers are stored this often: during a trial, and while a postponed release waits. */
 const checkpointSeconds = { trial: 15, rest: 300 };
 const calmSeconds = 15;
+const maxSilentFailures = 4;
 
 /** Runs until `context.signal` aborts. */
 export async function runManifests(context: ControllerContext, options: ManifestsOptions): Promise<void> {
   const { signal, clock, log } = context;
   const follower = new ReleaseFollower(context, options);
   for (let failures = 0; !signal.aborted; ) {
+    let problems: readonly Problem[] = [];
     const wanted = await follower.step().catch((error: unknown) => {
-      log[failures === 4 ? 'warn' : 'debug'](
+      if (failures >= maxSilentFailures) problems = follower.explain(error);
+      log[failures === maxSilentFailures ? 'warn' : 'debug'](
         { error: messageOf(error) },
         'the manifests wait for the next attempt',
       );
       return null;
     });
+    options.site.show(options.inventory, problems);
     failures = wanted === null ? failures + 1 : 0;
     await pause(clock, wanted ?? Math.min(500 * 2 ** failures, restMilliseconds / 3), signal);
   }
+  options.site.show(options.inventory, []);
   await options.site.check(options.inventory, []);
 }
 
@@ -101,6 +107,15 @@ class ReleaseFollower {
       ? next.trial.phase !== 'stopped'
       : this.#differences.size > 0 || (!!this.#options.restarts && !next.baseline && this.#ledSeconds < 120);
     return Math.max(0, Math.min(applied.dueAt - clock.now(), isBusy ? busyMilliseconds : restMilliseconds));
+  }
+
+  /** Describes an error of `step`, such as a full datastore. */
+  explain(error: unknown): readonly Problem[] {
+    if (this.#offer === null) return [];
+    const { origin } = this.#offer.list;
+    const title = `The release of ${origin} cannot be stored or applied.`;
+    const advice = `It continues when this is solved: ${reasonOf(error)}`;
+    return [problemOf('ReleaseWaiting', `Release ${origin}`, { title, advice })];
   }
 
   async #switchTo({ id }: ReleaseRecord, offer: Offer): Promise<AppliedList> {

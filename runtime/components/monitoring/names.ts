@@ -32,3 +32,8 @@ export const ownLabels = {
 export function metadataOf(name: string) {
   return { namespace, name, labels: ownLabels };
 }
+
+/** Losing such a claim loses no data, because the addon replaces a lost copy of its history by itself. */
+export function isHistoryClaim(claim: { readonly namespace: string; readonly name: string }): boolean {
+  return claim.namespace === namespace && copyNames.some((name) => name === claim.name);
+}

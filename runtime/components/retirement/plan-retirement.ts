@@ -1,7 +1,7 @@
 /** Decides which dead members have been replaced. Pure. */
 import type { NodeStatus } from '../../admin/protocol.ts';
 import type { VolumeView } from '../dashboard/views.ts';
-import { namespace as addonNamespace, copyNames } from '../monitoring/names.ts';
+import { isHistoryClaim } from '../monitoring/names.ts';
 import { advanceSightings, type Look, type Sightings } from '../problems/sightings.ts';
 
 export interface SiteRecord {
@@ -48,15 +48,12 @@ export function volumesKeeping(
   volumes: readonly VolumeView[],
 ): readonly string[] {
   const hasNamesake = nodes.some((one) => one.online && one.name === name);
-  return (
-    volumes
-      .filter(({ copies, node, state }) => {
-        const hasCopy = copies.some((copy) => copy.node === name);
-        // A local volume that the namesake lacks counts as lost, and lists no copy.
-        return hasNamesake ? (hasCopy || node === name) && state.tone === 'critical' : hasCopy;
-      })
-      // The addon `monitoring` replaces a lost copy of its history by itself.
-      .filter((one) => !(one.namespace === addonNamespace && copyNames.some((copy) => copy === one.name)))
-      .map((one) => (one.namespace === '' ? one.name : `${one.namespace}/${one.name}`))
-  );
+  return volumes
+    .filter(({ copies, node, state }) => {
+      const hasCopy = copies.some((copy) => copy.node === name);
+      // A local volume that the namesake lacks counts as lost, and lists no copy.
+      return hasNamesake ? (hasCopy || node === name) && state.tone === 'critical' : hasCopy;
+    })
+    .filter((one) => !isHistoryClaim(one))
+    .map((one) => (one.namespace === '' ? one.name : `${one.namespace}/${one.name}`));
 }

@@ -54,6 +54,7 @@ export async function simulateSite(t: Test, first: readonly ApiObject[], changes
     /** Asked after each write that changes an object. */
     chooseFault: (): Fault => null,
     otherSlots: [] as string[],
+    isFull: false,
     writes: 0,
     /** The origins that were applied, without repetitions in a row. */
     applied: [] as string[],
@@ -62,6 +63,7 @@ export async function simulateSite(t: Test, first: readonly ApiObject[], changes
   const versions = new Set<string>();
   const handleAs: Server['handleAs'] = async (user, request) => {
     site.term.signal.throwIfAborted();
+    if (site.isFull && request.method !== 'GET') throw new Error('the datastore is full');
     const answer = await server.handleAs(user, request);
     if (request.method === 'GET' || answer.code >= 300 || request.query.has('dryRun')) return answer;
     const version = `${request.path} ${stringAt(readAnswer(answer), 'metadata', 'resourceVersion')}`;

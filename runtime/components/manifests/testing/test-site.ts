@@ -17,6 +17,7 @@ export function testSite(term: ControllerContext, changes: Partial<TrialSite> = 
     awaitedImages: async () => [],
     backUp: () => Promise.reject(new Error('"backup" is not enabled.')),
     check: async () => [],
+    show: () => {},
     lastLines: async (pods) => pods.map((pod) => `log of ${pod.spec?.containers?.[0]?.image}`).join('\n'),
     ...changes,
   };

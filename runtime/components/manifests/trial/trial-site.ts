@@ -23,18 +23,21 @@ export interface TrialSite {
   readonly backUp: () => Promise<void>;
   /** Runs the HTTP checks of a list, and shows their problems in this node's status. */
   readonly check: (inventory: string, checks: readonly HttpCheck[]) => Promise<readonly Problem[]>;
+  /** Shows problems of a list in this node's status, without a write to the datastore. */
+  readonly show: (inventory: string, problems: readonly Problem[]) => void;
   readonly lastLines: (pods: readonly Pod[]) => Promise<string>;
 }
 
 export interface TrialSites {
   readonly of: (term: ControllerContext) => TrialSite;
-  /** Returns the checks that have failed on this node. */
+  /** Returns the checks that have failed on this node, and the problems that `show` got. */
   readonly problems: () => readonly Problem[];
 }
 
 export function openTrialSites(services: NodeServices): TrialSites {
   const { server } = services;
   const failed = new Map<string, readonly Problem[]>();
+  const shown = new Map<string, readonly Problem[]>();
   const of = (term: ControllerContext): TrialSite => {
     // A cluster without manifests does not follow its health.
     let health: ReadHealth | undefined;
@@ -60,10 +63,11 @@ export function openTrialSites(services: NodeServices): TrialSites {
         failed.set(inventory, problems);
         return problems;
       },
+      show: (inventory, problems) => void shown.set(inventory, problems),
       lastLines: (pods) => readLastLines(server, pods),
     };
   };
-  return { of, problems: () => [...failed.values()].flat() };
+  return { of, problems: () => [...failed.values(), ...shown.values()].flat() };
 }
 
 async function backUp({ config }: NodeServices): Promise<void> {
