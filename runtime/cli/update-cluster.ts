@@ -1,7 +1,7 @@
 /** `trivet update install FILE --all`: sends the file to one machine, and follows the cluster's update. */
 import { createHash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
-import { type AgentAddress, askAgent, connectAdmin, isAdminError } from '../admin/client.ts';
+import { type AdminClient, type AgentAddress, connectAdmin, isAdminError } from '../admin/client.ts';
 import { updatePieceBytes } from '../admin/updates.ts';
 import { followCluster } from './follow-update.ts';
 import { openUpdateFile, readPiece, tell } from './offer-update.ts';
@@ -23,12 +23,17 @@ export async function updateClusterCommand(file: string, agent: AgentAddress, re
     throw new CommandError(`The update ${file} was not installed. ${why}`);
   });
   tell('The cluster updates one machine after the other, also if you end this command.');
-  await followCluster({
-    version,
-    limitSeconds,
-    tell,
-    ask: () => askAgent(agent, 'update.rollout', { action: 'status' }),
-  });
+  // One connection serves until the machine restarts, because a handshake is costly for a busy machine.
+  let client = null as AdminClient | null;
+  const ask = async () => {
+    client ??= await connectAdmin(agent);
+    return await client.request('update.rollout', { action: 'status' }).catch((error: unknown) => {
+      client?.close();
+      client = null;
+      throw error;
+    });
+  };
+  await followCluster({ version, limitSeconds, tell, ask }).finally(() => client?.close());
 }
 
 /** Continues an upload that was interrupted. Returns the file's version. */

@@ -32,8 +32,10 @@ const shownParams = [
 
 /** Writes one line for a request that an operator sent from another machine. */
 export function recordOperator({ operator, method, params }: AdminCall, log: Log): void {
-  // `trivet logs --follow` repeats its request with the parameter `after`. Do not log these repetitions.
-  const isFollowing = method === 'logs' && params.after !== undefined;
+  // `trivet logs --follow` and `update install --all` repeat a reading request for hours.
+  const isFollowing =
+    (method === 'logs' && params.after !== undefined) ||
+    (method === 'update.rollout' && params.action === 'status');
   if (operator === null || repeated.includes(method) || isFollowing) return;
   const shown = shownParams.flatMap((name) => {
     const value = params[name];

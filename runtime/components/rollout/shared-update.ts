@@ -2,6 +2,7 @@
  * Copies an update from another machine of the cluster, so that a site downloads each update only once. The
  * node agent of the machine with the update serves the file (`/api/v1/nodes/NAME/proxy/updates/SHA256`).
  */
+import { once } from 'node:events';
 import { createReadStream, existsSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { PassThrough } from 'node:stream';
@@ -61,12 +62,8 @@ export async function openSharedUpdate(
   if (typeof body !== 'function') return toAsync(body);
   const pieces = new PassThrough();
   pieces.once('close', () => over.abort());
-  const write = (bytes: Uint8Array): void | Promise<void> => {
-    if (pieces.write(bytes)) return;
-    return new Promise((resolve) => {
-      pieces.once('drain', resolve);
-      pieces.once('close', resolve);
-    });
+  const write = async (bytes: Uint8Array): Promise<void> => {
+    if (!pieces.write(bytes)) await once(pieces, 'drain', { signal: over.signal }).catch(() => {});
   };
   body(write, over.signal).then(
     () => pieces.end(),
