@@ -8,6 +8,8 @@ import 'reflect-metadata';
 import * as x509 from '@peculiar/x509';
 import { type KeyPair, onlyCertificates, type Validity } from './tls-secret.ts';
 
+export { signLasting } from './lasting-certificate.ts';
+
 const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
 
 /** The dates are fixed, so that the CA is valid even if the clock is wrong when it is made. */

@@ -1,13 +1,16 @@
-/** Adapts a manifest that the API would refuse only because of the object's history. Pure. */
+/** Adapts a manifest to the history of its object, which it would otherwise erase or contradict. Pure. */
 
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { isSet, listAt, objectAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import { canonicalQuantity } from '../../kubernetes/api/schemas/quantity.ts';
 import { bytesOf, claimSpecOf } from '../../kubernetes/controllers/volumes/find-volume.ts';
+import { keepingFields } from './kept-fields.ts';
 import { followRebound } from './rebound-claims.ts';
 
 export function fitManifest(manifest: ApiObject, live: ApiObject | null): ApiObject {
-  return live?.kind === 'PersistentVolumeClaim' ? keepingSize(followRebound(manifest, live), live) : manifest;
+  if (live === null) return manifest;
+  const body = keepingFields(manifest, live);
+  return live.kind === 'PersistentVolumeClaim' ? keepingSize(followRebound(body, live), live) : body;
 }
 
 /** An undone release may have enlarged the claim. It cannot shrink, and it fulfils the smaller request. */

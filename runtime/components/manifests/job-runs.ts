@@ -10,7 +10,7 @@ import { stringifyJson } from '../../kubernetes/api/schemas/json-text.ts';
 
 const runAnnotation = 'trivet/run';
 /** With the value `false`, a Job runs again only if its manifest changes. */
-const repeatAnnotation = 'trivet/run-each-version';
+export const repeatAnnotation = 'trivet/run-each-version';
 
 export interface JobRuns {
   /** The version of the manifests. */

@@ -8,6 +8,7 @@ import { type ResourceName, resources } from '../../kubernetes/client/object-ref
 import { clientAs, masterUser, openContext } from '../../kubernetes/client/open-context.ts';
 import { openCluster } from '../../kubernetes/controllers/testing/open-cluster.ts';
 import { until } from '../../testing/until.ts';
+import { signLasting } from '../certificates/lasting-certificate.ts';
 import { fastClock } from '../rollout/testing/fast-clock.ts';
 import { imageInventory, inventoryRef, partOfLabel, setIdOf } from './inventory.ts';
 import { ManifestsKeeper } from './manifests-keeper.ts';
@@ -42,6 +43,7 @@ async function openSite(t: Test) {
         inventories: async () => [imageInventory],
         client: clientAs({ server, userAgent: `${imageInventory}/1` }, masterUser),
       },
+      signLasting,
     );
     void (async () => {
       for (; !term.signal.aborted; await pause(dependencies.clock, 20_000, term.signal)) {
@@ -108,6 +110,8 @@ t.test('the controller applies a list, repairs its objects, and then writes noth
   t.equal(stringAt(repaired, 'data', 'mine'), 'x', 'fields that are not in the manifest stay');
   const revision = async (): Promise<string> =>
     (await client.list({ ...resources.configMaps, namespace: '' })).resourceVersion;
+  // The round of the repair still records its events.
+  await checked();
   const before = await revision();
   // Another node that begins to lead applies all objects again.
   lead();

@@ -4,14 +4,14 @@
  * last apply, so nothing is written to an idle cluster.
  */
 
-import { messageOf } from '../../base/message-of.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { listAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import { ApiError } from '../../kubernetes/api/status.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
-import { eventRecorder, type RecordEvent } from '../../kubernetes/client/machinery/record-events.ts';
-import { beforeRecreate } from './fit-manifest.ts';
+import type { SignLasting } from '../certificates/lasting-certificate.ts';
+import { chooseObjects } from './choose-objects.ts';
+import { provideValues } from './generated/site-values.ts';
 import { holdsObjects } from './hooks/plan-releases.ts';
 import { runRelease } from './hooks/run-release.ts';
 import {
@@ -19,16 +19,15 @@ import {
   inventoryRef,
   keysIn,
   makeInventory,
-  partOfLabel,
   type Refusal,
   releasesIn,
   runsIn,
   setIdOf,
 } from './inventory.ts';
-import { isFinished } from './job-runs.ts';
 import type { ManifestList } from './manifest-list.ts';
+import { ObjectApplier, reasonOf } from './object-applier.ts';
 import { observe } from './observe.ts';
-import type { Apply, Removal } from './plan-manifests.ts';
+import type { Removal } from './plan-manifests.ts';
 import { type KeepMode, planRound } from './plan-round.ts';
 import { spareData } from './spare-data.ts';
 import { type ListedTask, listTasks } from './trial/tasks.ts';
@@ -63,33 +62,24 @@ export interface Round {
 
 const idle: Round = { isDone: true, hasAdvanced: false, refusals: [], heldCharts: [], tasks: [], left: [] };
 const interrupted: Round = { ...idle, isDone: false, tasks: null };
-/** A reason longer than this is truncated, because an API error can quote the whole object. */
-const maxReasonLength = 300;
 /**
  * The inventory shows an error of the API only after this many attempts, because most errors are temporary.
  */
 const maxSilentFaults = 3;
-const contested = 'Another source has this object with other values: keep it in only one source. ';
 
 export class ManifestsKeeper {
   readonly #context: ControllerContext;
   readonly #options: KeeperOptions;
-  readonly #record: RecordEvent;
-  /**
-   * For each manifest, the resource version after its last apply. The map's keys are compared by object
-   * identity, so all manifests of a new list are applied again.
-   */
-  readonly #appliedVersions = new WeakMap<ApiObject, string>();
-  /** The last reason why an object was refused, by key, so that each event is written only once. */
-  readonly #reported = new Map<string, string>();
+  readonly #sign: SignLasting;
+  readonly #applier: ObjectApplier;
   /** The number of steps in a row that have ended with an error. */
   #faults = 0;
 
-  constructor(context: ControllerContext, options: KeeperOptions) {
+  constructor(context: ControllerContext, options: KeeperOptions, sign: SignLasting) {
     this.#context = context;
     this.#options = options;
-    const { clock, log } = context;
-    this.#record = eventRecorder({ client: options.client, component: options.inventory, clock, log });
+    this.#sign = sign;
+    this.#applier = new ObjectApplier(context, options);
   }
 
   async keep(list: ManifestList, mode: KeepMode): Promise<Round> {
@@ -128,7 +118,7 @@ export class ManifestsKeeper {
     const setId = setIdOf(inventory);
     const before = await client.find(inventoryRef(inventory));
     const knownKeys = keysIn(before);
-    const observed = await observe(client, objects, knownKeys, this.#appliedVersions);
+    const { values, ...observed } = await this.#observe(list, mode, before);
     const plan = planRound(list, mode, {
       ...observed,
       setId,
@@ -149,7 +139,7 @@ export class ManifestsKeeper {
     for (const apply of plan.applies) {
       // Stop early, because newer manifests may be waiting for this loop to end.
       if (signal.aborted) return interrupted;
-      const refusals = await this.#apply(apply, listed);
+      const refusals = await this.#applier.apply(apply, listed, values.get(apply.key));
       problems.push(...refusals);
       if (apply.job === undefined || refusals.length > 0) continue;
       // Record the run at once, because the Job may delete itself when it ends.
@@ -163,7 +153,7 @@ export class ManifestsKeeper {
         signal,
         setId,
         refused: problems,
-        apply: (apply) => this.#apply(apply, listed),
+        apply: (apply) => this.#applier.apply(apply, listed, values.get(apply.key)),
         record: async (progress) => {
           reached.set(release.name, progress);
           listed = await this.#write(listed, { ...content, problems: null });
@@ -186,61 +176,31 @@ export class ManifestsKeeper {
     };
   }
 
+  async #observe({ origin, objects }: ManifestList, mode: KeepMode, inventory: ApiObject | null) {
+    const { client } = this.#options;
+    const chosen = chooseObjects(
+      await observe(client, objects, keysIn(inventory)),
+      origin,
+      releasesIn(inventory),
+    );
+    const values = await provideValues(chosen.wanted, {
+      client,
+      sign: this.#sign,
+      isRestored: mode === 'restored',
+    });
+    const wanted = chosen.wanted.map((one) => ({
+      ...one,
+      appliedVersion: this.#applier.versionOf(one.manifest, values.get(one.key)),
+    }));
+    return { ...chosen, wanted, values };
+  }
+
   async #sharedKeys(): Promise<ReadonlySet<string>> {
     const { client, inventory, inventories } = this.#options;
     const others = (await inventories()).filter((name) => name !== inventory);
     return new Set(
       (await Promise.all(others.map((name) => client.find(inventoryRef(name))))).flatMap(keysIn),
     );
-  }
-
-  async #apply(
-    { key, manifest, place, body, live, force, job }: Apply,
-    inventory: ApiObject | null,
-  ): Promise<readonly Refusal[]> {
-    const { client } = this.#options;
-    const patch = (object: ApiObject) => client.patch(place, { kind: 'apply', body: object, force });
-    try {
-      if (job?.action === 'replace') await this.#removeJob(place, live);
-      const interim = beforeRecreate(body, live, this.#options.inventory);
-      if (interim !== null) await patch(interim);
-      let applied = await patch(body).catch(async (error: unknown) => {
-        // A Job from 0.2.0 has no run, so only the API can tell that its manifest has changed.
-        if (job?.action !== 'apply' || live === null || !messageOf(error).includes('field is immutable'))
-          throw error;
-        await this.#removeJob(place, live);
-        return patch(body);
-      });
-      // If somebody else has created the object since it was observed, remove the label: the object is
-      // theirs.
-      if (live === null && hasOtherManagers(applied, this.#options.inventory))
-        applied = await patch(withoutLabel(body));
-      this.#appliedVersions.set(manifest, applied.metadata.resourceVersion ?? '');
-      this.#reported.delete(key);
-      return [];
-    } catch (error) {
-      const isContested = !force && error instanceof ApiError && error.reason === 'Conflict';
-      const reason = (isContested ? contested : '') + reasonOf(error);
-      if (this.#reported.get(key) !== reason) {
-        this.#reported.set(key, reason);
-        this.#context.log.warn({ object: key }, `an object of the manifests is not applied: ${reason}`);
-        const message = `${key} is not applied: ${reason}`;
-        await this.#record(live ?? inventory ?? body, { type: 'Warning', reason: 'NotApplied', message });
-      }
-      return [{ what: key, reason }];
-    }
-  }
-
-  /**
-   * Rejects while the Job still exists. A running Job stays until its pods are gone, so runs never overlap.
-   */
-  async #removeJob(place: Apply['place'], live: ApiObject | null): Promise<void> {
-    const { client } = this.#options;
-    await client.remove(place, {
-      uid: live?.metadata.uid ?? '',
-      propagation: isFinished(live) ? 'Background' : 'Foreground',
-    });
-    if ((await client.find(place)) !== null) throw new Error('The old object is still being deleted.');
   }
 
   async #remove(removals: readonly Removal[], mode: KeepMode): Promise<readonly Refusal[]> {
@@ -283,18 +243,4 @@ function hasSameTexts(live: ApiObject, body: ApiObject): boolean {
     const texts = path.reduce<unknown>((at, name) => (at as Record<string, unknown>)[name], body);
     return Object.entries(texts as object).every(([name, text]) => stringAt(live, ...path, name) === text);
   });
-}
-
-function hasOtherManagers({ metadata }: ApiObject, own: string): boolean {
-  return listAt(metadata, 'managedFields').some((entry) => stringAt(entry, 'manager') !== own);
-}
-
-function withoutLabel(body: ApiObject): ApiObject {
-  const { [partOfLabel]: _, ...labels } = body.metadata.labels ?? {};
-  return { ...body, metadata: { ...body.metadata, labels } };
-}
-
-export function reasonOf(error: unknown): string {
-  const line = messageOf(error).replace(/\s+/g, ' ');
-  return line.length > maxReasonLength ? `${line.slice(0, maxReasonLength)}…` : line;
 }

@@ -17,14 +17,12 @@ export interface Observation {
 
 /**
  * @param keys the keys of the objects that the inventory records
- * @param appliedVersions for each manifest, the resource version after this node last applied it
  * @throws ApiError
  */
 export async function observe(
   client: ApiClient,
   manifests: readonly ApiObject[],
   keys: readonly string[],
-  appliedVersions: WeakMap<ApiObject, string>,
 ): Promise<Observation> {
   const { resources: served } = await discoverResources(client);
   const wanted: WantedObject[] = [];
@@ -33,7 +31,7 @@ export async function observe(
     const place = resource === null ? null : refOf(resource, manifest.metadata);
     const key = keyOf(manifest, place?.namespace ?? manifest.metadata.namespace ?? '');
     const live = place === null ? null : await client.find(place);
-    wanted.push({ key, manifest, place, live, appliedVersion: appliedVersions.get(manifest) ?? null });
+    wanted.push({ key, manifest, place, live, appliedVersion: null });
   }
   const known = new Set(wanted.map(({ key }) => key));
   const left: LeftObject[] = [];

@@ -8,6 +8,7 @@ import { compareKinds } from './apply-order.ts';
 import { fitManifest } from './fit-manifest.ts';
 import { partOfLabel, type Refusal } from './inventory.ts';
 import { isJob, type JobRuns, type JobStep, planJob, withRun } from './job-runs.ts';
+import { isCreatedOnce } from './kept-fields.ts';
 import { parseKey } from './object-key.ts';
 
 /** With the value `true`, this annotation allows the deletion of an object of `protectedKinds`. */
@@ -116,7 +117,8 @@ function applyOf(
   shared: ReadonlySet<string>,
   job: JobStep | undefined,
 ): Apply[] {
-  const isUnchanged = live !== null && live.metadata.resourceVersion === appliedVersion;
+  const isUnchanged =
+    live !== null && (live.metadata.resourceVersion === appliedVersion || isCreatedOnce(manifest));
   const isDue = job === undefined ? !isUnchanged : job.action === 'apply' || job.action === 'replace';
   if (place === null || !isDue || isTerminating(live)) return [];
   if (job !== undefined)

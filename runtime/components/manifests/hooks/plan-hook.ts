@@ -3,6 +3,7 @@ import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts'
 import { listAt, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { stringifyJson } from '../../../kubernetes/api/schemas/json-text.ts';
 import { hashOf, isJob, runOf, withRun } from '../job-runs.ts';
+import { isCreatedOnce, keptFieldsOf } from '../kept-fields.ts';
 import { holdsData, isPartOf, isTerminating, withLabel } from '../plan-manifests.ts';
 import { deletePoliciesOf } from './annotations.ts';
 import type { HookStep } from './plan-releases.ts';
@@ -38,6 +39,7 @@ export function planHook({ kind, event, hook: { manifest } }: HookStep, facts: H
   if (live === null) return apply;
   if (isTerminating(live)) return wait('The old object is still being deleted.');
   if (runOf(live) === run) return isTask(live) ? awaitEnd(live, facts.nowMilliseconds) : done;
+  if (!isTask(live) && keptFieldsOf(manifest).length > 0) return isCreatedOnce(manifest) ? done : apply;
   if (!isTask(live))
     return isOwn && !holdsData(live) && deletePoliciesOf(manifest).includes('before-hook-creation')
       ? remove

@@ -1,6 +1,7 @@
 /** The agent's side of a trial, for tests without an agent. The site's health is that of its workloads. */
 
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
+import { signLasting } from '../../certificates/lasting-certificate.ts';
 import { applicationProblems } from '../../problems/application-problems.ts';
 import { followWorkloads } from '../../problems/follow-workloads.ts';
 import type { TrialSite } from '../trial/trial-site.ts';
@@ -18,6 +19,7 @@ export function testSite(term: ControllerContext, changes: Partial<TrialSite> = 
     backUp: () => Promise.reject(new Error('"backup" is not enabled.')),
     check: async () => [],
     show: () => {},
+    sign: signLasting,
     lastLines: async (pods) => pods.map((pod) => `log of ${pod.spec?.containers?.[0]?.image}`).join('\n'),
     ...changes,
   };

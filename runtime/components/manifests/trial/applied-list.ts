@@ -7,7 +7,8 @@ import { resources } from '../../../kubernetes/client/object-ref.ts';
 import type { Workloads } from '../../problems/application-problems.ts';
 import { followWorkloads } from '../../problems/follow-workloads.ts';
 import type { ManifestList } from '../manifest-list.ts';
-import { type KeeperOptions, ManifestsKeeper, type Round, reasonOf } from '../manifests-keeper.ts';
+import { type KeeperOptions, ManifestsKeeper, type Round } from '../manifests-keeper.ts';
+import { reasonOf } from '../object-applier.ts';
 import type { KeepMode } from '../plan-round.ts';
 import { type Assessment, assessRelease } from './assess-release.ts';
 import { readRules } from './read-rules.ts';
@@ -47,7 +48,7 @@ export class AppliedList {
     this.list = list;
     this.#context = context;
     this.#options = options;
-    this.#keeper = new ManifestsKeeper(context, options);
+    this.#keeper = new ManifestsKeeper(context, options, options.site.sign);
     this.#checks = readRules(list.objects).rules.checks;
     this.#workloads = followWorkloads(context);
   }

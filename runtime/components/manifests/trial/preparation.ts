@@ -5,11 +5,15 @@ import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts'
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { ApiError } from '../../../kubernetes/api/status.ts';
 import { beforeRecreate, fitManifest } from '../fit-manifest.ts';
+import { describeInvalidRules, hasGeneratedValues } from '../generated/declarations.ts';
 import { annotationOf, eventsOf, releaseAnnotation } from '../hooks/annotations.ts';
+import { formOf } from '../hooks/forms.ts';
 import { isTask } from '../hooks/plan-hook.ts';
 import { isJob } from '../job-runs.ts';
+import { isCreatedOnce } from '../kept-fields.ts';
 import type { ManifestList } from '../manifest-list.ts';
-import { type KeeperOptions, reasonOf } from '../manifests-keeper.ts';
+import type { KeeperOptions } from '../manifests-keeper.ts';
+import { reasonOf } from '../object-applier.ts';
 import { isAboutSecret } from '../object-key.ts';
 import { observe } from '../observe.ts';
 import { holdsData, isTerminating } from '../plan-manifests.ts';
@@ -67,14 +71,16 @@ export class Preparation {
 /** Returns the objects that the API would refuse, whatever else the release applies before them. */
 async function findRefusals(
   { client, inventory }: KeeperOptions,
-  { objects }: ManifestList,
+  list: ManifestList,
 ): Promise<readonly Finding[]> {
-  const { fault } = readRules(objects);
+  // Only an upgrade meets objects that exist.
+  const objects = list.objects.flatMap((object) => formOf(object, 'upgrade') ?? []);
+  const fault = readRules(objects).fault ?? describeInvalidRules(objects);
   if (fault !== null) return [{ subject: 'Rules', severity: 'warning', title: fault }];
-  const { wanted } = await observe(client, objects.filter(canBeCheckedAlone(objects)), [], new WeakMap());
+  const { wanted } = await observe(client, objects.filter(canBeCheckedAlone(objects)), []);
   const findings: Finding[] = [];
   for (const { key, manifest, place, live } of wanted) {
-    if (place === null || isTerminating(live)) continue;
+    if (place === null || isTerminating(live) || (live && isCreatedOnce(manifest))) continue;
     try {
       await client.patch(place, {
         kind: 'apply',
@@ -98,7 +104,7 @@ async function findRefusals(
 
 /**
  * Jobs are replaced, and Services can hand ports to each other. A custom kind may get a new definition, and a
- * hook may delete an object so that its immutable fields can change.
+ * hook may delete an object so that its immutable fields can change. Values are generated later.
  */
 function canBeCheckedAlone(objects: readonly ApiObject[]): (object: ApiObject) => boolean {
   const chartOf = (object: ApiObject): string => annotationOf(object, releaseAnnotation);
@@ -108,6 +114,7 @@ function canBeCheckedAlone(objects: readonly ApiObject[]): (object: ApiObject) =
   const defined = new Set(objects.filter(holdsData).map((one) => stringAt(one, 'spec', 'names', 'kind')));
   return (object) =>
     !isJob(object) &&
+    !hasGeneratedValues(object) &&
     object.kind !== 'Service' &&
     !defined.has(object.kind) &&
     (chartOf(object) === '' || !(hooked.has(chartOf(object)) || eventsOf(object).length > 0));

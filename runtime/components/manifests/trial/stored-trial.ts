@@ -13,6 +13,7 @@ import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform } from '../../../kubernetes/client/writes.ts';
 import { limits } from '../fetch/limits.ts';
+import { formsOf } from '../hooks/forms.ts';
 import { namespace } from '../inventory.ts';
 import type { ManifestList } from '../manifest-list.ts';
 import { holdsData } from '../plan-manifests.ts';
@@ -43,7 +44,14 @@ export function recordOf({ origin, version, objects, settings }: ManifestList): 
   const hash = createHash('sha256').update(JSON.stringify([origin, settings]));
   for (const object of objects) hash.update(stringifyJson(object));
   const { checks: _, ...rules } = readRules(objects).rules;
-  const images = [...new Set(objects.filter((one) => !holdsData(one)).flatMap(imagesIn))].sort();
+  const images = [
+    ...new Set(
+      objects
+        .filter((one) => !holdsData(one))
+        .flatMap(formsOf)
+        .flatMap(imagesIn),
+    ),
+  ].sort();
   const id = hash.digest('hex').slice(0, 16);
   return { id, origin, version: version ?? null, rules, images, barrier: null, earlierRuns: [] };
 }

@@ -2,10 +2,12 @@
 
 import { asOperator } from '../../../admin/as-operator.ts';
 import type { Problem } from '../../../base/problems/problem.ts';
+import { JobThread } from '../../../base/threads/job-thread.ts';
 import { faultsOf } from '../../../cluster/backup/manifest.ts';
 import type { HttpCheck } from '../../../config/release-schema.ts';
 import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
+import type { SignLasting } from '../../certificates/lasting-certificate.ts';
 import type { NodeServices } from '../../component.ts';
 import { awaitedImages } from '../../images/system/awaited-images.ts';
 import { followHealth, type ReadHealth } from '../../problems/follow-health.ts';
@@ -25,6 +27,7 @@ export interface TrialSite {
   readonly check: (inventory: string, checks: readonly HttpCheck[]) => Promise<readonly Problem[]>;
   /** Shows problems of a list in this node's status, without a write to the datastore. */
   readonly show: (inventory: string, problems: readonly Problem[]) => void;
+  readonly sign: SignLasting;
   readonly lastLines: (pods: readonly Pod[]) => Promise<string>;
 }
 
@@ -38,6 +41,11 @@ export function openTrialSites(services: NodeServices): TrialSites {
   const { server } = services;
   const failed = new Map<string, readonly Problem[]>();
   const shown = new Map<string, readonly Problem[]>();
+  const thread = new JobThread<{ signLasting: SignLasting }>({
+    title: 'the thread that signs certificates',
+    start: () => services.startThread('siteCertificates'),
+    restMilliseconds: 10_000,
+  });
   const of = (term: ControllerContext): TrialSite => {
     // A cluster without manifests does not follow its health.
     let health: ReadHealth | undefined;
@@ -64,6 +72,7 @@ export function openTrialSites(services: NodeServices): TrialSites {
         return problems;
       },
       show: (inventory, problems) => void shown.set(inventory, problems),
+      sign: (order) => thread.run('signLasting', order),
       lastLines: (pods) => readLastLines(server, pods),
     };
   };

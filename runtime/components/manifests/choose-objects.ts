@@ -1,0 +1,46 @@
+/** Chooses which objects of a list this site gets, and which of the earlier ones it may lose. Pure. */
+import { objectAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import { annotationOf, releaseAnnotation } from './hooks/annotations.ts';
+import { type Action, formOf, hasForms } from './hooks/forms.ts';
+import { planReleases } from './hooks/plan-releases.ts';
+import type { InventoryContent } from './inventory.ts';
+import type { Observation } from './observe.ts';
+import { holdsData } from './plan-manifests.ts';
+
+/** A ConfigMap with this label lists, in `data.objects`, the keys of objects that now belong to the site. */
+export const releasedLabel = 'trivet/released-objects';
+
+export function releasedKeys(objects: readonly unknown[]): ReadonlySet<string> {
+  const maps = objects.filter((one) => releasedLabel in objectAt(one, 'metadata', 'labels'));
+  return new Set(maps.flatMap((map) => stringAt(map, 'data', 'objects').split('\n')));
+}
+
+export function chooseObjects(
+  observed: Observation,
+  origin: string,
+  recorded: InventoryContent['releases'],
+): Observation {
+  const manifests = observed.wanted.map(({ manifest }) => manifest);
+  const released = releasedKeys(manifests);
+  const own = { ...observed, left: observed.left.filter(({ key }) => !released.has(key)) };
+  if (!manifests.some(hasForms)) return own;
+  // A chart's run is a hash of its chosen forms, so a begun run is found only under its recorded action.
+  const { wanted } = inForms(own, (chart) => recorded.get(chart)?.action);
+  const actions = new Map(
+    planReleases(wanted, origin, recorded).map(({ name, progress }) => [name, progress.action]),
+  );
+  return inForms(own, (chart) => actions.get(chart));
+}
+
+function inForms(observed: Observation, actionOf: (chart: string) => Action | undefined): Observation {
+  const left = [...observed.left];
+  const wanted = observed.wanted.flatMap((one) => {
+    const manifest = formOf(
+      one.manifest,
+      actionOf(annotationOf(one.manifest, releaseAnnotation)) ?? 'install',
+    );
+    if (manifest === null && one.live !== null) left.push({ ...one, isInUse: holdsData(one.manifest) });
+    return manifest === null ? [] : { ...one, manifest };
+  });
+  return { wanted, left };
+}

@@ -1,0 +1,40 @@
+/**
+ * One list installs new sites and upgrades old ones, but a chart can render other objects for an upgrade. The
+ * list has the form for the installation, and annotations describe the difference. Pure.
+ */
+import { parseJson } from '../../../kubernetes/api/schemas/json-text.ts';
+import type { JsonValue } from '../../../kubernetes/api/schemas/protobuf/json-value.ts';
+import { applyMergePatch } from '../../../kubernetes/apiserver/patch/merge-patch.ts';
+import { withAnnotation } from '../edit-object.ts';
+import type { ReleaseProgress } from '../inventory.ts';
+import { annotationOf } from './annotations.ts';
+
+/** `install` or `upgrade`. */
+export const onlyAnnotation = 'trivet/only-at';
+/** A JSON merge patch. */
+export const upgradeAnnotation = 'trivet/at-upgrade';
+
+export type Action = ReleaseProgress['action'];
+
+/** The keeper recognizes an applied manifest by its identity. */
+const known = { install: new WeakMap<object, unknown>(), upgrade: new WeakMap<object, unknown>() };
+
+export function hasForms(object: object): boolean {
+  return annotationOf(object, onlyAnnotation) !== '' || annotationOf(object, upgradeAnnotation) !== '';
+}
+
+/** Returns null if the chart lacks the object at this action. */
+export function formOf<Value extends object>(object: Value, action: Action): Value | null {
+  if (!['', action].includes(annotationOf(object, onlyAnnotation))) return null;
+  const patch = annotationOf(object, upgradeAnnotation);
+  if (patch === '') return object;
+  if (!known[action].has(object)) {
+    const plain = withAnnotation(object, upgradeAnnotation, undefined) as JsonValue;
+    known[action].set(object, action === 'install' ? plain : applyMergePatch(plain, parseJson(patch)));
+  }
+  return known[action].get(object) as Value;
+}
+
+export function formsOf<Value extends object>(object: Value): readonly Value[] {
+  return [...new Set([formOf(object, 'install'), formOf(object, 'upgrade')])].filter((form) => form !== null);
+}
