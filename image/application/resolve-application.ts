@@ -5,6 +5,9 @@
 
 import path from 'node:path';
 import { newestRelease, servedRelease, serveRelease } from '../../runtime/base/kubernetes-release.ts';
+import { withStandIns } from '../../runtime/components/manifests/generated/declarations.ts';
+import { formsOf } from '../../runtime/components/manifests/hooks/forms.ts';
+import { unsetKeptFields } from '../../runtime/components/manifests/kept-fields.ts';
 import { formatList, mergeManifests } from '../../runtime/components/manifests/parse/list-manifests.ts';
 import type { ParsedManifest } from '../../runtime/components/manifests/parse/parse-manifests.ts';
 import type { Architecture } from '../architecture.ts';
@@ -15,7 +18,9 @@ import { readManifests } from '../recipe/read-manifests.ts';
 import { resolveRecipe, withImages } from '../recipe/resolve.ts';
 import type { ApplicationContext } from './context.ts';
 import { provideImages } from './provide-images.ts';
+import { withRecipeSecrets } from './recipe-secrets.ts';
 import { withReleaseRules } from './release-rules.ts';
+import { titleOf } from './render/chart-objects.ts';
 import { renderAll } from './render/render.ts';
 
 export interface ApplicationOptions
@@ -48,18 +53,29 @@ export async function resolveApplication(
   const plain = await readManifests(resolved.recipe.manifests, context);
   const rendered = await renderAll(resolved, plain, context);
   const manifests = withReleaseRules(
-    mergeManifests(rendered.manifests, options.warn),
+    mergeManifests(
+      withRecipeSecrets(mergeManifests(rendered.manifests, options.warn), resolved),
+      options.warn,
+    ),
     resolved.recipe.release,
     file,
   );
+  const forms = manifests.flatMap(({ object, placeOf }) =>
+    formsOf(object).map((form) => ({ object: withStandIns(form), placeOf })),
+  );
+  for (const { object, placeOf } of manifests)
+    for (const field of unsetKeptFields(object))
+      fault(
+        `${placeOf()}: ${titleOf(object)} does not set the kept field ${field}: correct it, or take it out.`,
+      );
   // The API's code is large, so only recipes with objects load it.
-  if (manifests.length > 0) await (await import('./check-manifests.ts')).checkManifests(manifests, context);
+  if (manifests.length > 0) await (await import('./check-manifests.ts')).checkManifests(forms, context);
   if (faults.length > 0)
     throw new BuildError(
       'recipe',
       [...faults, `With "strict: false" in ${file}, these faults are only warnings.`].join('\n'),
     );
-  const images = await provideImages(resolved, manifests, options.architecture, context);
+  const images = await provideImages(resolved, forms, options.architecture, context);
   const pulled = images.flatMap(({ pull, digest }) => (pull && digest ? [{ name: pull, digest }] : []));
   return {
     ...withManifests(withImages(resolved, images), manifests),
@@ -75,11 +91,12 @@ function withManifests({ recipe, written }: ParsedRecipe, found: readonly Parsed
     kustomize: _kustomize,
     pullImages: _pull,
     release: _release,
+    secrets: _secrets,
     ...rest
   } = written;
   const manifests = found.length === 0 ? [] : [{ content: formatList(found.map(({ object }) => object)) }];
   return {
-    recipe: { ...recipe, manifests, charts: [], kustomize: [], release: undefined },
+    recipe: { ...recipe, manifests, charts: [], kustomize: [], release: undefined, secrets: undefined },
     written: { ...rest, ...(found.length > 0 && { manifests }) },
   };
 }

@@ -45,6 +45,25 @@ const chartSchema = z
       .array(z.string().regex(/^\w+\/.+$/, 'must be a kind and a name, such as Secret/shop'))
       .default([])
       .describe('Objects to leave out, such as `Secret/shop`.'),
+    keep: z
+      .array(
+        z
+          .string()
+          .regex(
+            /^\w+\/\S+( +[^\s,]+)?$/,
+            'must be an object and at most one field, such as "Deployment/shop spec.replicas"',
+          ),
+      )
+      .optional()
+      .describe(
+        'Objects or fields that a site may change, such as `Secret/licence` or `Deployment/shop spec.replicas`.',
+      ),
+    upgrades: z
+      .enum(['as-helm', 'as-install'])
+      .optional()
+      .describe(
+        'With `as-install`, every version is rendered as an installation, and repeats its Jobs. Default: `as-helm`.',
+      ),
   })
   .superRefine((item, context) => {
     const refuse = (field: string | null, message: string): void =>

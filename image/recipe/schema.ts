@@ -15,6 +15,7 @@ import { operatorsSchema } from '../../runtime/config/operators-schema.ts';
 import { recipeRegistriesSchema } from '../../runtime/config/registries-schema.ts';
 import { releaseSchema } from '../../runtime/config/release-schema.ts';
 import { clusterSchema, configSchema, nodeSchema } from '../../runtime/config/schema.ts';
+import { recipeSecretsSchema } from '../../runtime/config/secrets-schema.ts';
 import { channelSchema } from '../../runtime/machine/updates/source/channel-index.ts';
 import { type ArchitectureName, architectureNames } from '../architecture.ts';
 import { type TargetName, targetNames } from '../targets.ts';
@@ -134,6 +135,9 @@ export const recipeFields = z.strictObject({
   manifests: manifestsSchema,
   charts: chartsSchema,
   kustomize: kustomizeSchema,
+  secrets: recipeSecretsSchema
+    .optional()
+    .describe('Passwords, keys and certificates that each site generates once.'),
   release: releaseSchema
     .optional()
     .describe('The rules of the trial that this version’s application gets at an update.'),

@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Configuration } from '../../runtime/components/fleet/format/orders.ts';
+import { describeInvalidRules } from '../../runtime/components/manifests/generated/declarations.ts';
 import { formatList, mergeManifests } from '../../runtime/components/manifests/parse/list-manifests.ts';
 import type { Manifest } from '../../runtime/components/manifests/parse/parse-manifests.ts';
 import { readRules } from '../../runtime/components/manifests/trial/read-rules.ts';
@@ -36,7 +37,7 @@ export function planConfiguration(
     own.flatMap(({ manifests }) => manifests),
     () => {},
   ).map(({ object }) => object);
-  const { fault } = readRules(objects);
+  const fault = readRules(objects).fault ?? describeInvalidRules(objects);
   if (fault !== null) throw new BuildError('recipe', `The site ${site.name}: ${fault}`);
   return { labels: site.labels, readers, settings, manifests: formatList(objects) };
 }

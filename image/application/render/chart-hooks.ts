@@ -1,17 +1,13 @@
 /**
  * Prepares the hooks of a chart for the cluster, which runs them (runtime/components/manifests/hooks). Pure.
  */
-import { isDeepStrictEqual } from 'node:util';
-import {
-  eventsOf,
-  hookAnnotation,
-  releaseAnnotation,
-} from '../../../runtime/components/manifests/hooks/annotations.ts';
+
+import { eventsOf, releaseAnnotation } from '../../../runtime/components/manifests/hooks/annotations.ts';
+import { hasForms } from '../../../runtime/components/manifests/hooks/forms.ts';
 import type { ParsedManifest } from '../../../runtime/components/manifests/parse/parse-manifests.ts';
-import { objectAt } from '../../../runtime/kubernetes/api/objects/read-path.ts';
 import { BuildError } from '../../build-error.ts';
 import type { RecipeChart } from '../../recipe/charts-schema.ts';
-import { isLeftOutHook, titleOf } from './chart-objects.ts';
+import { annotate, idOf, isLeftOutHook, titleOf } from './chart-objects.ts';
 
 type Manifests = readonly ParsedManifest[];
 
@@ -29,27 +25,6 @@ export function warnOfLeftOutHooks(
 }
 
 /**
- * One image installs new sites and upgrades old ones, but templates can ask for `.Release.IsUpgrade`. So the
- * upgrade hooks come from a rendering of their own.
- */
-export function withUpgradeHooks(ofInstall: Manifests, ofUpgrade: Manifests): Manifests {
-  const isIn = (list: Manifests, one: ParsedManifest): boolean =>
-    list.some(({ object }) => isDeepStrictEqual(object, one.object));
-  const onlyFor = (action: string, one: ParsedManifest): Manifests => {
-    const events = eventsOf(one.object).filter((event) => event.endsWith(action));
-    return events.length === 0 ? [] : [annotate(one, hookAnnotation, events.join(','))];
-  };
-  return [
-    ...ofInstall.flatMap((one) =>
-      !isHook(one) || isLeftOutHook(one.object) || isIn(ofUpgrade, one) ? [one] : onlyFor('install', one),
-    ),
-    ...ofUpgrade
-      .filter((one) => isHook(one) && !isIn(ofInstall, one))
-      .flatMap((one) => onlyFor('upgrade', one)),
-  ];
-}
-
-/**
  * Marks the objects that the cluster applies in Helm's order. Namespaces and the folder crds/ wait for no
  * hook. @throws BuildError if a hook shares its name with another object, because a list has each object only
  * once
@@ -59,11 +34,8 @@ export function asRelease(
   chart: RecipeChart,
   isInCrds: (one: ParsedManifest) => boolean,
 ): Manifests {
-  if (chart.hooks !== 'run' || !all.some(isHook)) return all;
-  const byName = Map.groupBy(
-    all,
-    ({ object }) => `${object.apiVersion} ${object.metadata.namespace || chart.namespace} ${titleOf(object)}`,
-  );
+  if (chart.hooks === 'apply' || !all.some((one) => isHook(one) || hasForms(one.object))) return all;
+  const byName = Map.groupBy(all, ({ object }) => idOf(object, chart.namespace));
   const repeated = [...byName.values()].filter((same) => same.length > 1 && same.some(isHook));
   if (repeated.length > 0)
     throw new BuildError(
@@ -75,12 +47,4 @@ export function asRelease(
       ? one
       : annotate(one, releaseAnnotation, `${chart.namespace}/${chart.name}`),
   );
-}
-
-function annotate({ object, placeOf }: ParsedManifest, name: string, value: string): ParsedManifest {
-  const metadata = {
-    ...object.metadata,
-    annotations: { ...objectAt(object, 'metadata', 'annotations'), [name]: value },
-  };
-  return { object: { ...object, metadata }, placeOf };
 }

@@ -1,5 +1,6 @@
 /** Does with rendered objects what Helm does when it installs them, or refuses them. Pure. */
 
+import { withAnnotation } from '../../../runtime/components/manifests/edit-object.ts';
 import { eventsOf } from '../../../runtime/components/manifests/hooks/annotations.ts';
 import type {
   Manifest,
@@ -10,10 +11,18 @@ import type { RecipeChart } from '../../recipe/charts-schema.ts';
 import { type ApiKind, findKind } from '../api-kinds.ts';
 
 const builtInNamespaces = ['default', 'kube-system', 'kube-public', 'kube-node-lease'];
-const maxNamedFields = 10;
 
 export function titleOf({ kind, metadata }: Manifest): string {
   return `${kind}/${metadata.name}`;
+}
+
+/** Identifies an object in all renderings of a chart. */
+export function idOf(object: Manifest, namespace: string): string {
+  return `${object.apiVersion.split('/').at(-2) ?? ''} ${object.metadata.namespace || namespace} ${titleOf(object)}`;
+}
+
+export function annotate({ object, placeOf }: ParsedManifest, name: string, text: string): ParsedManifest {
+  return { object: withAnnotation(object, name, text), placeOf };
 }
 
 export function isLeftOutHook(object: Manifest): boolean {
@@ -38,32 +47,6 @@ export function checkOmitted(all: readonly ParsedManifest[], { omit }: RecipeCha
     );
 }
 
-/** Names the fields in which two renderings differ, but never their values. */
-export function refuseRandom(
-  first: readonly ParsedManifest[],
-  second: readonly ParsedManifest[],
-): BuildError {
-  const fields = first.flatMap(({ object }, index) =>
-    differences(object, second[index]?.object).map((field) => `  ${titleOf(object)}: ${field.join('.')}`),
-  );
-  return new BuildError(
-    'recipe',
-    [
-      'the chart generates random values or uses the time, so no build could be repeated, and all sites would share these values:',
-      ...fields.slice(0, maxNamedFields),
-      'For a secret, use the chart’s value for an existing Secret (often "existingSecret"), or "omit: [Secret/NAME]", and create the Secret at each site. Set anything else in the values.',
-    ].join('\n'),
-  );
-}
-
-function differences(a: unknown, b: unknown): readonly (readonly string[])[] {
-  if (a === b) return [];
-  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return [[]];
-  return Object.keys({ ...a, ...b }).flatMap((key) =>
-    differences(Reflect.get(a, key), Reflect.get(b, key)).map((rest) => [key, ...rest]),
-  );
-}
-
 /** `helm template` leaves the namespace to the installation. An unknown kind counts as namespaced. */
 export function inNamespace(
   manifest: ParsedManifest,
@@ -78,10 +61,10 @@ export function inNamespace(
 }
 
 export function missingNamespaces(
-  charts: readonly RecipeChart[],
+  users: readonly { readonly namespace: string }[],
   all: readonly ParsedManifest[],
 ): readonly ParsedManifest[] {
-  return [...new Set(charts.map(({ namespace }) => namespace))]
+  return [...new Set(users.map(({ namespace }) => namespace))]
     .filter(
       (name) =>
         !builtInNamespaces.includes(name) &&

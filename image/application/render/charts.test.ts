@@ -4,6 +4,7 @@ import { readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import t, { type Test } from 'tap';
+import { formsOf } from '../../../runtime/components/manifests/hooks/forms.ts';
 import { addImage, tarOf, writeIndex } from '../../containers/testing/write-layout.ts';
 import { planImage } from '../../plan/plan.ts';
 import { formatResolvedRecipe } from '../../recipe/resolve.ts';
@@ -58,15 +59,22 @@ await t.test('a chart in a folder is rendered, or refused with a correction', op
   const secret = (more: string) =>
     write({ 'shop/templates/s.yaml': `apiVersion: v1\nkind: Secret\nmetadata:\n  name: s\n${more}` });
   const count = async (more: string) => objectsOf(await resolve(recipe(more))).length;
-  secret('stringData:\n  key: a{{ randAlpha 20 }}');
-  await t.rejects(count(''), /random values.*\n {2}Secret\/s: stringData\.key\n.*existingSecret/);
-  t.equal(await count('omit: [Secret/s]'), 1);
+  secret('stringData:\n  key: {{ now | quote }}');
+  await t.rejects(count(''), /random values.*\n {2}Secret\/s: data\.key\n.*existingSecret/);
+  t.hasStrict(objectsOf(await resolve(recipe('omit: [Secret/s]'))), [
+    { data: { objects: 'Secret default/s' } },
+    { kind: 'Pod' },
+  ]);
   await t.rejects(count('omit: [Secret/x]'), /has no Secret\/x/);
   secret('  annotations: { helm.sh/hook: pre-install }');
   const member = { metadata: { annotations: { 'trivet/release': 'default/a' } } };
   t.hasStrict(objectsOf(await resolve(recipe())), [member, member]);
   t.same([await count('hooks: skip'), await count('hooks: apply')], [1, 2]);
   secret('  annotations: { helm.sh/hook: "pre-install,pre-upgrade" }\ntype: a{{ .Release.IsUpgrade }}');
+  t.hasStrict(formsOf(objectsOf(await resolve(recipe()))[1]!), [{ type: 'afalse' }, { type: 'atrue' }]);
+  secret(
+    '  annotations: { helm.sh/hook: pre-install }\n---\n{ apiVersion: v1, kind: Secret, metadata: { name: s } }',
+  );
   await t.rejects(count(''), /line 4: .*several forms of each: Secret\/s/);
   secret('  annotations: { helm.sh/hook: pre-upgrade }\ntype: a{{ .Release.IsUpgrade }}');
   t.hasStrict(objectsOf(await resolve(recipe())), [member, { type: 'atrue' }]);

@@ -8,7 +8,9 @@ export interface Helm {
   readonly version: string;
   /** For temporary files. */
   readonly directory: string;
-  readonly run: (words: readonly string[], timeZone?: string) => Promise<string>;
+  /** Whether `helm template` can ask a server, which came with 3.13. */
+  readonly canLookUp: boolean;
+  readonly run: (words: readonly string[], variables?: NodeJS.ProcessEnv) => Promise<string>;
 }
 
 const advice =
@@ -20,8 +22,13 @@ export async function openHelm(directory: string, environment: NodeJS.ProcessEnv
   const kept = Object.entries(environment).filter(
     ([name]) => !/^(KUBE|HELM_(KUBE|DEBUG|DRIVER|NAMESPACE))/.test(name),
   );
-  const run: Helm['run'] = (words, TZ = 'UTC') =>
-    runRenderer('Helm', ['helm', '--kubeconfig', kubeconfig, ...words], { ...Object.fromEntries(kept), TZ });
+  const run: Helm['run'] = (words, variables) =>
+    runRenderer('Helm', ['helm', '--kubeconfig', kubeconfig, ...words], {
+      ...Object.fromEntries(kept),
+      TZ: 'UTC',
+      KUBECACHEDIR: directory,
+      ...variables,
+    });
   const said = await run(['version', '--short']).catch((error: BuildError) => {
     throw new BuildError(
       'missing-tool',
@@ -30,5 +37,5 @@ export async function openHelm(directory: string, environment: NodeJS.ProcessEnv
   });
   const version = /^v[34]\.\d[\w.-]*/.exec(said)?.[0];
   if (version === undefined) throw new BuildError('missing-tool', `${advice} This one is ${said.trim()}.`);
-  return { version, directory, run };
+  return { version, directory, run, canLookUp: !/^v3\.(\d|1[0-2])\./.test(version) };
 }

@@ -22,4 +22,7 @@ images:
     environment: { PGHOST: database, PGUSER: postgres, PGCONNECT_TIMEOUT: "5" }
     folders: [{ path: /app, source: app }]
 
+secrets:
+  - { name: database, key: PGPASSWORD, generate: password }
+
 manifests: [manifests]
