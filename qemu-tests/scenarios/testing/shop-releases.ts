@@ -3,9 +3,10 @@
  * The programs of release 3 end at once. The test creates the ledger's claim, so that all sites share the
  * builds.
  */
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { oncePerRun } from '../../../image/cache/testing/once-per-run.ts';
+import { makePatch } from '../../../image/updates/testing/make-patch.ts';
 import { buildRecipe, readBuildReport } from '../../trivet-command.ts';
 
 const directory = path.resolve(import.meta.dirname, '../../../out/shop');
@@ -26,4 +27,13 @@ export async function buildShop(version: 1 | 2 | 3): Promise<{ raw: string; upda
     });
   const { raw, update } = readBuildReport(outputDirectory).files;
   return { raw: path.join(outputDirectory, raw), update: path.join(outputDirectory, update) };
+}
+
+/** Returns the file of the patch between two built updates. */
+export async function patchBetween(from: string, to: string): Promise<string> {
+  const file = to.replace(/update$/, 'patch');
+  const publicKey = readFileSync(path.join(path.dirname(to), 'image.pub'), 'utf8');
+  if (process.env.TRIVET_IMAGE_IS_BUILT !== '1' || !existsSync(file))
+    writeFileSync(file, await makePatch(readFileSync(from), readFileSync(to), publicKey));
+  return file;
 }

@@ -8,7 +8,7 @@ import { openImage } from '../../../image/qemu/machine/image.ts';
 import type { RolloutAnswer, SystemStatus } from '../../../runtime/admin/protocol.ts';
 import { copyOperatorKey } from '../../kubectl-command.ts';
 import { inspectSite, patiently, reachNode, type SiteNode } from './operated-site.ts';
-import { buildShop } from './shop-releases.ts';
+import { buildShop, patchBetween } from './shop-releases.ts';
 import { note, ShopVisitor } from './shop-visitor.ts';
 import { stageDirectory, stageLab, withBootFiles } from './stage.ts';
 
@@ -16,7 +16,10 @@ export const timeout = 3 * 3_600_000;
 
 /** Returns the visitor's count of requests for the page. */
 export async function takeReleases(root: Test, count: 1 | 3): Promise<ShopVisitor['pages']> {
-  const [first, good, bad] = [await buildShop(1), await buildShop(2), await buildShop(3)];
+  const [first, second, third] = [await buildShop(1), await buildShop(2), await buildShop(3)];
+  // Three emulated machines would spend an hour on copying whole updates.
+  const good = count === 1 ? second.update : await patchBetween(first.update, second.update);
+  const bad = count === 1 ? third.update : await patchBetween(second.update, third.update);
   const site = await bootSite(root, first.raw, count);
   const { nodes, visitor } = site;
   const node = nodes[0]!;
@@ -36,14 +39,14 @@ export async function takeReleases(root: Test, count: 1 | 3): Promise<ShopVisito
     visitor.start();
   });
   await step('one command installs a good release', async (t) => {
-    await install(good.update);
+    await install(good);
     t.equal(await outcomeOf(node, 2), 'passed');
     for (const system of await readSystems(nodes)) t.has(system, { version: '2', state: 'good' });
     await expectRecords(t, visitor, 2);
   });
   await step('a bad release is undone, and its machine returns', async (t) => {
     await t.rejects(
-      install(bad.update),
+      install(bad),
       /ended with 1.*(Version 3 failed on this site|shop 3 (is being|was) undone)/s,
     );
     const wait = { what: 'all machines run release 2', limitSeconds: 2_400, pauseMilliseconds: 10_000 };
@@ -59,7 +62,7 @@ export async function takeReleases(root: Test, count: 1 | 3): Promise<ShopVisito
     await patiently('the visitor writes again', async () => visitor.acknowledged.length > earlier || null);
     await expectRecords(t, visitor, 2);
     t.equal(await patiently('the verdict is shown', () => outcomeOf(node, 3)), 'undone');
-    await t.rejects(install(bad.update), /--retry/);
+    await t.rejects(install(bad), /--retry/);
   });
   clearInterval(progress);
   await visitor.stop();
@@ -138,5 +141,5 @@ function showProgress(nodes: readonly SiteNode[]): NodeJS.Timeout {
     );
     if (now !== last) note(now);
     last = now;
-  }, 10_000);
+  }, 30_000);
 }

@@ -23,7 +23,7 @@ export class ShopVisitor {
   }
 
   start(): void {
-    this.#loops = [this.#repeat(() => this.#read(), 1_000), this.#repeat(() => this.#write(), 3_000)];
+    this.#loops = [this.#repeat(() => this.#read(), 2_000), this.#repeat(() => this.#write(), 6_000)];
   }
 
   async stop(): Promise<void> {

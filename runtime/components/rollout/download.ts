@@ -125,6 +125,6 @@ async function* untilFailure(bytes: AsyncIterable<Uint8Array>): AsyncIterable<Ui
 
 async function hashOf(file: string): Promise<string> {
   const hash = createHash('sha256');
-  for await (const piece of createReadStream(file)) hash.update(piece as Buffer);
+  for await (const piece of createReadStream(file, { highWaterMark: 2 ** 20 })) hash.update(piece as Buffer);
   return hash.digest('hex');
 }
