@@ -7,21 +7,18 @@ import { messageOf } from '../../base/message-of.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import type { Informer } from '../../kubernetes/client/machinery/informer.ts';
 import { keyOf, resources } from '../../kubernetes/client/object-ref.ts';
-import { type Failure, nextFailure } from './attempts.ts';
+import { nextFailure, type Outcome } from './attempts.ts';
 import { describeExposure, withoutExposedKey } from './exposed-key.ts';
-import { type IssuerContext, order, provideAuthority, store } from './issuers.ts';
+import { provideAuthority } from './issuers.ts';
 import { findMachineName, isSignedBy } from './machine-names.ts';
+import { nextStep, type Step } from './next-step.ts';
+import type { OrderContext } from './orders/pursue.ts';
 import { authorityName, problemsRef, writeData } from './own-objects.ts';
-import {
-  type CertificateSettings,
-  describeExpiry,
-  planCertificate,
-  renewalTime,
-} from './plan-certificate.ts';
+import { type CertificateSettings, describeExpiry, planCertificate } from './plan-certificate.ts';
 import { pairIn, readSecret, type SecretFacts, siteIssuer } from './tls-secret.ts';
-import type { WantedSecret } from './wanted-secrets.ts';
+import { separatePublicHosts, type WantedSecret } from './wanted-secrets.ts';
 
-export interface KeeperOptions extends IssuerContext {
+export interface KeeperOptions extends OrderContext {
   readonly secrets: Informer;
   readonly settings: () => CertificateSettings;
   readonly isClockSet: () => boolean;
@@ -33,14 +30,16 @@ export interface KeeperOptions extends IssuerContext {
 const authorityKey = keyOf({ metadata: authorityName });
 /** `trivet status` shows at most this many problems. The others are only events. */
 const maxProblems = 20;
+/** A user who deletes a certificate has this long to create the next one, before the addon takes the name. */
+const replacementMilliseconds = 300_000;
 
 export class CertificateKeeper {
   readonly #options: KeeperOptions;
   readonly #facts = new WeakMap<ApiObject, SecretFacts>();
-  /**
-   * By the Secret's key. A failure is forgotten when `work` changes, so that a correction is tried at once.
-   */
-  readonly #failures = new Map<string, Failure & { readonly work: string }>();
+  /** By the Secret's key. An outcome is forgotten when `work` changes, so that a correction is tried at once. */
+  readonly #outcomes = new Map<string, Outcome & { readonly work: string; readonly at: number }>();
+  /** When each Secret last had a certificate of a user, on the monotonic clock. */
+  readonly #suppliedAt = new Map<string, number>();
   /** The resource version of the last write, by the Secret's key. */
   readonly #written = new Map<string, string>();
   #isOrdering = false;
@@ -50,10 +49,13 @@ export class CertificateKeeper {
     this.#options = options;
   }
 
-  async keep(all: readonly WantedSecret[]): Promise<void> {
+  async keep(named: readonly WantedSecret[]): Promise<void> {
     const { secrets, clock, tell } = this.#options;
+    const { acmeServer } = this.#options.settings();
+    const factsOf = (key: string) => this.#factsOf(secrets.lister.byKey(key));
+    const all = named.flatMap((wanted) => separatePublicHosts(wanted, acmeServer, factsOf));
     const keys = new Set(all.map(({ key }) => key));
-    for (const map of [this.#failures, this.#written])
+    for (const map of [this.#outcomes, this.#suppliedAt, this.#written])
       for (const key of map.keys()) if (!keys.has(key)) map.delete(key);
     const authority = secrets.lister.byKey(authorityKey) ?? (await provideAuthority(this.#options));
     const { certificate } = this.#factsOf(authority);
@@ -95,52 +97,51 @@ export class CertificateKeeper {
 
   /** Returns the problems in full sentences. */
   async #keepOne(wanted: WantedSecret, authority: ApiObject): Promise<string> {
-    const { secrets, thread, clock, isClockSet } = this.#options;
+    const { secrets, clock, isClockSet } = this.#options;
     const { key, hosts } = wanted;
     if (!secrets.hasReached(this.#written.get(key) ?? '0')) return '';
-    const [settings, secret] = [this.#options.settings(), this.#factsOf(secrets.lister.byKey(key))];
+    const object = secrets.lister.byKey(key);
+    const [settings, secret] = [this.#options.settings(), this.#factsOf(object)];
+    if (secret.owner === 'user') this.#suppliedAt.set(key, clock.now());
     const issuer = siteIssuer(pairIn(authority));
     const time = { nowMilliseconds: clock.wallNow(), isClockSet: isClockSet() };
     const host = findMachineName(hosts, this.#options.machineNames());
     const machineName =
       host === undefined
         ? undefined
-        : { host, isSigned: isSignedBy(pairIn(secrets.lister.byKey(key)).chain, pairIn(authority).chain) };
-    const {
-      sign,
-      order: reason,
-      problem,
-    } = planCertificate({ wanted, secret, settings, siteIssuer: issuer, machineName, ...time });
-    const work = JSON.stringify([hosts, settings, sign && issuer, reason]);
-    if (this.#failures.get(key)?.work !== work) this.#failures.delete(key);
-    const mayTry = clock.now() >= (this.#failures.get(key)?.retryMilliseconds ?? 0);
-    if (mayTry && sign && this.#factsOf(authority).certificate?.isCa) {
-      const signed = thread.run('issue', pairIn(authority), hosts, sign);
-      await this.#record(
-        key,
-        work,
-        signed.then((pair) => store(this.#options, wanted, pair, issuer)),
-      );
-    } else if (mayTry && reason && !this.#isOrdering) {
-      this.#isOrdering = true;
-      const due = reason === 'renewal' && secret.certificate ? renewalTime(secret.certificate) : 0;
-      void this.#record(key, work, order(this.#options, wanted, settings, due)).then(() => {
-        this.#isOrdering = false;
-        this.#options.wake();
-      });
-    }
-    return [problem ?? [], this.#failures.get(key)?.message ?? []].flat().join(' ');
+        : { host, isSigned: isSignedBy(pairIn(object).chain, pairIn(authority).chain) };
+    const plan = planCertificate({ wanted, secret, settings, siteIssuer: issuer, machineName, ...time });
+    const signer = this.#factsOf(authority).certificate?.isCa ? pairIn(authority) : null;
+    const step = nextStep(this.#options, { wanted, object, secret, plan, settings, authority: signer });
+    const suppliedAt = this.#suppliedAt.get(key) ?? Number.NEGATIVE_INFINITY;
+    if (step && object === null && clock.now() < suppliedAt + replacementMilliseconds)
+      return 'Your certificate was deleted. Create the Secret again, or Trivet fills it after five minutes.';
+    const work = JSON.stringify([hosts, settings, step?.inputs]);
+    if (this.#outcomes.get(key)?.work !== work) this.#outcomes.delete(key);
+    const last = this.#outcomes.get(key);
+    if (step && (!last || clock.now() >= last.at + last.waitMilliseconds)) await this.#take(key, work, step);
+    return [wanted.problem, plan.problem, this.#outcomes.get(key)?.message].filter(Boolean).join(' ');
   }
 
-  async #record(key: string, work: string, attempt: Promise<ApiObject>): Promise<void> {
-    try {
-      this.#written.set(key, (await attempt).metadata.resourceVersion ?? '0');
-      this.#failures.delete(key);
-    } catch (error) {
-      this.#failures.set(key, {
-        ...nextFailure(this.#failures.get(key), error, this.#options.clock.now()),
-        work,
-      });
+  /** Does not wait for the ACME server. */
+  async #take(key: string, work: string, step: Step): Promise<void> {
+    const { clock, wake } = this.#options;
+    const note = (outcome: Outcome) => this.#outcomes.set(key, { ...outcome, work, at: clock.now() });
+    const fail = (error: unknown) => note(nextFailure(this.#outcomes.get(key), error));
+    if ('write' in step) {
+      await step.write().then(({ metadata }) => {
+        this.#written.set(key, metadata.resourceVersion ?? '0');
+        this.#outcomes.delete(key);
+      }, fail);
+    } else if (!this.#isOrdering) {
+      this.#isOrdering = true;
+      void step
+        .askServer()
+        .then(note, fail)
+        .then(() => {
+          this.#isOrdering = false;
+          wake();
+        });
     }
   }
 

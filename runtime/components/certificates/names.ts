@@ -8,3 +8,13 @@ export const challengesName = { namespace: 'kube-system', name: 'trivet-acme-cha
 export function defaultSecretName(ingress: string): string {
   return `trivet-tls-${ingress.length > 200 ? hash('sha256', ingress) : ingress}`;
 }
+
+/** The second Secret of such an Ingress, for its public hosts, if it also has hosts that ACME cannot prove. */
+export function publicSecretName(ingress: string): string {
+  return defaultSecretName(ingress).replace('trivet-', 'trivet-public-');
+}
+
+/** HTTP-01 cannot prove wildcards, and multicast DNS does not reach an ACME server. */
+export function isProvable(host: string): boolean {
+  return !/^\*|\.local$/.test(host);
+}

@@ -1,6 +1,7 @@
 /**
  * The objects of the addon in `kube-system`: the CA of the site, the ACME account, challenges and problems.
  */
+
 import { createPrivateKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
@@ -8,6 +9,7 @@ import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { type ObjectRef, refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import { perform, removalOf } from '../../kubernetes/client/writes.ts';
 import { challengesName } from './names.ts';
+import { onlyRecords } from './orders/record.ts';
 import { readSecret, tlsType } from './tls-secret.ts';
 
 const namespace = 'kube-system';
@@ -55,6 +57,8 @@ export async function removeOwnObjects(client: ApiClient, withData: boolean): Pr
   for (const ref of [challengesRef, problemsRef, ...(withData ? [accountRef] : [])])
     await perform(client, { kind: 'remove', ref });
   if (!withData) return;
+  for (const record of (await client.list({ ...resources.secrets, namespace, ...onlyRecords })).items)
+    await perform(client, removalOf(resources.secrets, record));
   const { items } = await client.list({ ...resources.secrets, namespace: '', ...onlyTls });
   for (const secret of items)
     if (readSecret(secret).owner === 'addon') await perform(client, removalOf(resources.secrets, secret));

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { addonSettings } from '../../config/addons/list.ts';
 import { AcmeError } from './acme/transport.ts';
-import { type Failure, nextFailure } from './attempts.ts';
+import { nextFailure } from './attempts.ts';
 import { findMachineName } from './machine-names.ts';
 import { type Observed, planCertificate } from './plan-certificate.ts';
 import { wantedSecrets } from './wanted-secrets.ts';
@@ -38,13 +38,16 @@ t.test('a wrong clock never makes a certificate invalid, and causes one renewal'
   t.strictSame(plan(-9_000), { sign: days(-9_024, 365) });
   t.strictSame(plan(9_000), { sign: days(-24, 9_365) });
   const secret = issued('site-a', -24, 9_365);
-  t.strictSame([plan(9_000, { secret }), plan(1, { secret })], [{}, {}]);
+  for (const today of [9_000, 1]) {
+    t.equal(plan(today, { secret }).sign, undefined);
+    t.match(plan(today, { secret }).problem, /Apple’s devices refuse/);
+  }
   t.strictSame(plan(1, { secret, isClockSet: true }), { sign: days(-23, 366) });
 });
 
 t.test('an ACME certificate is kept through months without a network, with a warning', async (t) => {
   const on = (today: number) => plan(today, { settings: acme, secret: issued(acme.acmeServer, 0, 90) });
-  t.strictSame([on(-500), on(59), on(60)], [{}, {}, { order: 'renewal' }]);
+  t.strictSame([on(-500), on(59), on(60)], [{ order: 'check' }, { order: 'check' }, { order: 'renewal' }]);
   t.match(on(70).problem, /expires at 1970-04-01/);
   t.strictSame(Object.keys(on(300)), ['problem', 'order']);
   t.strictSame(plan(1, { settings: acme }), { order: 'new' });
@@ -89,17 +92,19 @@ t.test('wantedSecrets joins hosts, stays in the namespace, and leaves objects to
   );
 });
 
-t.test('nextFailure keeps rate limits, and notices a returning network', async (t) => {
-  const minutes = (error: Error): number[] => {
-    let failure: Failure | undefined;
-    return Array.from({ length: 6 }, () => {
-      failure = nextFailure(failure, error, 0);
-      return failure.retryMilliseconds / 60_000;
-    });
-  };
-  t.strictSame(minutes(new AcmeError('dns', '')), [1, 4, 16, 64, 256, 256]);
-  t.equal(minutes(new AcmeError('rateLimited', '', 7_200_000))[0], 120);
-  t.equal(minutes(new AcmeError('unreachable', '')).at(-1), 10);
+t.test('nextFailure notices a returning network, and obeys Retry-After', async (t) => {
+  const after = (failures: number, error: Error) =>
+    nextFailure({ failures, waitMilliseconds: 0 }, error).waitMilliseconds;
+  t.strictSame(
+    [0, 1, 900].map((count) => after(count, new AcmeError('unreachable', ''))),
+    [3_000, 12_000, 600_000],
+  );
+  t.equal(after(0, new AcmeError('busy', '', { waitMilliseconds: 7_200_000 })), 7_200_000);
+});
+
+t.test('a site that was stored for 15 months signs for a time that Apple’s devices accept', async (t) => {
+  t.strictSame(plan(459), { sign: days(-24, 800) });
+  t.strictSame(plan(459, { secret: issued('site-a', -24, 800) }), {});
 });
 
 t.test('the CA of the site signs no new certificate for the machines’ own names', async (t) => {

@@ -1,6 +1,8 @@
 /** Decides whether a Secret needs a new certificate, from whom, and what to report. Pure. */
+
 import { timeOf } from '../../base/clock.ts';
 import type { AddonsConfig } from '../../config/addons/list.ts';
+import { isProvable } from './names.ts';
 import type { SecretFacts, Validity } from './tls-secret.ts';
 import { issuerAnnotation, type WantedSecret } from './wanted-secrets.ts';
 
@@ -21,8 +23,8 @@ export interface Observed {
 export interface CertificatePlan {
   /** The CA of the site must sign a certificate with these dates. */
   readonly sign?: Validity;
-  /** A certificate must be ordered by ACME. `renewal`: only because of its age. */
-  readonly order?: 'new' | 'renewal';
+  /** The Secret uses ACME. It lacks the certificate, or that seems old, or only the server can know more. */
+  readonly order?: 'new' | 'renewal' | 'check';
   /** Full sentences. */
   readonly problem?: string;
 }
@@ -32,9 +34,9 @@ const day = 86_400_000;
 const backdatedMilliseconds = 24 * day;
 /** Apple's devices refuse a certificate that is valid for longer. */
 const maxValidMilliseconds = 825 * day;
+const tooLong =
+  'Apple’s devices refuse its certificate, which covers more than 825 days because the clock has jumped. Give the machines a time server, or delete the Secret if the clock is right.';
 const maxHosts = 100;
-/** HTTP-01 cannot prove wildcards, and multicast DNS does not reach an ACME server. */
-const notForAcme = /^\*|\.local$/;
 
 export function planCertificate(observed: Observed): CertificatePlan {
   const { wanted, secret, settings, nowMilliseconds } = observed;
@@ -43,19 +45,16 @@ export function planCertificate(observed: Observed): CertificatePlan {
     return warnOfExpiry(observed, 'Trivet does not renew it: put a new certificate into the Secret.');
   const problem = whyNot(observed);
   if (problem !== null) return { problem };
-  const usesAcme =
-    settings.acmeServer !== '' &&
-    wanted.issuer !== 'site' &&
-    !wanted.hosts.some((host) => notForAcme.test(host));
+  const usesAcme = settings.acmeServer !== '' && wanted.issuer !== 'site' && wanted.hosts.every(isProvable);
   if (!usesAcme) return planForUser(observed);
   // The CA of the site bridges the time until the first order succeeds.
   if (certificate === null || secret.issuer.startsWith('site')) {
     const bridge = planForUser(observed);
-    return bridge.sign ? bridge : { order: 'new' };
+    return { ...(bridge.sign && bridge), order: 'new' };
   }
   const warning = warnOfExpiry(observed, 'It is renewed as soon as the ACME server allows.');
   if (!matches(observed, settings.acmeServer)) return { ...warning, order: 'new' };
-  return nowMilliseconds >= renewalTime(certificate) ? { ...warning, order: 'renewal' } : {};
+  return nowMilliseconds >= renewalTime(certificate) ? { ...warning, order: 'renewal' } : { order: 'check' };
 }
 
 /** ACME servers ask for a renewal after two thirds of the lifetime. */
@@ -94,15 +93,21 @@ function planSigning(observed: Observed): CertificatePlan {
   const sign = { notBefore: now - backdatedMilliseconds, notAfter: now + lifetime };
   if (observed.secret.certificate === null) return { sign };
   const { notBefore, notAfter } = observed.secret.certificate;
+  const isOld = (end: number): boolean => end - now < (lifetime * 2) / 3;
   const isOutside = now < notBefore || now > notAfter;
   // The clock is wrong now, or was wrong before. A certificate for both times works in either case.
-  if (isOutside && !isClockSet)
-    return {
-      sign: { notBefore: Math.min(notBefore, sign.notBefore), notAfter: Math.max(notAfter, sign.notAfter) },
+  if (isOutside && !isClockSet) {
+    const both = {
+      notBefore: Math.min(notBefore, sign.notBefore),
+      notAfter: Math.max(notAfter, sign.notAfter),
     };
-  const isTooLong = isClockSet && notAfter - notBefore > maxValidMilliseconds;
-  const isDue = isOutside || isTooLong || notAfter - now < (lifetime * 2) / 3;
-  return isDue || !matches(observed, observed.siteIssuer) ? { sign } : {};
+    const end = Math.min(both.notAfter, both.notBefore + maxValidMilliseconds - day);
+    return { sign: end >= notAfter && !isOld(end) ? { ...both, notAfter: end } : both };
+  }
+  const isTooLong = notAfter - notBefore > maxValidMilliseconds;
+  const isDue = isOutside || (isTooLong && isClockSet) || isOld(notAfter) || observed.secret.isRenewalAsked;
+  if (isDue || !matches(observed, observed.siteIssuer)) return { sign };
+  return isTooLong ? { problem: tooLong } : {};
 }
 
 function warnOfExpiry(

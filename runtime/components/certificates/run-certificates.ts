@@ -1,4 +1,5 @@
 /** Follows Ingresses, Gateways and TLS Secrets on the leading node, and keeps their certificates valid. */
+
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import { runController } from '../../kubernetes/client/machinery/controller.ts';
 import { eventRecorder } from '../../kubernetes/client/machinery/record-events.ts';
@@ -6,13 +7,14 @@ import { resources } from '../../kubernetes/client/object-ref.ts';
 import { ingressResources, isOwnGateway, isOwnIngress } from '../ingress/classes.ts';
 import { gatewayResources } from '../ingress/gateway-api.ts';
 import { CertificateKeeper, type KeeperOptions } from './certificate-keeper.ts';
+import { onlyRecords } from './orders/record.ts';
 import { onlyTls } from './own-objects.ts';
 import { wantedSecrets } from './wanted-secrets.ts';
 
 export interface CertificatesOptions
   extends Pick<
     KeeperOptions,
-    'client' | 'thread' | 'clusterName' | 'settings' | 'isClockSet' | 'machineNames'
+    'client' | 'thread' | 'clusterName' | 'settings' | 'isClockSet' | 'machineNames' | 'listIngresses'
   > {
   readonly isTimeAgreed: () => boolean;
 }
@@ -25,6 +27,7 @@ const key = 'all';
 export function runCertificates(context: ControllerContext, options: CertificatesOptions): () => void {
   const { informers, clock, log, signal } = context;
   const secrets = informers.of(resources.secrets, onlyTls);
+  const records = informers.of(resources.secrets, onlyRecords);
   const ingresses = informers.of(ingressResources.ingresses);
   const classes = informers.of(ingressResources.ingressClasses);
   const definitions = informers.of(resources.customResourceDefinitions, { metadataOnly: true });
@@ -42,11 +45,11 @@ export function runCertificates(context: ControllerContext, options: Certificate
     return all.lister.all().filter((gateway) => isOwnGateway(gateway, ofGateways.lister.all()));
   };
   const tell = eventRecorder({ client: options.client, component: 'trivet-certificates', clock, log });
-  const keeper = new CertificateKeeper({ ...options, secrets, tell, wake, clock, signal });
+  const keeper = new CertificateKeeper({ ...options, secrets, records, tell, wake, clock, signal });
   const queue = runController(
     {
       name: 'site-certificates',
-      sources: [secrets, ingresses, classes, definitions].map((informer) => ({
+      sources: [secrets, records, ingresses, classes, definitions].map((informer) => ({
         informer,
         keysOf: () => [key],
       })),

@@ -75,6 +75,15 @@ export async function createRequest(hosts: readonly string[]): Promise<{ key: st
   return { key, request: Buffer.from(request.rawData).toString('base64url') };
 }
 
+/** Returns the name of a certificate in RFC 9773, 4.1. Null if it does not name the key of its CA. */
+export async function renewalId(chain: string): Promise<string | null> {
+  const leaf = new x509.X509Certificate(onlyCertificates(chain));
+  const keyId = leaf.getExtension(x509.AuthorityKeyIdentifierExtension)?.keyId;
+  // The serial number has the bytes of DER, where a positive number starts with a zero bit.
+  const serial = leaf.serialNumber.replace(/^[89a-f]/i, '00$&');
+  return keyId ? [keyId, serial].map((hex) => Buffer.from(hex, 'hex').toString('base64url')).join('.') : null;
+}
+
 function namesOf(hosts: readonly string[]): x509.Extension {
   return new x509.SubjectAlternativeNameExtension(
     hosts.map((value) => ({ type: isIP(value) ? 'ip' : 'dns', value })),

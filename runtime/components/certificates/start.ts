@@ -10,6 +10,8 @@ import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { Informer } from '../../kubernetes/client/machinery/informer.ts';
 import { keyOf, resources } from '../../kubernetes/client/object-ref.ts';
 import type { ComponentContext, NodeServices, RunningComponent, Server } from '../component.ts';
+import { standardPorts } from '../ingress/routes/route.ts';
+import { servingAddresses } from '../ingress/status/addresses.ts';
 import { componentClient } from '../runner/rights.ts';
 import { expiryMetric } from './expiry-metric.ts';
 import { machineNamesOf } from './machine-names.ts';
@@ -52,6 +54,10 @@ export function start({ config, server, members, startThread }: ComponentContext
         isTimeAgreed: () => members.isTimeAgreed() && nodes.hasSynced(),
         machineNames: () => machineNamesOf(config(), nodes.lister.all().map(keyOf)),
         isClockSet,
+        listIngresses: async () => {
+          const { items } = await clientOf(tracked).list({ ...resources.nodes, namespace: '' });
+          return servingAddresses(items).map((host) => ({ host, port: standardPorts.http }));
+        },
       });
       context.signal.addEventListener('abort', () => {
         wake = null;

@@ -21,6 +21,8 @@ export interface SecretFacts {
   readonly owner: 'addon' | 'user' | 'nobody';
   /** The URL of an ACME server, or the result of `siteIssuer`. */
   readonly issuer: string;
+  /** Whether the Secret is the addon's, and has `renewAnnotation`. */
+  readonly isRenewalAsked?: boolean;
   /** Null if the certificate is missing or broken, or does not match the key. */
   readonly certificate: (Validity & { readonly hosts: readonly string[]; readonly isCa: boolean }) | null;
 }
@@ -29,6 +31,8 @@ export const tlsType = 'kubernetes.io/tls';
 const issuerAnnotation = 'trivet/issued-by';
 /** Shows whether a user has replaced the certificate and left the annotations. */
 const digestAnnotation = 'trivet/certificate-digest';
+/** A user sets it to any value. The next write removes it. */
+const renewAnnotation = 'trivet/renew';
 
 export function readSecret(secret: ApiObject | null): SecretFacts {
   const pair = pairIn(secret);
@@ -36,7 +40,8 @@ export function readSecret(secret: ApiObject | null): SecretFacts {
   const issuer = stringAt(secret, 'metadata', 'annotations', issuerAnnotation);
   const isUnchanged =
     stringAt(secret, 'metadata', 'annotations', digestAnnotation) === hash('sha256', pair.chain);
-  if (issuer !== '' && isUnchanged) return { owner: 'addon', issuer, certificate };
+  const isRenewalAsked = renewAnnotation in objectAt(secret, 'metadata', 'annotations');
+  if (issuer !== '' && isUnchanged) return { owner: 'addon', issuer, certificate, isRenewalAsked };
   return { owner: pair.chain + pair.key === '' ? 'nobody' : 'user', issuer: '', certificate };
 }
 
@@ -84,6 +89,7 @@ export function filledSecret(
   issuer: string,
 ): ApiObject {
   const { metadata } = before;
+  const { [renewAnnotation]: _, ...annotations } = objectAt(metadata, 'annotations');
   const encode = (text: string): string => Buffer.from(text).toString('base64');
   return {
     apiVersion: 'v1',
@@ -93,7 +99,7 @@ export function filledSecret(
       ...metadata,
       labels: { 'app.kubernetes.io/managed-by': 'trivet', ...metadata.labels },
       annotations: {
-        ...objectAt(metadata, 'annotations'),
+        ...annotations,
         [issuerAnnotation]: issuer,
         [digestAnnotation]: hash('sha256', pair.chain),
       },

@@ -1,7 +1,8 @@
 /** Lists the TLS Secrets that Ingresses and Gateways use, with their host names. Pure. */
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { listAt, objectAt, stringAt, stringsAt } from '../../kubernetes/api/objects/read-path.ts';
-import { defaultSecretName } from './names.ts';
+import { defaultSecretName, isProvable, publicSecretName } from './names.ts';
+import type { SecretFacts } from './tls-secret.ts';
 
 export interface WantedSecret {
   /** `NAMESPACE/NAME`. */
@@ -14,6 +15,8 @@ export interface WantedSecret {
   readonly isDefault: boolean;
   /** The value of `issuerAnnotation`; '' if there is none. */
   readonly issuer: string;
+  /** Full sentences about the choice of its hosts. */
+  readonly problem?: string;
 }
 
 export const issuerAnnotation = 'trivet/issuer';
@@ -39,6 +42,35 @@ export function wantedSecrets({ ingresses, gateways, hasCertManager }: TlsUsers)
     hosts: [...new Set(uses.flatMap(({ hosts }) => hosts))].filter((host) => host !== '').sort(),
     issuer: uses.flatMap((use) => issuerOf(use) || []).sort()[0] ?? '',
   }));
+}
+
+/**
+ * Keeps a `.local` name or a wildcard from taking the public certificate of the other hosts. The default Secret
+ * keeps all hosts, because nodes with version 0.3.0 read no other.
+ */
+export function separatePublicHosts(
+  wanted: WantedSecret,
+  acmeServer: string,
+  factsOf: (key: string) => SecretFacts,
+): readonly WantedSecret[] {
+  const hosts = wanted.hosts.filter(isProvable);
+  const other = wanted.hosts.find((host) => !isProvable(host));
+  if (hosts.length === 0 || other === undefined) return [wanted];
+  const secret = factsOf(wanted.key);
+  const usesAcme = acmeServer !== '' && wanted.issuer === '' && secret.owner !== 'user';
+  if (wanted.isDefault) {
+    const { namespace, name = '' } = wanted.user.metadata;
+    const key = `${namespace}/${publicSecretName(name)}`;
+    // The public Secret is filled first, so that its visitors never get the other certificate.
+    return usesAcme || factsOf(key).owner === 'addon' ? [{ ...wanted, key, hosts }, wanted] : [wanted];
+  }
+  if (!usesAcme) return [wanted];
+  const isPublic = secret.issuer === acmeServer;
+  const result = isPublic
+    ? 'the certificate lacks that name'
+    : `the CA of the site also signs for ${hosts[0]}`;
+  const problem = `ACME cannot prove ${other}, so ${result}. Give ${other} another Secret, or add the annotation ${issuerAnnotation}=site.`;
+  return [{ ...wanted, ...(isPublic && { hosts }), problem }];
 }
 
 type Use = Omit<WantedSecret, 'issuer'>;

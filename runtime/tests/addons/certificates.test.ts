@@ -1,88 +1,19 @@
 /** Runs the addon `certificates` in this process, with a real API, OpenSSL and Pebble. */
 import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
-import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import t, { type Test } from 'tap';
-import { type Clock, realClock } from '../../base/clock.ts';
-import { createLog } from '../../base/logging/log.ts';
-import {
-  authorityRef,
-  challengesRef,
-  readProblems,
-  removeOwnObjects,
-} from '../../components/certificates/own-objects.ts';
-import { type CertificatesOptions, runCertificates } from '../../components/certificates/run-certificates.ts';
-import { createAuthority, createRequest, issue } from '../../components/certificates/signing.ts';
+import t from 'tap';
+import { authorityRef, readProblems, removeOwnObjects } from '../../components/certificates/own-objects.ts';
 import { filledSecret, pairIn } from '../../components/certificates/tls-secret.ts';
-import { ingressResources } from '../../components/ingress/classes.ts';
-import { addonSettings } from '../../config/addons/list.ts';
-import { openServer } from '../../kubernetes/apiserver/http/testing/open-server.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
-import { clientAs, masterUser, openContext } from '../../kubernetes/client/open-context.ts';
 import { until } from '../../testing/until.ts';
+import { openSite, secretRef } from './testing/certificate-site.ts';
 import { startPebble } from './testing/pebble.ts';
 
 t.setTimeout(600_000);
 
-const signing = { createAuthority, createRequest, issue };
-const run = (name: keyof typeof signing, ...words: unknown[]) => Reflect.apply(signing[name], null, words);
-const secretRef = (name: string) => ({ ...resources.secrets, namespace: 'default', name });
-
-async function openSite(t: Test) {
-  const { server } = await openServer(t);
-  const client = clientAs({ server }, masterUser);
-  const settings = { ...addonSettings({ addons: {} }, 'certificates'), enabled: true };
-  const time = { aheadMinutes: 0 };
-  const clock: Clock = {
-    now: realClock.now,
-    wallNow: () => Date.now() + time.aheadMinutes * 60_000,
-    after: (milliseconds, work) => realClock.after(milliseconds / 20, work),
-  };
-  const stopping = new AbortController();
-  t.teardown(() => stopping.abort());
-  const context = openContext({
-    // This server has no roles.
-    server: { handleAs: (_, request) => server.handleAs(masterUser, request) },
-    clock,
-    random: Math.random,
-    log: createLog(t.comment.bind(t)),
-    signal: stopping.signal,
-  });
-  const thread = { run } as CertificatesOptions['thread'];
-  runCertificates(context, {
-    client,
-    thread,
-    clusterName: 'edge',
-    machineNames: () => ['node-1.local'],
-    settings: () => settings,
-    isClockSet: () => true,
-    isTimeAgreed: () => true,
-  });
-  const addIngress = (name: string) =>
-    client.create(ingressResources.ingresses, {
-      apiVersion: 'networking.k8s.io/v1',
-      kind: 'Ingress',
-      metadata: { namespace: 'default', name },
-      spec: {
-        ingressClassName: 'trivet',
-        rules: [{ host: `${name}.example.net` }],
-        tls: [{ secretName: name }],
-      },
-    });
-  const issued = (name: string, issuer: RegExp, unlike = '') =>
-    until(`${name} is issued`, async () => {
-      const { chain } = pairIn(await client.find(secretRef(name)));
-      return (
-        (chain !== unlike && issuer.test(new X509Certificate(chain).issuer) && chain) ||
-        Promise.reject(await readProblems(client))
-      );
-    });
-  const reported = (text: RegExp) =>
-    until(`${text} is reported`, async () => (await readProblems(client)).find((one) => text.test(one)));
-  return { client, settings, time, addIngress, issued, reported, stop: () => stopping.abort() };
+t.test(one)));
+  return { ingress, settings, time, addIngress, issued, reported, stop: () => stopping.abort() };
 }
 
 t.test('the CA of the site fills Secrets, and leaves those of users alone', async (t) => {
@@ -160,15 +91,9 @@ t.test(
 
 t.test('Pebble issues and renews a certificate, and its refusals are reported', async (t) => {
   const { client, settings, time, addIngress, issued, reported } = await openSite(t);
-  const ingress = createServer(({ url = '', headers }, response) => {
-    const token = headers.host?.startsWith('elsewhere') ? '' : (url.split('/').at(-1) ?? '');
-    void client.get(challengesRef).then(({ data }) => response.end(data?.[token]));
-  });
-  await once(ingress.listen(0, '127.0.0.1'), 'listening');
-  t.teardown(() => void ingress.close());
   const pebble = await startPebble(t, {
     address: '127.0.0.1',
-    target: ingress.address() as AddressInfo,
+    target: ingress,
     validSeconds: 6 * 3_600,
   });
   Object.assign(settings, { acmeServer: pebble.url, acmeEmail: 'admin@example.net' });
@@ -188,7 +113,7 @@ t.test('Pebble issues and renews a certificate, and its refusals are reported', 
   await t.test('with a short lifetime', async (t) => {
     const short = await startPebble(t, {
       address: '127.0.0.1',
-      target: ingress.address() as AddressInfo,
+      target: ingress,
       validSeconds: 5,
     });
     Object.assign(settings, { acmeServer: short.url, acmeCa: readFileSync(short.caFile, 'utf8') });

@@ -1,37 +1,21 @@
 /** Signs the requests of an ACME account (RFC 8555, 6.2 and 7.3). Everything rejects with `AcmeError`. */
 import { createPublicKey, hash, type KeyObject, sign } from 'node:crypto';
-import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
-import { AcmeError, type Answer, type Connection, refusal, send } from './transport.ts';
-
-export interface AccountOptions extends Connection {
-  readonly server: string;
-  readonly email: string;
-  /** ECDSA P-256. */
-  readonly key: KeyObject;
-}
+import type { Directory } from './directory.ts';
+import { type Answer, refusal, send } from './transport.ts';
 
 export interface Account {
   /** Without a payload, the request reads the resource. */
   readonly post: (url: string, payload?: object) => Promise<Answer>;
   readonly newOrder: string;
   readonly thumbprint: string;
-  /** The server's clock when the account was opened; NaN if it does not tell. */
-  readonly serverMilliseconds: number;
 }
 
 /** A server may refuse any nonce, and sends a new one with the refusal. */
 const maxNonces = 20;
 
-/** Creates the account, or finds it by its key. */
-export async function openAccount(options: AccountOptions): Promise<Account> {
-  const { server, email, key } = options;
-  const directory = await send(options, server);
-  const urlOf = (name: string): string => stringAt(directory.json, name);
-  if (urlOf('newOrder') === '')
-    throw new AcmeError(
-      'unreachable',
-      `The answer is not an ACME directory (HTTP status ${directory.status}): check the setting acmeServer.`,
-    );
+/** Creates the account, or finds it by its key, which is ECDSA P-256. */
+export async function openAccount(directory: Directory, email: string, key: KeyObject): Promise<Account> {
+  const { urlOf } = directory;
   // The thumbprint needs the fields in this order (RFC 7638).
   const { crv, kty, x, y } = createPublicKey(key).export({ format: 'jwk' });
   const jwk = { crv, kty, x, y };
@@ -39,12 +23,10 @@ export async function openAccount(options: AccountOptions): Promise<Account> {
   let nonce: unknown;
   const post: Account['post'] = async (url, payload) => {
     for (let attempt = 1; ; attempt += 1) {
-      nonce ??= (await send(options, urlOf('newNonce'))).headers['replay-nonce'];
-      const answer = await send(
-        options,
-        url,
-        signed(key, { alg: 'ES256', nonce, url, ...identity }, payload),
-      );
+      nonce ??= (await send(directory, urlOf('newNonce'))).headers['replay-nonce'];
+      const header = { alg: 'ES256', nonce, url, ...identity };
+      nonce = undefined;
+      const answer = await send(directory, url, signed(key, header, payload));
       nonce = answer.headers['replay-nonce'];
       if (answer.status < 300) return answer;
       const error = refusal(answer, answer.json);
@@ -60,7 +42,6 @@ export async function openAccount(options: AccountOptions): Promise<Account> {
     post,
     newOrder: urlOf('newOrder'),
     thumbprint: hash('sha256', JSON.stringify(jwk), 'base64url'),
-    serverMilliseconds: Date.parse(headers.date ?? ''),
   };
 }
 

@@ -33,8 +33,11 @@ export function floatingAddresses({ service, hasLoadBalancer }: ClusterView): re
 
 export function addressesOf(view: ClusterView): readonly string[] {
   const floating = floatingAddresses(view);
-  if (floating.length > 0) return floating;
-  return view.nodes
+  return floating.length > 0 ? floating : servingAddresses(view.nodes);
+}
+
+export function servingAddresses(nodes: readonly Node[]): readonly string[] {
+  return nodes
     .filter((node) => isReady(node) && isMarked(node))
     .flatMap(({ status }) => status?.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? [])
     .sort();

@@ -66,5 +66,5 @@ export async function startPebble(t: Test, { address, target, validSeconds, pref
       (/directory available/.test(output) && /Starting management server/.test(output)) ||
       Promise.reject(output),
   );
-  return { url: `https://${listenAddress}/dir`, caFile: certificate };
+  return { url: `https://${listenAddress}/dir`, caFile: certificate, keyFile: privateKey };
 }

@@ -1,0 +1,107 @@
+/** Runs the addon `certificates` in this process, with a real API and a stand-in for the ingress. */
+import { X509Certificate } from 'node:crypto';
+import { createServer } from 'node:http';
+import type { Test } from 'tap';
+import { type Clock, realClock } from '../../../base/clock.ts';
+import { createLog } from '../../../base/logging/log.ts';
+import { challengesRef, readProblems } from '../../../components/certificates/own-objects.ts';
+import {
+  type CertificatesOptions,
+  runCertificates,
+} from '../../../components/certificates/run-certificates.ts';
+import {
+  createAuthority,
+  createRequest,
+  issue,
+  renewalId,
+} from '../../../components/certificates/signing.ts';
+import { pairIn } from '../../../components/certificates/tls-secret.ts';
+import { ingressResources } from '../../../components/ingress/classes.ts';
+import { listen } from '../../../components/ingress/testing/http.ts';
+import { addonSettings } from '../../../config/addons/list.ts';
+import { openServer } from '../../../kubernetes/apiserver/http/testing/open-server.ts';
+import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
+import { resources } from '../../../kubernetes/client/object-ref.ts';
+import { clientAs, masterUser, openContext } from '../../../kubernetes/client/open-context.ts';
+import { until } from '../../../testing/until.ts';
+
+const signing = { createAuthority, createRequest, issue, renewalId };
+const run = (name: keyof typeof signing, ...words: unknown[]) => Reflect.apply(signing[name], null, words);
+export const secretRef = (name: string, namespace = 'default') => ({ ...resources.secrets, namespace, name });
+
+export async function openSite(t: Test) {
+  const { server } = await openServer(t);
+  const client = clientAs({ server }, masterUser);
+  const ingress = await openIngress(t, client);
+  const settings = { ...addonSettings({ addons: {} }, 'certificates'), enabled: true };
+  /** The first is an error of the wall clock. The second moves only the monotonic clock. */
+  const time = { aheadMinutes: 0, passedMinutes: 0 };
+  const clock: Clock = {
+    now: () => realClock.now() + time.passedMinutes * 60_000,
+    wallNow: () => Date.now() + time.aheadMinutes * 60_000,
+    after: (milliseconds, work) => realClock.after(milliseconds / 20, work),
+  };
+  let term = new AbortController();
+  const stop = () => term.abort();
+  t.teardown(stop);
+  /** The next leader knows only what is in the API, as after a power cut. */
+  const changeLeader = (): void => {
+    stop();
+    term = new AbortController();
+    const context = openContext({
+      // This server has no roles.
+      server: { handleAs: (_, request) => server.handleAs(masterUser, request) },
+      clock,
+      random: Math.random,
+      log: createLog(t.comment.bind(t)),
+      signal: term.signal,
+    });
+    runCertificates(context, {
+      client,
+      thread: { run } as CertificatesOptions['thread'],
+      clusterName: 'edge',
+      machineNames: () => ['node-1.local'],
+      listIngresses: async () => [{ host: ingress.address, port: ingress.port }],
+      settings: () => settings,
+      isClockSet: () => true,
+      isTimeAgreed: () => true,
+    });
+  };
+  changeLeader();
+  const addIngress = (name: string, tls: object = { secretName: name }, namespace = 'default') =>
+    client.create(ingressResources.ingresses, {
+      apiVersion: 'networking.k8s.io/v1',
+      kind: 'Ingress',
+      metadata: { namespace, name },
+      spec: { ingressClassName: 'trivet', rules: [{ host: `${name}.example.net` }], tls: [tls] },
+    });
+  const issued = (name: string, issuer: RegExp, unlike = '', namespace = 'default') =>
+    until(`${name} is issued`, async () => {
+      const { chain } = pairIn(await client.find(secretRef(name, namespace)));
+      return (
+        (chain !== unlike && issuer.test(new X509Certificate(chain).issuer) && chain) ||
+        Promise.reject(await readProblems(client))
+      );
+    });
+  const reported = (text: RegExp) =>
+    until(`${text} is reported`, async () => {
+      const all = await readProblems(client);
+      return all.find((one) => text.test(one)) ?? Promise.reject(all);
+    });
+  return { client, ingress, settings, time, addIngress, issued, reported, changeLeader, stop };
+}
+
+/** For the ACME server, the host `elsewhere` leads to another site. */
+async function openIngress(t: Test, client: ApiClient) {
+  const server = createServer(({ url = '', headers }, response) => {
+    const isElsewhere = headers.host?.startsWith('elsewhere') && headers['user-agent'] !== 'trivet';
+    if (ingress.isOutdated || isElsewhere) return void response.end('the page of an application');
+    void client.get(challengesRef).then(
+      ({ data }) => response.end(data?.[url.split('/').at(-1) ?? '']),
+      () => response.destroy(),
+    );
+  });
+  const ingress = { ...(await listen(server)), isOutdated: false };
+  t.teardown(() => void server.close());
+  return ingress;
+}
