@@ -36,7 +36,9 @@ const replacementMilliseconds = 300_000;
 export class CertificateKeeper {
   readonly #options: KeeperOptions;
   readonly #facts = new WeakMap<ApiObject, SecretFacts>();
-  /** By the Secret's key. An outcome is forgotten when `work` changes, so that a correction is tried at once. */
+  /**
+   * By the Secret's key. An outcome is forgotten when `work` changes, so that a correction is tried at once.
+   */
   readonly #outcomes = new Map<string, Outcome & { readonly work: string; readonly at: number }>();
   /** When each Secret last had a certificate of a user, on the monotonic clock. */
   readonly #suppliedAt = new Map<string, number>();

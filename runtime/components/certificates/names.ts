@@ -9,7 +9,9 @@ export function defaultSecretName(ingress: string): string {
   return `trivet-tls-${ingress.length > 200 ? hash('sha256', ingress) : ingress}`;
 }
 
-/** The second Secret of such an Ingress, for its public hosts, if it also has hosts that ACME cannot prove. */
+/**
+ * The second Secret of such an Ingress, for its public hosts, if it also has hosts that ACME cannot prove.
+ */
 export function publicSecretName(ingress: string): string {
   return defaultSecretName(ingress).replace('trivet-', 'trivet-public-');
 }

@@ -45,8 +45,8 @@ export function wantedSecrets({ ingresses, gateways, hasCertManager }: TlsUsers)
 }
 
 /**
- * Keeps a `.local` name or a wildcard from taking the public certificate of the other hosts. The default Secret
- * keeps all hosts, because nodes with version 0.3.0 read no other.
+ * Keeps a `.local` name or a wildcard from taking the public certificate of the other hosts. The default
+ * Secret keeps all hosts, because nodes with version 0.3.0 read no other.
  */
 export function separatePublicHosts(
   wanted: WantedSecret,

@@ -6,6 +6,7 @@ import { canHandOver, canServe } from './can-serve.ts';
 import { place } from './floating/site-links.ts';
 import { addressesOf, chooseOwn, className, withStatus } from './own-services.ts';
 import { type ObservedServices, planAddresses, rivalsOf } from './plan-addresses.ts';
+import { explainDifference } from './sharing.ts';
 
 type Own = Typed<Service>;
 const [low, high, node] = ['192.0.2.9', '192.0.2.10', '192.0.2.1'];
@@ -161,4 +162,21 @@ t.test('a refused Service names the one that has its port or its address', async
   t.strictSame(rivals([low]), ['Service shop/a']);
   t.strictSame(rivals([low, high], { loadBalancerIP: low }), ['Service shop/a']);
   t.strictSame(rivals([low], { loadBalancerIP: high }), []);
+});
+
+t.test('kube-vip’s address is given if possible, and never takes a working address away', async (t) => {
+  const asking = (address: string) => service('z', {}, { 'kube-vip.io/loadbalancerIPs': address });
+  t.strictSame(plan([service('a'), asking(low)]), [high, low]);
+  t.strictSame(
+    [asking(high), at(low, asking(high)), asking('0.0.0.0')].flatMap((one) => plan([one])),
+    [high, low, low],
+  );
+  t.equal(explainDifference(asking(high), [high]), null);
+  t.match(explainDifference(asking(high), [low]), /not at "192.0.2.10".* trivet\/address/);
+});
+
+t.test('MetalLB’s list of two families gives the IPv4 address, and reports the other', async (t) => {
+  const both = service('a', {}, { 'metallb.io/loadBalancerIPs': `2001:db8::1, ${high}` });
+  t.strictSame(plan([both]), [high]);
+  t.match(explainDifference(both, [high]), /not at "2001:db8::1".* remove it/);
 });

@@ -5,7 +5,7 @@ import { keyOf } from '../../kubernetes/client/object-ref.ts';
 import { isServedByHost } from '../../kubernetes/network/services/service-elements.ts';
 import type { Verdict } from './floating/address-checks.ts';
 import { type Assignment, conditionOf, floatingAddressOf } from './own-services.ts';
-import { obstacleToSharing, portsOf, requestedAddress } from './sharing.ts';
+import { obstacleToSharing, portsOf, preferredAddress, requestedAddress } from './sharing.ts';
 
 type Own = Typed<Service>;
 
@@ -71,7 +71,8 @@ function planFloating(services: readonly Own[], observed: ObservedServices): Pla
   const inUse = new Set(users.keys());
   const check = (address: string): Verdict =>
     inUse.has(address) ? { kind: 'free' } : observed.check(address);
-  for (const service of firstThose(services, (one) => requestedAddress(one) !== undefined)) {
+  const choosers = firstThose(services, (one) => preferredAddress(one) !== undefined);
+  for (const service of firstThose(choosers, (one) => requestedAddress(one) !== undefined)) {
     if (plan.has(service)) continue;
     const found = findAddress(service, users, { ...observed, check });
     if (typeof found === 'string') give(service, found, check(found));
@@ -85,7 +86,11 @@ function findAddress(service: Own, users: Users, observed: ObservedServices): st
   const { pool, check } = observed;
   const requested = requestedAddress(service);
   let [elsewhere, unusable] = ['', ''];
-  for (const address of requested === undefined ? firstThose(pool, (one) => users.has(one)) : [requested]) {
+  const preferred = preferredAddress(service);
+  const sharedFirst = firstThose(pool, (one) => users.has(one));
+  for (const address of requested === undefined
+    ? firstThose(sharedFirst, (one) => one === preferred)
+    : [requested]) {
     const problem = obstacle(service, address, users, observed);
     if (problem !== null && requested !== undefined) return refusal('AddressUnavailable', problem);
     if (problem !== null) continue;

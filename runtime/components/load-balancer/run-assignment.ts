@@ -18,7 +18,7 @@ import { runController } from '../../kubernetes/client/machinery/controller.ts';
 import { eventRecorder } from '../../kubernetes/client/machinery/record-events.ts';
 import { keyOf, resources } from '../../kubernetes/client/object-ref.ts';
 import { openServiceIndex } from '../../kubernetes/network/service-index.ts';
-import { isServedByHost } from '../../kubernetes/network/services/service-elements.ts';
+import { isOfGateway, isServedByHost } from '../../kubernetes/network/services/service-elements.ts';
 import type { NodeServices } from '../component.ts';
 import { isMarked, isReady } from '../ingress/status/addresses.ts';
 import { addonPortsOf, managementPortsOf } from './machine-ports.ts';
@@ -32,7 +32,7 @@ import {
   withStatus,
 } from './own-services.ts';
 import { type ObservedServices, planAddresses, rivalsOf } from './plan-addresses.ts';
-import { isLocal } from './sharing.ts';
+import { explainDifference, isLocal } from './sharing.ts';
 
 export interface AssignmentOptions
   extends Pick<NodeServices, 'config' | 'ranges'>,
@@ -82,10 +82,12 @@ export function runAssignment(context: ControllerContext, options: AssignmentOpt
       ),
     });
     problems = [...plan]
+      // The ingress reports these on their Gateways.
+      .filter(([service, one]) => !isOfGateway(service) || one?.addresses.length)
       .flatMap<Problem>(([service, one]) =>
         one?.problem ? { ...withoutAddress(service, one.problem), rivals: rivalsOf(service, plan) } : [],
       )
-      .concat(withoutClass === 'auto' ? others.flatMap(leftToRival) : []);
+      .concat(withoutClass === 'auto' ? others.flatMap(leftToRival) : [], [...own].flatMap(atOtherAddress));
     return { plan, dropped: others.filter(conditionOf) };
   };
   const write = async ([service, assignment]: readonly [
@@ -105,7 +107,7 @@ export function runAssignment(context: ControllerContext, options: AssignmentOpt
       return;
     }
     if (assignment === null) return;
-    const { addresses, reason, problem } = assignment;
+    const { addresses, reason, problem = explainDifference(service, addresses) } = assignment;
     const message = problem ?? `The Service is at ${addresses.join(', ')}.`;
     void tell(service, { type: problem ? 'Warning' : 'Normal', reason, message });
   };
@@ -127,7 +129,7 @@ export function runAssignment(context: ControllerContext, options: AssignmentOpt
       act: write,
       againAfter: ({ plan }) => {
         if ([...plan.values()].includes(null)) return 250;
-        return problems.length > 0 ? 5_000 : null;
+        return problems.length > 0 || [...plan.values()].some((one) => one?.problem) ? 5_000 : null;
       },
     },
     context,
@@ -140,6 +142,11 @@ export function runAssignment(context: ControllerContext, options: AssignmentOpt
 function withoutAddress(service: Typed<Service>, why: string): Problem {
   const subject = `Service ${keyOf(service)}`;
   return problemOf('ServiceWithoutAddress', subject, `${subject}: ${why}`);
+}
+
+function atOtherAddress(service: Typed<Service>): readonly Problem[] {
+  const [subject, why] = [`Service ${keyOf(service)}`, explainDifference(service, addressesOf(service))];
+  return why === null ? [] : [problemOf('ServiceAddressDiffers', subject, `${subject}: ${why}`)];
 }
 
 function leftToRival(service: Typed<Service>): readonly Problem[] {

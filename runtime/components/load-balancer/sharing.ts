@@ -1,13 +1,51 @@
 /** Reads what a Service asks for, and decides whether two Services can use one address. Pure. */
+import { isIPv6 } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import type { Service } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 
+const kubeVipAnnotation = 'kube-vip.io/loadbalancerIPs';
 const sharingAnnotation = 'trivet/shared-address';
 
+/** Returns the address without which the Service stays pending. */
 export function requestedAddress(service: Service): string | undefined {
-  return (
-    annotation(service, 'trivet/address', 'loadBalancerIPs') ?? (service.spec?.loadBalancerIP || undefined)
-  );
+  return ofFamily(service, requestedList(service));
+}
+
+/**
+ * Returns kube-vip's address. A Service may get another, because earlier versions ignored that annotation.
+ */
+export function preferredAddress(service: Service): string | undefined {
+  return requestedAddress(service) ?? ofFamily(service, preferredList(service));
+}
+
+/** Returns full sentences if a Service has other addresses than its annotations ask for. */
+export function explainDifference(service: Service, addresses: readonly string[]): string | null {
+  if (addresses.length === 0) return null;
+  const [asked = []] = [requestedList(service), preferredList(service)].filter(({ length }) => length > 0);
+  const missing = asked.find((address) => !addresses.includes(address));
+  if (missing === undefined) return null;
+  const remedy =
+    missing === preferredAddress(service)
+      ? `List it in the addon’s addresses and request it with the annotation trivet/address, or remove ${kubeVipAnnotation}.`
+      : 'A Service can request only one address, and floating addresses are IPv4: remove it from the annotation.';
+  return `It is at ${addresses.join(', ')}, but not at ${JSON.stringify(missing.slice(0, 50))}. ${remedy}`;
+}
+
+function requestedList(service: Service): readonly string[] {
+  return split(annotation(service, 'trivet/address', 'loadBalancerIPs') ?? service.spec?.loadBalancerIP);
+}
+
+function preferredList({ metadata }: Service): readonly string[] {
+  return split(metadata?.annotations?.[kubeVipAnnotation]);
+}
+
+function split(text = ''): readonly string[] {
+  return text.split(',').flatMap((entry) => entry.trim() || []);
+}
+
+function ofFamily({ spec }: Service, addresses: readonly string[]): string | undefined {
+  const isOnlyIpv6 = spec?.ipFamilies?.includes('IPv4') === false;
+  return addresses.find((address) => isIPv6(address) === isOnlyIpv6) ?? addresses[0];
 }
 
 export function sharingKey(service: Service): string | undefined {

@@ -1,7 +1,7 @@
 import { decode, encode, type StringAnswer } from 'dns-packet';
 import t from 'tap';
 import { fakeClock } from '../../testing/fake-clock.ts';
-import { planNames, withFallback } from './plan-names.ts';
+import { planNames, planPodNames, withFallback } from './plan-names.ts';
 import { Responder } from './responder.ts';
 
 const names = new Map([['shop.local', { addresses: ['192.0.2.200'], isShared: false }]]);
@@ -86,4 +86,25 @@ t.test('a name leads to the node while its floating address is outside of the ne
   t.same(answer(usual.addresses, '192.168.78.11/24'), { addresses: ['192.168.78.11'], isShared: true });
   t.same(answer(usual.addresses, '192.168.77.11/24'), usual);
   t.same(answer([], '192.168.78.11/24'), usual, 'another load balancer may route it');
+});
+
+t.test('pods get the cluster address of the ingress, unless the name leads elsewhere', async (t) => {
+  const statusOf = (ip: string) => ({ loadBalancer: { ingress: [{ ip }] } });
+  const [own, other, floating, foreign] = ['192.0.2.1', '192.0.2.2', '192.0.2.200', '192.0.2.201'];
+  const resolve = (address: string) =>
+    planPodNames(
+      {
+        cluster: { name: 'edge' },
+        ingresses: [{ spec: { rules: [{ host: 'shop.local' }] }, status: statusOf(address) }],
+        nodeAddresses: new Set([own, other]),
+        ownAddresses: [own],
+      },
+      { spec: { clusterIPs: ['10.96.0.80'] }, status: statusOf(floating) },
+    ).get('shop.local');
+  t.strictSame([own, floating, other, foreign].flatMap(resolve), [
+    '10.96.0.80',
+    '10.96.0.80',
+    other,
+    foreign,
+  ]);
 });

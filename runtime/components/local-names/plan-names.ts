@@ -2,6 +2,7 @@
 
 import { isIPv4 } from 'node:net';
 import { isInRange } from '../../config/addons/address-pool.ts';
+import type { Service } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { Ingress } from '../../kubernetes/api/schemas/generated/types/api-networking-v1.ts';
 
 export interface LocalName {
@@ -56,6 +57,28 @@ export function withFallback(
     [...names].map(([name, one]) => [
       name,
       one.addresses.every(isDead) ? { addresses, isShared: true } : one,
+    ]),
+  );
+}
+
+/**
+ * Returns the addresses of the names for this node's pods. They get the cluster address of the ingress where
+ * that leads to the same routes, because it depends on neither the site's network nor another machine.
+ */
+export function planPodNames(
+  observed: ObservedNames,
+  ingress: Service | null,
+): ReadonlyMap<string, readonly string[]> {
+  const { clusterIPs = [] } = ingress?.spec ?? {};
+  const floating = (ingress?.status?.loadBalancer?.ingress ?? []).map(({ ip }) => ip);
+  const leadsHere = (address: string): boolean =>
+    observed.nodeAddresses.has(address)
+      ? observed.ownAddresses.includes(address)
+      : floating.includes(address);
+  return new Map(
+    [...planNames({ ...observed, nodeAddresses: new Set() })].map(([name, { addresses }]) => [
+      name,
+      clusterIPs.length > 0 && addresses.some(leadsHere) ? clusterIPs : addresses,
     ]),
   );
 }

@@ -1,4 +1,7 @@
-/** Announces `.local` names for the cluster's address and for Ingress hosts. Every node answers. */
+/**
+ * Announces `.local` names for the cluster's address and for Ingress hosts. Every node answers, also its
+ * pods.
+ */
 
 import { pause } from '../../base/clock.ts';
 import { derived } from '../../base/derived.ts';
@@ -7,12 +10,12 @@ import { poolOf } from '../../config/addons/address-pool.ts';
 import type { LiveConfig } from '../../config/live-config.ts';
 import type { Node } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { Ingress } from '../../kubernetes/api/schemas/generated/types/api-networking-v1.ts';
-import { resources } from '../../kubernetes/client/object-ref.ts';
+import { keyOf, resources } from '../../kubernetes/client/object-ref.ts';
 import type { NodeNetwork } from '../../kubernetes/node/network/node-network.ts';
 import type { AddonRights, ComponentContext, RunningComponent } from '../component.ts';
-import { ingressResources } from '../ingress/classes.ts';
+import { ingressResources, ingressService } from '../ingress/classes.ts';
 import { Links, ownNetworks } from './links.ts';
-import { type ObservedNames, planNames, withFallback } from './plan-names.ts';
+import { type ObservedNames, planNames, planPodNames, withFallback } from './plan-names.ts';
 
 const recordName = 'local-names';
 
@@ -39,6 +42,7 @@ export function start({ config, use, clock, signal }: ComponentContext): Running
       observed = observe();
       const names = planNames({ ...observed, cluster: config().cluster });
       links.tick(names.size === 0 ? names : withFallback(names, floating(), ownNetworks()));
+      if (network) tellPods(network, { ...observed, cluster: config().cluster });
       await pause(clock, 1_000, signal);
     }
   })();
@@ -47,11 +51,18 @@ export function start({ config, use, clock, signal }: ComponentContext): Running
     stop: (reason) => {
       if (reason === 'disabled') {
         links.tick(new Map());
+        network?.siteNames.clear();
         network?.forget(recordName);
       }
       links.close();
     },
   };
+}
+
+function tellPods({ siteNames, services }: NodeNetwork, observed: ObservedNames): void {
+  siteNames.clear();
+  for (const entry of planPodNames(observed, services.service(keyOf({ metadata: ingressService }))))
+    siteNames.set(...entry);
 }
 
 function floatingOf({ addons, cluster }: LiveConfig): ReadonlySet<string> {

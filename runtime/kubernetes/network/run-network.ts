@@ -47,6 +47,8 @@ export interface SharedNetwork {
   /** The ingress must connect to pods from these addresses, one for each of `ranges`. They are on `lo`. */
   readonly ingressSources: readonly string[];
   readonly services: ServiceIndex;
+  /** The addresses of `.local` names for this node's pods. The component `local-names` fills it. */
+  readonly siteNames: Map<string, readonly string[]>;
   /** Tells which machines answer. `lostMachines` applies this to endpoints. */
   readonly machines: Machines;
 }
@@ -74,10 +76,11 @@ export function runNetwork(options: NetworkOptions): RunningNetwork {
     probed: members.probed,
     dnsBackup: followBackupServer(context, dns.backup),
   });
-  runDns({ ...context, ...dns });
+  const siteNames = new Map<string, readonly string[]>();
+  runDns({ ...context, ...dns, siteNames });
   const ingressSources = podRanges.flatMap((range) => ingressSourceOf(range) ?? []);
   return {
-    shared: { ranges, ingressSources, services: context.services, machines: members },
+    shared: { ranges, ingressSources, siteNames, services: context.services, machines: members },
     blocking,
     isRunning: members.isRunning,
     leave: async () => {

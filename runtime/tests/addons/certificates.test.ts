@@ -12,10 +12,6 @@ import { startPebble } from './testing/pebble.ts';
 
 t.setTimeout(600_000);
 
-t.test(one)));
-  return { ingress, settings, time, addIngress, issued, reported, stop: () => stopping.abort() };
-}
-
 t.test('the CA of the site fills Secrets, and leaves those of users alone', async (t) => {
   const { client, addIngress, issued, reported, stop } = await openSite(t);
   await client.create(resources.secrets, {
@@ -90,7 +86,7 @@ t.test(
 );
 
 t.test('Pebble issues and renews a certificate, and its refusals are reported', async (t) => {
-  const { client, settings, time, addIngress, issued, reported } = await openSite(t);
+  const { ingress, settings, time, addIngress, issued, reported } = await openSite(t);
   const pebble = await startPebble(t, {
     address: '127.0.0.1',
     target: ingress,

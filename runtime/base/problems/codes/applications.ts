@@ -52,6 +52,9 @@ export const applicationCodes = {
     isHealth: true,
     help: 'A Service of type LoadBalancer has no address, or not the requested one. Free one, or extend the range.',
   },
+  ServiceAddressDiffers: {
+    help: 'A Service works, but lacks an address from its annotation for kube-vip or MetalLB. Correct the annotation.',
+  },
   ServiceLeftToRival: {
     help: 'Another load balancer is installed, but has given the Service no address. Set its `loadBalancerClass`.',
   },

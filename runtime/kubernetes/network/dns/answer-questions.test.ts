@@ -24,6 +24,7 @@ const cluster: ClusterNames = {
   servicesAt: () => [],
   isLost: () => false,
   ranges: () => [],
+  siteNames: new Map(['shop.local', 'db.corp.local', `web.${domain}`].map((name) => [name, ['10.96.0.80']])),
 };
 
 async function send(message: Buffer, ask: Upstream['ask'] = async () => null): Promise<Packet> {
@@ -78,4 +79,14 @@ t.test('other classes and unknown versions of EDNS are refused', async (t) => {
   const answer = await send(encode({ questions: [question], additionals } as Packet));
   t.same(answer.answers, []);
   t.has(answer.additionals, [{ extendedRcode: 1, ednsVersion: 0 }]);
+});
+
+t.test('the site’s .local names resolve, but displace no Service and no name of the company', async (t) => {
+  const own = { rcode: 'NOERROR', answers: [{ data: '10.96.0.80' }] };
+  t.has(await dig('Shop.local', 'A'), own);
+  t.has(await dig('shop.local', 'AAAA'), { rcode: 'NOERROR' });
+  t.has(await dig('db.corp.local', 'A', async () => encode({ type: 'response', flags: 3 })), own);
+  const answers = [{ name: 'db.corp.local', type: 'A', data: '192.0.2.7' } as const];
+  t.has(await dig('db.corp.local', 'A', async () => encode({ type: 'response', answers })), { answers });
+  t.has(await dig(`web.${domain}`, 'A'), { answers: [{ data: '10.96.0.9' }] });
 });

@@ -34,7 +34,12 @@ export function answerFrom(cluster: ClusterNames, upstream: Upstream): AnswerQue
     const maxBytes = isTcp ? maxTcpBytes : question.maxBytes;
     const write = (answer: Answer): Buffer => writeAnswer(question, answer, maxBytes);
     if (question.extensionVersion !== 0) return write({ code: codes.badVersion, records: [] });
-    if (found.kind === 'foreign') return (await upstream.ask(message, isTcp)) ?? write(failure);
+    if (found.kind === 'foreign') {
+      const outside = await upstream.ask(message, isTcp);
+      const isKnown = outside !== null && (outside.readUInt16BE(2) & 0xf) === codes.ok;
+      if (!isKnown && found.fallback) return write({ code: codes.ok, records: found.fallback });
+      return outside ?? write(failure);
+    }
     if (!question.isInternet) return write({ code: codes.refused, records: [] });
     if (found.kind !== 'alias') return write(answerOf(found));
     return write(await followAlias(question, found.target, cluster, upstream));
@@ -75,6 +80,8 @@ async function followAlias(
     const found = findName(target, type, cluster);
     if (found.kind === 'foreign') {
       const outside = await askOutside(target, type, upstream);
+      const own = outside.code !== codes.ok && found.fallback?.map((record) => ({ ...record, name: target }));
+      if (own) return { code: codes.ok, records: [...records, ...own] };
       return { ...outside, records: [...records, ...outside.records] };
     }
     if (found.kind !== 'alias') {

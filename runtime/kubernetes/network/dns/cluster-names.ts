@@ -21,6 +21,8 @@ export interface ClusterNames {
   /** The keys of the Services that have this address, or that have an endpoint with it. */
   readonly servicesAt: (address: string) => readonly string[];
   readonly isLost: (nodeName: string, address: string) => boolean;
+  /** The addresses of the site's `.local` names. Default: none. */
+  readonly siteNames?: ReadonlyMap<string, readonly string[]> | undefined;
   /** The addresses of pods and Services. */
   readonly ranges: () => readonly Range[];
 }
@@ -35,15 +37,15 @@ export type Found =
   /** The name is an alias of another name. */
   | { readonly kind: 'alias'; readonly target: string }
   | { readonly kind: 'missing' }
-  /** The name does not belong to the cluster. */
-  | { readonly kind: 'foreign' };
+  /** The name does not belong to the cluster. `fallback` answers if the other servers do not know it. */
+  | { readonly kind: 'foreign'; readonly fallback?: readonly DnsRecord[] };
 
 const missing: Found = { kind: 'missing' };
 
 /** @param name in lower case, without the dot at the end */
 export function findName(name: string, type: number, cluster: ClusterNames): Found {
   if (name.endsWith('.arpa')) return findAddress(name, type, cluster);
-  if (name !== zone && !name.endsWith(`.${zone}`)) return { kind: 'foreign' };
+  if (name !== zone && !name.endsWith(`.${zone}`)) return findSiteName(name, type, cluster);
   const labels = name.slice(0, -zone.length - 1).split('.');
   const kind = labels.pop();
   if (kind === '') return ofType(type, [startOfAuthority, recordOf(recordTypes.NS, writeName(serverName))]);
@@ -57,6 +59,16 @@ export function findName(name: string, type: number, cluster: ClusterNames): Fou
   if (namespace === undefined) return ofType(type, []);
   if (service === undefined) return cluster.hasNamespace(namespace) ? ofType(type, []) : missing;
   return findService(`${namespace}/${service}`, inner, type, cluster);
+}
+
+/**
+ * A name such as `db.corp.local` may belong to the company's name server, and no Ingress may take it away.
+ */
+function findSiteName(name: string, type: number, { siteNames }: ClusterNames): Found {
+  const addresses = siteNames?.get(name);
+  if (addresses === undefined) return { kind: 'foreign' };
+  const found = ofType(type, addressRecords(addresses));
+  return name.split('.').length === 2 ? found : { kind: 'foreign', fallback: found.records };
 }
 
 /** @param inner the labels before the name of the Service, in reverse order */
@@ -192,7 +204,7 @@ function nameWithoutDot(name: string): string {
   return name.toLowerCase().replace(/\.$/, '');
 }
 
-function ofType(type: number, records: readonly DnsRecord[]): Found {
+function ofType(type: number, records: readonly DnsRecord[]): Extract<Found, { kind: 'records' }> {
   return {
     kind: 'records',
     records: records.filter((record) => type === recordTypes.ANY || record.type === type),

@@ -16,7 +16,7 @@ import { type DnsSocket, serveDns } from './dns-server.ts';
 import { followNameServers, type NameServer } from './machine-dns.ts';
 import { openUpstream } from './upstream.ts';
 
-export interface DnsOptions extends NetworkContext {
+export interface DnsOptions extends NetworkContext, Pick<ClusterNames, 'siteNames'> {
   /** If the list is empty, the server opens its sockets itself. */
   readonly sockets: readonly DnsSocket[];
   /** The name servers for names outside of the cluster. Default: those of this machine. */
@@ -96,6 +96,7 @@ function clusterNames(options: DnsOptions): ClusterNames {
   const byAddress = followAddresses(services);
   return {
     serverAddresses: dnsAddressesOf(options.serviceRanges).filter((address) => !address.includes(':')),
+    siteNames: options.siteNames,
     service: services.service,
     slices: services.slices,
     hasNamespace: services.hasNamespace,

@@ -64,6 +64,11 @@ export function localPeers(pods: readonly Pod[], sandboxes: readonly Sandbox[]):
   });
 }
 
+export const ingressPeer = {
+  namespace: 'kube-system',
+  labels: { 'app.kubernetes.io/name': 'trivet-ingress' },
+};
+
 /** @param podRanges the ranges of all nodes */
 export function systemPeers(dnsAddress: string | null, podRanges: readonly string[]): readonly Peer[] {
   return [
@@ -77,8 +82,7 @@ export function systemPeers(dnsAddress: string | null, podRanges: readonly strin
       ],
     },
     {
-      namespace: 'kube-system',
-      labels: { 'app.kubernetes.io/name': 'trivet-ingress' },
+      ...ingressPeer,
       addresses: podRanges.flatMap((range) => ingressSourceOf(range) ?? []),
       ports: [],
     },

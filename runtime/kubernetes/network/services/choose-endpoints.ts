@@ -30,6 +30,8 @@ export interface Viewpoint {
   readonly isLost: (nodeName: string, address: string) => boolean;
   /** The ranges in which `externalIPs` would take the traffic of others. Default: none. */
   readonly clusterRanges?: readonly string[];
+  /** The addresses by which network policies know this node's ingress. Default: none. */
+  readonly ingressAddresses?: readonly string[];
   /** The addresses and ports that no Service gets (`management-ports.ts`). Default: none. */
   readonly managementKeys?: ReadonlySet<string>;
 }

@@ -81,6 +81,24 @@ t.test('Services work between simulated machines', { skip: whyNoMachines() }, as
   const fromNode1 = '[::ffff:10.42.1.1]';
   const fromOutside = '[::ffff:192.168.77.9]';
 
+  await t.test('the cluster address of the ingress leads to the pod’s own node', async (t) => {
+    await first.run('ip address replace 10.42.1.0 dev lo scope host');
+    await first.serve('ingress', '', '10.42.1.0:8099');
+    await client.create(resources.namespaces, object('Namespace', 'kube-system', {}));
+    const { spec } = await client.create(resources.services, {
+      ...object('Service', '', { spec: { ports: [{ port: 8099 }] } }),
+      metadata: {
+        namespace: 'kube-system',
+        name: 'ingress',
+        annotations: { 'trivet/served-by-host': 'true' },
+      },
+    });
+    const get = (from: string) => first.get(`${spec?.clusterIP}:8099`, from);
+    await until('the ingress answers', async () => /^ingress /.test(await get('a')));
+    t.equal(await get('a'), `ingress ${a}`);
+    t.match(await get(''), /^ingress /);
+  });
+
   await t.test('a service spreads connections over its endpoints on all nodes', async (t) => {
     const { address } = await createService(client, 'web', {});
     const get = (): Promise<string> => first.get(address, 'a');

@@ -17,7 +17,7 @@ import { normalRange } from '../addresses.ts';
 import type { NetworkContext } from '../context.ts';
 import type { BackupServer } from '../dns/backup-server.ts';
 import { lostMachines } from '../lost-machines.ts';
-import { dnsAddressesOf, dnsListener, type NodeRange } from '../node-network.ts';
+import { dnsAddressesOf, dnsListener, ingressSourceOf, type NodeRange } from '../node-network.ts';
 import { serviceNetworks } from '../service-networks.ts';
 import type { Viewpoint } from './choose-endpoints.ts';
 import { dnsBackupElements } from './dns-rules.ts';
@@ -203,6 +203,7 @@ function viewOf(
     zone,
     isLost,
     clusterRanges,
+    ingressAddresses: stringsAt(own, 'spec', 'podCIDRs').flatMap((range) => ingressSourceOf(range) ?? []),
     managementKeys: keys,
     key: `${zone} ${key} ${[...keys].sort()} ${clusterRanges}`,
   };

@@ -53,6 +53,7 @@ export function serviceElements(
     const addresses = addressesIn(family, spec.clusterIPs ?? [spec.clusterIP ?? '']);
     return new Map(addresses.map((address) => [`handed-over ${address}`, '']));
   }
+  if (isServedByHost(service)) return new Map(hostElements(service, family, view));
   if (!isForwarded(service) || whyTooLarge(service, slices) !== null) return new Map();
   if (spec.ipFamilies?.includes(addressType) === false) return new Map();
   const own = slices.filter((slice) => slice.addressType === addressType && !hasOptOutLabel(slice));
@@ -87,7 +88,7 @@ export function whyTooLarge(service: Service, slices: readonly EndpointSlice[]):
     : null;
 }
 
-/** Whether nodes forward connections to this Service. */
+/** Whether nodes forward connections to the endpoints of this Service. */
 export function isForwarded(service: Service): boolean {
   return (
     service.spec?.type !== 'ExternalName' &&
@@ -102,6 +103,13 @@ export function isServedByHost({ metadata }: Service): boolean {
   return metadata?.namespace === 'kube-system' && metadata.annotations?.['trivet/served-by-host'] === 'true';
 }
 
+/** Names the Gateway for whose address the ingress has made a Service. */
+export const gatewayAnnotation = 'trivet/gateway';
+
+export function isOfGateway(service: Service): boolean {
+  return isServedByHost(service) && service.metadata?.annotations?.[gatewayAnnotation] !== undefined;
+}
+
 /** The first label hands an object to another proxy, and the second says that it needs none. */
 function hasOptOutLabel({ metadata }: Service | EndpointSlice): boolean {
   const labels = metadata?.labels ?? {};
@@ -109,6 +117,22 @@ function hasOptOutLabel({ metadata }: Service | EndpointSlice): boolean {
 }
 
 type Entry = readonly [element: string, value: string];
+
+/**
+ * Leads the cluster address to this node's ingress. That program enforces the source ranges itself. A
+ * Gateway's Service gets no elements, because the ingress knows a Gateway by the destination address.
+ */
+function hostElements(service: Service, family: Family, view: Viewpoint): readonly Entry[] {
+  if (isOfGateway(service)) return [];
+  const { clusterIP = '', clusterIPs = [clusterIP], ports = [] } = service.spec ?? {};
+  return ports.flatMap(({ port, protocol = 'TCP' }) => {
+    const inside = addressesIn(family, view.ingressAddresses ?? []).map((address) => ({ address, port }));
+    const reached = { inside, outside: null, hasEndpoints: inside.length > 0, affinitySeconds: null };
+    return addressesIn(family, clusterIPs).flatMap((address) =>
+      elementsOfKey('', `${address} . ${protocol.toLowerCase()} . ${port}`, reached),
+    );
+  });
+}
 
 function elementsOfPort(
   service: Service,
