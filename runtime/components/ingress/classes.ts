@@ -16,16 +16,22 @@ export const className = 'trivet';
 /** Users can name this controller in classes of their own, such as `nginx`. */
 export const controllerName = 'trivet/ingress';
 export const defaultClassAnnotation = 'ingressclass.kubernetes.io/is-default-class';
+/** On the addon's IngressClass; see `routes/served-before.ts`. */
+export const servedBeforeAnnotation = 'trivet/served-before';
 /** The Service of type LoadBalancer that has the floating address. */
 export const ingressService = { namespace: 'kube-system', name: 'trivet-ingress' } as const;
 
 /** An Ingress without a class is ours if all default classes are. */
-export function isOwnIngress({ metadata, spec }: Ingress, classes: readonly IngressClass[]): boolean {
-  const name = spec?.ingressClassName ?? metadata?.annotations?.['kubernetes.io/ingress.class'];
+export function isOwnIngress(ingress: Ingress, classes: readonly IngressClass[]): boolean {
+  const name = classOf(ingress);
   const named = classes.filter((one) => (name ? one.metadata?.name === name : isDefaultClass(one)));
   return named.length === 0
     ? name === className
     : named.every((one) => one.spec?.controller === controllerName);
+}
+
+export function classOf({ metadata, spec }: Ingress): string | undefined {
+  return spec?.ingressClassName ?? metadata?.annotations?.['kubernetes.io/ingress.class'];
 }
 
 export function isDefaultClass({ metadata }: IngressClass): boolean {

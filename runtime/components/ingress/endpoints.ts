@@ -17,11 +17,15 @@ export interface EndpointView extends Pick<Viewpoint, 'isLost'> {
   readonly sources: readonly string[];
 }
 
-export function chooseEndpoints({ service, portName }: Upstream, view: EndpointView): Endpoints {
+export function chooseEndpoints({ service, portName, isPodsOnly }: Upstream, view: EndpointView): Endpoints {
   const family = view.services.service(service)?.spec?.ipFamilies?.[0] ?? 'IPv4';
   const slices = view.services.slices(service).filter(({ addressType }) => addressType === family);
+  const isOfPod = (address: string) =>
+    view.podRanges.some((range) => isIn(range, address)) && !view.sources.includes(address);
   const without = (isLost: Viewpoint['isLost']) =>
-    candidatesOf(slices, portName, 'TCP', { nodeName: '', zone: '', isLost });
+    candidatesOf(slices, portName, 'TCP', { nodeName: '', zone: '', isLost }).filter(
+      ({ address }) => !isPodsOnly || isOfPod(address),
+    );
   return {
     serving: chooseServing(without(view.isLost)).map(({ address, port }) => ({
       address,

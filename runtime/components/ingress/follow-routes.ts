@@ -1,4 +1,5 @@
 /** Follows the objects of the ingress through the node's local copy, and keeps their plan. */
+
 import type { ApiObject, Typed } from '../../kubernetes/api/objects/object-bytes.ts';
 import type { Lister } from '../../kubernetes/client/machinery/object-index.ts';
 import { keyOf, type Resource, resources } from '../../kubernetes/client/object-ref.ts';
@@ -7,6 +8,7 @@ import { challengesName } from '../certificates/names.ts';
 import type { ComponentContext } from '../component.ts';
 import { controllerName, ingressResources } from './classes.ts';
 import { gatewayResources } from './gateway-api.ts';
+import { authEntries } from './routes/auth-secrets.ts';
 import type { Objects } from './routes/objects.ts';
 import { planRoutes, type RoutePlan } from './routes/plan-routes.ts';
 
@@ -24,16 +26,20 @@ export interface FollowedRoutes {
   readonly forget: () => void;
 }
 
-type Network = Pick<NodeNetwork, 'follow' | 'forget' | 'services' | 'quorum'>;
+type Network = Pick<NodeNetwork, 'follow' | 'forget' | 'select' | 'services' | 'quorum'>;
+
+const authSecretsName = 'ingress-auth-secrets';
+/** The choice between two certificates for a host is repeated at this interval, because one may expire. */
+const choiceMilliseconds = 60_000;
 
 /** @param onChange is also called when the endpoints of a route have changed */
 export function followRoutes(
   network: Network,
-  { signal, guard }: Pick<ComponentContext, 'signal' | 'guard'>,
+  { signal, guard, clock }: Pick<ComponentContext, 'signal' | 'guard' | 'clock'>,
   onChange: () => void,
 ): FollowedRoutes {
-  const names: string[] = [];
-  const refusals = new WeakMap<ApiObject, string>();
+  const names = [authSecretsName];
+  let refusals = new WeakMap<ApiObject, string>();
   /** The Services that the plan has asked for, as they were then. */
   const services = new Map<string, unknown>();
   let planned: Planned | null = null;
@@ -81,14 +87,57 @@ export function followRoutes(
     services.set(key, found);
     return found;
   };
+  /** The Secrets with passwords or CAs that the plan has asked for. Only these enter the local copy. */
+  const authKeys = new Set<string>();
+  let authSecrets: Lister | undefined;
+  const followAuthSecrets = () => {
+    const informer = network.follow(
+      authSecretsName,
+      resources.secrets,
+      {
+        fieldSelector: 'type!=helm.sh/release.v1',
+        isSelective: true,
+        trim: (secret) => ({ data: authEntries(secret) }),
+      },
+      signal,
+    );
+    informer.listen(
+      guard(({ old, next }) => {
+        if (!authKeys.has(keyOf((next ?? old)!))) return;
+        // HAProxy may have refused an Ingress for the content of this Secret.
+        refusals = new WeakMap();
+        invalidate();
+      }),
+    );
+    void waitFor(informer.synced);
+    return informer.lister;
+  };
+  const authSecret: Objects['authSecret'] = (key) => {
+    authSecrets ??= followAuthSecrets();
+    authKeys.add(key);
+    return authSecrets.byKey(key);
+  };
   return {
     current: () => {
-      if (planned !== null) return planned;
-      const objects: Objects = { ...listObjects(), service, refusalOf: (object) => refusals.get(object) };
+      const now = clock.wallNow();
+      if (planned !== null && !isOutdated(planned, now)) return planned;
+      const objects: Objects = {
+        ...listObjects(),
+        service,
+        authSecret,
+        now,
+        refusalOf: (object) => refusals.get(object),
+      };
       // A node without a local copy sees no objects at all while there is no quorum.
       if (unsynced > 0 || (network.quorum.isLost && objects.ingressClasses.length === 0)) return null;
       services.clear();
-      planned = { objects, plan: planRoutes(objects) };
+      authKeys.clear();
+      const plan = planRoutes(objects);
+      // The first Ingress with a password has only now opened the informer for its Secret.
+      if (unsynced > 0) return null;
+      if (authSecrets) network.select(authSecretsName, new Set(authKeys));
+      else if (!network.quorum.isLost) network.forget(authSecretsName);
+      planned = { objects, plan };
       return planned;
     },
     refuse: (objects) => {
@@ -101,9 +150,16 @@ export function followRoutes(
   };
 }
 
+function isOutdated({ objects, plan }: Planned, now: number): boolean {
+  return (
+    Math.abs(now - objects.now) > choiceMilliseconds &&
+    plan.problems.some(({ reason }) => reason === 'CertificateConflict')
+  );
+}
+
 type Follow = <Type>(kind: string, resource: Resource<Type>, fieldSelector?: string) => Lister<Type>;
 
-function openObjects(follow: Follow): () => Omit<Objects, 'service' | 'refusalOf'> {
+function openObjects(follow: Follow): () => Omit<Objects, 'service' | 'authSecret' | 'now' | 'refusalOf'> {
   const ingressClasses = follow('IngressClass', ingressResources.ingressClasses);
   const ingresses = follow('Ingress', ingressResources.ingresses);
   const secrets = follow('Secret', resources.secrets, 'type=kubernetes.io/tls');

@@ -23,7 +23,7 @@ t.test('HAProxy answers the table of requests', async (t) => {
   const { problems } = await serve(tableObjects);
   t.same(
     problems.map(({ about }) => about.metadata.name),
-    ['missing', 'broken'],
+    ['foreign', 'missing', 'broken'],
   );
   for (const row of requestTable) t.has(await get(row.url, row), row.answer, row.url);
 });
@@ -71,7 +71,7 @@ t.test('the annotations of ingress-nginx take effect', async (t) => {
     ['small', 1024, chunked, 200],
     ['small', 1025, chunked, 413],
     ['large', 500_000, {}, 200],
-    ['large', 20_000, chunked, 411],
+    ['large', 500_000, chunked, 200],
   ] as const)
     t.has(await get(`${name}.test/`, { method: 'POST', headers, body: 'x'.repeat(bytes) }), { status });
   const preflight = (origin: string) =>

@@ -1,12 +1,14 @@
 /** Finds the Ingresses, HTTPRoutes and Gateways whose visitors get errors. Pure. */
+
 import type { ProblemCode } from '../../base/problems/catalogue.ts';
 import { type Problem, problemOf } from '../../base/problems/problem.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import type { RoutePlan } from './routes/plan-routes.ts';
-import { type Route, type Target, titleOf, type Upstream } from './routes/route.ts';
+import { filtersOf, type Route, type Target, titleOf, type Upstream } from './routes/route.ts';
+import { unprotectedReason } from './routes/served-before.ts';
 
-/** The route works in spite of these. */
-const remarks = ['UnknownAnnotation', 'CertificatePending'];
+/** The route works in spite of these, or another controller may serve it. */
+const remarks = ['UnknownAnnotation', 'InvalidAnnotation', 'UnknownClass', 'CertificatePending'];
 const ofCertificates = ['InvalidCertificateRef', 'WrongCertificate', 'CertificateConflict'];
 const maxCauseCharacters = 400;
 
@@ -20,10 +22,13 @@ export function routeProblems(
 ): readonly Problem[] {
   const routesOf = Map.groupBy(plan.routes, ({ owner }) => owner);
   const faultsOf = Map.groupBy(
-    plan.problems.filter((one) => !isRemark(one)),
+    plan.problems.filter((one) => !isRemark(one) && one.reason !== unprotectedReason),
     ({ about }) => about,
   );
-  return [...new Set([...faultsOf.keys(), ...routesOf.keys()])].flatMap((owner) => {
+  const open = new Map(
+    plan.problems.filter(({ reason }) => reason === unprotectedReason).map((one) => [one.about, one.message]),
+  );
+  const failures = [...new Set([...faultsOf.keys(), ...routesOf.keys()])].flatMap((owner): Problem | [] => {
     const faults = faultsOf.get(owner) ?? [];
     const upstreams = upstreamsOf(routesOf.get(owner) ?? []);
     const empty = upstreams.filter((one) => !hasEndpoints(one));
@@ -46,11 +51,18 @@ export function routeProblems(
       ? describe('RouteCertificateWrong', owner, 'lacks its certificate', faults[0].message)
       : [];
   });
+  return [
+    ...failures,
+    ...[...open].map(([owner, message]) =>
+      describe('RouteUnprotected', owner, 'lacks its protection', message),
+    ),
+  ];
 }
 
 function upstreamsOf(routes: readonly Route[]): readonly Upstream[] {
   const upstreamOf = ({ weight, upstream }: Target) => (weight > 0 && upstream) || [];
-  return routes.flatMap(({ targets }) => targets.flatMap(upstreamOf));
+  const ofLogins = filtersOf(routes).flatMap((one) => (one.kind === 'externalAuth' && one.upstream) || []);
+  return [...routes.flatMap(({ targets }) => targets.flatMap(upstreamOf)), ...ofLogins];
 }
 
 function describe(code: ProblemCode, owner: ApiObject, text: string, advice: string): Problem {

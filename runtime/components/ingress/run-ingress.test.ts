@@ -1,4 +1,5 @@
 /** The addon between a real API server and a real HAProxy. */
+
 import t, { type Test } from 'tap';
 import { realClock } from '../../base/clock.ts';
 import { createLog } from '../../base/logging/log.ts';
@@ -13,17 +14,22 @@ import type { NodeNetwork } from '../../kubernetes/node/network/node-network.ts'
 import { empty } from '../../testing/empty.ts';
 import { until } from '../../testing/until.ts';
 import type { ComponentContext } from '../component.ts';
+import { ingressResources, servedBeforeAnnotation } from './classes.ts';
+import { followRoutes } from './follow-routes.ts';
 import { runIngress } from './run-ingress.ts';
 import { cleanUp } from './status/clean-up.ts';
 import { serviceRef } from './status/own-objects.ts';
 import {
+  classOf030,
   gatewayClass,
   gatewayOf,
   httpRouteOf,
   ingressOf,
   objectOf,
+  opaqueSecretOf,
   ruleOf,
   serviceOf,
+  withMetadata,
 } from './testing/objects.ts';
 import { openApi, refOf } from './testing/open-api.ts';
 import { openProxy } from './testing/open-proxy.ts';
@@ -37,10 +43,11 @@ function nodeOf(name: string, address: string): ApiObject {
   return { apiVersion: 'v1', kind: 'Node', metadata: { name }, status };
 }
 
-async function openAddon(t: Test) {
+async function openAddon(t: Test, ...before: ApiObject[]) {
   const { proxy, get, a } = await openProxy(t);
   const api = await openApi(t);
-  await api.create(nodeOf('new', '192.0.2.1'), nodeOf('old', '192.0.2.2'));
+  await api.create(nodeOf('new', '192.0.2.1'), nodeOf('old', '192.0.2.2'), ...before);
+  const [copy, status] = [new LocalCopy(), { hasMembersBefore040: true }];
   const ending = new AbortController();
   const shared = {
     ...api,
@@ -59,7 +66,7 @@ async function openAddon(t: Test) {
     { addressType: 'IPv4', ports: [{ name: 'web', port: a.port }], endpoints: [{ addresses: [a.address] }] },
   ];
   const network = {
-    ...furtherResources({ ...shared, copy: new LocalCopy(), quorum }),
+    ...furtherResources({ ...shared, copy, quorum }),
     quorum,
     nodeName: 'new',
     informers: term.informers,
@@ -71,6 +78,7 @@ async function openAddon(t: Test) {
   const addons: Record<string, object> = {};
   const context = {
     ...shared,
+    status: async () => status,
     config: () => ({ addons }),
     ranges: () => ({ pods: '127.0.0.0/16' }),
     guard: (listener: unknown) => listener,
@@ -91,12 +99,15 @@ async function openAddon(t: Test) {
       },
       20,
     );
-  return { ...shared, addon, addons, get, stop, untilStatus };
+  return { ...shared, addon, addons, get, stop, untilStatus, copy, status };
 }
 
 t.test('the addon serves an Ingress, and reports its address and its problems', async (t) => {
   const { create, client, addon, addons, get, untilStatus } = await openAddon(t);
-  const shop = ingressOf('shop', { nginx: { 'server-snippet': 'x' }, spec: { ingressClassName: undefined } });
+  const shop = ingressOf('shop', {
+    nginx: { 'server-snippet': 'gzip on;' },
+    spec: { ingressClassName: undefined },
+  });
   await create(shop);
   t.same(await untilStatus(shop, /ip/), { loadBalancer: { ingress: [{ ip: '192.0.2.1' }] } });
   await create(serviceOf('a'));
@@ -148,4 +159,70 @@ t.test('the addon serves Gateway API once it is defined, and cleans up', async (
   t.match(await client.get(refOf(route)), { status: { parents: empty } });
   t.match(await client.get(refOf(gateway)), { status: { addresses: empty } });
   t.equal(await client.find(refOf(gatewayClass)), null);
+});
+
+const withMiddleware = (name: string, value = 'login') =>
+  withMetadata(ingressOf(name), {
+    annotations: { 'traefik.ingress.kubernetes.io/router.middlewares': value },
+  });
+
+t.test('a new cluster refuses a protection that it cannot apply', async (t) => {
+  const { get, untilStatus, addon } = await openAddon(t, serviceOf('a'), withMiddleware('shop'));
+  await untilStatus(ingressOf('shop'), /ip/);
+  t.has(await get('shop.test/'), { status: 503 });
+  t.match(addon.problems(), [{ code: 'RouteBroken', advice: /ignore-protections/ }]);
+});
+
+t.test('an Ingress of 0.3.0 stays served until it changes, also without a quorum', async (t) => {
+  const opened = await openAddon(t, classOf030, serviceOf('a'), withMiddleware('old'));
+  const { create, client, addon, get, status, copy } = opened;
+  const answers = (host: string, code: number) =>
+    until(`${host} answers ${code}`, async () => (await get(`${host}.test/`)).status === code);
+  await answers('old', 200);
+  await create(withMiddleware('mixed'));
+  await answers('mixed', 200);
+  status.hasMembersBefore040 = false;
+  addon.onConfig();
+  await until('the list exists', async () =>
+    JSON.stringify(await client.get(refOf(classOf030))).includes(servedBeforeAnnotation),
+  );
+  await client.update(
+    ingressResources.ingresses,
+    withMetadata(withMiddleware('old'), { labels: { chart: 'next' } }) as never,
+  );
+  await client.update(ingressResources.ingresses, withMiddleware('mixed', 'other') as never);
+  await create(withMiddleware('new'), ingressOf('login', { nginx: { 'auth-secret': 'users' } }));
+  for (const host of ['mixed', 'new', 'login']) await answers(host, 503);
+  await create(...['unrelated', 'users'].map((name) => opaqueSecretOf(name, { auth: 'anna:{PLAIN}right' })));
+  await answers('login', 401);
+  t.has(await get('old.test/'), { status: 200 });
+  t.same(
+    addon
+      .problems()
+      .filter(({ isHealth }) => !isHealth)
+      .map(({ key }) => key),
+    ['RouteUnprotected/Ingress default/old'],
+  );
+  t.notMatch([...copy.records.keys()].join(), 'unrelated');
+
+  const saved = new LocalCopy(new Map(JSON.parse(JSON.stringify([...copy.records]))));
+  saved.use();
+  const quorum = { isLost: true, listen: () => {} };
+  const silent = { ...client, list: () => new Promise<never>(() => {}) };
+  const services = { synced: Promise.resolve(), listen: () => {}, service: () => serviceOf('a') };
+  const network = {
+    ...furtherResources({ ...opened, client: silent, copy: saved, quorum }),
+    quorum,
+    services,
+  };
+  const restarted = followRoutes(
+    network as unknown as NodeNetwork,
+    { ...opened, guard: (listener) => listener },
+    () => {},
+  );
+  const { routes } = (await until('the local copy is read', restarted.current)).plan;
+  t.same(
+    new Set(routes.filter(({ targets }) => targets[0]?.upstream).map(({ match }) => match.host)),
+    new Set(['login.test', 'old.test']),
+  );
 });

@@ -11,9 +11,10 @@ import type { ComponentContext, RunningComponent } from '../component.ts';
 import { isDraining } from '../rollout/node-marks.ts';
 import { ingressService } from './classes.ts';
 import { chooseEndpoints } from './endpoints.ts';
-import { followRoutes } from './follow-routes.ts';
+import { followRoutes, type Planned } from './follow-routes.ts';
 import type { Haproxy } from './haproxy/proxy.ts';
 import { explainFull, logAdvice, obstacleOf, podWithPort } from './node-state.ts';
+import { recordServed } from './record-served.ts';
 import { repeat } from './repeat.ts';
 import { routeProblems } from './route-problems.ts';
 import { schemes } from './routes/route.ts';
@@ -36,6 +37,7 @@ export function runIngress(context: ComponentContext, network: NodeNetwork, prox
   const lost = () => lostMachines(nodes.lister.all(), network.nodeName, network.machines);
   let obstacle: string | null = 'The ingress has not read its routes yet, which may need a quorum.';
   let isServing: boolean | null = null;
+  let applied: Planned | null = null;
   let workedAt = clock.now();
   let wakeStatus = (): void => {};
   const isOverdue = () => clock.now() - workedAt > patienceMilliseconds;
@@ -51,13 +53,13 @@ export function runIngress(context: ComponentContext, network: NodeNetwork, prox
   };
 
   const step = async (): Promise<number> => {
-    const table = routes.current()?.plan;
-    if (table === undefined) return restMilliseconds;
+    const planned = routes.current();
+    if (planned === null) return restMilliseconds;
     const pods = network.pods.lister.all();
     const view = endpointView();
     const wasFull = explainFull(proxy.load) !== null;
     const outcome = await proxy.apply({
-      table,
+      table: planned.plan,
       endpointsOf: (upstream) => chooseEndpoints(upstream, view),
       settings: {
         ...addonSettings(config(), 'ingress'),
@@ -75,6 +77,8 @@ export function runIngress(context: ComponentContext, network: NodeNetwork, prox
     isServing = obstacle === null;
     if (isServing) workedAt = clock.now();
     marking.wake();
+    applied = outcome.kind === 'current' ? planned : null;
+    recording.wake();
     return outcome.kind === 'reloading' || (outcome.kind === 'starting' && !isOverdue())
       ? busyMilliseconds
       : restMilliseconds;
@@ -88,6 +92,7 @@ export function runIngress(context: ComponentContext, network: NodeNetwork, prox
     }),
   );
   const marking = markNode(context, () => ({ node: nodes.lister.byKey(network.nodeName), isServing }));
+  const recording = recordServed(context, () => (applied === routes.current() ? applied : null));
   const onChange = guard((): void => {
     serving.wake();
     wakeStatus();

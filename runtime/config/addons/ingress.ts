@@ -1,5 +1,5 @@
 /** The description of the addon `ingress`. */
-import { isIPv4 } from 'node:net';
+import { isIP, isIPv4 } from 'node:net';
 import type { AddonDescription } from './description.ts';
 
 export const ingress = {
@@ -23,5 +23,25 @@ export const ingress = {
       range: [1, 86_400],
       meaning: 'How long an application or a visitor may stay silent during a request.',
     },
+    maxHeaderKilobytes: {
+      default: 32,
+      range: [16, 256],
+      meaning:
+        'The size of all headers of a request or an answer, in KiB. Each busy connection takes a few times as much memory.',
+    },
+    trustedProxies: {
+      default: [],
+      meaning:
+        'The addresses or ranges of proxies and tunnels in front of the ingress. Their `X-Forwarded-For`, `-Proto`, `-Host` and `-Port` are believed.',
+      validate: (ranges: readonly string[]) =>
+        ranges.every(isProxyRange)
+          ? null
+          : 'must be addresses or ranges, such as 192.0.2.0/24; /0 would let every visitor choose an address',
+    },
   },
 } satisfies AddonDescription;
+
+function isProxyRange(text: string): boolean {
+  const [, address = '', length = 1] = /^([\da-f.:]+)(?:\/([1-9]\d*))?$/i.exec(text) ?? [];
+  return isIP(address) !== 0 && Number(length) <= (isIPv4(address) ? 32 : 128);
+}

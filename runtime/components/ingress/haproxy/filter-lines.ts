@@ -1,33 +1,50 @@
 /** Writes the filters of a route as lines of a backend. Pure. */
-import { type CorsFilter, type Filter, standardPorts } from '../routes/route.ts';
-import { literal, regex, word } from './words.ts';
+import {
+  type AffinityFilter,
+  type CorsFilter,
+  type Filter,
+  standardPorts,
+  type Target,
+} from '../routes/route.ts';
+import { escapeRegex } from '../routes/values.ts';
+import { accessLines } from './access-lines.ts';
+import { answer, type Definitions, hostSample, literal, regex, word } from './words.ts';
 
-/** The host of the request, without its port. */
-export const hostSample = 'req.fhdr(host),field(1,:),rtrim(.),lower';
 /** HAProxy's longest timeout is a little more: 2^31 milliseconds. */
 export const maxTimeoutMilliseconds = 24 * 86_400_000;
-/** A silent WebSocket is closed after this time. */
+/** A silent WebSocket or gRPC stream is closed after this time. */
 export const tunnelMilliseconds = 3_600_000;
 /** A request of this size fits into HAProxy's buffer, so that its body can be measured. */
 const measurableBytes = 12_000;
+const isHttps = '{ var(txn.scheme) -m str https }';
 
-/** @param text is never a user's text */
-export function answer(status: number, text: string): string {
-  return `http-request return status ${status} content-type text/plain string "${text}\\n"`;
+/** These filters must see the same path as the pod. */
+const needNormalPath: readonly Filter['kind'][] = ['guardPath', 'rewrite', 'externalAuth'];
+
+export function targetLines({ filters }: Target, define: Definitions): readonly string[] {
+  const isNormal = filters.some(({ kind }) => needNormalPath.includes(kind));
+  return [
+    ...(isNormal ? [] : ['http-request set-path %[var(req.sent)] if { var(req.sent) -m found }']),
+    ...filters.flatMap((filter) => filterLines(filter, define)),
+  ];
 }
 
-export function filterLines(filter: Filter): readonly string[] {
+function filterLines(filter: Filter, define: Definitions): readonly string[] {
   switch (filter.kind) {
     case 'fail':
       return [answer(filter.status, 'This route has no valid backend.')];
     case 'allow':
     case 'deny':
+    case 'password':
+    case 'externalAuth':
+    case 'clientCertificate':
+      return accessLines(filter, define);
+    case 'guardPath':
       return [
-        ...filter.ranges.map((range) => `acl ${filter.kind} src -n -- ${word(range)}`),
-        `${answer(403, 'Your address has no access.')} ${filter.kind === 'allow' ? 'unless allow' : 'if deny'}`,
+        `${answer(400, 'The path is ambiguous.')} if { path -i -m sub %2f %5c ${word('\\')} /..; /.; }`,
       ];
-    case 'refuseEncodedSlash':
-      return [`${answer(400, 'The path has an encoded slash.')} if { path -i -m sub %2f %5c }`];
+    case 'requireHttps':
+      return [`http-request redirect code 308 location https://%[${hostSample}]%[pathq] unless ${isHttps}`];
     case 'bodyLimit':
       return bodyLimitLines(filter.bytes);
     case 'timeout': {
@@ -36,10 +53,8 @@ export function filterLines(filter: Filter): readonly string[] {
         filter.of === 'server' && milliseconds > tunnelMilliseconds ? ['server', 'tunnel'] : [filter.of];
       return names.map((name) => `timeout ${name} ${milliseconds}ms`);
     }
-    case 'affinity': {
-      const age = filter.maxAgeSeconds === null ? '' : ` attr Max-Age=${filter.maxAgeSeconds}`;
-      return [`cookie ${word(filter.cookie)} insert indirect nocache httponly${age}`];
-    }
+    case 'affinity':
+      return affinityLines(filter);
     case 'header': {
       const { of, action, name, value } = filter;
       const line = `${of === 'request' ? 'http-request' : 'http-after-response'} ${action}-header ${word(name)}`;
@@ -69,15 +84,24 @@ export function filterLines(filter: Filter): readonly string[] {
   }
 }
 
-/** HAProxy streams bodies, and cannot stop one at a limit. So a large body must announce its length. */
+/** HAProxy streams bodies, and cannot stop one at a limit. So a large body without a length passes. */
 function bodyLimitLines(bytes: number): readonly string[] {
+  const wait = `http-request wait-for-body time 60s at-least ${bytes + 1} unless { req.hdr(content-length) -m found }`;
   return [
-    'acl announced req.hdr(content-length) -m found',
-    `http-request wait-for-body time 60s at-least ${measurableBytes} unless announced`,
-    'http-request set-var(req.size) req.body_size',
-    `${answer(413, 'The body is too large.')} if { var(req.size) -m int gt ${bytes} }`,
-    `acl unmeasured req.hdrs,length,add(req.size) -m int ge ${measurableBytes}`,
-    `${answer(411, 'This route limits bodies, so send Content-Length.')} if !announced { var(req.size) -m int gt 0 } unmeasured`,
+    ...(bytes < measurableBytes ? [wait] : []),
+    `${answer(413, 'The body is too large.')} if { req.body_size gt ${bytes} } || { req.hdr_val(content-length) gt ${bytes} }`,
+  ];
+}
+
+/** HAProxy's own cookie always has the path `/`, so two Services of one host would overwrite each other's. */
+function affinityLines({ cookie, path, attributes }: AffinityFilter): readonly string[] {
+  const own = `${escapeRegex(cookie)}=[0-9a-f]{24}`;
+  const replace = (pattern: string, ending: string) =>
+    `http-after-response replace-header set-cookie ${regex(pattern)} \\\\1${literal(`; ${ending}`)}`;
+  return [
+    `cookie ${word(cookie)} insert indirect nocache`,
+    replace(`^(${own}); path=/$`, [`Path=${path || '/'}`, ...attributes, 'HttpOnly'].join('; ')),
+    ...(attributes.includes('Secure') ? [] : [`${replace(`^(${own};.*)`, 'Secure')} if ${isHttps}`]),
   ];
 }
 

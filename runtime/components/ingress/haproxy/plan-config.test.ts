@@ -5,7 +5,16 @@ import { empty } from '../../../testing/empty.ts';
 import { fc } from '../../../testing/fast-check.ts';
 import { planRoutes } from '../routes/plan-routes.ts';
 import { type RoutingTable, schemes } from '../routes/route.ts';
-import { gatewayOf, httpRouteOf, ingressOf, objectOf, objectsOf, ruleOf } from '../testing/objects.ts';
+import {
+  gatewayOf,
+  httpRouteOf,
+  ingressOf,
+  objectOf,
+  objectsOf,
+  opaqueSecretOf,
+  pemFor,
+  ruleOf,
+} from '../testing/objects.ts';
 import { openProxy, openUnit, settings } from '../testing/open-proxy.ts';
 import { tableObjects } from '../testing/request-table.ts';
 import { ProxyFiles } from './files.ts';
@@ -45,6 +54,8 @@ const nginx = {
   affinity: 'cookie',
   'session-cookie-name': 'id',
   'session-cookie-max-age': '1',
+  'session-cookie-path': '/x',
+  'session-cookie-domain': 'a.test',
   'enable-cors': 'true',
   'cors-allow-origin': 'https://a.test',
   'cors-allow-headers': 'x',
@@ -52,12 +63,27 @@ const nginx = {
 const samples = [
   ...tableObjects.filter(({ kind }) => kind !== 'Secret'),
   ingressOf('annotated', { nginx, paths: [['ImplementationSpecific', '/(.*)', 'a']] }),
+  ingressOf('login', {
+    nginx: {
+      'auth-secret': 'access',
+      'auth-realm': 'x',
+      'auth-url': 'http://a.default.svc/x?y',
+      'auth-signin': 'https://$host/x',
+      'auth-response-headers': 'x',
+      'auth-tls-secret': 'access',
+      'auth-tls-match-cn': 'x',
+      'auth-tls-error-page': 'https://a.test/',
+    },
+  }),
   ingressOf('moved', {
     nginx: { 'permanent-redirect': 'https://a.test/', 'permanent-redirect-code': '308' },
   }),
   objectOf('v1', 'ConfigMap', 'challenges', { data: { token: 'answer' } }),
 ];
-const surroundings = tableObjects.filter(({ kind }) => kind === 'Secret' || kind === 'Gateway');
+const surroundings = [
+  ...tableObjects.filter(({ kind }) => kind === 'Secret' || kind === 'Gateway'),
+  opaqueSecretOf('access', { auth: 'a:{PLAIN}b', 'ca.crt': pemFor('ca') }),
+];
 
 /** Returns one copy for each text or number in the value, in which only that one is changed. */
 function variantsOf<Value>(value: Value, change: (old: string) => string): Value[] {

@@ -1,8 +1,12 @@
 /** Plans HAProxy's configuration for a routing table. `servers.ts` adds the endpoints. Pure. */
-import { type RoutingTable, type Scheme, standardPorts, type Target } from '../routes/route.ts';
-import { answer, filterLines, maxTimeoutMilliseconds, tunnelMilliseconds } from './filter-lines.ts';
-import { type Definitions, routingLines } from './routing-lines.ts';
-import { digestOf, section, word } from './words.ts';
+import { type Filter, filtersOf, type RoutingTable, type Scheme, type Target } from '../routes/route.ts';
+import { authScript } from './auth-script.ts';
+import { certificateList } from './certificate-list.ts';
+import { maxTimeoutMilliseconds, targetLines, tunnelMilliseconds } from './filter-lines.ts';
+import { bufferLines, clientTimeoutMilliseconds, withStreamTimeout } from './limits.ts';
+import { forwardingLines, pathLines } from './request-lines.ts';
+import { routingLines } from './routing-lines.ts';
+import { answer, type Definitions, digestOf, section, word } from './words.ts';
 
 /** The facts about a machine that its configuration depends on. */
 export interface ProxyHost {
@@ -19,6 +23,8 @@ export interface ProxyHost {
 export interface ProxySettings {
   readonly maxConnections: number;
   readonly timeoutSeconds: number;
+  readonly maxHeaderKilobytes: number;
+  readonly trustedProxies: readonly string[];
   /** The machine is about to restart, so no connection may outlast its request. */
   readonly isDraining?: boolean;
 }
@@ -29,13 +35,15 @@ export interface ConfigOptions extends ProxyHost, ProxySettings {
   readonly fallbackPem: string;
 }
 
+type Backend = Target & { readonly lines: readonly string[] };
+
 export interface ProxyConfig {
   /** The digest and the schemes. A running HAProxy reports it, and needs a reload if it differs. */
   readonly description: string;
   /** All sections but the backends of routes. */
   readonly head: string;
   /** By name. A name depends only on the backend's content, so it survives changes of other routes. */
-  readonly backends: ReadonlyMap<string, Target>;
+  readonly backends: ReadonlyMap<string, Backend>;
   /** Contents by path. */
   readonly files: ReadonlyMap<string, string>;
 }
@@ -46,13 +54,18 @@ export const connectSeconds = 2;
 const workerId = 65_520;
 
 export function planConfig(table: RoutingTable, options: ConfigOptions): ProxyConfig {
-  const backends = new Map<string, Target>();
+  const backends = new Map<string, Backend>();
+  const sections = new Set<string>();
   const files = new Map<string, string>();
   const define: Definitions = {
-    backend: (target) => {
-      const digest = digestOf(JSON.stringify([target.filters.map(filterLines), target.upstream]));
+    section: (text) => void sections.add(text),
+    socket: (name) => `${options.isRoot ? '' : `${options.directory}/jail`}/${name}.sock`,
+    backend: (planned) => {
+      const target = withStreamTimeout(planned, options.timeoutSeconds);
+      const lines = targetLines(target, define);
+      const digest = digestOf(JSON.stringify([lines, target.upstream]));
       const name = `${target.upstream?.service.replace(/[^\w-]/g, '_') ?? 'answer'}_${digest}`;
-      backends.set(name, target);
+      backends.set(name, { ...target, lines });
       return name;
     },
     file: (extension, content) => {
@@ -61,20 +74,31 @@ export function planConfig(table: RoutingTable, options: ConfigOptions): ProxyCo
       return file;
     },
   };
+  const frontends = options.schemes.flatMap((scheme) => [
+    frontend(scheme, table, options, define),
+    successor(scheme, define),
+  ]);
+  const kinds = new Set(filtersOf(table.routes).map(({ kind }) => kind));
+  const targets = [...backends.values()];
   const text = [
-    globalSection(options),
-    defaultsSection(options),
-    ...options.schemes.flatMap((scheme) => [
-      frontend(scheme, table, options, define),
-      successor(scheme, options),
+    globalSection(options, [
+      ...bufferLines(targets, options.maxHeaderKilobytes),
+      ...accessSettings(kinds, define),
     ]),
+    ...sections,
+    defaultsSection(options, targets),
+    ...frontends,
+    kinds.has('externalAuth') ? authFrontend(options) : '',
     section('backend no-route', [answer(404, 'No route matches this request.')]),
   ].join('');
   const description = [digestOf(text), ...options.schemes].join(' ');
   return { description, head: section('global', [`description ${description}`]) + text, backends, files };
 }
 
-function globalSection({ directory, threads, isRoot, maxConnections }: ConfigOptions): string {
+function globalSection(
+  { directory, threads, isRoot, maxConnections }: ConfigOptions,
+  ofRoutes: readonly string[],
+): string {
   return section('global', [
     ...(isRoot ? [`uid ${workerId}`, `gid ${workerId}`, `chroot ${directory}/jail`] : []),
     `stats socket ${directory}/worker.sock mode 600 level admin`,
@@ -86,22 +110,35 @@ function globalSection({ directory, threads, isRoot, maxConnections }: ConfigOpt
     'hard-stop-after 24h',
     // For normalize-uri.
     'expose-experimental-directives',
-    'ssl-default-bind-options ssl-min-ver TLSv1.2',
     'ssl-default-bind-ciphers ECDHE+AESGCM:ECDHE+CHACHA20',
     'ssl-load-extra-files none',
     // The rest saves memory. HAProxy's own HTTP client is not used, but would load all CAs of the system.
     'httpclient.ssl.verify none',
-    'tune.ssl.cachesize 1000',
     'tune.pattern.cache-size 0',
+    ...ofRoutes,
   ]);
 }
 
-function defaultsSection({ timeoutSeconds, isDraining }: ConfigOptions): string {
+function accessSettings(kinds: ReadonlySet<Filter['kind']>, define: Definitions): readonly string[] {
+  // All hosts share their TLS sessions, and a resumed one skips the check of its client certificate.
+  const resumes = !kinds.has('clientCertificate');
+  const hasLogins = kinds.has('password') || kinds.has('externalAuth');
+  return [
+    `ssl-default-bind-options ssl-min-ver TLSv1.2${resumes ? '' : ' no-tls-tickets'}`,
+    `tune.ssl.cachesize ${resumes ? 1000 : 0}`,
+    ...(hasLogins ? [`lua-load-per-thread ${define.file('lua', authScript)}`] : []),
+  ];
+}
+
+function defaultsSection({ timeoutSeconds, isDraining }: ConfigOptions, targets: readonly Target[]): string {
   return section('defaults', [
     'mode http',
     'balance roundrobin',
     `timeout connect ${connectSeconds}s`,
-    `timeout client ${timeoutSeconds}s`,
+    `timeout client ${clientTimeoutMilliseconds(targets, timeoutSeconds)}ms`,
+    // A visitor who has vanished must not keep a connection for that long.
+    'option clitcpka',
+    'clitcpka-idle 120s',
     `timeout server ${timeoutSeconds}s`,
     'timeout http-request 15s',
     'timeout http-keep-alive 30s',
@@ -120,36 +157,26 @@ function frontend(scheme: Scheme, table: RoutingTable, options: ConfigOptions, d
   // gets it.
   const protocols = options.isDraining ? 'http/1.1,h2' : 'h2,http/1.1';
   const tls =
-    scheme === 'https' ? ` ssl crt-list ${certificateList(table, options, define)} alpn ${protocols}` : '';
+    scheme === 'https'
+      ? ` ssl crt-list ${certificateList(table, options.fallbackPem, define)} alpn ${protocols}`
+      : '';
   const { actions, choices } = routingLines(
     table.routes.filter(({ match }) => match.scheme === scheme),
     define,
   );
-  const normalizers = [
-    // Without `strict`, HAProxy 3.0 decodes nothing if the rule has a condition.
-    'percent-decode-unreserved strict',
-    'path-merge-slashes',
-    'path-strip-dot',
-    'path-strip-dotdot full',
-  ];
   return section(`frontend ${scheme}`, [
     ...options.addresses.map(
       (address) => `bind ${address}:${options.ports[scheme]}${address === '::' ? ' v6only' : ''}${tls}`,
     ),
     `bind ${options.directory}/jail/${scheme}.sock mode 666 accept-proxy`,
     ...(scheme === 'http' ? table.challenges.map(challengeLine) : []),
-    // The route and the application must see the same path.
-    'http-request set-var(req.odd) bool(1) if { path -m sub % /. // }',
-    ...normalizers.map((name) => `http-request normalize-uri ${name} if { var(req.odd) -m found }`),
-    'http-request del-header forwarded',
-    'http-request del-header x-forwarded- -m beg',
-    'http-request set-header x-real-ip %[src]',
-    'http-request add-header x-forwarded-for %[src]',
-    'http-request add-header x-forwarded-host %[req.fhdr(host)]',
-    `http-request add-header x-forwarded-proto ${scheme}`,
-    `http-request add-header x-forwarded-port ${standardPorts[scheme]}`,
+    // The new worker gets the request as it came. It could not see a client certificate.
+    'http-request set-var(req.late) bool(1) if { stopping } { fc_http_major 1 } !{ ssl_c_used }',
+    'http-request allow if { var(req.late) -m found }',
+    ...pathLines,
+    ...forwardingLines(scheme, options.trustedProxies),
     ...actions,
-    `use_backend successor-${scheme} if { stopping } { fc_http_major 1 }`,
+    `use_backend successor-${scheme} if { var(req.late) -m found }`,
     ...choices,
     'default_backend no-route',
   ]);
@@ -163,21 +190,20 @@ function challengeLine([token, text]: RoutingTable['challenges'][number]): strin
  * After a reload, the old worker learns of no further endpoints. So it passes the last request of each idle
  * connection to the new worker. HTTP/2 needs none of this, because it can tell a client to reconnect.
  */
-function successor(scheme: Scheme, { directory, isRoot }: ConfigOptions): string {
+function successor(scheme: Scheme, define: Definitions): string {
   return section(`backend successor-${scheme}`, [
     `timeout server ${maxTimeoutMilliseconds}ms`,
     'option http-server-close',
-    `server successor ${isRoot ? '' : `${directory}/jail`}/${scheme}.sock send-proxy-v2`,
+    `server successor ${define.socket(scheme)} send-proxy-v2`,
   ]);
 }
 
-/** The first line has the certificate for visitors whom no other fits. */
-function certificateList(
-  { certificates }: RoutingTable,
-  { fallbackPem }: ConfigOptions,
-  define: Definitions,
-): string {
-  const usual = certificates.find(({ host }) => host === '')?.pem ?? fallbackPem;
-  const entries = [{ pem: usual, host: '!*' }, ...certificates.filter(({ host }) => host !== '')];
-  return define.file('list', entries.map(({ pem, host }) => `${define.file('pem', pem)} ${host}\n`).join(''));
+/** Passes the questions of `auth-script.ts` to the pods. Only HAProxy itself can reach the socket. */
+function authFrontend({ directory }: ConfigOptions): string {
+  return section('frontend auth', [
+    `bind ${directory}/jail/auth.sock mode 666`,
+    'http-request set-var(req.backend) req.hdr(x-trivet-backend)',
+    'http-request del-header x-trivet-backend',
+    'use_backend %[var(req.backend)]',
+  ]);
 }

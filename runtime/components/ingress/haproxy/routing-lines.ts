@@ -2,17 +2,9 @@
  * Writes the lines of a frontend that choose the backend. Most hosts have only plain paths, and are found by
  * one search in a tree. The routes of the other hosts are tried in their order. Pure.
  */
-import type { Match, PathMatch, Route, Target, ValueMatch } from '../routes/route.ts';
+import type { Match, PathMatch, Route, ValueMatch } from '../routes/route.ts';
 import { escapeRegex } from '../routes/values.ts';
-import { hostSample } from './filter-lines.ts';
-import { regex, word } from './words.ts';
-
-export interface Definitions {
-  /** Defines a backend, and returns its name. */
-  readonly backend: (target: Target) => string;
-  /** Adds a file, and returns its path. */
-  readonly file: (extension: string, content: string) => string;
-}
+import { type Definitions, hostSample, regex, word } from './words.ts';
 
 /**
  * The key of a request is `HOST:PATH/?`. A host has no colon and a path no question mark, so each of these

@@ -1,8 +1,7 @@
 /** Puts endpoints into a configuration, or into a running HAProxy. Pure. */
 import type { Target, Upstream } from '../routes/route.ts';
-import { filterLines, hostSample } from './filter-lines.ts';
 import { connectSeconds, type ProxyConfig } from './plan-config.ts';
-import { digestOf, section } from './words.ts';
+import { digestOf, hostSample, section } from './words.ts';
 
 export interface Endpoint {
   readonly address: string;
@@ -43,7 +42,7 @@ export function configText({ head, backends }: ProxyConfig, endpointsOf: Endpoin
     const endpoints = target.upstream ? endpointsOf(target.upstream).serving : [];
     return section(`backend ${name}`, [
       ...retryLines,
-      ...target.filters.flatMap(filterLines),
+      ...target.lines,
       ...endpoints.map((endpoint) => `server ${serverLine(endpoint, target)}`),
     ]);
   });

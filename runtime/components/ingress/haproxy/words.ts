@@ -1,5 +1,25 @@
 /** Encodes users' text for HAProxy's configuration, so that it is only ever read as data. Pure. */
 import { hash } from 'node:crypto';
+import type { Target } from '../routes/route.ts';
+
+export interface Definitions {
+  /** Defines a backend, and returns its name. */
+  readonly backend: (target: Target) => string;
+  /** Adds a file, and returns its path. */
+  readonly file: (extension: string, content: string) => string;
+  /** Adds a section once. */
+  readonly section: (text: string) => void;
+  /** Returns the path by which a worker reaches one of HAProxy's frontends. */
+  readonly socket: (frontend: string) => string;
+}
+
+/** The host of the request, without its port. */
+export const hostSample = 'req.fhdr(host),field(1,:),rtrim(.),lower';
+
+/** @param text is never a user's text */
+export function answer(status: number, text: string): string {
+  return `http-request return status ${status} content-type text/plain string "${text}\\n"`;
+}
 
 /** One argument at a fixed position, or a pattern after `--`. */
 export function word(text: string): string {

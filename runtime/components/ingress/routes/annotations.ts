@@ -1,7 +1,19 @@
-/** Reads the annotations of ingress-nginx. Pure. */
-import { normalAddress, normalRange } from '../../../kubernetes/network/addresses.ts';
+/**
+ * Reads the annotations of ingress-nginx. An invalid value throws if access depends on it. Otherwise, the
+ * default applies, with a warning. Pure.
+ */
+import {
+  type Annotations,
+  itemsOf,
+  type Read,
+  readBoolean,
+  readSeconds,
+  readSize,
+} from './annotation-values.ts';
+import { type AccessReading, readAccess } from './read-access.ts';
 import type { CorsFilter, Filter, Upstream } from './route.ts';
 import {
+  attempt,
   escapeRegex,
   matching,
   RouteError,
@@ -20,74 +32,88 @@ export interface IngressOptions {
   readonly rewriteTo: readonly (string | number)[] | undefined;
   readonly protocol: Upstream['protocol'] | undefined;
   readonly redirectsToHttps: 'always' | 'withTls' | 'never';
-  /** The annotations for ingress controllers that have no effect here. */
-  readonly ignored: readonly string[];
+  /** The header Host for the pod. It may contain `$service_name`, `$service_port` and `$namespace`. */
+  readonly virtualHost: string | undefined;
 }
 
-type Annotations = Readonly<Record<string, string>>;
-/** Returns undefined if the Ingress lacks the annotation. */
-type Read = <Value>(name: string, parse: (field: string, text: string) => Value) => Value | undefined;
+export interface AnnotationReader {
+  readonly read: Read;
+  /** Like `read`, but an invalid value counts as missing. */
+  readonly tune: Read;
+  readonly unread: ReadonlyMap<string, string>;
+  readonly warnings: RouteError[];
+}
 
-const ofControllers = /^(([\w.-]+\.)?ingress\.kubernetes\.io|nginx\.(org|com)|haproxy\.org)\//;
-/** Ignoring one of these would publish an application that its owner has protected. */
-const protecting = /ingress\.kubernetes\.io\/auth-(type|url|secret|tls-secret)$/;
-const protocols = { HTTP: 'http', HTTPS: 'https', GRPC: 'h2c', GRPCS: 'h2' } as const;
+const protocols = { HTTP: 'http', AUTO_HTTP: 'http', HTTPS: 'https', GRPC: 'h2c', GRPCS: 'h2' } as const;
+/** An empty value of these is rather a forgotten value of a chart than the wish to admit everybody. */
+const neverEmpty = /^((allow|white)list-source-range|auth-(type|url|secret|tls-secret)|cors-allow-origin)$/;
 
 export function usesRegex(annotations: Annotations): boolean {
   return (
-    annotations[`${nginxPrefix}use-regex`]?.toLowerCase() === 'true' ||
-    `${nginxPrefix}rewrite-target` in annotations
+    annotations[`${nginxPrefix}use-regex`]?.trim().toLowerCase() === 'true' ||
+    Boolean(annotations[`${nginxPrefix}rewrite-target`])
   );
 }
 
+export function annotationReader(annotations: Annotations): AnnotationReader {
+  const unread = new Map(Object.entries(annotations));
+  const warnings: RouteError[] = [];
+  const reader =
+    (isStrict: boolean): Read =>
+    (name, parse) => {
+      const text = annotations[nginxPrefix + name]?.trim();
+      unread.delete(nginxPrefix + name);
+      if (text === undefined) return undefined;
+      const value = attempt(() => parse(`the annotation ${nginxPrefix}${name}`, text));
+      if (!(value instanceof RouteError)) return value;
+      if (isStrict && (text !== '' || neverEmpty.test(name))) throw value;
+      warnings.push(value);
+      return undefined;
+    };
+  return { read: reader(true), tune: reader(false), unread, warnings };
+}
+
 /** @throws RouteError */
-export function readAnnotations(annotations: Annotations): IngressOptions {
-  const unread = new Set(Object.keys(annotations).filter((name) => ofControllers.test(name)));
-  const protection = [...unread].find((name) => protecting.test(name));
-  if (protection !== undefined)
-    throw new RouteError(
-      'UnsupportedValue',
-      `the annotation ${protection} is not supported; authenticate in the pod, and remove the annotation`,
-    );
-  const read: Read = (name, parse) => {
-    const text = annotations[nginxPrefix + name];
-    unread.delete(nginxPrefix + name);
-    return text === undefined ? undefined : parse(`the annotation ${nginxPrefix}${name}`, text.trim());
-  };
-  read('use-regex', readBoolean);
-  const protocol = read(
+export function readAnnotations(reader: AnnotationReader & AccessReading): IngressOptions {
+  const { read, tune } = reader;
+  tune('use-regex', readBoolean);
+  const protocol = tune(
     'backend-protocol',
-    (field, text) => protocols[readChoice(field, text.toUpperCase(), ['HTTP', 'HTTPS', 'GRPC', 'GRPCS'])],
+    (field, text) =>
+      protocols[readChoice(field, text.toUpperCase(), ['HTTP', 'AUTO_HTTP', 'HTTPS', 'GRPC', 'GRPCS'])],
   );
-  const withTls = read('ssl-redirect', readBoolean) === false ? 'never' : 'withTls';
+  const withTls = tune('ssl-redirect', readBoolean) === false ? 'never' : 'withTls';
   // The streams of gRPC have no length.
-  const bytes = protocol?.startsWith('h2') ? 0 : read('proxy-body-size', readSize);
-  const host = read('upstream-vhost', matching(/^[\w.-]+(:\d+)?$/, 'a host name'));
+  const bytes = protocol?.startsWith('h2') ? 0 : tune('proxy-body-size', readSize);
+  const { addresses, logins } = readAccess(reader);
+  // The defaults of CORS admit all origins, so a mistake switches all of it off.
+  const cors = tune('enable-cors', (field, text) =>
+    readBoolean(field, text) ? corsFilter(read) : undefined,
+  );
   const filters: (Filter | undefined)[] = [
-    ...accessFilters(read),
-    ...redirectFilters(read),
-    ...timeoutFilters(read),
-    read('enable-cors', readBoolean) ? corsFilter(read) : undefined,
-    affinityFilter(read),
+    ...addresses,
+    ...redirectFilters(reader),
+    ...timeoutFilters(tune),
+    // Browsers send no login with a preflight request.
+    cors,
+    ...logins,
+    affinityFilter(tune),
     bytes ? { kind: 'bodyLimit', bytes } : undefined,
-    host ? { kind: 'header', of: 'request', action: 'set', name: 'host', value: host } : undefined,
   ];
   return {
     filters: filters.filter((filter) => filter !== undefined),
     protocol,
+    // A rewrite can confine visitors to a part of the application, as a redirect can hide a part.
     rewriteTo: read('rewrite-target', readTarget),
-    redirectsToHttps: read('force-ssl-redirect', readBoolean) ? 'always' : withTls,
-    ignored: [...unread],
+    redirectsToHttps: tune('force-ssl-redirect', readBoolean) ? 'always' : withTls,
+    virtualHost: tune(
+      'upstream-vhost',
+      matching(/^([\w.-]|\$(service_name|namespace)\b)+(:(\d+|\$service_port))?$/, 'a host name'),
+    ),
   };
 }
 
-function accessFilters(read: Read): readonly (Filter | undefined)[] {
-  const allowed = read('allowlist-source-range', readRanges) ?? read('whitelist-source-range', readRanges);
-  const denied = read('denylist-source-range', readRanges);
-  return [allowed && { kind: 'allow', ranges: allowed }, denied && { kind: 'deny', ranges: denied }];
-}
-
-function redirectFilters(read: Read): readonly (Filter | undefined)[] {
+function redirectFilters({ read, tune }: AnnotationReader): readonly (Filter | undefined)[] {
   const to = (name: string, usual: number): Filter | undefined => {
     const url = read(
       name,
@@ -97,10 +123,10 @@ function redirectFilters(read: Read): readonly (Filter | undefined)[] {
       ),
     );
     if (url === undefined) return undefined;
-    const status = read(`${name}-code`, (field, text) => readChoice(field, Number(text), redirectCodes));
+    const status = tune(`${name}-code`, (field, text) => readChoice(field, Number(text), redirectCodes));
     return { kind: 'redirectToUrl', url, status: status ?? usual };
   };
-  const path = read('app-root', readPath);
+  const path = tune('app-root', readPath);
   return [
     to('temporal-redirect', 302) ?? to('permanent-redirect', 301),
     path ? { kind: 'redirectRoot', path } : undefined,
@@ -119,11 +145,21 @@ function timeoutFilters(read: Read): readonly Filter[] {
 
 function affinityFilter(read: Read): Filter | undefined {
   if (!read('affinity', (field, text) => readChoice(field, text, ['cookie']))) return undefined;
-  const expires = read('session-cookie-expires', readSeconds) ?? null;
+  const expires = read('session-cookie-expires', readSeconds);
+  const age = read('session-cookie-max-age', readSeconds) ?? expires;
+  const domain = read('session-cookie-domain', matching(/^[\w.-]+$/, 'a domain'));
+  const sameSite = read('session-cookie-samesite', matching(/^(none|lax|strict)$/i, 'None, Lax or Strict'));
+  const attributes = [
+    age !== undefined && `Max-Age=${age}`,
+    domain && `Domain=${domain}`,
+    sameSite && `SameSite=${sameSite}`,
+    read('session-cookie-secure', readBoolean) && 'Secure',
+  ];
   return {
     kind: 'affinity',
     cookie: read('session-cookie-name', readName) ?? 'INGRESSCOOKIE',
-    maxAgeSeconds: read('session-cookie-max-age', readSeconds) ?? expires,
+    path: read('session-cookie-path', readPath),
+    attributes: attributes.filter((one) => typeof one === 'string'),
   };
 }
 
@@ -163,33 +199,4 @@ function readTarget(field: string, text: string): readonly (string | number)[] {
   return readPath(field, text.replace(/^\/?/, '/'))
     .split(/\$(\d)/)
     .map((part, index) => (index % 2 === 1 ? Number(part) : part));
-}
-
-function readRanges(field: string, text: string): readonly string[] {
-  return itemsOf(text).map((item) => {
-    const range = normalRange(item);
-    if (range !== null) return `${range.text}/${range.length}`;
-    return normalAddress(item)?.text ?? refuse(field, item, 'a list of ranges, such as 192.0.2.0/24');
-  });
-}
-
-function itemsOf(text: string): readonly string[] {
-  return text
-    .replace(/,$/, '')
-    .split(',')
-    .map((item) => item.trim());
-}
-
-function readBoolean(field: string, text: string): boolean {
-  return readChoice(field, text.toLowerCase(), ['true', 'false']) === 'true';
-}
-
-function readSeconds(field: string, text: string): number {
-  return Number.parseInt(matching(/^\d{1,9}s?$/, 'a number of seconds')(field, text), 10);
-}
-
-function readSize(field: string, text: string): number {
-  const [, digits, unit = ''] =
-    /^(\d{1,12})([kmg]?)$/.exec(text.toLowerCase()) ?? refuse(field, text, 'a size, such as 8m');
-  return Math.min(Number(digits) * 1024 ** ['', 'k', 'm', 'g'].indexOf(unit), Number.MAX_SAFE_INTEGER);
 }

@@ -9,7 +9,7 @@ import type {
 } from '../../../kubernetes/api/schemas/generated/types/api-networking-v1.ts';
 import { keyOf } from '../../../kubernetes/client/object-ref.ts';
 import type { Gateway, GatewayClass, HttpRoute, ReferenceGrant } from '../gateway-api.ts';
-import type { Upstream } from './route.ts';
+import { type Upstream, wildcardOf } from './route.ts';
 import { hostPattern, RouteError } from './values.ts';
 
 export interface Objects {
@@ -23,6 +23,10 @@ export interface Objects {
   readonly namespace: (name: string) => ApiObject | null;
   readonly service: (key: string) => Service | null;
   readonly secret: (key: string) => ApiObject | null;
+  /** A Secret of any type, with passwords or the CA of clients. */
+  readonly authSecret: (key: string) => ApiObject | null;
+  /** Milliseconds since 1970. Only the choice between two certificates for one host depends on it. */
+  readonly now: number;
   /** HAProxy's complaint about this version of an object, if it has one. */
   readonly refusalOf: (object: ApiObject) => string | undefined;
 }
@@ -68,6 +72,8 @@ export interface KeyPair {
   readonly pem: string;
   /** The DNS names of the certificate. */
   readonly names: readonly string[];
+  readonly expiresAt: number;
+  readonly isEcdsa: boolean;
 }
 
 /** Parsing a key takes milliseconds, and every plan needs all keys. */
@@ -104,10 +110,16 @@ function parseKeyPair(secret: ApiObject): KeyPair | string {
     .split(', ')
     .flatMap((entry) => /^dns:(.*)/.exec(entry)?.[1] ?? []);
   const pem = [...chain, key.export({ type: 'pkcs8', format: 'pem' })].join('');
-  return { owner: secret, pem, names: names.filter((name) => hostPattern.test(name)) };
+  return {
+    owner: secret,
+    pem,
+    names: names.filter((name) => hostPattern.test(name)),
+    expiresAt: Date.parse(leaf.validTo),
+    isEcdsa: key.asymmetricKeyType === 'ec',
+  };
 }
 
-function orNull<Result>(parse: () => Result): Result | null {
+export function orNull<Result>(parse: () => Result): Result | null {
   try {
     return parse();
   } catch {
@@ -117,5 +129,5 @@ function orNull<Result>(parse: () => Result): Result | null {
 
 /** Whether a name of a certificate, which may be a wildcard, stands for the host. */
 export function covers(name: string, host: string): boolean {
-  return name === host || name === host.replace(/^[^.]+/, '*');
+  return name === host || name === wildcardOf(host);
 }

@@ -43,11 +43,12 @@ t.test('an Ingress with an invalid or unsupported protection answers 503', async
   for (const name of [
     'auth-type',
     'auth-url',
+    'auth-secret',
     'auth-tls-secret',
     'whitelist-source-range',
-    'proxy-body-size',
+    'rewrite-target',
   ]) {
-    const { routes, problems } = plan(ingressOf('shop', { nginx: { [name]: 'x' } }));
+    const { routes, problems } = plan(ingressOf('shop', { nginx: { [name]: 'other/x' } }));
     t.same(routes[0]?.targets, [{ weight: 1, filters: [{ kind: 'fail', status: 503 }] }]);
     t.match(problems, [{ message: name }]);
   }

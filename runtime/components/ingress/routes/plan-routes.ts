@@ -1,12 +1,26 @@
 /** Joins the routes of all objects into one table, and settles their conflicts. Pure. */
+
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { textEntriesAt } from '../../../kubernetes/api/objects/read-path.ts';
-import { isOwnGateway, isOwnIngress } from '../classes.ts';
-import { type Objects, oldestFirst } from './objects.ts';
+import { keyOf } from '../../../kubernetes/client/object-ref.ts';
+import { className, classOf, controllerName, isOwnGateway, isOwnIngress } from '../classes.ts';
+import { connectAuthServices } from './auth-services.ts';
+import { chooseRoutes } from './choose-routes.ts';
+import { type ClientDemand, demandClientCertificates, guardPaths } from './guard-hosts.ts';
+import { securedHostsOf } from './ingress-paths.ts';
+import { covers, findKeyPair, type Objects, oldestFirst } from './objects.ts';
 import { type GatewayState, readGateway } from './read-gateway.ts';
 import { type HttpRouteState, readHttpRoute } from './read-http-route.ts';
-import { readIngress } from './read-ingress.ts';
-import { type HostCertificate, type Problem, type Route, type RoutingTable, titleOf } from './route.ts';
+import { barriersOf, readIngress } from './read-ingress.ts';
+import {
+  type HostCertificate,
+  type Problem,
+  type Route,
+  type RoutingTable,
+  titleOf,
+  withFilters,
+} from './route.ts';
+import { keptObjects } from './served-before.ts';
 import { attempt, RouteError } from './values.ts';
 
 export interface RoutePlan extends RoutingTable {
@@ -23,8 +37,17 @@ export function planRoutes(objects: Objects): RoutePlan {
     for (const error of errors)
       if (error) problems.push({ about, reason: error.code, message: `${error.message}.` });
   };
-  for (const ingress of objects.ingresses.filter((one) => isOwnIngress(one, objects.ingressClasses))) {
-    const read = readIngress(ingress, objects);
+  const isKept = keptObjects(objects.ingressClasses);
+  const ingresses = objects.ingresses.filter((one) => isOwnIngress(one, objects.ingressClasses));
+  const demandsOf = new Map<ApiObject, readonly ClientDemand[]>();
+  for (const ingress of objects.ingresses) {
+    const missing = missingClassOf(ingress, objects);
+    if (missing) routesOf.set(ingress, barriersOf(ingress, true));
+    report(ingress, [missing]);
+  }
+  for (const ingress of ingresses) {
+    const read = readIngress(ingress, objects, isKept(ingress));
+    demandsOf.set(ingress, read.demands);
     routesOf.set(ingress, read.routes);
     certificatesOf.set(ingress, read.certificates);
     problems.push(...read.problems);
@@ -49,9 +72,12 @@ export function planRoutes(objects: Objects): RoutePlan {
     report(route, [...state.parents.map(({ refusal }) => refusal), ...state.badReferences]);
     return state;
   });
+  const demands = oldestFirst(ingresses).flatMap((one) => demandsOf.get(one) ?? []);
+  const connected = connectAuthServices(chooseRoutes(routesOf, isKept, problems), objects, problems);
+  const guarded = guardPaths(demandClientCertificates(connected, demands, isKept, problems));
   return {
-    routes: guardProtectedHosts(chooseRoutes(routesOf, problems)),
-    certificates: chooseCertificates(certificatesOf, problems),
+    routes: redirectToHttps(guarded, ingresses),
+    certificates: chooseCertificates(certificatesOf, objects, problems),
     challenges: textEntriesAt(objects.challenges, 'data').filter((entry) =>
       entry.every((text) => /^[\w.-]{1,512}$/.test(text)),
     ),
@@ -61,87 +87,65 @@ export function planRoutes(objects: Objects): RoutePlan {
   };
 }
 
-function chooseRoutes(
-  routesOf: ReadonlyMap<ApiObject, readonly Route[]>,
-  problems: Problem[],
-): readonly Route[] {
-  const chosen = new Map<string, Route>();
-  const all = oldestFirst([...routesOf.keys()]).flatMap((owner) => routesOf.get(owner) ?? []);
-  for (const route of all.toSorted(byPrecedence)) {
-    const { owner, match, isFallback } = route;
-    const key = JSON.stringify(match);
-    const winner = chosen.get(key);
-    if (winner === undefined) chosen.set(key, route);
-    else if (winner.owner !== owner) {
-      // A default backend that still serves its own hosts has lost nothing that matters.
-      if (isFallback && routesOf.get(owner)?.some((one) => one.match.host !== '' || !one.isFallback))
-        continue;
-      const place = `${match.host.replace('**', '*')}${match.path.value || '/'}`;
-      problems.push({
-        about: owner,
-        reason: 'RouteConflict',
-        rival: titleOf(winner.owner),
-        message: `The ${titleOf(winner.owner)} already serves ${place}; change the host or the path in one of them.`,
-      });
-    }
-  }
-  return [...chosen.values()];
+function missingClassOf(
+  ingress: Objects['ingresses'][number],
+  { ingressClasses }: Objects,
+): RouteError | null {
+  const name = classOf(ingress);
+  if (!name || name === className || ingressClasses.some(({ metadata }) => metadata.name === name))
+    return null;
+  return new RouteError(
+    'UnknownClass',
+    `Trivet does not serve it, because the IngressClass ${JSON.stringify(name.slice(0, 253))} does not exist; name the class ${className}, or create that class with the controller ${controllerName}`,
+  );
 }
 
-/** The order of Gateway API, which includes that of Ingress. Equal routes keep their order. */
-function byPrecedence(one: Route, other: Route): number {
-  const [first, second] = [rankOf(one), rankOf(other)];
-  return second.map((value, index) => value - first[index]!).find((difference) => difference !== 0) ?? 0;
-}
-
-function rankOf({
-  match: { host, path, method, headers = [], query = [] },
-  isFallback,
-}: Route): readonly number[] {
-  return [
-    /^\w/.test(host),
-    host.replaceAll('*', '').length,
-    path.kind === 'exact',
-    path.value.length,
-    path.kind === 'prefix',
-    method !== undefined,
-    headers.length,
-    query.length,
-    !isFallback,
-  ].map(Number);
-}
-
-/** An application may read `/open/..%2Fadmin` as `/admin`, which would evade the protection of that path. */
-function guardProtectedHosts(routes: readonly Route[]): readonly Route[] {
-  const isProtected = ({ targets }: Route) =>
-    targets.some(({ filters }) => filters.some(({ kind }) => kind === 'allow' || kind === 'deny'));
-  const hosts = new Set(routes.filter(isProtected).map(({ match }) => match.host));
+/** One Ingress with `tls` secures the whole host. The solver of cert-manager must answer in plain HTTP. */
+function redirectToHttps(routes: readonly Route[], ingresses: Objects['ingresses']): readonly Route[] {
+  const own = new Map<ApiObject, ReadonlySet<string>>(
+    ingresses.map((one) => [one, new Set(securedHostsOf(one))]),
+  );
+  const shared = new Set([...own.values()].flatMap((hosts) => [...hosts]));
   return routes.map((route) => {
-    if (!hosts.has(route.match.host) || isProtected(route)) return route;
-    const guard = { kind: 'refuseEncodedSlash' } as const;
-    return {
-      ...route,
-      targets: route.targets.map((target) => ({ ...target, filters: [guard, ...target.filters] })),
-    };
+    const {
+      owner,
+      match: { host, path },
+      redirectsToHttps,
+    } = route;
+    const isApart = host === '' || path.value.startsWith('/.well-known/acme-challenge');
+    const hasTls = (isApart ? own.get(owner) : shared)?.has(host);
+    return redirectsToHttps === 'always' || (redirectsToHttps === 'withTls' && hasTls)
+      ? withFilters(route, (filters) => [{ kind: 'requireHttps' }, ...filters])
+      : route;
   });
 }
 
+/** A certificate that is valid for the host wins, and then the oldest object. */
 function chooseCertificates(
   certificatesOf: ReadonlyMap<ApiObject, readonly HostCertificate[]>,
+  objects: Objects,
   problems: Problem[],
 ): readonly HostCertificate[] {
+  const offers = oldestFirst([...certificatesOf.keys()]).flatMap((about) =>
+    (certificatesOf.get(about) ?? []).map((certificate) => {
+      const { names, expiresAt, isEcdsa } = findKeyPair(objects, keyOf(certificate.owner));
+      const isValid = expiresAt > objects.now && names.some((name) => covers(name, certificate.host));
+      return { about, isValid, certificate: { ...certificate, isEcdsa } };
+    }),
+  );
   const chosen = new Map<string, HostCertificate>();
-  for (const about of oldestFirst([...certificatesOf.keys()]))
-    for (const certificate of certificatesOf.get(about) ?? []) {
-      const { host, pem } = certificate;
-      const winner = chosen.get(host);
-      if (winner === undefined) chosen.set(host, certificate);
-      else if (winner.pem !== pem && host !== '')
-        problems.push({
-          about,
-          reason: 'CertificateConflict',
-          message: `${host} already has the certificate of the ${titleOf(winner.owner)}; name only one Secret for this host.`,
-        });
-    }
+  for (const { about, certificate } of offers.sort(
+    (one, other) => Number(other.isValid) - Number(one.isValid),
+  )) {
+    const { host, pem } = certificate;
+    const winner = chosen.get(host);
+    if (winner === undefined) chosen.set(host, certificate);
+    else if (winner.pem !== pem && host !== '')
+      problems.push({
+        about,
+        reason: 'CertificateConflict',
+        message: `${host} already has the certificate of the ${titleOf(winner.owner)}; name only one Secret for this host.`,
+      });
+  }
   return [...chosen.values()];
 }

@@ -1,4 +1,5 @@
 /** Attaches one HTTPRoute to the listeners of its Gateways, and turns its rules into routes. Pure. */
+
 import { keyOf } from '../../../kubernetes/client/object-ref.ts';
 import {
   type BackendReference,
@@ -7,6 +8,7 @@ import {
   type ParentReference,
   type RouteRule,
 } from '../gateway-api.ts';
+import { httpBarriers } from './http-barriers.ts';
 import { readFilters, readMatch, readTimeouts } from './http-rule.ts';
 import { checkNotRefused, findUpstream, type Objects } from './objects.ts';
 import {
@@ -45,6 +47,7 @@ export function readHttpRoute(
   objects: Objects,
 ): HttpRouteState {
   let placeCount = 0;
+  const unserved = new Set<ListenerState>();
   const parents = (route.spec?.parentRefs ?? []).flatMap((reference): ParentState | [] => {
     const { group = gatewayGroup, kind = 'Gateway', namespace = route.metadata.namespace, name } = reference;
     const parent = gateways.find(({ gateway }) => keyOf(gateway) === `${namespace}/${name}`);
@@ -62,14 +65,24 @@ export function readHttpRoute(
         routes: places.flatMap((place) => routesAt(place, route, objects)),
       };
     });
-    return state instanceof RouteError ? { reference, refusal: state, listeners: [], routes: [] } : state;
+    if (!(state instanceof RouteError)) return state;
+    // A wrong section or port must not open a protected path either.
+    const meant = attempt(() =>
+      listenersOf(route, state.code === 'NoMatchingParent' ? {} : reference, parent, objects),
+    );
+    if (!(meant instanceof RouteError)) for (const listener of meant) unserved.add(listener);
+    return { reference, refusal: state, listeners: [], routes: [] };
   });
   const backends =
     parents.length === 0 ? [] : (route.spec?.rules ?? []).flatMap(({ backendRefs = [] }) => backendRefs);
   const badReferences = backends
     .map((backend) => upstreamOf(backend, route, objects))
     .filter((one) => one instanceof RouteError);
-  return { route, parents, badReferences, routes: parents.flatMap(({ routes }) => routes) };
+  const barriers = httpBarriers(
+    route,
+    [...unserved].flatMap((listener) => placesOf(route, listener)),
+  );
+  return { route, parents, badReferences, routes: [...parents.flatMap(({ routes }) => routes), ...barriers] };
 }
 
 /** Each match repeats the backends of its rule, and each backend the rule's filters. */

@@ -1,55 +1,48 @@
 /** Turns one Ingress into routes and certificates. Pure. */
 import type { Typed } from '../../../kubernetes/api/objects/object-bytes.ts';
-import type {
-  HTTPIngressPath,
-  Ingress,
-  IngressBackend,
-} from '../../../kubernetes/api/schemas/generated/types/api-networking-v1.ts';
+import type { Ingress } from '../../../kubernetes/api/schemas/generated/types/api-networking-v1.ts';
 import { defaultSecretName } from '../../certificates/names.ts';
-import { type IngressOptions, nginxPrefix, readAnnotations, usesRegex } from './annotations.ts';
-import { checkNotRefused, covers, findKeyPair, findUpstream, type Objects } from './objects.ts';
+import type { Annotations } from './annotation-values.ts';
 import {
-  type Filter,
-  failing,
-  type HostCertificate,
-  type PathMatch,
-  type Problem,
-  type Route,
-  schemes,
-  type Target,
-} from './route.ts';
-import { attempt, checkExpansion, RouteError, readHost, readPath, readRegex } from './values.ts';
+  type AnnotationReader,
+  annotationReader,
+  type IngressOptions,
+  nginxPrefix,
+  readAnnotations,
+  usesRegex,
+} from './annotations.ts';
+import { barrierOf } from './barriers.ts';
+import type { ClientDemand } from './guard-hosts.ts';
+import { checkPath, type Entry, entriesOf, hostsOf } from './ingress-paths.ts';
+import { targetOf } from './ingress-target.ts';
+import { checkNotRefused, covers, findKeyPair, type Objects } from './objects.ts';
+import { acceptAnnotation, controllerAnnotations, mayRestrict } from './protections.ts';
+import { type AccessReading, readClientCheck } from './read-access.ts';
+import { failing, type HostCertificate, type Problem, type Route, schemes } from './route.ts';
+import { unprotected, wasRefused } from './served-before.ts';
+import { attempt, checkExpansion, RouteError, readHost, refuse } from './values.ts';
 
 export interface IngressRoutes {
   readonly routes: readonly Route[];
   readonly certificates: readonly HostCertificate[];
   readonly problems: readonly Problem[];
+  readonly demands: readonly ClientDemand[];
 }
 
-interface Reading {
+interface Reading extends AnnotationReader, AccessReading {
   readonly ingress: Typed<Ingress>;
-  readonly objects: Objects;
+  readonly annotations: Annotations;
+  /** Whether it is unchanged since version 0.3.0. */
+  readonly isKept: boolean;
   readonly report: (reason: string, message: string) => void;
   /** Returns null after it has reported an error with its consequence. */
   readonly orReport: <Result>(consequence: string, read: () => Result) => Result | null;
 }
 
-interface Entry {
-  readonly host: string;
-  readonly path: PathMatch;
-  readonly backend: IngressBackend;
-  readonly isFallback: boolean;
-}
-
 /** The longest line of a host in HAProxy's list of certificates. */
 const certificateCharacters = 400;
 
-const toHttps: Target = {
-  weight: 1,
-  filters: [{ kind: 'redirect', status: 308, scheme: 'https', host: '', port: 443 }],
-};
-
-export function readIngress(ingress: Typed<Ingress>, objects: Objects): IngressRoutes {
+export function readIngress(ingress: Typed<Ingress>, objects: Objects, isKept: boolean): IngressRoutes {
   const problems: Problem[] = [];
   const report: Reading['report'] = (reason, message) =>
     void problems.push({ about: ingress, reason, message });
@@ -59,11 +52,50 @@ export function readIngress(ingress: Typed<Ingress>, objects: Objects): IngressR
     report(result.code, `${consequence}: ${result.message}.`);
     return null;
   };
-  const reading = { ingress, objects, report, orReport };
+  const annotations = controllerAnnotations(ingress.metadata.annotations);
+  const { namespace = '' } = ingress.metadata;
+  const reading = {
+    ...annotationReader(annotations),
+    ingress,
+    annotations,
+    namespace,
+    isKept,
+    objects,
+    report,
+    orReport,
+  };
+  const demands = demandsOf(reading);
   if (orReport('It is not served', () => checkHosts(ingress)) === null)
-    return { routes: [], certificates: [], problems };
-  const routes = orReport('It is not served', () => routesOf(reading)) ?? [];
-  return { routes, certificates: certificatesOf(reading), problems };
+    return { routes: barriersOf(ingress), certificates: [], problems, demands };
+  const routes =
+    orReport('It is not served', () => routesOf(reading, demands)) ??
+    barriersOf(ingress, isCanary(annotations));
+  return { routes, certificates: certificatesOf(reading), problems, demands };
+}
+
+/**
+ * Returns the routes for an Ingress that is not served: none, unless it is protected.
+ * @param yields whether another Ingress may have exactly the same path
+ */
+export function barriersOf(ingress: Typed<Ingress>, yields = false): readonly Route[] {
+  const annotations = controllerAnnotations(ingress.metadata.annotations);
+  if (!Object.entries(annotations).some(mayRestrict)) return [];
+  return entriesOf(ingress, usesRegex(annotations)).flatMap((entry) => barriersAt(ingress, entry, yields));
+}
+
+function barriersAt(
+  ingress: Typed<Ingress>,
+  { host, path, isFallback }: Entry,
+  yields = false,
+): readonly Route[] {
+  return schemes.map((scheme) => ({
+    ...barrierOf(ingress, { scheme, host }, path),
+    isFallback: isFallback || yields,
+  }));
+}
+
+function isCanary(annotations: Annotations): boolean {
+  return annotations[`${nginxPrefix}canary`] === 'true';
 }
 
 /** An entry of `tls` without hosts stands for all hosts. */
@@ -72,106 +104,89 @@ function checkHosts({ spec: { tls = [], rules = [] } = {} }: Ingress): void {
   checkExpansion(count * certificateCharacters, 'the hosts of spec.tls');
 }
 
-function routesOf(reading: Reading): readonly Route[] {
-  const { ingress, objects, report, orReport } = reading;
-  const { annotations = {} } = ingress.metadata;
+function demandsOf(reading: Reading): readonly ClientDemand[] {
+  const { ingress: owner, objects, orReport } = reading;
+  const hosts = [...new Set(hostsOf(owner))];
+  const check = orReport('Its hosts answer 503', () => {
+    const found = readClientCheck(reading);
+    if (found === undefined) return undefined;
+    checkNotRefused(objects, owner);
+    checkExpansion(entriesOf(owner, false).length * JSON.stringify(found).length, 'its CAs and paths');
+    for (const host of hosts)
+      if (!/^\w/.test(host)) refuse('a host in spec.rules', host, 'a full name, because of auth-tls-secret');
+    return found;
+  });
+  return check === undefined ? [] : hosts.map((host) => ({ owner, host, check }));
+}
+
+function routesOf(reading: Reading, demands: readonly ClientDemand[]): readonly Route[] {
+  const { ingress, annotations, objects, unread, orReport } = reading;
   checkNotRefused(objects, ingress);
-  if (annotations[`${nginxPrefix}canary`] === 'true')
+  if (isCanary(annotations))
     throw new RouteError(
       'UnsupportedValue',
       'canary annotations are not supported; use the weights of an HTTPRoute',
     );
-  const entries = entriesOf(reading);
-  // The paths stay, because a shorter path of another Ingress could otherwise publish a protected one.
-  const options = orReport('Its paths answer 503', () => {
-    const read = readAnnotations(annotations);
-    checkExpansion(
-      entries.length * JSON.stringify([read.filters, read.rewriteTo]).length,
-      'its annotations and paths',
-    );
-    return read;
-  });
-  for (const name of options?.ignored ?? [])
-    report('UnknownAnnotation', `The annotation ${name} has no effect here; remove it.`);
-  const tlsHosts = (ingress.spec?.tls ?? []).flatMap(({ hosts }) =>
-    hosts?.length ? hosts : hostsOf(ingress),
+  // A default backend would serve other hosts without a client certificate.
+  const entries = entriesOf(ingress, usesRegex(annotations)).filter(
+    ({ host }) => host !== '' || demands.length === 0 || demands.some((one) => one.host === ''),
   );
-  const secured = new Set(tlsHosts);
+  // The paths stay, because a shorter path of another Ingress could otherwise publish a protected one.
+  const options =
+    demands[0]?.check === null ? null : orReport('Its paths answer 503', () => optionsOf(reading, entries));
+  const isProtected = Object.entries(annotations).some(
+    (one) => mayRestrict(one) && (options === null || !unread.has(one[0])),
+  );
   return entries.flatMap((entry) => {
-    const { host, path, isFallback } = entry;
-    const target = options === null ? failing(503) : targetOf(reading, entry, options);
-    const hasTls = secured.has(host) || secured.has(host.replace(/^[^.]+/, '*'));
-    const redirects =
-      options?.redirectsToHttps === 'always' || (options?.redirectsToHttps === 'withTls' && hasTls);
-    return schemes.map((scheme) => ({
-      owner: ingress,
-      match: { scheme, host, path },
-      targets: [scheme === 'http' && redirects ? toHttps : target],
-      isFallback,
-    }));
-  });
-}
-
-function hostsOf({ spec }: Ingress): readonly string[] {
-  return spec?.rules?.length ? spec.rules.map(({ host = '' }) => host) : [''];
-}
-
-function entriesOf({ ingress, orReport }: Reading): readonly Entry[] {
-  const { rules = [], defaultBackend } = ingress.spec ?? {};
-  const isRegex = usesRegex(ingress.metadata.annotations ?? {});
-  const fallbackOf = (host: string): readonly Entry[] =>
-    defaultBackend
-      ? [{ host, path: { kind: 'prefix', value: '' }, backend: defaultBackend, isFallback: true }]
-      : [];
-  const entries = rules.flatMap((rule, index) => {
-    const host = rule.host ? readHost(`spec.rules[${index}].host`, rule.host) : '';
-    const own = (rule.http?.paths ?? []).flatMap((entry, at) => {
-      const path = orReport('A path is not served', () =>
-        pathOf(`spec.rules[${index}].http.paths[${at}].path`, entry, isRegex),
-      );
-      return path === null ? [] : { host, path, backend: entry.backend, isFallback: false };
-    });
-    return [...own, ...fallbackOf(host)];
-  });
-  return [...entries, ...fallbackOf('')];
-}
-
-function pathOf(field: string, { path, pathType }: HTTPIngressPath, isRegex: boolean): PathMatch {
-  if (pathType === 'Exact') return { kind: 'exact', value: readPath(field, path) };
-  if (!path || path === '/') return { kind: 'prefix', value: '' };
-  if (isRegex) return { kind: 'regexStart', value: readRegex(field, path) };
-  const value = readPath(field, path);
-  return pathType === 'Prefix'
-    ? { kind: 'prefix', value: value.replace(/(?<!\/)\/+$/, '') }
-    : { kind: 'start', value };
-}
-
-function targetOf({ ingress, objects, orReport }: Reading, entry: Entry, options: IngressOptions): Target {
-  const {
-    path,
-    backend: { service },
-    isFallback,
-  } = entry;
-  const filters: Filter[] = [...options.filters];
-  if (filters.some(({ kind }) => kind === 'redirectToUrl')) return { weight: 1, filters };
-  // As in ingress-nginx, a target that equals the path changes nothing. Many charts have "/" for both.
-  if (options.rewriteTo && !isFallback && options.rewriteTo.join('$') !== (path.value || '/'))
-    filters.push({
-      kind: 'rewrite',
-      pattern: path.kind === 'regexStart' ? path.value : '',
-      parts: options.rewriteTo,
-    });
-  const upstream = orReport('A path answers 503', () => {
-    if (service === undefined)
-      throw new RouteError('InvalidKind', 'its backend is a resource; name a Service');
-    return findUpstream(
-      objects,
-      `${ingress.metadata.namespace}/${service.name}`,
-      service.port?.name || service.port?.number,
+    const { host, isFallback } = entry;
+    const path = orReport('A path is not served', () => checkPath(entry, isProtected && !reading.isKept));
+    const doubt = path && attempt(() => checkPath(entry, isProtected));
+    if (doubt instanceof RouteError) reportUnprotected(reading, doubt.message);
+    if (path === null) return isProtected ? barriersAt(ingress, entry) : [];
+    const target =
+      options && orReport('A path answers 503', () => targetOf(reading, { ...entry, path }, options));
+    return schemes.map(
+      (scheme): Route => ({
+        owner: ingress,
+        match: { scheme, host, path },
+        targets: [target ?? failing(503)],
+        isFallback,
+        isProtected,
+        redirectsToHttps: options?.redirectsToHttps ?? 'never',
+      }),
     );
   });
-  if (upstream === null) return failing(503);
-  return { weight: 1, filters, upstream: { ...upstream, protocol: options.protocol ?? upstream.protocol } };
+}
+
+function optionsOf(reading: Reading, entries: readonly Entry[]): IngressOptions {
+  const { annotations, isKept, unread, warnings, report } = reading;
+  const options = readAnnotations(reading);
+  checkExpansion(entries.length * JSON.stringify(options).length, 'its annotations and paths');
+  for (const { message } of warnings) report('InvalidAnnotation', `A setting is ignored: ${message}.`);
+  for (const [name] of [...unread].filter((one) => !mayRestrict(one))) {
+    const advice = name.endsWith('/proxy-buffer-size')
+      ? "the addon's setting maxHeaderKilobytes limits headers"
+      : 'remove it';
+    report('UnknownAnnotation', `The annotation ${name} has no effect here; ${advice}.`);
+  }
+  const lost = [...unread]
+    .filter(mayRestrict)
+    .map(([name]) => name)
+    .join(',');
+  if (lost === '') return options;
+  const cause = `Trivet cannot apply ${lost}, which may restrict access; replace it as docs/ingress-access.md shows, or name it in the annotation ${acceptAnnotation} to serve without it`;
+  // Version 0.3.0 answered 503 for each invalid value that it read.
+  const wasInvalid = warnings.some(
+    ({ message }) => !/session-cookie-(path|domain|samesite|secure) /.test(message),
+  );
+  if (!isKept || wasInvalid || wasRefused(annotations)) throw new RouteError('UnsupportedProtection', cause);
+  reportUnprotected(reading, cause);
+  return options;
+}
+
+function reportUnprotected({ ingress, report }: Reading, cause: string): void {
+  const { reason, message } = unprotected(ingress, cause);
+  report(reason, message);
 }
 
 function certificatesOf({ ingress, objects, report, orReport }: Reading): readonly HostCertificate[] {

@@ -1,6 +1,10 @@
 /** The routing table: plain data between the users' objects and HAProxy's configuration. */
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { keyOf } from '../../../kubernetes/client/object-ref.ts';
+import type { AccessFilter } from './access.ts';
+import type { Upstream } from './upstream.ts';
+
+export type { Upstream };
 
 export const schemes = ['http', 'https'] as const;
 export type Scheme = (typeof schemes)[number];
@@ -21,6 +25,12 @@ export interface Route {
   readonly targets: readonly Target[];
   /** A default backend, which yields to a route with the same match. */
   readonly isFallback?: boolean;
+  /** Its object restricts access, so no open route may answer in its place. */
+  readonly isProtected?: boolean;
+  /** Set if it only refuses (`barriers.ts`). It ranks like the path that it stands for. */
+  readonly barrier?: { readonly path: string };
+  /** Whether visitors with plain HTTP are redirected: always, or if any Ingress has `tls` for the host. */
+  readonly redirectsToHttps?: 'always' | 'withTls' | 'never';
 }
 
 export interface Match {
@@ -55,26 +65,29 @@ export interface Target {
   readonly upstream?: Upstream;
 }
 
-export interface Upstream {
-  /** `NAMESPACE/NAME`. */
-  readonly service: string;
-  readonly portName: string;
-  readonly protocol: 'http' | 'https' | 'h2c' | 'h2';
-}
-
 export type Filter =
   | { readonly kind: 'fail'; readonly status: 500 | 503 }
-  | { readonly kind: 'allow' | 'deny'; readonly ranges: readonly string[] }
-  | { readonly kind: 'refuseEncodedSlash' }
+  | { readonly kind: 'guardPath' }
+  | { readonly kind: 'requireHttps' }
   | { readonly kind: 'bodyLimit'; readonly bytes: number }
   | { readonly kind: 'timeout'; readonly of: 'connect' | 'server'; readonly milliseconds: number }
-  | { readonly kind: 'affinity'; readonly cookie: string; readonly maxAgeSeconds: number | null }
   | { readonly kind: 'redirectToUrl'; readonly status: number; readonly url: string }
   | { readonly kind: 'redirectRoot'; readonly path: string }
+  | AccessFilter
+  | AffinityFilter
   | HeaderFilter
   | RewriteFilter
   | RedirectFilter
   | CorsFilter;
+
+export interface AffinityFilter {
+  readonly kind: 'affinity';
+  readonly cookie: string;
+  /** Default: `/`. */
+  readonly path: string | undefined;
+  /** Such as `Max-Age=60`. */
+  readonly attributes: readonly string[];
+}
 
 export interface HeaderFilter {
   readonly kind: 'header';
@@ -116,6 +129,7 @@ export interface HostCertificate {
   readonly host: string;
   /** The chain and the private key. */
   readonly pem: string;
+  readonly isEcdsa?: boolean;
 }
 
 /** Becomes a warning event of the object. */
@@ -134,4 +148,20 @@ export function titleOf(object: ApiObject): string {
 
 export function failing(status: 500 | 503, weight = 1): Target {
   return { weight, filters: [{ kind: 'fail', status }] };
+}
+
+export function filtersOf(routes: readonly Route[]): readonly Filter[] {
+  return routes.flatMap(({ targets }) => targets.flatMap(({ filters }) => filters));
+}
+
+export function withFilters(route: Route, change: (filters: readonly Filter[]) => readonly Filter[]): Route {
+  return {
+    ...route,
+    targets: route.targets.map((target) => ({ ...target, filters: change(target.filters) })),
+  };
+}
+
+/** Returns the wildcard that stands for the host. */
+export function wildcardOf(host: string): string {
+  return host.replace(/^[^.]+/, '*');
 }

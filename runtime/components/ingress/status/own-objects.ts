@@ -8,6 +8,7 @@ import {
   ingressResources,
   ingressService,
   isDefaultClass,
+  servedBeforeAnnotation,
 } from '../classes.ts';
 import { gatewayGroup, gatewayResources } from '../gateway-api.ts';
 import { schemes, standardPorts } from '../routes/route.ts';
@@ -29,7 +30,7 @@ function planIngressClass({ objects: { ingressClasses } }: ClusterView): readonl
     const metadata = {
       name: className,
       labels,
-      annotations: isDefault ? { [defaultClassAnnotation]: 'true' } : {},
+      annotations: { [servedBeforeAnnotation]: '', ...(isDefault && { [defaultClassAnnotation]: 'true' }) },
     };
     return [
       {

@@ -8,6 +8,8 @@ import type { TLSSocket } from 'node:tls';
 import type { Test } from 'tap';
 import type { Scheme } from '../routes/route.ts';
 
+const maxHeaderSize = 65_536;
+
 export async function listen(server: net.Server, address = '127.0.0.1', port = 0) {
   await once(server.listen(port, address), 'listening');
   return { address, port: (server.address() as net.AddressInfo).port };
@@ -22,7 +24,7 @@ export async function freePorts(): Promise<Record<Scheme, number>> {
 
 /** It never answers `/hang`, and echoes all bytes after an upgrade. */
 export async function openApplication(t: Test, name: string, address?: string) {
-  const server = http.createServer((request, response) => {
+  const server = http.createServer({ maxHeaderSize }, (request, response) => {
     const { url, headers, socket } = request;
     if (url === '/hang') return;
     response.setHeader('x-application', name);
@@ -70,6 +72,7 @@ export async function visit(
   const [, isTls, host = '', path] = /^(https:\/\/)?([^/]*)(.*)$/.exec(url) ?? [];
   const request = (isTls ? https : http).request({
     agent: false,
+    maxHeaderSize,
     ...options,
     host: '127.0.0.1',
     port: isTls ? ports.https : ports.http,

@@ -95,6 +95,19 @@ export function secretOf(name: string, certificate: string, key = certificate): 
   });
 }
 
+export function opaqueSecretOf(name: string, texts: Readonly<Record<string, string>>): ApiObject {
+  const data = Object.fromEntries(Object.entries(texts).map(([key, text]) => [key, btoa(text)]));
+  return objectOf('v1', 'Secret', name, { data });
+}
+
+/** The IngressClass as version 0.3.0 creates it. */
+export const classOf030: ApiObject = {
+  apiVersion: 'networking.k8s.io/v1',
+  kind: 'IngressClass',
+  metadata: { name: className, labels: { 'app.kubernetes.io/managed-by': 'trivet' } },
+  spec: { controller: controllerName },
+};
+
 /** Adds the Services `a` and `b`, and the GatewayClass. */
 export function objectsOf(
   own: readonly ApiObject[],
@@ -114,6 +127,8 @@ export function objectsOf(
     namespace: find('Namespace'),
     service: find('Service'),
     secret: find('Secret'),
+    authSecret: find('Secret'),
+    now: Date.now(),
     refusalOf: (object) => refusals.get(object),
   };
 }

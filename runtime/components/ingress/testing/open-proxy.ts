@@ -1,10 +1,12 @@
 /** Runs the image's HAProxy on loopback. `TRIVET_HAPROXY` names another build of the program. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { Test } from 'tap';
+import { addonSettings } from '../../../config/addons/list.ts';
 import { referenceProgram } from '../../../datastore/testing/reference-program.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { until } from '../../../testing/until.ts';
@@ -15,7 +17,7 @@ import { planRoutes } from '../routes/plan-routes.ts';
 import { freePorts, openApplication, type Visit, visit } from './http.ts';
 import { objectsOf, pemFor } from './objects.ts';
 
-export const settings = { maxConnections: 200, timeoutSeconds: 60 };
+export const settings = { ...addonSettings({ addons: {} }, 'ingress'), maxConnections: 200 };
 
 /** Starts HAProxy whenever its configuration exists, as the image's path unit does. */
 export async function openUnit(t: Test) {
@@ -61,7 +63,7 @@ export async function openUnit(t: Test) {
 }
 
 /** The Services `a` and `b` each have one application at first. */
-export async function openProxy(t: Test) {
+export async function openProxy(t: Test, changed: Partial<typeof settings> = {}) {
   const unit = await openUnit(t);
   const [a, b] = [await openApplication(t, 'a'), await openApplication(t, 'b')];
   const endpoints: Record<string, readonly Endpoint[]> = { 'default/a': [a], 'default/b': [b] };
@@ -74,7 +76,7 @@ export async function openProxy(t: Test) {
       const table = planRoutes(objectsOf(objects, refusals));
       const outcome = await controller.apply({
         table,
-        settings: { ...settings, isDraining },
+        settings: { ...settings, ...changed, isDraining },
         reserved: [],
         endpointsOf: ({ service }) => ({ serving: endpoints[service] ?? [], lost }),
       });

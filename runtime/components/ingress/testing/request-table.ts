@@ -110,7 +110,11 @@ export const requestTable: readonly Row[] = [
   { url: 'paths.test./foo/bar', answer: b },
   { url: 'paths.test/merged', answer: b },
   { url: 'paths.test/any/../foo//./bar', answer: { ...b, url: '/foo/bar' } },
-  { url: 'paths.test/%66oo/a%20b', answer: { ...a, url: '/foo/a%20b' } },
+  {
+    url: 'paths.test/%66oo/a%20b',
+    answer: { ...a, url: '/%66oo/a%20b' },
+    ofTraefik: { ...a, url: '/foo/a%20b' },
+  },
   { url: 'tame.wild.test/foo/x', answer: b },
   { url: 'tame.wild.test/foo/y', answer: a },
   { url: 'wild.test/foo', answer: none },

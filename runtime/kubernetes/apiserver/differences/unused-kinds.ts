@@ -39,7 +39,7 @@ export const unusedKinds: readonly UnusedKind[] = [
   },
   {
     kinds: ['Ingress'],
-    text: 'no IngressClass exists for this Ingress; run "trivet enable ingress" and name the class trivet, or install another ingress controller',
+    text: 'no IngressClass exists for this Ingress; name the class trivet, or create its class with the controller trivet/ingress; if no ingress controller runs yet, also run "trivet enable ingress"',
     when: { words: 'its IngressClass does not exist', applies: lacksIngressClass },
   },
   {

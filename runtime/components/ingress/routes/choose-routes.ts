@@ -1,0 +1,81 @@
+/** Orders the routes of all objects, and settles their conflicts. Pure. */
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { oldestFirst } from './objects.ts';
+import { failing, type Problem, type Route, titleOf } from './route.ts';
+import { type IsKept, unprotected } from './served-before.ts';
+
+export function chooseRoutes(
+  routesOf: ReadonlyMap<ApiObject, readonly Route[]>,
+  isKept: IsKept,
+  problems: Problem[],
+): readonly Route[] {
+  const chosen = new Map<string, Route>();
+  const all = oldestFirst([...routesOf.keys()]).flatMap((owner) => routesOf.get(owner) ?? []);
+  const served = all.filter(({ barrier }) => !barrier);
+  const hosts = new Set(served.map(({ match }) => match.host));
+  const hasCatchAll = [...hosts].some((host) => !/^\w/.test(host));
+  const originals = new Set(served.map(placeOf));
+  for (const route of all.toSorted(byPrecedence)) {
+    const { owner, match, isFallback, barrier } = route;
+    if (barrier && isFallback && originals.has(placeOf(route))) continue;
+    if (barrier && isKept(owner)) {
+      if (hasCatchAll || hosts.has(match.host))
+        problems.push(
+          unprotected(
+            owner,
+            'they are protected: it is not served, so other routes may answer for it; correct or delete it',
+          ),
+        );
+      continue;
+    }
+    const key = JSON.stringify(match);
+    const winner = chosen.get(key);
+    if (winner === undefined) chosen.set(key, route);
+    if (winner === undefined || winner.owner === owner) continue;
+    // A default backend that still serves its own hosts has lost nothing that matters.
+    if (
+      isFallback &&
+      (barrier || routesOf.get(owner)?.some((one) => one.match.host !== '' || !one.isFallback))
+    )
+      continue;
+    const rival = titleOf(winner.owner);
+    const cause = `${rival} already serves ${match.host.replace('**', '*')}${match.path.value || '/'}; change the host or the path in one of them`;
+    const isExposed = route.isProtected && !winner.isProtected && !isFallback;
+    const closes = isExposed && !isKept(owner);
+    if (closes)
+      chosen.set(key, { ...winner, isProtected: true, targets: barrier ? route.targets : [failing(503)] });
+    else if (isExposed) problems.push(unprotected(owner, `they are protected: the ${cause}`));
+    const message = `The ${cause}.${closes ? ' Until then the path is refused, because only this route protects it.' : ''}`;
+    problems.push({ about: owner, reason: 'RouteConflict', rival, message });
+  }
+  return [...chosen.values()];
+}
+
+/** Equal for the barrier of a canary and the route that the canary copies. */
+function placeOf({ match: { scheme, host, path }, barrier }: Route): string {
+  return `${scheme} ${host} ${barrier?.path ?? path.value}`;
+}
+
+/** The order of Gateway API, which includes that of Ingress. Equal routes keep their order. */
+function byPrecedence(one: Route, other: Route): number {
+  const [first, second] = [rankOf(one), rankOf(other)];
+  return second.map((value, index) => value - first[index]!).find((difference) => difference !== 0) ?? 0;
+}
+
+function rankOf({
+  match: { host, path, method, headers = [], query = [] },
+  isFallback,
+  barrier,
+}: Route): readonly number[] {
+  return [
+    /^\w/.test(host),
+    host.replaceAll('*', '').length,
+    path.kind === 'exact',
+    (barrier?.path ?? path.value).length,
+    path.kind === 'prefix',
+    method !== undefined,
+    headers.length,
+    query.length,
+    !isFallback,
+  ].map(Number);
+}

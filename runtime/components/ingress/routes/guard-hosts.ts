@@ -1,0 +1,94 @@
+/** Keeps visitors from reaching a protected path through another route of its host. Pure. */
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { accessKinds, type ClientCheck } from './access.ts';
+import { failing, filtersOf, type Problem, type Route, titleOf, withFilters } from './route.ts';
+import { type IsKept, unprotected } from './served-before.ts';
+
+export interface ClientDemand {
+  readonly owner: ApiObject;
+  readonly host: string;
+  /** Null if it cannot be applied. */
+  readonly check: ClientCheck | null;
+}
+
+/**
+ * As in ingress-nginx, a client certificate is demanded for a whole host.
+ * @param demands the oldest first
+ */
+export function demandClientCertificates(
+  routes: readonly Route[],
+  demands: readonly ClientDemand[],
+  isKept: IsKept,
+  problems: Problem[],
+): readonly Route[] {
+  const byHost = Map.groupBy(demands, ({ host }) => host);
+  return routes.map((route) => {
+    const {
+      owner,
+      match: { host },
+    } = route;
+    const [first] = byHost.get(host) ?? [];
+    if (first === undefined) return route;
+    const own = byHost.get(host)?.find((one) => one.owner === owner);
+    const cause = `${titleOf(first.owner)} demands client certificates for ${host}`;
+    if (own === undefined && isKept(owner)) {
+      problems.push(unprotected(owner, `the ${cause}; copy its auth-tls annotations, or use another host`));
+      return route;
+    }
+    const { check } = own ?? first;
+    if (check && check.authorities === first.check?.authorities && check.revoked === first.check.revoked)
+      return withFilters({ ...route, isProtected: true }, (filters) => [
+        { kind: 'clientCertificate', host, ...check },
+        ...filters,
+      ]);
+    if (own?.check !== null) {
+      const advice = first.check ? 'name the same CA in both' : 'correct that Ingress';
+      problems.push({
+        about: owner,
+        reason: 'ClientCertificateConflict',
+        message: `Its paths answer 503: the ${cause}; ${advice}.`,
+      });
+    }
+    return { ...route, isProtected: true, targets: [failing(503)] };
+  });
+}
+
+/**
+ * An application may read `/open/..%2Fadmin` as `/admin`. So a route is guarded if its host has a protection
+ * that the route lacks. A route for many hosts is also guarded if its Service has one.
+ */
+export function guardPaths(routes: readonly Route[]): readonly Route[] {
+  const servicesOf = ({ targets }: Route) => targets.flatMap(({ upstream }) => upstream?.service ?? []);
+  const protections = new Map<string, Set<string>>();
+  for (const route of routes.filter(({ isProtected }) => isProtected))
+    for (const key of [route.match.host, ...servicesOf(route)])
+      protections.set(key, (protections.get(key) ?? new Set<string>()).add(protectionOf(route)));
+  return routes.flatMap((route) => {
+    const [{ host }, services] = [route.match, servicesOf(route)];
+    const isWeaker = [host, ...(/^\w/.test(host) ? [] : services)].some((key) => {
+      const found = protections.get(key);
+      return found !== undefined && (found.size > 1 || !route.isProtected || !found.has(protectionOf(route)));
+    });
+    const guarded =
+      isWeaker && services.length > 0
+        ? withFilters(route, (filters) => [{ kind: 'guardPath' }, ...filters])
+        : route;
+    return route.isProtected ? [guarded, ...otherSpellings(guarded)] : guarded;
+  });
+}
+
+function protectionOf(route: Route): string {
+  return JSON.stringify(filtersOf([route]).filter(({ kind }) => accessKinds.includes(kind)));
+}
+
+/** Normalization keeps `/a:b`, `/a%3Ab` and `/a%3ab` apart, but applications do not. */
+function otherSpellings(route: Route): readonly Route[] {
+  const { kind, value } = route.match.path;
+  if (kind === 'regex' || kind === 'regexStart' || /^[\w./~-]*$/.test(value)) return [];
+  const pattern = value.replace(/%([\da-f]{2})|[^\w/]/gi, (text, encoded?: string) => {
+    const hex = encoded ?? text.charCodeAt(0).toString(16);
+    return `(?:\\x${hex}|(?i)%${hex})`;
+  });
+  const ending = { exact: '', prefix: '(/.*)?', start: '.*' }[kind];
+  return [{ ...route, match: { ...route.match, path: { kind: 'regex', value: pattern + ending } } }];
+}
