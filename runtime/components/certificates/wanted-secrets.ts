@@ -73,6 +73,11 @@ export function separatePublicHosts(
   return [{ ...wanted, ...(isPublic && { hosts }), problem }];
 }
 
+/** Returns the hosts of the entries of `tls` that name no Secret. */
+export function unnamedHosts(ingress: ApiObject): readonly string[] {
+  return ofIngress(ingress).flatMap(({ isDefault, hosts }) => (isDefault ? hosts : []));
+}
+
 type Use = Omit<WantedSecret, 'issuer'>;
 
 function ofIngress(user: ApiObject): readonly Use[] {

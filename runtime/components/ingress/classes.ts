@@ -18,7 +18,7 @@ export const controllerName = 'trivet/ingress';
 export const defaultClassAnnotation = 'ingressclass.kubernetes.io/is-default-class';
 /** On the addon's IngressClass; see `routes/served-before.ts`. */
 export const servedBeforeAnnotation = 'trivet/served-before';
-/** The Service of type LoadBalancer that has the floating address. */
+/** The Service that has the cluster address and the floating address. */
 export const ingressService = { namespace: 'kube-system', name: 'trivet-ingress' } as const;
 
 /** An Ingress without a class is ours if all default classes are. */

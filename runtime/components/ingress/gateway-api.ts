@@ -27,6 +27,7 @@ export type Gateway = ApiObject & {
   readonly spec?: {
     readonly gatewayClassName?: string;
     readonly listeners?: readonly Listener[];
+    readonly infrastructure?: { readonly parametersRef?: Reference };
     readonly addresses?: readonly { readonly type?: string; readonly value?: string }[];
   };
 };

@@ -2,7 +2,7 @@
 
 import { events, read, rule } from '../../kubernetes/apiserver/authorization/default-roles/role.ts';
 import type { AddonRights } from '../component.ts';
-import { className, ingressService } from './classes.ts';
+import { className } from './classes.ts';
 
 export function rights(): AddonRights {
   const groups = 'networking.k8s.io gateway.networking.k8s.io';
@@ -13,8 +13,10 @@ export function rights(): AddonRights {
       rule('create patch delete', groups, 'ingressclasses gatewayclasses', className),
       rule('list patch', '-', 'nodes'),
       rule(read, 'apiextensions.k8s.io', 'customresourcedefinitions'),
+      rule(read, 'networking.k8s.io', 'networkpolicies'),
       events,
     ],
-    kubeSystem: [rule('create patch delete', '-', 'services', ingressService.name)],
+    // The names of the Services for Gateways are not known in advance.
+    kubeSystem: [rule('list create patch delete', '-', 'services')],
   };
 }

@@ -8,7 +8,13 @@ import { filtersOf, type Route, type Target, titleOf, type Upstream } from './ro
 import { unprotectedReason } from './routes/served-before.ts';
 
 /** The route works in spite of these, or another controller may serve it. */
-const remarks = ['UnknownAnnotation', 'InvalidAnnotation', 'UnknownClass', 'CertificatePending'];
+const remarks = [
+  'UnknownAnnotation',
+  'InvalidAnnotation',
+  'UnknownClass',
+  'CertificatePending',
+  'SharedAddress',
+];
 const ofCertificates = ['InvalidCertificateRef', 'WrongCertificate', 'CertificateConflict'];
 const maxCauseCharacters = 400;
 

@@ -4,6 +4,7 @@ import t, { type Test } from 'tap';
 import { realClock } from '../../base/clock.ts';
 import { createLog } from '../../base/logging/log.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { openContext } from '../../kubernetes/client/open-context.ts';
 import { root } from '../../kubernetes/controllers/testing/open-cluster.ts';
@@ -41,6 +42,13 @@ function nodeOf(name: string, address: string): ApiObject {
     conditions: [{ type: 'Ready', status: 'True' }],
   };
   return { apiVersion: 'v1', kind: 'Node', metadata: { name }, status };
+}
+
+function untilType(client: ApiClient, type: string) {
+  return until(`the Service has the type ${type}`, async () => {
+    const service = await client.get(serviceRef);
+    return service.spec?.type === type && service;
+  });
 }
 
 async function openAddon(t: Test, ...before: ApiObject[]) {
@@ -122,7 +130,7 @@ t.test('the addon serves an Ingress, and reports its address and its problems', 
 
   Object.assign(addons, { 'load-balancer': { enabled: true }, ingress: { address: '192.0.2.200' } });
   addon.onConfig();
-  const service = await until('the Service exists', () => client.find(serviceRef));
+  const service = await untilType(client, 'LoadBalancer');
   t.equal(service.spec?.loadBalancerIP, '192.0.2.200');
   await client.update(
     resources.services,
@@ -225,4 +233,56 @@ t.test('an Ingress of 0.3.0 stays served until it changes, also without a quorum
     new Set(routes.filter(({ targets }) => targets[0]?.upstream).map(({ match }) => match.host)),
     new Set(['login.test', 'old.test']),
   );
+});
+
+t.test('the addon keeps its Services, and reports a policy for another controller', async (t) => {
+  const { create, client, addon, addons, get, defineGatewayApi, untilStatus } = await openAddon(t);
+  const patch = (ref: typeof serviceRef | ReturnType<typeof refOf>, spec: object) =>
+    client.patch(ref, { kind: 'merge', body: { spec } });
+  const balance = (enabled: boolean): void => {
+    addons['load-balancer'] = { enabled };
+    addon.onConfig();
+  };
+  await defineGatewayApi();
+  await create(serviceOf('a'), ingressOf('shop'), gatewayOf());
+  const { spec } = await untilType(client, 'ClusterIP');
+  balance(true);
+  await untilType(client, 'LoadBalancer');
+  await patch(serviceRef, { loadBalancerSourceRanges: ['192.0.2.0/24'] });
+  const from = (localAddress: string) =>
+    get('shop.test/', { localAddress }).then(
+      ({ name }) => name,
+      () => 'closed',
+    );
+  await until(
+    'only pods pass',
+    async () => (await from('127.0.5.5')) === 'a' && (await from('127.9.0.1')) === 'closed',
+  );
+  balance(false);
+
+  const countServices = async () =>
+    (await client.list({ ...resources.services, namespace: 'kube-system' })).items.length;
+  await patch(refOf(gatewayOf()), { addresses: [{ type: 'IPAddress' }] });
+  await untilStatus(gatewayOf(), /trivet enable load-balancer/);
+  t.equal(await countServices(), 2);
+  await client.remove(refOf(gatewayOf()));
+  await until('the Gateway’s Service is removed', async () => (await countServices()) === 1);
+  t.equal(await from('127.9.0.1'), 'closed', 'the ranges outlast the load balancer');
+  await patch(serviceRef, { loadBalancerSourceRanges: null });
+  t.equal((await untilType(client, 'ClusterIP')).spec?.clusterIP, spec?.clusterIP);
+
+  const policyFor = (name: string) =>
+    objectOf('networking.k8s.io/v1', 'NetworkPolicy', name, {
+      spec: {
+        podSelector: {},
+        ingress: [
+          { from: [{ namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': name } } }] },
+        ],
+      },
+    });
+  const problem = () => addon.problems().find(({ code }) => code === 'PolicyOmitsIngress');
+  await create(policyFor('ingress-nginx'));
+  t.match(await until('the policy is reported', problem), { isHealth: false, advice: /trivet-ingress/ });
+  await create(policyFor('kube-system'));
+  await until('the problem ends', () => problem() === undefined);
 });

@@ -6,6 +6,7 @@ import { problemIf } from '../../base/problems/problem.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import { keyOf, resources } from '../../kubernetes/client/object-ref.ts';
 import { lostMachines } from '../../kubernetes/network/lost-machines.ts';
+import { isOfGateway } from '../../kubernetes/network/services/service-elements.ts';
 import type { NodeNetwork } from '../../kubernetes/node/network/node-network.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
 import { isDraining } from '../rollout/node-marks.ts';
@@ -18,8 +19,9 @@ import { recordServed } from './record-served.ts';
 import { repeat } from './repeat.ts';
 import { routeProblems } from './route-problems.ts';
 import { schemes } from './routes/route.ts';
-import type { ClusterView } from './status/addresses.ts';
+import { type ClusterView, machineAddresses } from './status/addresses.ts';
 import { describeIngress } from './status/describe.ts';
+import { followPolicies } from './status/foreign-policies.ts';
 import { markNode, runStatus } from './status/run-status.ts';
 
 export type RunningIngress = Required<
@@ -40,6 +42,7 @@ export function runIngress(context: ComponentContext, network: NodeNetwork, prox
   let applied: Planned | null = null;
   let workedAt = clock.now();
   let wakeStatus = (): void => {};
+  let ofPolicies = (): readonly Problem[] => [];
   const isOverdue = () => clock.now() - workedAt > patienceMilliseconds;
   const endpointView = () => ({
     ...lost(),
@@ -63,6 +66,10 @@ export function runIngress(context: ComponentContext, network: NodeNetwork, prox
       endpointsOf: (upstream) => chooseEndpoints(upstream, view),
       settings: {
         ...addonSettings(config(), 'ingress'),
+        insiders: [
+          ...view.podRanges,
+          ...machineAddresses(nodes.lister.all(), network.services.service(serviceKey)),
+        ],
         isDraining: isDraining(nodes.lister.byKey(network.nodeName)),
       },
       reserved: schemes.filter((scheme) => podWithPort(pods, scheme)),
@@ -118,6 +125,9 @@ export function runIngress(context: ComponentContext, network: NodeNetwork, prox
         ...planned,
         nodes: nodes.lister.all().filter((node) => !isLost(keyOf(node), '')),
         service: network.services.service(serviceKey),
+        gatewayServices: [...network.services.keys()]
+          .flatMap((key) => network.services.service(key) ?? [])
+          .filter(isOfGateway),
         hasLoadBalancer: addons['load-balancer']?.enabled === true,
         requestedAddress: addonSettings(config(), 'ingress').address,
       }
@@ -126,6 +136,7 @@ export function runIngress(context: ComponentContext, network: NodeNetwork, prox
   return {
     lead: (term, server) => {
       wakeStatus = runStatus(term, server, observe).wake;
+      ofPolicies = followPolicies(term, routes.current);
     },
     onConfig: onChange,
     waitsFor: () => obstacle,
@@ -133,6 +144,7 @@ export function runIngress(context: ComponentContext, network: NodeNetwork, prox
       ...problemIf('IngressDown', 'Addon ingress', obstacle),
       ...problemIf('IngressFull', 'Addon ingress', explainFull(proxy.load)),
       ...ofRoutes(),
+      ...ofPolicies(),
     ],
     details: () => describeIngress(observe()),
     stop: async (reason) => {

@@ -52,6 +52,9 @@ export const applicationCodes = {
     delaySeconds: 120,
     help: 'Visitors get a certificate that does not fit. Correct the [TLS Secret](certificates.md).',
   },
+  PolicyOmitsIngress: {
+    help: 'A NetworkPolicy admits another ingress controller. [Admit this one](network-policies.md#dns-and-the-ingress) too.',
+  },
   ServiceWithoutAddress: {
     isHealth: true,
     help: 'A Service of type LoadBalancer has no address, or not the requested one. Free one, or extend the range.',

@@ -1,4 +1,5 @@
 /** Plans HAProxy's configuration for a routing table. `servers.ts` adds the endpoints. Pure. */
+
 import { type Filter, filtersOf, type RoutingTable, type Scheme, type Target } from '../routes/route.ts';
 import { authScript } from './auth-script.ts';
 import { certificateList } from './certificate-list.ts';
@@ -6,6 +7,7 @@ import { maxTimeoutMilliseconds, targetLines, tunnelMilliseconds } from './filte
 import { bufferLines, clientTimeoutMilliseconds, withStreamTimeout } from './limits.ts';
 import { forwardingLines, pathLines } from './request-lines.ts';
 import { routingLines } from './routing-lines.ts';
+import { sourceLines } from './source-lines.ts';
 import { answer, type Definitions, digestOf, section, word } from './words.ts';
 
 /** The facts about a machine that its configuration depends on. */
@@ -25,6 +27,8 @@ export interface ProxySettings {
   readonly timeoutSeconds: number;
   readonly maxHeaderKilobytes: number;
   readonly trustedProxies: readonly string[];
+  /** The addresses and ranges that source ranges do not restrict. Default: none. */
+  readonly insiders?: readonly string[];
   /** The machine is about to restart, so no connection may outlast its request. */
   readonly isDraining?: boolean;
 }
@@ -160,8 +164,11 @@ function frontend(scheme: Scheme, table: RoutingTable, options: ConfigOptions, d
     scheme === 'https'
       ? ` ssl crt-list ${certificateList(table, options.fallbackPem, define)} alpn ${protocols}`
       : '';
+  const { entrances = [] } = table;
+  const challenges = scheme === 'http' ? table.challenges.map(challengeLine) : [];
   const { actions, choices } = routingLines(
     table.routes.filter(({ match }) => match.scheme === scheme),
+    entrances,
     define,
   );
   return section(`frontend ${scheme}`, [
@@ -169,7 +176,7 @@ function frontend(scheme: Scheme, table: RoutingTable, options: ConfigOptions, d
       (address) => `bind ${address}:${options.ports[scheme]}${address === '::' ? ' v6only' : ''}${tls}`,
     ),
     `bind ${options.directory}/jail/${scheme}.sock mode 666 accept-proxy`,
-    ...(scheme === 'http' ? table.challenges.map(challengeLine) : []),
+    ...sourceLines(entrances, options.insiders ?? [], challenges, define),
     // The new worker gets the request as it came. It could not see a client certificate.
     'http-request set-var(req.late) bool(1) if { stopping } { fc_http_major 1 } !{ ssl_c_used }',
     'http-request allow if { var(req.late) -m found }',

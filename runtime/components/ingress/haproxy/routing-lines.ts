@@ -2,7 +2,7 @@
  * Writes the lines of a frontend that choose the backend. Most hosts have only plain paths, and are found by
  * one search in a tree. The routes of the other hosts are tried in their order. Pure.
  */
-import type { Match, PathMatch, Route, ValueMatch } from '../routes/route.ts';
+import type { Entrance, Match, PathMatch, Route, ValueMatch } from '../routes/route.ts';
 import { escapeRegex } from '../routes/values.ts';
 import { type Definitions, hostSample, regex, word } from './words.ts';
 
@@ -11,9 +11,28 @@ import { type Definitions, hostSample, regex, word } from './words.ts';
  * kinds of match is a prefix of the key.
  */
 const keyEndings: Partial<Record<PathMatch['kind'], string>> = { exact: '/?', prefix: '/', start: '' };
+const hostLine = `http-request set-var(req.host) ${hostSample}`;
 
 /** HAProxy wants all `actions` before the first of the `choices`. */
-export function routingLines(routes: readonly Route[], define: Definitions) {
+export function routingLines(routes: readonly Route[], entrances: readonly Entrance[], define: Definitions) {
+  const shared = sharedLines(
+    routes.filter(({ match }) => !match.address),
+    define,
+  );
+  const ofGateways = [
+    ...routes.flatMap((route, index) =>
+      route.match.address ? listedLines(`own${index}`, route, define) : [],
+    ),
+    ...entrances.flatMap(({ address }) => (address ? `use_backend no-route if { dst ${address} }` : [])),
+  ];
+  if (ofGateways.length === 0) return shared;
+  return {
+    actions: [...new Set([...shared.actions, hostLine])],
+    choices: [...ofGateways, ...shared.choices],
+  };
+}
+
+function sharedLines(routes: readonly Route[], define: Definitions) {
   const listedHosts = new Set(routes.filter((route) => !fitsTree(route)).map(({ match }) => match.host));
   const listed = routes.filter(({ match }) => listedHosts.has(match.host));
   const entries = routes
@@ -26,11 +45,7 @@ export function routingLines(routes: readonly Route[], define: Definitions) {
   const actions = ['http-request set-var(req.path) path'];
   if (listed.length === 0) return { actions, choices: [`use_backend %[${search}]`] };
   return {
-    actions: [
-      ...actions,
-      `http-request set-var(req.backend) ${search}`,
-      `http-request set-var(req.host) ${hostSample}`,
-    ],
+    actions: [...actions, `http-request set-var(req.backend) ${search}`, hostLine],
     choices: [
       'use_backend %[var(req.backend)] if { var(req.backend) -m found }',
       ...listed.flatMap((route, index) => listedLines(`route${index}`, route, define)),
@@ -58,8 +73,9 @@ function listedLines(name: string, { match, targets }: Route, define: Definition
   ];
 }
 
-function testsOf({ host, path, method, headers = [], query = [] }: Match): readonly string[] {
+function testsOf({ address, host, path, method, headers = [], query = [] }: Match): readonly string[] {
   return [
+    ...(address ? [`dst ${address}`] : []),
     ...(host === '' ? [] : [`var(req.host) ${hostTest(host)}`]),
     pathTest(path),
     ...(method ? [`method -- ${word(method)}`] : []),

@@ -24,7 +24,10 @@ export function connectAuthServices(
   objects: Objects,
   problems: Problem[],
 ): readonly Route[] {
-  const byHost = Map.groupBy(routes, ({ match }) => match.host);
+  const byHost = Map.groupBy(
+    routes.filter(({ match }) => !match.address),
+    ({ match }) => match.host,
+  );
   return routes.map((route) => {
     const filter = filtersOf([route]).find((one) => one.kind === 'externalAuth');
     if (filter === undefined) return route;

@@ -52,8 +52,8 @@ export function chooseRoutes(
 }
 
 /** Equal for the barrier of a canary and the route that the canary copies. */
-function placeOf({ match: { scheme, host, path }, barrier }: Route): string {
-  return `${scheme} ${host} ${barrier?.path ?? path.value}`;
+function placeOf({ match: { address, scheme, host, path }, barrier }: Route): string {
+  return `${address} ${scheme} ${host} ${barrier?.path ?? path.value}`;
 }
 
 /** The order of Gateway API, which includes that of Ingress. Equal routes keep their order. */

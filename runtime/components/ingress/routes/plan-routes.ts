@@ -6,6 +6,8 @@ import { keyOf } from '../../../kubernetes/client/object-ref.ts';
 import { className, classOf, controllerName, isOwnGateway, isOwnIngress } from '../classes.ts';
 import { connectAuthServices } from './auth-services.ts';
 import { chooseRoutes } from './choose-routes.ts';
+import { haveSameIssuer } from './default-secrets.ts';
+import { addressProblems, planEntrances } from './entrances.ts';
 import { type ClientDemand, demandClientCertificates, guardPaths } from './guard-hosts.ts';
 import { securedHostsOf } from './ingress-paths.ts';
 import { covers, findKeyPair, type Objects, oldestFirst } from './objects.ts';
@@ -62,6 +64,7 @@ export function planRoutes(objects: Objects): RoutePlan {
     );
     report(gateway, [refusal, ...listeners.flatMap((one) => [one.refusal, one.badReference])]);
   }
+  problems.push(...addressProblems(gateways));
   const httpRoutes = objects.httpRoutes.flatMap((route) => {
     const state = attempt(() => readHttpRoute(route, gateways, objects));
     if (state instanceof RouteError) {
@@ -78,6 +81,7 @@ export function planRoutes(objects: Objects): RoutePlan {
   return {
     routes: redirectToHttps(guarded, ingresses),
     certificates: chooseCertificates(certificatesOf, objects, problems),
+    entrances: planEntrances(gateways, objects),
     challenges: textEntriesAt(objects.challenges, 'data').filter((entry) =>
       entry.every((text) => /^[\w.-]{1,512}$/.test(text)),
     ),
@@ -140,7 +144,7 @@ function chooseCertificates(
     const { host, pem } = certificate;
     const winner = chosen.get(host);
     if (winner === undefined) chosen.set(host, certificate);
-    else if (winner.pem !== pem && host !== '')
+    else if (winner.pem !== pem && host !== '' && !haveSameIssuer(winner.owner, certificate.owner))
       problems.push({
         about,
         reason: 'CertificateConflict',

@@ -1,13 +1,17 @@
 /** Decides which listeners of a Gateway are served, and which routes they admit. Pure. */
+
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { selects } from '../../../kubernetes/apiserver/kinds/meta/selection.ts';
 import { type Gateway, gatewayGroup, type Listener, type Reference } from '../gateway-api.ts';
+import { type OwnAddress, readOwnAddress } from './gateway-address.ts';
 import { covers, findKeyPair, type Objects } from './objects.ts';
 import { type HostCertificate, type Scheme, standardPorts } from './route.ts';
 import { attempt, onlyFields, RouteError, readChoice, readHost } from './values.ts';
 
 export interface GatewayState {
   readonly gateway: Gateway;
+  /** Null if it shares the addresses of the ingress. */
+  readonly own: OwnAddress | null;
   /** Why no listener is served. */
   readonly refusal: RouteError | null;
   readonly listeners: readonly ListenerState[];
@@ -15,6 +19,8 @@ export interface GatewayState {
 
 export interface ListenerState {
   readonly listener: Listener;
+  /** '' for the addresses of the ingress. Null while the Gateway waits for its own. */
+  readonly address: string | null;
   readonly scheme: Scheme;
   readonly refusal: RouteError | null;
   /** A bad certificate or kind of route. The listener is still served. */
@@ -24,24 +30,34 @@ export interface ListenerState {
 }
 
 export function readGateway(gateway: Gateway, objects: Objects): GatewayState {
+  const own = attempt(() => readOwnAddress(gateway, objects));
+  if (own instanceof RouteError) return { gateway, own: null, refusal: own, listeners: [] };
+  const assigned = own?.assigned ?? '';
+  const address = assigned instanceof RouteError ? null : assigned;
   const listeners = attempt(() => {
     const { spec = {} } = gateway;
-    if (spec.addresses?.length)
+    if (spec.infrastructure?.parametersRef)
       throw new RouteError(
-        'UnsupportedAddress',
-        'all Gateways share one address; remove spec.addresses, and use "trivet enable ingress --set address=ADDRESS"',
+        'InvalidParameters',
+        'this controller has no parameters; remove spec.infrastructure',
       );
     onlyFields('spec', spec, ['gatewayClassName', 'listeners', 'addresses']);
-    return (spec.listeners ?? []).map((listener, index) =>
-      readListener(`spec.listeners[${index}]`, listener, gateway, objects),
-    );
+    return (spec.listeners ?? []).map((listener, index) => ({
+      ...readListener(`spec.listeners[${index}]`, listener, gateway, objects),
+      address,
+    }));
   });
   return listeners instanceof RouteError
-    ? { gateway, refusal: listeners, listeners: [] }
-    : { gateway, refusal: null, listeners };
+    ? { gateway, own, refusal: listeners, listeners: [] }
+    : { gateway, own, refusal: null, listeners };
 }
 
-function readListener(field: string, listener: Listener, gateway: Gateway, objects: Objects): ListenerState {
+function readListener(
+  field: string,
+  listener: Listener,
+  gateway: Gateway,
+  objects: Objects,
+): Omit<ListenerState, 'address'> {
   const scheme = listener.protocol === 'HTTPS' ? 'https' : 'http';
   const refusal = attempt(() => checkListener(field, listener, scheme));
   const kinds = listener.allowedRoutes?.kinds ?? [];

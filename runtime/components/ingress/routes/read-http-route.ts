@@ -39,7 +39,7 @@ export interface ParentState {
 /** The size of the lines that every route has. */
 const routeCharacters = 200;
 
-type Place = Pick<Match, 'scheme' | 'host'>;
+type Place = Pick<Match, 'address' | 'scheme' | 'host'>;
 
 export function readHttpRoute(
   route: HttpRoute,
@@ -55,7 +55,7 @@ export function readHttpRoute(
     const state = attempt(() => {
       checkNotRefused(objects, route);
       const listeners = listenersOf(route, reference, parent, objects);
-      const places = listeners.flatMap((listener) => placesOf(route, listener));
+      const places = servedPlaces(route, listeners);
       placeCount += places.length;
       checkExpansion(placeCount * sizeOfRules(route), 'its parents, hosts, matches and backends');
       return {
@@ -78,10 +78,7 @@ export function readHttpRoute(
   const badReferences = backends
     .map((backend) => upstreamOf(backend, route, objects))
     .filter((one) => one instanceof RouteError);
-  const barriers = httpBarriers(
-    route,
-    [...unserved].flatMap((listener) => placesOf(route, listener)),
-  );
+  const barriers = httpBarriers(route, servedPlaces(route, [...unserved]));
   return { route, parents, badReferences, routes: [...parents.flatMap(({ routes }) => routes), ...barriers] };
 }
 
@@ -124,6 +121,15 @@ function listenersOf(
   if (fitting.length === 0)
     throw none('NoMatchingListenerHostname', 'has one of these hosts; change spec.hostnames');
   return fitting;
+}
+
+function servedPlaces(route: HttpRoute, listeners: readonly ListenerState[]): readonly Place[] {
+  return listeners.flatMap((listener) => {
+    const { address } = listener;
+    return address === null
+      ? []
+      : placesOf(route, listener).map((place) => ({ ...place, ...(address && { address }) }));
+  });
 }
 
 /** Returns the hosts that both the route and the listener name. */

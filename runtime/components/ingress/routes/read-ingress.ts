@@ -1,4 +1,5 @@
 /** Turns one Ingress into routes and certificates. Pure. */
+
 import type { Typed } from '../../../kubernetes/api/objects/object-bytes.ts';
 import type { Ingress } from '../../../kubernetes/api/schemas/generated/types/api-networking-v1.ts';
 import { defaultSecretName } from '../../certificates/names.ts';
@@ -12,6 +13,7 @@ import {
   usesRegex,
 } from './annotations.ts';
 import { barrierOf } from './barriers.ts';
+import { findPublicPair } from './default-secrets.ts';
 import type { ClientDemand } from './guard-hosts.ts';
 import { checkPath, type Entry, entriesOf, hostsOf } from './ingress-paths.ts';
 import { targetOf } from './ingress-target.ts';
@@ -191,6 +193,7 @@ function reportUnprotected({ ingress, report }: Reading, cause: string): void {
 
 function certificatesOf({ ingress, objects, report, orReport }: Reading): readonly HostCertificate[] {
   const { namespace, name = '' } = ingress.metadata;
+  const second = findPublicPair(ingress, objects);
   return (ingress.spec?.tls ?? []).flatMap(({ hosts = [], secretName }, index) => {
     const key = `${namespace}/${secretName || defaultSecretName(name)}`;
     const certificates = orReport('Visitors get a fallback certificate', () => {
@@ -199,9 +202,10 @@ function certificatesOf({ ingress, objects, report, orReport }: Reading): readon
           'CertificatePending',
           `Trivet has not filled the Secret ${key} yet; if this lasts, see "trivet status"`,
         );
-      const { owner, pem, names } = findKeyPair(objects, key);
+      const first = findKeyPair(objects, key);
       return (hosts.length > 0 ? hosts : hostsOf(ingress)).map((text) => {
         const host = text && readHost(`spec.tls[${index}].hosts`, text);
+        const { owner, pem, names } = !secretName && second?.names.includes(host) ? second : first;
         if (host !== '' && !names.some((one) => covers(one, host)))
           report('WrongCertificate', `The certificate in the Secret ${key} is not for ${host}; replace it.`);
         return { owner, pem, host };

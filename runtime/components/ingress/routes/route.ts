@@ -14,8 +14,17 @@ export interface RoutingTable {
   /** The first route that matches a request gets it. */
   readonly routes: readonly Route[];
   readonly certificates: readonly HostCertificate[];
+  /** Default: all addresses are alike, and admit everybody. */
+  readonly entrances?: readonly Entrance[];
   /** The answers to ACME's HTTP-01 challenges. */
   readonly challenges: readonly (readonly [token: string, answer: string])[];
+}
+
+export interface Entrance {
+  /** A Gateway's own address, or '' for all others. */
+  readonly address: string;
+  /** The ranges of its visitors; null admits everybody. */
+  readonly sources: readonly string[] | null;
 }
 
 export interface Route {
@@ -34,6 +43,8 @@ export interface Route {
 }
 
 export interface Match {
+  /** A Gateway's own address. Default: all addresses that no Gateway owns. */
+  readonly address?: string;
   readonly scheme: Scheme;
   /** '' is any host. A leading `*.` stands for one label, and `**.` for one or more. */
   readonly host: string;

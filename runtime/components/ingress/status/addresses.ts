@@ -1,12 +1,16 @@
 /** Finds the addresses at which visitors reach the ingress. Pure. */
+
 import type { Typed } from '../../../kubernetes/api/objects/object-bytes.ts';
 import type { Node, Service } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { normalAddress } from '../../../kubernetes/network/addresses.ts';
 import type { Planned } from '../follow-routes.ts';
 
 export interface ClusterView extends Planned {
   /** Without lost machines. */
   readonly nodes: readonly Typed<Node>[];
-  /** The addon's Service of type LoadBalancer. */
+  /** The Services that the addon has made for Gateways. Default: none. */
+  readonly gatewayServices?: readonly Service[];
+  /** The addon's own Service. */
   readonly service: Service | null;
   readonly hasLoadBalancer: boolean;
   readonly requestedAddress: string;
@@ -40,5 +44,14 @@ export function servingAddresses(nodes: readonly Node[]): readonly string[] {
   return nodes
     .filter((node) => isReady(node) && isMarked(node))
     .flatMap(({ status }) => status?.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? [])
+    .sort();
+}
+
+/** Returns the addresses from which the cluster's own machines connect to the ingress. */
+export function machineAddresses(nodes: readonly Node[], service: Service | null): readonly string[] {
+  const ofNodes = nodes.flatMap(({ status }) => status?.addresses ?? []).map(({ address }) => address);
+  const floating = (service?.status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) => ip ?? []);
+  return ['127.0.0.1', '::1', ...ofNodes, ...floating]
+    .flatMap((text) => normalAddress(text)?.text ?? [])
     .sort();
 }

@@ -1,9 +1,11 @@
 /** Removes the addon's own objects, and its entries in the status of users' objects. */
+
 import { timeOf } from '../../../base/clock.ts';
 import { listAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { ApiError } from '../../../kubernetes/api/status.ts';
 import { type Resource, resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform, removalOf, type Write } from '../../../kubernetes/client/writes.ts';
+import { isOfGateway } from '../../../kubernetes/network/services/service-elements.ts';
 import type { NodeServices } from '../../component.ts';
 import { className, controllerName, ingressResources, isOwnGateway, isOwnIngress } from '../classes.ts';
 import { gatewayResources } from '../gateway-api.ts';
@@ -25,6 +27,8 @@ export async function cleanUp({ server, clock }: Pick<NodeServices, 'server' | '
   const { gateways, gatewayClasses, httpRoutes } = gatewayResources;
   const [ofIngresses, ofGateways] = [await list(ingressClasses), await list(gatewayClasses)];
   const writes: Write[] = [{ kind: 'remove', ref: serviceRef }];
+  for (const one of (await client.list({ ...resources.services, namespace: serviceRef.namespace })).items)
+    if (isOfGateway(one)) writes.push(removalOf(resources.services, one));
   for (const one of await list(ingresses))
     if (isOwnIngress(one, ofIngresses))
       writes.push(statusWrite(ingresses, one, { loadBalancer: { ingress: null } }));

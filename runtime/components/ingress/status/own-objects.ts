@@ -1,4 +1,4 @@
-/** Plans the addon's own objects: its two classes, and the Service for its floating address. Pure. */
+/** Plans the addon's own objects: its two classes, and its Services. Pure. */
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import type { Write } from '../../../kubernetes/client/writes.ts';
 import {
@@ -11,14 +11,13 @@ import {
   servedBeforeAnnotation,
 } from '../classes.ts';
 import { gatewayGroup, gatewayResources } from '../gateway-api.ts';
-import { schemes, standardPorts } from '../routes/route.ts';
 import type { ClusterView } from './addresses.ts';
+import { labels, planServices } from './own-services.ts';
 
-const labels = { 'app.kubernetes.io/managed-by': 'trivet' };
 export const serviceRef = { ...resources.services, ...ingressService };
 
 export function planOwnObjects(view: ClusterView, hasGatewayApi: boolean): readonly Write[] {
-  return [...planIngressClass(view), ...(hasGatewayApi ? planGatewayClass(view) : []), ...planService(view)];
+  return [...planIngressClass(view), ...(hasGatewayApi ? planGatewayClass(view) : []), ...planServices(view)];
 }
 
 /** The class is the default unless another one is. A user who sets the annotation to "false" keeps that. */
@@ -60,31 +59,4 @@ function planGatewayClass({ objects }: ClusterView): readonly Write[] {
     spec: { controllerName },
   };
   return [{ kind: 'create', of: gatewayResources.gatewayClasses, object }];
-}
-
-function planService({ service, hasLoadBalancer, requestedAddress }: ClusterView): readonly Write[] {
-  if (!hasLoadBalancer) return service === null ? [] : [{ kind: 'remove', ref: serviceRef }];
-  if (service !== null) {
-    if ((service.spec?.loadBalancerIP ?? '') === requestedAddress) return [];
-    return [
-      {
-        kind: 'patch',
-        ref: serviceRef,
-        patch: { kind: 'merge', body: { spec: { loadBalancerIP: requestedAddress || null } } },
-      },
-    ];
-  }
-  const object = {
-    kind: 'Service',
-    apiVersion: 'v1',
-    metadata: { ...ingressService, labels, annotations: { 'trivet/served-by-host': 'true' } },
-    spec: {
-      type: 'LoadBalancer',
-      loadBalancerClass: 'trivet/load-balancer',
-      allocateLoadBalancerNodePorts: false,
-      ports: schemes.map((name) => ({ name, port: standardPorts[name] })),
-      ...(requestedAddress && { loadBalancerIP: requestedAddress }),
-    },
-  };
-  return [{ kind: 'create', of: resources.services, object }];
 }

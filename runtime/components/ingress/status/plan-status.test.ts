@@ -3,7 +3,15 @@ import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts'
 import { objectAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { controllerName, defaultClassAnnotation } from '../classes.ts';
 import { planRoutes } from '../routes/plan-routes.ts';
-import { gatewayOf, httpRouteOf, ingressOf, objectsOf, withMetadata } from '../testing/objects.ts';
+import {
+  gatewayClass,
+  gatewayOf,
+  httpListener,
+  httpRouteOf,
+  ingressOf,
+  objectsOf,
+  withMetadata,
+} from '../testing/objects.ts';
 import { planOwnObjects } from './own-objects.ts';
 import { planStatus } from './plan-status.ts';
 
@@ -13,7 +21,7 @@ function viewOf(all: readonly ApiObject[]) {
     objects,
     plan: planRoutes(objects),
     nodes: [],
-    service: null,
+    service: { spec: { type: 'ClusterIP' } },
     hasLoadBalancer: false,
     requestedAddress: '',
   };
@@ -46,4 +54,38 @@ t.test('the class trivet is the default only while no other class is', async (t)
   t.notMatch(writes(classOf('other', 'true')), 'is-default-class');
   t.match(writes(classOf('other', 'true'), classOf('trivet', 'true')), 'is-default-class":null');
   t.equal(writes(classOf('trivet', 'false')), '[]');
+});
+
+t.test('a Gateway’s conditions have the reasons of Gateway API', async (t) => {
+  const conditions = (more: object, ...others: ApiObject[]) => {
+    const gateway = { ...gatewayOf(), spec: { ...objectAt(gatewayOf(), 'spec'), ...more } };
+    return objectAt(
+      planStatus(viewOf([gateway, ...others]), ['192.0.2.1'], 'now').at(-1),
+      'patch',
+      'body',
+      'status',
+    ).conditions;
+  };
+  const bad = { name: 'bad', port: 1, protocol: 'TCP' };
+  t.has(conditions({ listeners: [httpListener, bad] }), [
+    { status: 'True', reason: 'ListenersNotValid' },
+    { status: 'True' },
+  ]);
+  t.has(conditions({ listeners: [bad] }), [{ status: 'False', reason: 'ListenersNotValid' }]);
+  t.has(conditions({ infrastructure: { parametersRef: { name: 'x' } } }), [
+    { status: 'False', reason: 'InvalidParameters' },
+  ]);
+  t.has(conditions({ addresses: [{ value: '2001:db8::1' }] }), [{ reason: 'UnsupportedAddress' }]);
+  const classWith = (mode: string) =>
+    withMetadata(gatewayClass, { annotations: { 'trivet/addresses': mode } });
+  t.has(conditions({}, classWith('separate')), [{ status: 'True' }, { reason: 'AddressNotAssigned' }]);
+  t.has(conditions({}, classWith('own')), [{ reason: 'InvalidParameters' }]);
+});
+
+t.test('two Gateways at one address both get a warning', async (t) => {
+  const { problems } = viewOf([gatewayOf(), withMetadata(gatewayOf(), { name: 'inner' })]).plan;
+  t.strictSame(
+    problems.map(({ reason }) => reason),
+    ['SharedAddress', 'SharedAddress'],
+  );
 });

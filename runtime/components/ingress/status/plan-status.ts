@@ -1,4 +1,5 @@
 /** Plans the status of Ingresses, GatewayClasses, Gateways and HTTPRoutes. Pure. */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { listAt, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
@@ -7,11 +8,12 @@ import type { Write } from '../../../kubernetes/client/writes.ts';
 import { controllerName, ingressResources, isOwnIngress } from '../classes.ts';
 import type { Planned } from '../follow-routes.ts';
 import { type GatewayClass, gatewayGroup, gatewayResources } from '../gateway-api.ts';
+import { sharingRemark } from '../routes/entrances.ts';
 import type { GatewayState } from '../routes/read-gateway.ts';
 import type { HttpRouteState } from '../routes/read-http-route.ts';
 
-/** Why a condition is false; null if it is true. */
-type Fault = { readonly code: string; readonly message: string } | null;
+/** Why a condition is false; null if it is true. With `isRemark`, it is true and has this reason. */
+type Fault = { readonly code: string; readonly message: string; readonly isRemark?: true } | null;
 
 /** The schema of Gateway allows no more addresses. */
 const maxAddresses = 16;
@@ -74,7 +76,7 @@ export function conditionsOf(
   faults: Readonly<Record<string, Fault>>,
 ) {
   return Object.entries(faults).map(([type, fault]) => {
-    const status = fault === null ? 'True' : 'False';
+    const status = fault === null || fault.isRemark ? 'True' : 'False';
     const same = listAt(old, 'conditions').find(
       (one) => stringAt(one, 'type') === type && stringAt(one, 'status') === status,
     );
@@ -102,23 +104,24 @@ function classStatus(object: GatewayClass, now: string) {
 }
 
 function gatewayStatus(
-  { gateway, refusal, listeners }: GatewayState,
+  { gateway, own, refusal, listeners }: GatewayState,
   routes: readonly HttpRouteState[],
-  addresses: readonly string[],
+  shared: readonly string[],
   now: string,
 ) {
   const invalid = (fault: Fault): Fault => fault && { code: 'Invalid', message: fault.message };
-  const noListener = { code: 'ListenersNotValid', message: 'no listener is accepted; see their conditions' };
-  const noAddress = {
-    code: 'AddressNotAssigned',
-    message: 'no node serves the ingress; see "trivet addons"',
+  const refused = listeners.filter((one) => one.refusal).length;
+  const badListeners = {
+    code: 'ListenersNotValid',
+    message: `${refused} of ${listeners.length} listeners are not accepted; see their conditions`,
   };
-  const fault = refusal ?? (listeners.every((one) => one.refusal) ? noListener : null);
+  const fault = refusal ?? (refused === listeners.length ? badListeners : null);
+  const addresses = own ? [own.assigned].filter((one) => typeof one === 'string') : shared;
   return {
     addresses: fault ? [] : addresses.slice(0, maxAddresses).map((value) => ({ type: 'IPAddress', value })),
     conditions: conditionsOf(gateway, gateway.status, now, {
-      Accepted: fault,
-      Programmed: invalid(fault) ?? (addresses.length === 0 ? noAddress : null),
+      Accepted: fault ?? (refused > 0 ? { ...badListeners, isRemark: true } : null),
+      Programmed: invalid(fault) ?? addressFault(own, shared),
     }),
     listeners: listeners.map((state) => {
       const { name } = state.listener;
@@ -136,6 +139,12 @@ function gatewayStatus(
       };
     }),
   };
+}
+
+function addressFault(own: GatewayState['own'], shared: readonly string[]): Fault {
+  if (own) return typeof own.assigned === 'string' ? null : own.assigned;
+  if (shared.length > 0) return { code: 'Programmed', message: sharingRemark, isRemark: true };
+  return { code: 'AddressNotAssigned', message: 'no node serves the ingress; see "trivet addons"' };
 }
 
 export function isOwnParent(entry: unknown): boolean {

@@ -47,6 +47,8 @@ export async function openApplication(t: Test, name: string, address?: string) {
 
 export interface Visit extends Pick<http.RequestOptions, 'method' | 'agent' | 'localAddress'> {
   readonly headers?: Readonly<Record<string, string>>;
+  /** Default: 127.0.0.1. */
+  readonly address?: string;
   readonly body?: string;
 }
 
@@ -74,7 +76,7 @@ export async function visit(
     agent: false,
     maxHeaderSize,
     ...options,
-    host: '127.0.0.1',
+    host: options.address ?? '127.0.0.1',
     port: isTls ? ports.https : ports.http,
     path,
     headers: { host, ...options.headers },

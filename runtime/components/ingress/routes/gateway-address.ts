@@ -1,0 +1,64 @@
+/**
+ * Decides whether a Gateway has a floating address of its own, and finds it in the Gateway's Service. Pure.
+ */
+
+import { hash } from 'node:crypto';
+import { isIPv4 } from 'node:net';
+import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { keyOf } from '../../../kubernetes/client/object-ref.ts';
+import { conditionOf, floatingAddressOf } from '../../load-balancer/own-services.ts';
+import { ingressService } from '../classes.ts';
+import type { Gateway } from '../gateway-api.ts';
+import type { Objects } from './objects.ts';
+import { RouteError } from './values.ts';
+
+export interface OwnAddress {
+  readonly service: { readonly namespace: string; readonly name: string };
+  /** '' for any free address. */
+  readonly requested: string;
+  /** The address, or why the Gateway has none. Its routes are then served nowhere. */
+  readonly assigned: string | RouteError;
+}
+
+/** An annotation of a GatewayClass. With `separate`, each of its Gateways gets an address. */
+const classAnnotation = 'trivet/addresses';
+const needsRange = 'run "trivet enable load-balancer --set addresses=FIRST-LAST"';
+
+/**
+ * Returns null if the Gateway shares the addresses of the ingress.
+ * @throws RouteError
+ */
+export function readOwnAddress(gateway: Gateway, objects: Objects): OwnAddress | null {
+  const { addresses = [], gatewayClassName } = gateway.spec ?? {};
+  const ofClass = objects.gatewayClasses.find(({ metadata }) => metadata.name === gatewayClassName);
+  const mode = stringAt(ofClass, 'metadata', 'annotations', classAnnotation) || 'shared';
+  if (mode !== 'shared' && mode !== 'separate')
+    throw new RouteError(
+      'InvalidParameters',
+      `the annotation ${classAnnotation} of its class must be "shared" or "separate"`,
+    );
+  if (addresses.length === 0 && mode === 'shared') return null;
+  const { type = 'IPAddress', value: requested = '' } = addresses[0] ?? {};
+  if (addresses.length > 1 || type !== 'IPAddress' || !(requested === '' || isIPv4(requested)))
+    throw new RouteError(
+      'UnsupportedAddress',
+      'spec.addresses must have one entry of the type IPAddress, with an IPv4 address or no value',
+    );
+  const readable = (gateway.metadata.name ?? '').replaceAll('.', '-').slice(0, 30);
+  const service = {
+    ...ingressService,
+    name: `trivet-gateway-${readable}-${hash('sha256', keyOf(gateway)).slice(0, 16)}`,
+  };
+  const found = objects.service(keyOf({ metadata: service })) ?? {};
+  const address = floatingAddressOf(found);
+  if (address !== undefined && isIPv4(address) && address === (requested || address))
+    return { service, requested, assigned: address };
+  const { status, reason, message = '' } = conditionOf(found) ?? {};
+  const assigned = new RouteError(
+    reason === 'AddressUnavailable' ? 'AddressNotUsable' : 'AddressNotAssigned',
+    status === 'False'
+      ? message.replace(/\.$/, '')
+      : `it waits for an address of its own; if this lasts, ${needsRange}`,
+  );
+  return { service, requested, assigned };
+}

@@ -1,0 +1,68 @@
+/** Plans the Services of the ingress, and of Gateways with an address of their own. Pure. */
+
+import type { Service } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { keyOf, refIn, resources } from '../../../kubernetes/client/object-ref.ts';
+import type { Write } from '../../../kubernetes/client/writes.ts';
+import { gatewayAnnotation } from '../../../kubernetes/network/services/service-elements.ts';
+import { className } from '../../load-balancer/own-services.ts';
+import { ingressService } from '../classes.ts';
+import type { OwnAddress } from '../routes/gateway-address.ts';
+import { schemes, standardPorts } from '../routes/route.ts';
+import type { ClusterView } from './addresses.ts';
+
+interface WantedService extends Omit<OwnAddress, 'assigned'> {
+  readonly isBalanced: boolean;
+  readonly annotations?: Readonly<Record<string, string>>;
+}
+
+export const labels = { 'app.kubernetes.io/managed-by': 'trivet' };
+const balanced = { type: 'LoadBalancer', loadBalancerClass: className, allocateLoadBalancerNodePorts: false };
+
+export function planServices(view: ClusterView): readonly Write[] {
+  const { service, plan, objects, gatewayServices = [] } = view;
+  // Only the type LoadBalancer can have source ranges, and disabling an addon must not open the ingress.
+  const isBalanced = view.hasLoadBalancer || Boolean(service?.spec?.loadBalancerSourceRanges?.length);
+  const ofGateways = plan.gateways.flatMap(({ gateway, own }) =>
+    own ? { ...own, isBalanced: true, annotations: { [gatewayAnnotation]: keyOf(gateway) } } : [],
+  );
+  // A refused Gateway keeps its Service, so that a mistake costs neither its address nor its source ranges.
+  const keepers = plan.gateways.flatMap(({ gateway, own, refusal }) =>
+    own || refusal ? keyOf(gateway) : [],
+  );
+  return [
+    ...planService({ service: ingressService, requested: view.requestedAddress, isBalanced }, service),
+    ...ofGateways.flatMap((wanted) =>
+      planService(wanted, objects.service(keyOf({ metadata: wanted.service }))),
+    ),
+    ...gatewayServices
+      .filter(({ metadata }) => !keepers.includes(metadata?.annotations?.[gatewayAnnotation] ?? ''))
+      .map(
+        ({ metadata }): Write => ({
+          kind: 'remove',
+          ref: refIn(resources.services, { ...ingressService, name: metadata?.name ?? '' }),
+        }),
+      ),
+  ];
+}
+
+function planService(
+  { service, requested, isBalanced, annotations }: WantedService,
+  found: Service | null,
+): readonly Write[] {
+  const typed = isBalanced ? balanced : { type: 'ClusterIP' };
+  const address = isBalanced ? requested : '';
+  if (found === null) {
+    const ports = schemes.map((name) => ({ name, port: standardPorts[name] }));
+    const object = {
+      kind: 'Service',
+      apiVersion: 'v1',
+      metadata: { ...service, labels, annotations: { 'trivet/served-by-host': 'true', ...annotations } },
+      spec: { ...typed, ports, ...(address && { loadBalancerIP: address }) },
+    };
+    return [{ kind: 'create', of: resources.services, object }];
+  }
+  const hasType = found.spec?.type === typed.type;
+  if (hasType && (found.spec?.loadBalancerIP ?? '') === address) return [];
+  const body = { spec: { ...(!hasType && typed), loadBalancerIP: address || null } };
+  return [{ kind: 'patch', ref: refIn(resources.services, service), patch: { kind: 'merge', body } }];
+}
