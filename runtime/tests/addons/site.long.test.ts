@@ -10,6 +10,8 @@ import type { UpReport } from '../../../image/cli/up.ts';
 import { addresses } from '../../../image/up/cluster-plan.ts';
 import { debianPrograms } from '../../../image/up/testing/debian-programs.ts';
 import { busyboxImage, busyboxRecipe, kubectlWith, withNodes } from '../../../image/up/testing/up-cluster.ts';
+import { gatewayOf, httpListener, httpRouteOf, ruleOf } from '../../components/ingress/testing/objects.ts';
+import { definitionOf } from '../../components/ingress/testing/open-api.ts';
 import { until } from '../../testing/until.ts';
 import { startAvahi } from './testing/avahi.ts';
 import { startPebble } from './testing/pebble.ts';
@@ -115,9 +117,60 @@ await t.test('a site with three nodes', withNodes, async (t) => {
     );
   });
 
+  /** Returns 000 if the connection fails. */
+  const statusAt = (address: string, host: string) =>
+    run(
+      ...inside,
+      ...program('usr/bin/curl'),
+      ...`-s -m5 --noproxy * -o /dev/null -w %{http_code} -H host:${host} http://${address}/`.split(' '),
+    ).catch(() => '000');
+
+  await t.test('a Gateway with its own address is apart from the Ingresses', async (t) => {
+    const own = '192.168.77.205';
+    const spec = { gatewayClassName: 'trivet', listeners: [httpListener], addresses: [{ value: own }] };
+    const definitions = ['Gateway', 'HTTPRoute', 'ReferenceGrant', 'GatewayClass'].map(definitionOf);
+    for (const object of [
+      ...definitions,
+      { ...gatewayOf(), spec },
+      httpRouteOf('admin', [ruleOf('web', '/')]),
+    ])
+      await until(`the ${object.kind} is applied`, () =>
+        kubectl(['apply', '-f', '-'], JSON.stringify(object)),
+      );
+    await until('its route answers', async () => (await statusAt(own, 'admin.test')) === '200');
+    t.strictSame([await statusAt(floating, 'admin.test'), await statusAt(own, 'till.local')], ['404', '404']);
+  });
+
+  await t.test('source ranges keep visitors out, while pods use the site’s names', async (t) => {
+    await kubectl(['create', 'ingress', 'menu', '--rule=menu.local/*=web:80']);
+    const untilAll = async (status: string): Promise<void> => {
+      for (const address of [floating, '192.168.77.11'])
+        await until(
+          `${address} gives ${status}`,
+          async () => (await statusAt(address, 'menu.local')) === status,
+        );
+    };
+    const admit = (range: string) =>
+      kubectl([
+        ...'-n kube-system patch service trivet-ingress -p'.split(' '),
+        JSON.stringify({ spec: { loadBalancerSourceRanges: [range] } }),
+      ]);
+    await untilAll('200');
+    await admit('192.0.2.0/24');
+    await untilAll('000');
+    for (const host of ['menu.local', 'trivet-ingress.kube-system', floating]) {
+      const words = `exec web -- busybox wget -q -T 5 -O - --header Host:menu.local http://${host}/`;
+      t.equal(await until(`a pod reaches ${host}`, () => kubectl(words.split(' '))), 'hello');
+    }
+    await admit('192.168.77.0/24');
+    await untilAll('200');
+    await kubectl(['delete', 'ingress', 'menu']);
+  });
+
   await t.test('disabling keeps the objects and their Secrets', async (t) => {
     for (const name of ['ingress', 'certificates', 'load-balancer'])
       t.match(await trivet(`disable ${name}`), / disabled /);
+    t.notMatch(await kubectl(['-n', 'kube-system', 'get', 'services']), /trivet-(ingress|gateway)/);
     await t.rejects(curl('shop.example.net', '--insecure'));
     t.equal((await kubectl(['get', 'ingresses,secrets', '-o', 'name'])).split('\n').length, 4);
   });

@@ -38,7 +38,7 @@ function pluralOf(kind: string): string {
 }
 
 /** Debian has no package with the official definitions. This one accepts all fields, and has no defaults. */
-function definitionOf(kind: string): ApiObject {
+export function definitionOf(kind: string): ApiObject {
   const plural = pluralOf(kind);
   const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
   return {
