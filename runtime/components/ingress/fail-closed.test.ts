@@ -90,6 +90,7 @@ t.test('no other route answers for a protected one that is not served', async (t
     pattern: at('/admin/*'),
     canary: at('/admin', { canary: 'true' }),
     class: { ...at('/admin'), spec: { ingressClassName: 'public' } },
+    weaker: at('/admin'),
     conflict: { paths: [['Prefix', '/admin', 'b']], nginx: list },
   };
   const login = [{ type: 'ExtensionRef' }];
@@ -99,6 +100,11 @@ t.test('no other route answers for a protected one that is not served', async (t
       ingressOf(`z-${name}`, { host: `${name}.test`, ...parts }),
     ),
     ingressOf('older', { host: 'conflict.test', paths: [['Prefix', '/admin', 'a']] }),
+    ingressOf('lax', {
+      host: 'weaker.test',
+      paths: [['ImplementationSpecific', '/admin', 'a']],
+      nginx: { 'denylist-source-range': '198.51.100.1' },
+    }),
     gatewayOf(),
     httpRouteOf('gateway', [ruleOf('b', '/admin', {}, login)]),
     httpRouteOf('section', [ruleOf('b', '/admin', {}, login)], {

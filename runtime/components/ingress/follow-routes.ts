@@ -67,6 +67,8 @@ export function followRoutes(
       guard(({ old, next }) => {
         const refusal = old && refusals.get(old);
         if (refusal && next && contentOf(old) === contentOf(next)) refusals.set(next, refusal);
+        // The other routes of its host may have been refused for its client certificates.
+        else if (refusal) refusals = new WeakMap();
         invalidate();
       }),
     );

@@ -1,23 +1,15 @@
 /** The addon between a real API server and a real HAProxy. */
 
-import t, { type Test } from 'tap';
-import { realClock } from '../../base/clock.ts';
-import { createLog } from '../../base/logging/log.ts';
-import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import t from 'tap';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
-import { openContext } from '../../kubernetes/client/open-context.ts';
-import { root } from '../../kubernetes/controllers/testing/open-cluster.ts';
-import { openServiceIndex } from '../../kubernetes/network/service-index.ts';
 import { furtherResources } from '../../kubernetes/node/local-copy/further-resources.ts';
 import { LocalCopy } from '../../kubernetes/node/local-copy/local-copy.ts';
 import type { NodeNetwork } from '../../kubernetes/node/network/node-network.ts';
 import { empty } from '../../testing/empty.ts';
 import { until } from '../../testing/until.ts';
-import type { ComponentContext } from '../component.ts';
 import { ingressResources, servedBeforeAnnotation } from './classes.ts';
 import { followRoutes } from './follow-routes.ts';
-import { runIngress } from './run-ingress.ts';
 import { cleanUp } from './status/clean-up.ts';
 import { serviceRef } from './status/own-objects.ts';
 import {
@@ -32,82 +24,14 @@ import {
   serviceOf,
   withMetadata,
 } from './testing/objects.ts';
-import { openApi, refOf } from './testing/open-api.ts';
-import { openProxy } from './testing/open-proxy.ts';
-
-function nodeOf(name: string, address: string): ApiObject {
-  const status = {
-    nodeInfo: { bootID: name },
-    addresses: [{ type: 'InternalIP', address }],
-    conditions: [{ type: 'Ready', status: 'True' }],
-  };
-  return { apiVersion: 'v1', kind: 'Node', metadata: { name }, status };
-}
+import { openAddon } from './testing/open-addon.ts';
+import { refOf } from './testing/open-api.ts';
 
 function untilType(client: ApiClient, type: string) {
   return until(`the Service has the type ${type}`, async () => {
     const service = await client.get(serviceRef);
     return service.spec?.type === type && service;
   });
-}
-
-async function openAddon(t: Test, ...before: ApiObject[]) {
-  const { proxy, get, a } = await openProxy(t);
-  const api = await openApi(t);
-  await api.create(nodeOf('new', '192.0.2.1'), nodeOf('old', '192.0.2.2'), ...before);
-  const [copy, status] = [new LocalCopy(), { hasMembersBefore040: true }];
-  const ending = new AbortController();
-  const shared = {
-    ...api,
-    clock: realClock,
-    log: createLog((line) => t.comment(line), 'warn'),
-    signal: ending.signal,
-  };
-  const term = openContext({
-    ...shared,
-    server: { handleAs: (_, ...rest) => api.server.handleAs(root, ...rest) },
-    random: Math.random,
-  });
-  const quorum = { isLost: false };
-  // The API refuses endpoints on loopback.
-  const slices = () => [
-    { addressType: 'IPv4', ports: [{ name: 'web', port: a.port }], endpoints: [{ addresses: [a.address] }] },
-  ];
-  const network = {
-    ...furtherResources({ ...shared, copy, quorum }),
-    quorum,
-    nodeName: 'new',
-    informers: term.informers,
-    pods: term.informers.of(resources.pods),
-    services: { ...openServiceIndex(term.informers), slices },
-    machines: { isOnline: () => true, listen: () => {} },
-    ingressSources: ['127.0.1.0'],
-  };
-  const addons: Record<string, object> = {};
-  const context = {
-    ...shared,
-    status: async () => status,
-    config: () => ({ addons }),
-    ranges: () => ({ pods: '127.0.0.0/16' }),
-    guard: (listener: unknown) => listener,
-  };
-  const addon = runIngress(context as unknown as ComponentContext, network as unknown as NodeNetwork, proxy);
-  addon.lead(term, api.server);
-  const stop = () => {
-    ending.abort();
-    return addon.stop('disabled');
-  };
-  t.teardown(stop);
-  const untilStatus = (object: ApiObject, pattern: RegExp) =>
-    until(
-      `the ${object.kind} has the status ${pattern}`,
-      async () => {
-        const { status } = await api.client.get(refOf(object));
-        return pattern.test(JSON.stringify(status)) && status;
-      },
-      20,
-    );
-  return { ...shared, addon, addons, get, stop, untilStatus, copy, status };
 }
 
 t.test('the addon serves an Ingress, and reports its address and its problems', async (t) => {
@@ -175,14 +99,14 @@ const withMiddleware = (name: string, value = 'login') =>
   });
 
 t.test('a new cluster refuses a protection that it cannot apply', async (t) => {
-  const { get, untilStatus, addon } = await openAddon(t, serviceOf('a'), withMiddleware('shop'));
+  const { get, untilStatus, addon } = await openAddon(t, [serviceOf('a'), withMiddleware('shop')]);
   await untilStatus(ingressOf('shop'), /ip/);
   t.has(await get('shop.test/'), { status: 503 });
   t.match(addon.problems(), [{ code: 'RouteBroken', advice: /ignore-protections/ }]);
 });
 
 t.test('an Ingress of 0.3.0 stays served until it changes, also without a quorum', async (t) => {
-  const opened = await openAddon(t, classOf030, serviceOf('a'), withMiddleware('old'));
+  const opened = await openAddon(t, [classOf030, serviceOf('a'), withMiddleware('old')]);
   const { create, client, addon, get, status, copy } = opened;
   const answers = (host: string, code: number) =>
     until(`${host} answers ${code}`, async () => (await get(`${host}.test/`)).status === code);

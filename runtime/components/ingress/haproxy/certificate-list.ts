@@ -12,26 +12,28 @@ export function certificateList(table: RoutingTable, fallbackPem: string, define
     define.file('pem', pems.get(host) ?? pems.get(wildcardOf(host)) ?? pems.get('') ?? fallbackPem);
   const options = new Map<string, string>();
   for (const filter of filtersOf(table.routes)) {
-    if (filter.kind !== 'clientCertificate') continue;
+    if (filter.kind !== 'clientCertificate' || options.has(filter.host)) continue;
     const revoked = filter.revoked && ` crl-file ${define.file('crl', filter.revoked)}`;
     options.set(
       filter.host,
       `[verify optional ca-file ${define.file('pem', filter.authorities)}${revoked}] `,
     );
   }
+  // HAProxy prefers a wildcard with an ECDSA key to the exact name with an RSA key.
+  const displaced = Map.groupBy(
+    table.certificates.filter(({ host, isEcdsa }) => !isEcdsa && /^\w/.test(host)),
+    ({ host }) => wildcardOf(host),
+  );
   const lines = [...new Set([...pems.keys(), ...options.keys()])]
     .filter((host) => host !== '')
     .map(
-      (host) => `${fileOf(host)} ${options.get(host) ?? ''}${host}${exclusions(host, table.certificates)}\n`,
+      (host) => `${fileOf(host)} ${options.get(host) ?? ''}${host}${exclusions(displaced.get(host) ?? [])}\n`,
     );
   return define.file('list', `${fileOf('')} !*\n${lines.join('')}`);
 }
 
-/** HAProxy prefers a wildcard with an ECDSA key to the exact name with an RSA key. */
-function exclusions(wildcard: string, certificates: readonly HostCertificate[]): string {
-  if (!wildcard.startsWith('*')) return '';
+function exclusions(certificates: readonly HostCertificate[]): string {
   return certificates
-    .filter(({ host, isEcdsa }) => !isEcdsa && host !== wildcard && wildcardOf(host) === wildcard)
     .slice(0, maxExcludedHosts)
     .map(({ host }) => ` !${host}`)
     .join('');

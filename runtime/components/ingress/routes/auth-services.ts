@@ -28,10 +28,13 @@ export function connectAuthServices(
     routes.filter(({ match }) => !match.address),
     ({ match }) => match.host,
   );
+  const known = new Map<string, Upstream | RouteError>();
   return routes.map((route) => {
     const filter = filtersOf([route]).find((one) => one.kind === 'externalAuth');
     if (filter === undefined) return route;
-    const found = attempt(() => findService(filter, route.match.host, byHost, objects));
+    const key = `${route.match.host} ${filter.isTls} ${filter.authority}${filter.path}`;
+    const found = known.get(key) ?? attempt(() => findService(filter, route.match.host, byHost, objects));
+    known.set(key, found);
     if (found instanceof RouteError) {
       const message = `Its paths answer 503, because auth-url cannot be asked: ${found.message}.`;
       problems.push({ about: route.owner, reason: found.code, message });

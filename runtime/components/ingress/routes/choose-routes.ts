@@ -1,5 +1,7 @@
 /** Orders the routes of all objects, and settles their conflicts. Pure. */
+
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { protectionOf } from './guard-hosts.ts';
 import { oldestFirst } from './objects.ts';
 import { failing, type Problem, type Route, titleOf } from './route.ts';
 import { type IsKept, unprotected } from './served-before.ts';
@@ -40,12 +42,15 @@ export function chooseRoutes(
       continue;
     const rival = titleOf(winner.owner);
     const cause = `${rival} already serves ${match.host.replace('**', '*')}${match.path.value || '/'}; change the host or the path in one of them`;
-    const isExposed = route.isProtected && !winner.isProtected && !isFallback;
+    const isExposed =
+      route.isProtected &&
+      !isFallback &&
+      !(winner.isProtected && protectionOf(winner) === protectionOf(route));
     const closes = isExposed && !isKept(owner);
     if (closes)
       chosen.set(key, { ...winner, isProtected: true, targets: barrier ? route.targets : [failing(503)] });
     else if (isExposed) problems.push(unprotected(owner, `they are protected: the ${cause}`));
-    const message = `The ${cause}.${closes ? ' Until then the path is refused, because only this route protects it.' : ''}`;
+    const message = `The ${cause}.${closes ? ' Until then the path is refused, because that route lacks the same protection.' : ''}`;
     problems.push({ about: owner, reason: 'RouteConflict', rival, message });
   }
   return [...chosen.values()];

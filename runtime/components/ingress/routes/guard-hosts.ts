@@ -77,8 +77,12 @@ export function guardPaths(routes: readonly Route[]): readonly Route[] {
   });
 }
 
-function protectionOf(route: Route): string {
-  return JSON.stringify(filtersOf([route]).filter(({ kind }) => accessKinds.includes(kind)));
+/** Equal for routes that admit the same visitors. A host has only one CA. */
+export function protectionOf(route: Route): string {
+  const filters = filtersOf([route]).filter(({ kind }) => accessKinds.includes(kind));
+  return JSON.stringify(
+    filters.map((one) => (one.kind === 'clientCertificate' ? [one.host, one.isOptional, one.subject] : one)),
+  );
 }
 
 /** Normalization keeps `/a:b`, `/a%3Ab` and `/a%3ab` apart, but applications do not. */

@@ -26,7 +26,7 @@ const harmlessValue = /^(false|off|none|internet-facing|((web|websecure|https?)(
 
 /** The directives of nginx that admit and refuse nobody. */
 const harmlessDirective =
-  /^((more_(set|clear)_headers|add_header|expires|charset|server_tokens|access_log|gzip\w*|\w+_timeout|\w*buffer\w*|client_max_body_size|chunked_transfer_encoding|proxy_(hide_header|http_version|cache_bypass|redirect|cookie_\w+))|(proxy|grpc)_set_header\s+(upgrade|connection|host|x-real-ip|x-forwarded-(for|host|proto|port|method|uri)|l5d-dst-override))\s[^{}]*$/i;
+  /^((more_(set|clear)_headers|add_header|expires|charset|server_tokens|access_log|gzip\w*|\w+_timeout|\w{0,30}buffer\w*|client_max_body_size|chunked_transfer_encoding|proxy_(hide_header|http_version|cache_bypass|redirect|cookie_\w+))|(proxy|grpc)_set_header\s+(upgrade|connection|host|x-real-ip|x-forwarded-(for|host|proto|port|method|uri)|l5d-dst-override))\s[^{}]*$/i;
 
 /** Returns the annotations for ingress controllers, without those that the user has accepted to lose. */
 export function controllerAnnotations(all: Annotations = {}): Annotations {

@@ -28,7 +28,12 @@ export function keptObjects(classes: readonly ApiObject[]): IsKept {
   if (classWithoutList(classes)) return () => true;
   const own = classes.find(({ metadata }) => metadata.name === className);
   const listed = new Set(stringAt(own, 'metadata', 'annotations', servedBeforeAnnotation).match(/\w+/g));
-  return (object) => listed.size > 0 && listed.has(fingerprintOf(object));
+  const known = new Map<ApiObject, boolean>();
+  return (object) => {
+    const isKept = known.get(object) ?? (listed.size > 0 && listed.has(fingerprintOf(object)));
+    known.set(object, isKept);
+    return isKept;
+  };
 }
 
 /** Labels and the annotations of other tools change with each version of a chart, so they do not count. */
