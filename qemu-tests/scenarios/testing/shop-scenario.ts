@@ -73,7 +73,7 @@ async function bootSite(t: Test, raw: string, count: number) {
   const image = withBootFiles(openImage(raw), stageDirectory(t), {
     'trivet.yaml': `cluster: { expect: ${count} }\n`,
   });
-  const lab = stageLab(t, image, { memoryMebibytes: 768 });
+  const lab = stageLab(t, image, { memoryMebibytes: 1024 });
   note(`the machines boot; their consoles are in ${lab.directory}`);
   const gateway = await lab.addGateway(count);
   const machines = await lab.startMachines(count);
