@@ -493,3 +493,10 @@ t.test('after any writes, each field has an owner, and nobody owns a missing fie
     }),
   );
 });
+
+t.test('an empty map that is applied again keeps its defaults, as in kube-apiserver', async (t) => {
+  const specOf = (rollingUpdate: JsonObject) => ({ strategy: { type: 'RollingUpdate', rollingUpdate } });
+  const sent = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'a' }, spec: specOf({}) };
+  const live = { ...apply(deployments, null, sent, 'a'), spec: specOf({ maxSurge: '25%' }) };
+  t.strictSame(apply(deployments, live, sent, 'a').spec, live.spec);
+});

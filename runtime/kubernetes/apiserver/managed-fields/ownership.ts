@@ -88,7 +88,8 @@ function prune(shape: Shape, merged: JsonObject, before: FieldSet, managers: Man
   // Remove only what this manager had applied, with one exception: if no manager owns any field of a struct
   // now, the whole struct is removed, including fields that never had an owner.
   const gone = intersection(difference(mergedSet, remaining(withOwned)), all(before));
-  return removeFields(shape, merged, gone);
+  // A map that was applied as `{}` has an owner, although none of its fields has one.
+  return removeFields(shape, merged, difference(gone, owned));
 }
 
 function conflictsOf(managers: Managers, self: string, change: Comparison): readonly Conflict[] {
