@@ -41,8 +41,7 @@ export async function sendImages(
       });
       return transfer.sentBytes;
     } catch (error) {
-      if (!transfer.hasBegun || !isAdminError(error) || (error.reason ?? 'unavailable') !== 'unavailable')
-        throw error;
+      if (!transfer.hasBegun || !isAdminError(error) || !isTemporary(error)) throw error;
       failures = transfer.sentBytes > before ? 1 : failures + 1;
       if (failures > maxAttempts)
         throw new CommandError(`${error.message} Repeat the command to resume the transfer.`);
@@ -51,6 +50,11 @@ export async function sendImages(
       await setTimeout((failures - 1) * 1000);
     }
   }
+}
+
+/** Nobody can disable the images, but an agent of 0.3.0 answers `disabled` while it stops. */
+function isTemporary({ reason }: AdminError): boolean {
+  return ['unavailable', 'disabled'].includes(reason ?? 'unavailable');
 }
 
 async function sendImage(client: AdminClient, image: ArchiveImage, transfer: Transfer): Promise<void> {

@@ -40,6 +40,7 @@ t.test('a component is loaded, informed and stopped as the settings change', asy
   for (isEnabled of [true, true, false, true]) await update();
   await runner.close();
   t.strictSame(events, ['load', 'config', 'disabled', 'load', 'shutdown']);
+  await t.rejects(runner.answer('a', localCall('ping')), { code: 'unavailable', message: /is stopping/ });
 });
 
 t.test('a failing component is restarted with growing pauses, and reported', async (t) => {

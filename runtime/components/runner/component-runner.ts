@@ -36,6 +36,7 @@ export class ComponentRunner {
   readonly #elect: Elect;
   readonly #rights = new Map<string, RightsGuard>();
   readonly #workloads = new Latest<ControllerContext & { readonly server: Server }>();
+  #isClosed = false;
 
   /** Nothing starts before the first call of `update`. */
   constructor(components: readonly Component[], services: NodeServices, elect: Elect) {
@@ -119,6 +120,8 @@ export class ComponentRunner {
   /** Passes an administration request to a component. Rejects with `AdminRefusal`. */
   async answer(name: string, call: AdminCall): Promise<unknown> {
     const supervisor = this.#named(name);
+    if (this.#isClosed)
+      throw new AdminRefusal('unavailable', 'The agent of this machine is stopping: try again.');
     if (!supervisor?.isEnabled)
       throw new AdminRefusal('disabled', `"${name}" is not enabled. To switch it on: trivet enable ${name}`);
     const run = supervisor.current.value;
@@ -164,6 +167,7 @@ export class ComponentRunner {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true;
     await Promise.all(this.#supervisors.map((supervisor) => supervisor.close()));
   }
 
