@@ -13,9 +13,10 @@ import { type DashboardLinks, linksPath } from '../admin/dashboard.ts';
 import { messageOf } from '../base/message-of.ts';
 import { parseEndpoint } from '../peers/address-book.ts';
 import { type Endpoint, formatEndpoint } from '../peers/endpoint.ts';
+import { listRunning } from './clusters/running-clusters.ts';
 import { defaultSocket, localClusterOf, remoteOf } from './commands/reach-node.ts';
 import { chooseEndpoint, formatLinks, readAddress } from './dashboard-link.ts';
-import { grafanaDataSource } from './grafana-source.ts';
+import { grafanaDataSource, throughLocalPort } from './grafana-source.ts';
 import type { Input } from './words/command.ts';
 import { CommandError, usageError } from './words/command-error.ts';
 
@@ -49,7 +50,8 @@ async function printDataSource(agent: AgentAddress, input: Input): Promise<void>
   if (other !== undefined)
     throw usageError(`--${other} is for a sign-in link: leave out --${other}, or --grafana.`);
   const access = await askAgent(agent, 'monitoring.grafana').catch(explainOld);
-  process.stdout.write(grafanaDataSource(access, askedHost(input) ?? null));
+  const route = { local: localClusterOf(input), server: remoteOf(input)?.server, running: listRunning() };
+  process.stdout.write(grafanaDataSource(throughLocalPort(access, route), askedHost(input) ?? null));
 }
 
 /** The host of `--server`, if the machine there is the one that answers. */
