@@ -2,8 +2,11 @@
  * The build from start to end: recipe, plan, keys, packages and tools, the parts of the disk, and all output
  * files. The build runs none of the programs that it puts into the image, and needs no privileges.
  */
+
 import path from 'node:path';
 import { type ExtraFormat, extraFormats } from '../runtime/base/formats/names.ts';
+import { findPrevious, readPrevious } from './application/previous/read-previous.ts';
+import { describeRemovals } from './application/previous/removals.ts';
 import { resolveApplication } from './application/resolve-application.ts';
 import { type ArchitectureName, architectureOf } from './architecture.ts';
 import { openCache } from './cache/cache.ts';
@@ -15,7 +18,7 @@ import { exportInputs, importInputs } from './packages/export.ts';
 import { devicePackages, provideInputs } from './packages/inputs.ts';
 import { readLock } from './packages/lock.ts';
 import { warnAboutPackages } from './packages/package-warnings.ts';
-import { planImage } from './plan/plan.ts';
+import { imageNameOf, planImage } from './plan/plan.ts';
 import type { Progress } from './progress.ts';
 import { publishImage } from './publish.ts';
 import { readRecipe } from './recipe/parse.ts';
@@ -33,6 +36,8 @@ export interface BuildOptions {
   readonly architecture?: ArchitectureName;
   readonly outputDirectory: string;
   readonly lockFile: string | null;
+  /** The version to compare with. Default: the last one in `outputDirectory`. */
+  readonly previousFile?: string | undefined;
   readonly offline: boolean;
   /** A folder from which the lock file's downloads are taken. */
   readonly inputsDirectory?: string | undefined;
@@ -70,18 +75,15 @@ export async function buildImage(options: BuildOptions): Promise<BuildReport> {
   if (lock !== null && inputsDirectory !== undefined)
     await progress.stage('inputs', () => importInputs(lock, cache, inputsDirectory));
   const architecture = architectureOf(options.architecture ?? located.recipe.architecture[0]!);
-  const resolve = () =>
-    resolveApplication(located, recipeFile, {
-      cache,
-      architecture,
-      lock,
-      offline,
-      environment: process.env,
-      warn: say,
-    });
-  const { pins, ...resolved } = await (fetchesApplication(located.recipe)
+  const access = { cache, offline, environment: process.env, warn: say };
+  const previous = await (options.previousFile === undefined
+    ? findPrevious(options.outputDirectory, imageNameOf(located.recipe, builderVersion, architecture), access)
+    : readPrevious(options.previousFile, access));
+  const resolve = () => resolveApplication(located, recipeFile, { ...access, architecture, lock, previous });
+  const { pins, removals, ...resolved } = await (fetchesApplication(located.recipe)
     ? progress.stage('application', resolve)
     : resolve());
+  if (removals && removals.deleted.length + removals.kept.length > 0) say(describeRemovals(removals));
   for (const warning of warnAbout(resolved.recipe)) progress.warn(warning);
   const { keys, formats } = resolved.recipe;
   const choice = { option: options.keysDirectory, recipe: keys, recipeFile };

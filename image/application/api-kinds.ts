@@ -1,5 +1,4 @@
 /** The kinds that a cluster will serve: the built-in ones, and those that the manifests define. Pure. */
-import type { Manifest } from '../../runtime/components/manifests/parse/parse-manifests.ts';
 import { booleanAt, listAt, stringAt } from '../../runtime/kubernetes/api/objects/read-path.ts';
 import { builtInGroupVersions } from '../../runtime/kubernetes/apiserver/resources/built-in.ts';
 
@@ -9,9 +8,11 @@ export interface ApiKind {
   readonly namespaced: boolean;
 }
 
+type Typed = Pick<ApiKind, 'apiVersion' | 'kind'>;
+
 export const builtInResources = () => builtInGroupVersions().flatMap(({ resources }) => resources);
 
-export function kindsWith(objects: readonly Manifest[]): readonly ApiKind[] {
+export function kindsWith(objects: readonly Typed[]): readonly ApiKind[] {
   const defined = objects.filter(isDefinition).flatMap((definition) =>
     listAt(definition, 'spec', 'versions')
       .filter((version) => booleanAt(version, 'served'))
@@ -29,11 +30,11 @@ export function kindsWith(objects: readonly Manifest[]): readonly ApiKind[] {
   }));
 }
 
-export function findKind(kinds: readonly ApiKind[], { apiVersion, kind }: Manifest): ApiKind | undefined {
+export function findKind(kinds: readonly ApiKind[], { apiVersion, kind }: Typed): ApiKind | undefined {
   return kinds.find((one) => one.apiVersion === apiVersion && one.kind === kind);
 }
 
-export function isDefinition({ apiVersion, kind }: Manifest): boolean {
+export function isDefinition({ apiVersion, kind }: Typed): boolean {
   return apiVersion === 'apiextensions.k8s.io/v1' && kind === 'CustomResourceDefinition';
 }
 

@@ -67,7 +67,7 @@ await t.test('strict mode accepts what kubectl reads', async (t) => {
     [
       `${head('Pod')}spec:\n  containers: [{ name: a, image: a, args: ["--helper=a.test/b:1", "http://a.test/c:1"] }]`,
       [{}],
-      /seem to name these images.*\n {2}a\.test\/b:1$/,
+      /seem to name these images.*\n {2}a\.test\/b:1 \(\S+a\.yaml, line 5\)$/,
     ],
     [head('Namespace', 'v1', 'a, namespace: b'), [{}]],
     ['apiVersion: v1\nkind: SecretList\nitems: [{ metadata: { name: a } }]', [{ kind: 'Secret' }]],
@@ -90,4 +90,17 @@ await t.test('strict mode accepts what kubectl reads', async (t) => {
     t.hasStrict(items, objects);
     t.match(said, warning);
   }
+});
+
+await t.test('warns of objects on which nothing in the recipe acts', async (t) => {
+  t.match(
+    (await read(`${head('CSIDriver', 'storage.k8s.io/v1')}spec: {}`, true)).said,
+    /line 1: CSIDriver a: .*not call CSI/,
+  );
+  write({
+    'exposed.yaml': `${head('Service')}spec: { type: LoadBalancer, ports: [{ port: 80 }] }\n---
+${head('Ingress', 'networking.k8s.io/v1')}spec: { ingressClassName: trivet, rules: [{ host: a.test }] }`,
+  });
+  t.match((await resolve('manifests: [exposed.yaml]')).warnings, [/stays pending/, /no IngressClass/]);
+  t.strictSame((await resolve('manifests: [exposed.yaml]\naddons: [ingress, load-balancer]')).warnings, []);
 });

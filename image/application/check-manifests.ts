@@ -15,33 +15,42 @@ import { findGenerated } from '../generate/generate.ts';
 import { type ApiKind, builtInResources, findKind, isDefinition, kindsWith } from './api-kinds.ts';
 import type { ApplicationContext } from './context.ts';
 import { DryApi, type Refusal } from './dry-api.ts';
+import { type HasAddon, unusedWarner } from './unused-objects.ts';
 
 const maxMessageLength = 400;
 
+/** @param hasAddon by default, the addons are unknown, and count as enabled */
 export async function checkManifests(
   manifests: readonly ParsedManifest[],
   context: Pick<ApplicationContext, 'warn' | 'fault'>,
+  hasAddon: HasAddon = () => true,
 ): Promise<void> {
   const api = await openApi(context);
   if (api === null) return;
   const kinds = kindsWith(manifests.map(({ object }) => object));
+  const warningsOf = unusedWarner(
+    manifests.map(({ object }) => ({ ...object })),
+    hasAddon,
+  );
   const rankOf = ({ object }: ParsedManifest): number => (isDefinition(object) ? 0 : 1);
   for (const manifest of manifests.toSorted((a, b) => rankOf(a) - rankOf(b))) {
     const sent = parseJson(JSON.stringify(manifest.object)) as unknown as ApiObject;
     const refusals = await api
-      .create(sent, (message) => context.warn(describe(manifest, { field: '', message })))
+      .create(sent, (message) => context.warn(describeRefusal(manifest, { field: '', message })))
       // The server answers an unexpected error with a refusal too. It must not end a build that is not
       // strict.
       .catch((error: unknown) => [{ field: '', message: `the API cannot read it: ${messageOf(error)}` }]);
-    for (const refusal of refusals ?? []) context.fault(describe(manifest, refusal));
+    for (const refusal of refusals ?? []) context.fault(describeRefusal(manifest, refusal));
+    for (const message of await warningsOf(sent))
+      context.warn(describeRefusal(manifest, { field: '', message }));
     // If the kind's definition was refused, that is reported already.
     if (refusals !== null || findKind(kinds, manifest.object) !== undefined) continue;
     const { isCertain, message } = explainUnknown(manifest.object, kinds);
-    (isCertain ? context.fault : context.warn)(describe(manifest, { field: 'kind', message }));
+    (isCertain ? context.fault : context.warn)(describeRefusal(manifest, { field: 'kind', message }));
   }
 }
 
-async function openApi({ fault }: Pick<ApplicationContext, 'fault'>): Promise<DryApi | null> {
+export async function openApi({ fault }: Pick<ApplicationContext, 'fault'>): Promise<DryApi | null> {
   try {
     return new DryApi(
       await readFile(
@@ -76,7 +85,7 @@ function explainUnknown({ apiVersion, kind }: Manifest, kinds: readonly ApiKind[
   return { isCertain: true, message: `the API has no ${kind} in ${apiVersion}: ${advice}` };
 }
 
-function describe({ object, placeOf }: ParsedManifest, { field, message }: Refusal): string {
+export function describeRefusal({ object, placeOf }: ParsedManifest, { field, message }: Refusal): string {
   const place = placeOf(field.split(/[.[\]]+/).filter((step) => step !== ''));
   const isSecret = object.kind === 'Secret' && /^(data|stringData)/.test(field);
   const text = isSecret ? message.replace(/"(?:[^"\\]|\\.)*"/g, '(hidden)') : message;

@@ -1,6 +1,9 @@
-/** Runs the API server's own steps for a new object, without a datastore and without admission. */
+/** Runs the API server's own steps for a write, without a datastore and without admission. */
+import { messageOf } from '../../runtime/base/message-of.ts';
+import { imageInventory } from '../../runtime/components/manifests/inventory.ts';
 import type { Store } from '../../runtime/datastore/store.ts';
 import type { ApiObject } from '../../runtime/kubernetes/api/objects/object-bytes.ts';
+import { parseJson, stringifyJson } from '../../runtime/kubernetes/api/schemas/json-text.ts';
 import type { JsonObject } from '../../runtime/kubernetes/api/schemas/protobuf/json-value.ts';
 import { Registry } from '../../runtime/kubernetes/api/schemas/registry.ts';
 import { ApiError } from '../../runtime/kubernetes/api/status.ts';
@@ -9,15 +12,17 @@ import {
   storedResourceOf,
 } from '../../runtime/kubernetes/apiserver/custom-resources/definition.ts';
 import { customKind } from '../../runtime/kubernetes/apiserver/custom-resources/served/custom-kind.ts';
+import { accountApply } from '../../runtime/kubernetes/apiserver/handlers/account.ts';
 import { noAdmission } from '../../runtime/kubernetes/apiserver/handlers/admission.ts';
 import { prepareObject } from '../../runtime/kubernetes/apiserver/handlers/create.ts';
 import { realDependencies } from '../../runtime/kubernetes/apiserver/handlers/dependencies.ts';
 import { type ServedKind, serveKind } from '../../runtime/kubernetes/apiserver/handlers/served-kind.ts';
+import { decideUpdate } from '../../runtime/kubernetes/apiserver/handlers/update.ts';
 import { convertStored } from '../../runtime/kubernetes/apiserver/kinds/convert.ts';
 import { strategyOf } from '../../runtime/kubernetes/apiserver/kinds/strategies.ts';
 import { checkApplied } from '../../runtime/kubernetes/apiserver/managed-fields/check-applied.ts';
 import { ManagedFieldsError } from '../../runtime/kubernetes/apiserver/managed-fields/managed-fields-error.ts';
-import { apiVersionOf, builtInResources } from './api-kinds.ts';
+import { apiVersionOf, builtInResources, isDefinition } from './api-kinds.ts';
 
 export interface Refusal {
   /** Such as `spec.ports[0].name`; '' for the whole object. */
@@ -46,34 +51,13 @@ export class DryApi {
 
   /** Returns null if the kind is not served. An accepted definition adds its kinds. */
   async create(object: ApiObject, warn: (text: string) => void): Promise<readonly Refusal[] | null> {
-    const key = `${object.apiVersion} ${object.kind}`;
-    const known = this.#kinds.get(key);
-    if (known === undefined) return null;
-    const kind = typeof known === 'function' ? known() : known;
-    this.#kinds.set(key, kind);
+    const kind = this.#kindOf(object);
+    if (kind === null) return null;
     const unknown = kind
       .unknownFields(object)
       .map((field) => ({ field, message: 'there is no such field: correct its name or indentation' }));
-    const { name = '', namespace } = object.metadata;
-    const options = {
-      dryRun: true,
-      isAccounted: true,
-      fieldManager: user.name,
-      user,
-      admission: noAdmission,
-      warn,
-    };
     try {
-      const prepared = await prepareObject(
-        kind,
-        namespace || 'default',
-        name,
-        object,
-        options,
-        realDependencies,
-        new Set(),
-      );
-      if (kind.resource.group === 'apiextensions.k8s.io') this.#define(prepared.object);
+      this.#define(await prepare(kind, object, null, warn));
       return unknown.length > 0 ? unknown : refusalsOfApply(kind, object);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
@@ -81,7 +65,51 @@ export class DryApi {
     }
   }
 
+  /**
+   * Does a forced server-side apply, as the cluster does with its manifests.
+   * `object` is null if it is refused. An object of an unknown kind is accepted as it is.
+   */
+  async apply(
+    body: ApiObject,
+    live: ApiObject | null,
+  ): Promise<{ readonly object: ApiObject | null; readonly refusals: readonly Refusal[] }> {
+    const kind = this.#kindOf(body);
+    if (kind === null) return { object: body, refusals: [] };
+    const { namespace, ...rest } = body.metadata;
+    const metadata = kind.resource.namespaced ? { ...rest, namespace: namespace || 'default' } : rest;
+    const sent = parseJson(stringifyJson({ ...body, metadata })) as unknown as ApiObject;
+    const accounting = {
+      manager: imageInventory,
+      subresource: '',
+      time: realDependencies.now(),
+      force: true,
+    };
+    try {
+      const prepared = await prepare(kind, accountApply(kind, live, sent, accounting), live, () => {});
+      this.#define(prepared);
+      return {
+        object: { ...prepared, metadata: { ...prepared.metadata, resourceVersion: '1' } },
+        refusals: [],
+      };
+    } catch (error) {
+      // The server answers an unexpected error with a refusal too.
+      const refusals =
+        error instanceof ApiError ? refusalsIn(error) : [{ field: '', message: messageOf(error) }];
+      return { object: refusals.length === 0 ? body : null, refusals };
+    }
+  }
+
+  #kindOf(object: ApiObject): ServedKind | null {
+    const key = `${object.apiVersion} ${object.kind}`;
+    const known = this.#kinds.get(key);
+    if (known === undefined) return null;
+    const kind = typeof known === 'function' ? known() : known;
+    this.#kinds.set(key, kind);
+    return kind;
+  }
+
   #define(object: ApiObject): void {
+    if (!isDefinition(object)) return;
     const { status: _, ...definition } = asDefinition(object);
     for (const version of definition.spec.versions.filter(({ served }) => served)) {
       const resource = { ...storedResourceOf(definition)!, version: version.name };
@@ -91,6 +119,29 @@ export class DryApi {
       );
     }
   }
+}
+
+/** Returns the object that the server would store. */
+async function prepare(
+  kind: ServedKind,
+  object: ApiObject,
+  live: ApiObject | null,
+  warn: (text: string) => void,
+): Promise<ApiObject> {
+  const { name = '' } = object.metadata;
+  const namespace = kind.resource.namespaced ? object.metadata.namespace || 'default' : '';
+  const options = {
+    dryRun: true,
+    isAccounted: true,
+    fieldManager: user.name,
+    user,
+    admission: noAdmission,
+    warn,
+  };
+  if (live === null)
+    return (await prepareObject(kind, namespace, name, object, options, realDependencies, new Set())).object;
+  const request = { ...options, namespace, name, subresource: '', change: () => object as JsonObject };
+  return (await decideUpdate(kind, request, live, realDependencies, new Set())).wanted;
 }
 
 /** The cluster uses server-side apply, which refuses more than a creation does, such as a repeated port. */

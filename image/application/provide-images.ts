@@ -6,12 +6,15 @@ import {
   nameWithDigest,
   parseReference,
 } from '../../runtime/kubernetes/node/registries/reference.ts';
-import type { Architecture } from '../architecture.ts';
+import { type Architecture, architectureOf } from '../architecture.ts';
+import { BuildError } from '../build-error.ts';
 import { imageSchema, type RecipeImage } from '../recipe/images-schema.ts';
 import type { LocatedRecipe } from '../recipe/parse.ts';
 import { type ApplicationContext, atPlace } from './context.ts';
-import { mentionedImages, namedImages } from './named-images.ts';
+import { findUnnamedImages, type NamedImage, namedImages } from './named-images.ts';
 import { pullImage } from './pull-image.ts';
+
+const localHost = 'trivet.local';
 
 /** Returns all images, the pulled ones with their digests. Without an architecture, nothing is pulled. */
 export async function provideImages(
@@ -36,38 +39,52 @@ export async function provideImages(
     images.push(digests.length === 0 ? image : { ...image, digest: digests[0] });
   };
   for (const [index, image] of recipe.images.entries()) await add(image, placeOf('images', index));
+  const platforms = architecture === null ? recipe.architecture.map(architectureOf) : [architecture];
+  const named = namedImages(
+    manifests,
+    platforms.map(({ debian }) => debian),
+  );
+  const isMissing = ({ name }: NamedImage): boolean => !covered.has(nameOnNode(name)) && !isBuiltIn(name);
   const left = new Set<string>();
-  for (const { name, place } of namedImages(manifests)) {
-    const { host, repository } = parseReference(name);
-    const pull = nameOnNode(name);
-    const isLocal = host === 'trivet.local';
-    if (covered.has(pull) || (isLocal && /^(pause$|addons\/)/.test(repository))) continue;
-    if (!isReference(name))
-      context.warn(
-        `${place()}: this is not the name of an image: write it like registry.example.com/shop:2.1`,
-      );
-    else if (isLocal)
-      context.warn(`${place()}: the recipe has no image ${name}: correct the name, or add it to "images"`);
-    else if (recipe.pullImages) await add(imageSchema.parse({ pull }), place());
-    else left.add(pull);
+  for (const image of named) {
+    const { name, place, need } = image;
+    if (need === 'possible' || !isMissing(image)) continue;
+    const fault = findNameFault(name);
+    if (fault !== null) context.warn(`${place()}: ${fault}`);
+    else if (!recipe.pullImages) left.add(nameOnNode(name));
+    else
+      await add(imageSchema.parse({ pull: nameOnNode(name) }), place()).catch((error: unknown) => {
+        if (need === 'required' || !(error instanceof BuildError)) throw error;
+        context.warn(`${error.message}\n  This image is not included, so each site must pull it.`);
+      });
   }
-  if (left.size > 0)
-    context.warn(
-      [
-        'each site must pull these images. To include them, set "pullImages: true":',
-        ...[...left].sort(),
-      ].join('\n  '),
-    );
-  const mentioned = new Set(mentionedImages(manifests).filter(isReference).map(nameOnNode));
-  const possible = [...mentioned].filter((name) => !covered.has(name) && !left.has(name)).sort();
-  if (possible.length > 0)
-    context.warn(
-      [
-        'arguments or variables seem to name these images. If pods use them, add them to "images":',
-        ...possible,
-      ].join('\n  '),
-    );
+  const list = (heading: string, lines: readonly string[]): void => {
+    if (lines.length > 0) context.warn([heading, ...lines.toSorted()].join('\n  '));
+  };
+  list('each site must pull these images. To include them, set "pullImages: true":', [...left]);
+  const possible = named.filter((one) => one.need === 'possible' && isMissing(one));
+  list(
+    'arguments, variables or settings seem to name these images. If pods use them, add them to "images":',
+    [...Map.groupBy(possible, ({ name }) => nameOnNode(name))]
+      .filter(([name]) => !left.has(name))
+      .map(([name, [first]]) => `${name} (${first?.place()})`),
+  );
+  for (const sentence of findUnnamedImages(manifests)) context.warn(sentence);
   return images;
+}
+
+function isBuiltIn(name: string): boolean {
+  const { host, repository } = parseReference(name);
+  return host === localHost && /^(pause$|addons\/)/.test(repository);
+}
+
+/** Returns why no registry can have this image. */
+function findNameFault(name: string): string | null {
+  if (!isReference(name))
+    return 'this is not the name of an image: write it like registry.example.com/shop:2.1';
+  return parseReference(name).host === localHost
+    ? `the recipe has no image ${name}: correct the name, or add it to "images"`
+    : null;
 }
 
 /** On a node, a digest counts instead of the tag. */

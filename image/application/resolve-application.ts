@@ -17,6 +17,8 @@ import type { LocatedRecipe, ParsedRecipe } from '../recipe/parse.ts';
 import { readManifests } from '../recipe/read-manifests.ts';
 import { resolveRecipe, withImages } from '../recipe/resolve.ts';
 import type { ApplicationContext } from './context.ts';
+import type { PreviousVersion } from './previous/compare-versions.ts';
+import type { Removals } from './previous/removals.ts';
 import { provideImages } from './provide-images.ts';
 import { withRecipeSecrets } from './recipe-secrets.ts';
 import { withReleaseRules } from './release-rules.ts';
@@ -27,11 +29,14 @@ export interface ApplicationOptions
   extends Pick<ApplicationContext, 'cache' | 'offline' | 'lock' | 'warn' | 'environment'> {
   /** Null: pull no images. */
   readonly architecture: Architecture | null;
+  readonly previous?: PreviousVersion | undefined;
 }
 
 export interface ResolvedApplication extends ParsedRecipe {
   /** The entries for the lock file. A list without entries is left out. */
   readonly pins: ApplicationLock;
+  /** Undefined without a previous version. */
+  readonly removals: Removals | undefined;
 }
 
 /** @throws BuildError that names the line of the recipe or of a manifest */
@@ -69,16 +74,27 @@ export async function resolveApplication(
         `${placeOf()}: ${titleOf(object)} does not set the kept field ${field}: correct it, or take it out.`,
       );
   // The API's code is large, so only recipes with objects load it.
-  if (manifests.length > 0) await (await import('./check-manifests.ts')).checkManifests(forms, context);
+  if (manifests.length > 0)
+    await (await import('./check-manifests.ts')).checkManifests(
+      forms,
+      context,
+      (name) => !!resolved.recipe.addons[name]?.enabled,
+    );
   if (faults.length > 0)
     throw new BuildError(
       'recipe',
       [...faults, `With "strict: false" in ${file}, these faults are only warnings.`].join('\n'),
     );
+  const removals =
+    options.previous &&
+    (await (
+      await import('./previous/compare-versions.ts')
+    ).compareWithPrevious(manifests, options.previous, options));
   const images = await provideImages(resolved, forms, options.architecture, context);
   const pulled = images.flatMap(({ pull, digest }) => (pull && digest ? [{ name: pull, digest }] : []));
   return {
     ...withManifests(withImages(resolved, images), manifests),
+    removals,
     pins: { ...rendered.pins, ...(pulled.length > 0 && { pulled }) },
   };
 }

@@ -17,6 +17,7 @@ export interface BuildCommandOptions {
   /** The recipe's architectures to build, separated by commas; default: all of them. */
   readonly arch: string | undefined;
   readonly lock: string | undefined;
+  readonly previous: string | undefined;
   readonly inputs: string | undefined;
   readonly exportInputs: string | undefined;
   readonly offline: boolean;
@@ -51,6 +52,7 @@ export async function buildCommand(words: BuildCommandOptions): Promise<void> {
       architecture,
       outputDirectory: directory,
       lockFile: options.lock ?? null,
+      previousFile: options.previous,
       inputsDirectory: options.inputs,
       exportDirectory: options.exportInputs,
       offline: options.offline,

@@ -7,6 +7,8 @@ import { applyMirrorOptions, lockOptions, mirrorOptions, requireLock } from './m
 import { sourceCommands } from './source-commands.ts';
 
 const json = ['--json', 'Print JSON'] as const;
+const previous =
+  'Report what an update from this version refuses and deletes. FILE is its .recipe.yaml, image or recipe';
 /** The options of `trivet flash` with settings for the machine. */
 const settingNames: readonly (keyof GivenSettings)[] = [
   'cluster',
@@ -35,13 +37,27 @@ export const builderCommands: readonly Command[] = [
       'show FILE': 'Show a recipe, merged with the recipes that it extends',
       schema: 'Print the JSON Schema of recipes, for editors',
     },
-    options: [['--extends <recipe>', 'The published recipe that a new one extends', 'cloud-x86_64'], json],
-    examples: ['trivet recipe new kitchen --extends raspberry-pi-4', 'trivet recipe check kitchen.yaml'],
+    options: [
+      ['--extends <recipe>', 'The published recipe that a new one extends', 'cloud-x86_64'],
+      ['--previous <file>', `${previous} (check)`],
+      json,
+    ],
+    examples: [
+      'trivet recipe new kitchen --extends raspberry-pi-4',
+      'trivet recipe check kitchen.yaml',
+      'trivet recipe check kitchen.yaml --previous out/kitchen/trivet-kitchen-1.0.recipe.yaml',
+    ],
     place: 'workstation',
     run: async (input) => {
       const [action = '', ...recipes] = input.args;
       const base = input.text('extends') ?? '';
-      return (await import('./recipe.ts')).recipeCommand({ action, recipes, base, json: input.flag('json') });
+      return (await import('./recipe.ts')).recipeCommand({
+        action,
+        recipes,
+        base,
+        previous: input.text('previous'),
+        json: input.flag('json'),
+      });
     },
   },
   {
@@ -52,6 +68,10 @@ export const builderCommands: readonly Command[] = [
       ['--out <dir>', 'Directory for the image (default: out/NAME-OF-THE-RECIPE)'],
       ['--arch <names>', 'Build only these architectures of the recipe, separated by commas'],
       ['--lock <file>', 'Use exactly the packages in this lock file of an earlier build'],
+      [
+        '--previous <file>',
+        `${previous} (default: the last version in the image’s directory, with warnings only)`,
+      ],
       ['--offline', 'Use only what is in the cache'],
       ...mirrorOptions,
       ...lockOptions,
@@ -76,6 +96,7 @@ export const builderCommands: readonly Command[] = [
         out: input.text('out'),
         arch: input.text('arch'),
         lock: input.text('lock'),
+        previous: input.text('previous'),
         inputs: input.text('inputs'),
         exportInputs: input.text('exportInputs'),
         offline: input.flag('offline'),

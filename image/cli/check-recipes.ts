@@ -1,5 +1,8 @@
 /** `trivet recipe check`: finds the faults of recipes without building them. */
+
 import { statSync } from 'node:fs';
+import { readPrevious } from '../application/previous/read-previous.ts';
+import { describeRemovals, type Removals } from '../application/previous/removals.ts';
 import { resolveApplication } from '../application/resolve-application.ts';
 import { BuildError } from '../build-error.ts';
 import { openCache } from '../cache/cache.ts';
@@ -20,6 +23,8 @@ interface Passed {
   readonly warnings: readonly string[];
   /** The fields of the recipe that only a build can check, because checking them needs Debian's packages. */
   readonly unchecked: readonly string[];
+  /** Only with `--previous`. */
+  readonly update?: Removals | undefined;
 }
 
 interface Failed {
@@ -38,12 +43,16 @@ interface Failed {
  * Checks all recipes, even if one of them has faults. With `json`, also prints the faults as JSON.
  * @throws BuildError with the faults of all recipes
  */
-export async function checkRecipes(files: readonly string[], json: boolean): Promise<void> {
+export async function checkRecipes(
+  files: readonly string[],
+  json: boolean,
+  previous?: string,
+): Promise<void> {
   const reports: (Passed | Failed)[] = [];
   const errors: BuildError[] = [];
   for (const file of files) {
     try {
-      const report = await checkRecipe(file);
+      const report = await checkRecipe(file, previous);
       reports.push(report);
       if (!json) printReport(report);
     } catch (error) {
@@ -57,16 +66,16 @@ export async function checkRecipes(files: readonly string[], json: boolean): Pro
   if (first !== undefined) throw new BuildError(first.code, errors.map(({ message }) => message).join('\n'));
 }
 
-async function checkRecipe(file: string): Promise<Passed> {
+async function checkRecipe(file: string, previous: string | undefined): Promise<Passed> {
   const parsed = await readRecipe(file);
   const { recipe } = parsed;
   const warnings = warnAbout(recipe);
-  await resolveApplication(parsed, file, {
-    cache: openCache(),
+  const access = { cache: openCache(), offline: false, environment: process.env };
+  const { removals } = await resolveApplication(parsed, file, {
+    ...access,
+    previous: previous === undefined ? undefined : await readPrevious(previous, access),
     architecture: null,
     lock: null,
-    offline: false,
-    environment: process.env,
     warn: (text) => warnings.push(text),
   });
   const keys = chosenKeyDirectory({ option: null, recipe: recipe.keys, recipeFile: file });
@@ -82,7 +91,7 @@ async function checkRecipe(file: string): Promise<Passed> {
     ...(['packages', 'enable'] as const).filter((field) => recipe[field].length > 0),
     ...(recipe.pullImages || recipe.images.some(({ archive }) => archive === undefined) ? ['images'] : []),
   ];
-  return { ok: true, recipe: file, images, warnings, unchecked };
+  return { ok: true, recipe: file, images, warnings, unchecked, update: removals };
 }
 
 function failureOf(recipe: string, error: BuildError): Failed {
@@ -91,10 +100,11 @@ function failureOf(recipe: string, error: BuildError): Failed {
   return { ok: false, recipe, faults };
 }
 
-function printReport({ recipe, images, warnings, unchecked }: Passed): void {
+function printReport({ recipe, images, warnings, unchecked, update }: Passed): void {
   for (const warning of warnings) process.stderr.write(`warning: ${warning}\n`);
   const lines = images.map((image) => `  ${image.file} (${image.target}, ${image.architecture})\n`);
   if (unchecked.length > 0)
     lines.push(`Only the build looks up the packages and units in: ${unchecked.join(', ')}\n`);
+  if (update !== undefined) lines.push(`${describeRemovals(update)}\n`);
   process.stdout.write(`${recipe} is in order; it builds\n${lines.join('')}`);
 }

@@ -185,3 +185,20 @@ t.test('trivet recipe check looks for the keys, and says what only the build can
     stdout: /Only the build looks up the packages and units in: packages, enable\n$/,
   });
 });
+
+t.test('trivet recipe check --previous reports what an update deletes', async (t) => {
+  const withMap = (name: string): string =>
+    `${recipe}manifests: [{ content: "{ apiVersion: v1, kind: ConfigMap, metadata: { name: ${name} } }" }]`;
+  const cwd = t.testdir({ 'a.yaml': withMap('a'), 'b.yaml': withMap('b') });
+  const run = (action: string) =>
+    spawnSync(
+      process.execPath,
+      [path.join(checkout, 'image/main.ts'), 'recipe', action, 'b.yaml', '--previous', 'a.yaml'],
+      { cwd, encoding: 'utf8' },
+    );
+  t.match(run('check'), {
+    status: 0,
+    stdout: /An update from a\.yaml deletes:\n {2}ConfigMap default\/a\n$/,
+  });
+  t.match(run('show'), { status: 2, stderr: /--previous is for the check of one recipe/ });
+});

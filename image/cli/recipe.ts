@@ -16,10 +16,23 @@ export interface RecipeCommandOptions {
   readonly recipes: readonly string[];
   /** The published recipe that a new one extends. */
   readonly base: string;
+  /** The earlier version that `check` compares with. */
+  readonly previous: string | undefined;
   readonly json: boolean;
 }
 
-export async function recipeCommand({ action, recipes, base, json }: RecipeCommandOptions): Promise<void> {
+export async function recipeCommand({
+  action,
+  recipes,
+  base,
+  previous,
+  json,
+}: RecipeCommandOptions): Promise<void> {
+  if (previous !== undefined && (action !== 'check' || recipes.length > 1))
+    throw new BuildError(
+      'usage',
+      '--previous is for the check of one recipe: trivet recipe check FILE --previous FILE',
+    );
   if (action === 'schema') {
     process.stdout.write(recipeJsonSchema());
     return;
@@ -39,7 +52,7 @@ export async function recipeCommand({ action, recipes, base, json }: RecipeComma
     throw new BuildError('usage', `trivet recipe ${action} takes one recipe: leave out ${others.join(' ')}.`);
   if (action === 'new') newRecipe(first, base);
   else if (action === 'show') await showRecipe(fileOf(first), json);
-  else await checkRecipes(recipes.map(fileOf), json);
+  else await checkRecipes(recipes.map(fileOf), json, previous);
 }
 
 /** Finds the file of a recipe. Unlike `trivet build`, accepts files with any name, and standard input. */

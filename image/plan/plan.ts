@@ -104,10 +104,7 @@ export function planImage(
 ): ImagePlan {
   const architecture = architectureOf(architectureName);
   const target = targetOf(recipe.target);
-  const version = recipe.version ?? builderVersion;
-  // A recipe for several architectures makes several images. They need different names, so that an update for
-  // one architecture is never installed on another.
-  const name = recipe.architecture.length > 1 ? `${recipe.name}-${architecture.name}` : recipe.name;
+  const { name, version } = imageNameOf(recipe, builderVersion, architecture);
   const sizes = sizesOf(recipe, target, architecture);
   const wifi = recipe.network.wifi !== undefined;
   const kernelFlavour = recipe.kernel.flavour ?? target.kernelFlavour;
@@ -289,4 +286,15 @@ function osRelease(name: string, version: string): string {
 export function derivedUuid(text: string): string {
   const hex = createHash('sha256').update(text).digest('hex');
   return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-8${hex.slice(13, 16)}-8${hex.slice(17, 20)}-${hex.slice(20, 32)}`;
+}
+
+export function imageNameOf(
+  recipe: ParsedRecipe['recipe'],
+  builderVersion: string,
+  architecture: Architecture,
+): Pick<ImagePlan, 'name' | 'version'> {
+  // A recipe for several architectures makes several images. They need different names, so that an update for
+  // one architecture is never installed on another.
+  const name = recipe.architecture.length > 1 ? `${recipe.name}-${architecture.name}` : recipe.name;
+  return { name, version: recipe.version ?? builderVersion };
 }

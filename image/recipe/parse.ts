@@ -1,8 +1,11 @@
 /** Reads a recipe and the recipes that it extends. All faults of a recipe are reported together. */
+
 import path from 'node:path';
 import { parse } from 'yaml';
+import { type ReadDocument, readDocument } from '../../runtime/components/manifests/parse/read-document.ts';
 import { parseCheckedYaml } from '../../runtime/config/checked-yaml.ts';
 import { YamlFaultsError } from '../../runtime/config/yaml-faults.ts';
+import { objectAt } from '../../runtime/kubernetes/api/objects/read-path.ts';
 import { BuildError } from '../build-error.ts';
 import { recipeSchema } from './conflicts.ts';
 import { isReadable, publishedRecipe } from './find-recipe.ts';
@@ -22,6 +25,8 @@ export interface ParsedRecipe {
 export interface LocatedRecipe extends ParsedRecipe {
   /** Names an item of a list for messages, such as `shop.yaml, line 7: images[0]`. */
   readonly placeOf: (field: keyof Recipe, index: number) => string;
+  /** Reads the map of values of a chart as Helm would read the same lines. */
+  readonly helmValuesOf: (index: number) => ReadDocument;
 }
 
 /** @throws BuildError with the code `recipe`. */
@@ -45,7 +50,7 @@ async function readExtending(file: string, below: readonly string[]): Promise<Lo
   if (other === null) return parseRecipe(text, file);
   const parent = await readExtending(other, [...below, absolute]);
   const { extends: _, ...written } = parent.written;
-  return parseRecipe(text, file, relocate(written, path.dirname(other), path.dirname(file)), parent.placeOf);
+  return parseRecipe(text, file, relocate(written, path.dirname(other), path.dirname(file)), parent);
 }
 
 /**
@@ -71,21 +76,33 @@ export function parseRecipe(
   text: string,
   file: string,
   below: Readonly<Record<string, unknown>> = {},
-  placeBelow?: LocatedRecipe['placeOf'],
+  parent?: LocatedRecipe,
 ): LocatedRecipe {
   try {
     const what = 'a recipe is a map of fields, such as "name: edge"';
     const { value, written, own, lineOf } = parseCheckedYaml(text, file, recipeSchema, what, below);
     const placeOf: LocatedRecipe['placeOf'] = (field, index) =>
-      field in own || placeBelow === undefined
+      field in own || parent === undefined
         ? `${file}, line ${lineOf([field, index])}: ${field}[${index}]`
-        : placeBelow(field, index);
-    return { recipe: value, written, placeOf };
+        : parent.placeOf(field, index);
+    const helmValuesOf: LocatedRecipe['helmValuesOf'] = (index) =>
+      'charts' in own || parent === undefined
+        ? readHelmValues(text, file, index)
+        : parent.helmValuesOf(index);
+    return { recipe: value, written, placeOf, helmValuesOf };
   } catch (error) {
     if (!(error instanceof YamlFaultsError)) throw error;
     const heading = error.count === 1 ? '' : `The recipe has ${error.count} faults:\n`;
     throw new BuildError('recipe', heading + error.message, { cause: error });
   }
+}
+
+function readHelmValues(text: string, name: string, index: number): ReadDocument {
+  const { value, lineOf } = readDocument({ text, linesBefore: 0 }, { name, isRendered: true });
+  return {
+    value: objectAt(value, 'charts', String(index), 'values'),
+    lineOf: (field) => lineOf(['charts', index, 'values', ...field]),
+  };
 }
 
 /** The faults with their lines, if the error is about the text of a recipe. Otherwise empty. */

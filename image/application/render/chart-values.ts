@@ -1,15 +1,20 @@
 /**
  * Reads the values for a chart, and finds misspelt ones, which Helm ignores unless the chart has a schema.
  */
+
 import path from 'node:path';
 import { parseAllDocuments } from 'yaml';
-import { readDocument } from '../../../runtime/components/manifests/parse/read-document.ts';
+import {
+  type ReadDocument,
+  readDocument,
+} from '../../../runtime/components/manifests/parse/read-document.ts';
 import { splitDocuments } from '../../../runtime/components/manifests/parse/split-documents.ts';
 import { YamlFaultsError } from '../../../runtime/config/yaml-faults.ts';
 import { BuildError } from '../../build-error.ts';
 import type { RecipeChart } from '../../recipe/charts-schema.ts';
 import { readInput } from '../../recipe/read-input.ts';
 import type { ApplicationContext } from '../context.ts';
+import { interpretValues } from './inline-values.ts';
 
 type Field = readonly string[];
 
@@ -20,11 +25,17 @@ export interface Values {
   readonly placeOf: (field: Field) => string;
 }
 
+/** @param defaults the text of the chart's `values.yaml` */
 export async function readValues(
   { values = [] }: RecipeChart,
+  { asHelm, defaults }: { readonly asHelm: () => ReadDocument; readonly defaults: string },
   { directory, warn }: ApplicationContext,
 ): Promise<readonly Values[]> {
-  if (isMap(values)) return [{ text: JSON.stringify(values), value: values, placeOf: () => 'values' }];
+  if (isMap(values)) {
+    const { value, warnings } = interpretValues(values, asHelm(), parseDefaults(defaults, '1.1'));
+    for (const warning of warnings) warn(warning);
+    return [{ text: JSON.stringify(value), value, placeOf: () => 'values' }];
+  }
   const all: Values[] = [];
   for (const name of [values].flat()) {
     const text = await readInput(path.resolve(directory, name), {
@@ -56,8 +67,8 @@ export async function findMisspelt(
   defaults: string,
   hasEffect: (text: string) => Promise<boolean>,
 ): Promise<readonly string[]> {
-  const documents = parseAllDocuments(defaults, { uniqueKeys: false, merge: true, logLevel: 'silent' });
-  const known: unknown = Object.assign({}, ...documents.map((one) => one.toJS({ maxAliasCount: -1 })));
+  // In YAML 1.2, a key such as `on` keeps its name.
+  const known = parseDefaults(defaults, '1.2');
   const sentences: string[] = [];
   for (const { value, placeOf } of all)
     for (const field of unknownFields(value, known)) {
@@ -71,6 +82,11 @@ export async function findMisspelt(
       );
     }
   return sentences;
+}
+
+function parseDefaults(text: string, version: '1.1' | '1.2'): unknown {
+  const documents = parseAllDocuments(text, { version, merge: true, uniqueKeys: false, logLevel: 'silent' });
+  return Object.assign({}, ...documents.map((one) => one.toJS({ maxAliasCount: -1 })));
 }
 
 function unknownFields(given: unknown, known: unknown): readonly Field[] {

@@ -5,12 +5,16 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import t, { type Test } from 'tap';
 import { formsOf } from '../../../runtime/components/manifests/hooks/forms.ts';
+import type { Manifest } from '../../../runtime/components/manifests/parse/parse-manifests.ts';
 import { addImage, tarOf, writeIndex } from '../../containers/testing/write-layout.ts';
 import { planImage } from '../../plan/plan.ts';
 import { formatResolvedRecipe } from '../../recipe/resolve.ts';
 import { openRegistry } from '../../registry/testing/open-registry.ts';
+import { definition } from '../testing/ledger-chart.ts';
 import { objectsOf, openProject } from '../testing/open-project.ts';
+import { annotate } from './chart-objects.ts';
 import { openHelm } from './helm.ts';
+import { hashOfObjects } from './run-renderer.ts';
 
 t.setTimeout(600_000);
 const options = {
@@ -141,5 +145,32 @@ await t.test(
       environment: { PATH: at('bin') },
     });
     t.same(planImage(rebuilt, '1'), plan, 'the recipe beside the image needs no Helm');
+  },
+);
+
+await t.test(
+  'a file of crds/ that begins with a separator does not wait for the hooks',
+  options,
+  async (t) => {
+    const { write, resolve } = openProject(t);
+    write({
+      'shop/Chart.yaml': description,
+      'shop/crds/a.yaml': definition,
+      'shop/templates/hook.yaml':
+        'apiVersion: v1\nkind: ConfigMap\nmetadata: { name: a, annotations: { helm.sh/hook: pre-install } }',
+    });
+    const recipe = 'charts: [{ name: a, chart: shop }]';
+    const resolved = await resolve(recipe);
+    const objects = objectsOf(resolved) as readonly Manifest[];
+    t.strictSame(objects[1]?.metadata, { name: 'books.ledger.test' });
+    const asBefore = objects.map(({ metadata: { namespace: _, ...metadata } }, index) =>
+      annotate(
+        { object: { ...objects[index]!, metadata }, placeOf: () => '' },
+        'trivet/release',
+        'default/a',
+      ),
+    );
+    const charts = [{ ...resolved.pins.charts![0]!, objects: hashOfObjects(asBefore) }];
+    await t.resolves(resolve(recipe, { lock: { charts } }), 'the lock file of 0.3.0 stays valid');
   },
 );

@@ -1,5 +1,7 @@
 /** Renders one chart with `helm template`, and makes sure that another build gets the same objects. */
+
 import type { ParsedManifest } from '../../../runtime/components/manifests/parse/parse-manifests.ts';
+import type { ReadDocument } from '../../../runtime/components/manifests/parse/read-document.ts';
 import { BuildError } from '../../build-error.ts';
 import { temporaryDirectory } from '../../cache/temporary.ts';
 import type { ChartLock } from '../../packages/lock.ts';
@@ -17,7 +19,11 @@ import { renderUpgrade } from './render-upgrade.ts';
 import { hashOfObjects } from './run-renderer.ts';
 import { releaseOmitted, withHelmsRepeats, withKeptFields } from './site-parts.ts';
 
-export type Release = ChartSource & ChartInputs;
+export type Release = ChartSource &
+  ChartInputs & {
+    /** Reads the values that stand in the recipe as Helm would. */
+    readonly asHelm: () => ReadDocument;
+  };
 
 export async function renderChart(
   release: Release,
@@ -31,9 +37,10 @@ export async function renderChart(
   const helm = await openHelm(work.directory, context.environment);
   const { file, digest } = await fetchChart(chart, locked?.digest ?? null, helm, context);
   await checkVersion(chart, file, helm);
-  const { manifests, hash } = await renderChecked(release, file, helm, context);
+  const { manifests, hash, hadHash } = await renderChecked(release, file, helm, context);
   const pin = { name, source, digest, helm: helm.version, objects: hash };
-  if (locked !== undefined && locked.objects !== pin.objects) throw explainChange(locked, pin);
+  if (locked !== undefined && locked.objects !== pin.objects && !hadHash(locked.objects))
+    throw explainChange(locked, pin);
   return { manifests, pin: locked ?? pin };
 }
 
@@ -56,17 +63,22 @@ async function checkVersion(chart: RecipeChart, file: string, helm: Helm): Promi
 }
 
 async function renderChecked(release: Release, file: string, helm: Helm, context: ApplicationContext) {
-  const { chart } = release;
-  const values = await readValues(chart, context);
+  const { chart, asHelm } = release;
+  const defaults = chart.values === undefined ? '' : await helm.run(['show', 'values', file]);
+  const values = await readValues(chart, { asHelm, defaults }, context);
   const renderer = await openRenderer(
     release,
     file,
     values.map(({ text }) => text),
     helm,
   );
-  const install = await settleChart(renderer.install, release);
-  const upgrade = hasUpgrades(chart) ? await renderUpgrade(renderer, install, release, context) : null;
   const all = await renderer.install(0);
+  const install = await settleChart(renderer.install, release).catch((error: unknown) => {
+    // A misspelt name in `omit` may be why a random value is still there.
+    checkOmitted(all, chart);
+    throw error;
+  });
+  const upgrade = hasUpgrades(chart) ? await renderUpgrade(renderer, install, release, context) : null;
   checkOmitted([...all, ...(upgrade?.rendered ?? [])], chart);
   warnOfLeftOutHooks(all, chart, context.warn);
   if (install.objects.length === 0)
@@ -77,14 +89,21 @@ async function renderChecked(release: Release, file: string, helm: Helm, context
       .then((other) => install.differsFrom(other) || (upgrade?.isChangedBy(text) ?? false))
       .catch(() => true);
   if (values.length > 0)
-    for (const sentence of await findMisspelt(values, await helm.run(['show', 'values', file]), hasEffect))
-      context.fault(sentence);
+    for (const sentence of await findMisspelt(values, defaults, hasEffect)) context.fault(sentence);
   const merged = upgrade ? mergeForms(install.objects, upgrade, chart) : install.objects;
   const objects = asRelease(merged, chart, renderer.isInCrds);
   const kept = withKeptFields(objects, chart, upgrade?.kept ?? new Map());
   return {
     // Lock files of 0.3.0 stay valid, because the later marks are not part of the hash.
     hash: hashOfObjects(objects),
+    // 0.3.0 has taken the first files of crds/ for templates, if they begin with `---`.
+    hadHash: (hash: string): boolean =>
+      merged
+        .filter(renderer.isInCrds)
+        .some(
+          (_, last, all) =>
+            hashOfObjects(asRelease(merged, chart, (one) => all.indexOf(one) > last)) === hash,
+        ),
     manifests: [
       ...(hasUpgrades(chart) ? kept.map(withHelmsRepeats) : kept),
       ...releaseOmitted(all, release, context.warn),

@@ -55,7 +55,7 @@ async function renderKustomizations(
 }
 
 async function renderCharts(
-  { recipe: { charts, secrets = [] }, placeOf }: LocatedRecipe,
+  { recipe: { charts, secrets = [] }, placeOf, helmValuesOf }: LocatedRecipe,
   own: readonly ParsedManifest[],
   context: ApplicationContext,
 ): Promise<Rendered> {
@@ -63,7 +63,13 @@ async function renderCharts(
   const lists: (readonly ParsedManifest[])[] = [];
   const pins: ChartLock[] = [];
   for (const [index, chart] of charts.entries()) {
-    const release = { chart, secrets, place: placeOf('charts', index), earlier: [...own, ...lists.flat()] };
+    const release = {
+      chart,
+      secrets,
+      place: placeOf('charts', index),
+      asHelm: () => helmValuesOf(index),
+      earlier: [...own, ...lists.flat()],
+    };
     const { manifests, pin } = await atPlace(release.place, context, (inner) => renderChart(release, inner));
     lists.push(manifests);
     pins.push(pin);

@@ -48,15 +48,16 @@ export async function runRenderer(
  */
 export function outputReader(place: string): (output: string) => readonly ParsedManifest[] {
   const known = new Map<string, readonly ParsedManifest[]>();
-  return (output) => {
-    let name = 'the output';
-    return splitDocuments(output).flatMap(({ text }) => {
-      name = /^# Source: (.+)$/m.exec(text)?.[1] ?? name;
-      const parsed = known.get(text) ?? parseRendered(text, name, place);
-      known.set(text, parsed);
-      return parsed;
+  // A file can have several documents, and its name can stand in an empty one before them.
+  return (output) =>
+    output.split(/^(?=---\n# Source: )/m).flatMap((file) => {
+      const name = /^# Source: (.+)$/m.exec(file)?.[1] ?? 'the output';
+      return splitDocuments(file).flatMap(({ text }) => {
+        const parsed = known.get(text) ?? parseRendered(text, name, place);
+        known.set(text, parsed);
+        return parsed;
+      });
     });
-  };
 }
 
 function parseRendered(text: string, name: string, place: string): readonly ParsedManifest[] {

@@ -39,7 +39,7 @@ export async function observe(
   return { wanted, left };
 }
 
-function keyOf({ apiVersion, kind, metadata: { name = '' } }: ApiObject, namespace: string): string {
+export function keyOf({ apiVersion, kind, metadata: { name = '' } }: ApiObject, namespace: string): string {
   const group = apiVersion.includes('/') ? (apiVersion.split('/')[0] ?? '') : '';
   return formatKey({ group, kind, namespace, name });
 }

@@ -16,11 +16,15 @@ import { limits } from '../fetch/limits.ts';
 import { formsOf } from '../hooks/forms.ts';
 import { namespace } from '../inventory.ts';
 import type { ManifestList } from '../manifest-list.ts';
+import { mentionedImages } from '../mentioned-images.ts';
 import { holdsData } from '../plan-manifests.ts';
 import { openStoredList } from '../stored-list.ts';
 import { readRules } from './read-rules.ts';
 import { keptReleases, type ReleaseRecord, stateSchema, type TrialState, verdictsOf } from './state.ts';
 import { readKey, trialLabel, trialRef } from './verdicts.ts';
+
+/** Further images that a release only mentions are not kept, because a catalogue would not fit the state. */
+const maxMentionedImages = 200;
 
 const aboutSchema = z.object({
   origin: z.string(),
@@ -44,16 +48,21 @@ export function recordOf({ origin, version, objects, settings }: ManifestList): 
   const hash = createHash('sha256').update(JSON.stringify([origin, settings]));
   for (const object of objects) hash.update(stringifyJson(object));
   const { checks: _, ...rules } = readRules(objects).rules;
-  const images = [
-    ...new Set(
-      objects
-        .filter((one) => !holdsData(one))
-        .flatMap(formsOf)
-        .flatMap(imagesIn),
-    ),
-  ].sort();
+  const images = imagesOf(objects);
   const id = hash.digest('hex').slice(0, 16);
   return { id, origin, version: version ?? null, rules, images, barrier: null, earlierRuns: [] };
+}
+
+function imagesOf(objects: readonly ApiObject[]): string[] {
+  const forms = objects.filter((one) => !holdsData(one)).flatMap(formsOf);
+  const named = new Set(forms.flatMap(imagesIn));
+  const mentioned = new Set(
+    forms
+      .flatMap(mentionedImages)
+      .map(({ name }) => name)
+      .filter((name) => !named.has(name)),
+  );
+  return [...named, ...[...mentioned].slice(0, maxMentionedImages)].sort();
 }
 
 function imagesIn(value: unknown): readonly string[] {

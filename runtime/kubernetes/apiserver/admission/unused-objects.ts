@@ -3,8 +3,7 @@
 import { stringAt } from '../../api/objects/read-path.ts';
 import type { JsonObject } from '../../api/schemas/protobuf/json-value.ts';
 import { warningsOfFields } from '../differences/field-warnings.ts';
-import { hasOwnProvisioner, unusedKinds } from '../differences/unused-kinds.ts';
-import { builtInGroupVersions } from '../resources/built-in.ts';
+import { hasOwnProvisioner, warningsOfUnused } from '../differences/unused-kinds.ts';
 import { type Asked, isOf, type Plugin } from './plugin.ts';
 import type { Reads } from './reads.ts';
 
@@ -12,14 +11,9 @@ export function warnOfUnusedObjects(reads: Reads, hasLoadBalancer = () => false)
   const cluster = { ...reads, hasLoadBalancer };
   return {
     validate: async (asked) => {
-      const { object, resource, warn } = asked;
+      const { object, warn } = asked;
       if (object === null || !isNew(asked)) return;
-      // A custom resource can have the name of a built-in kind, like Calico's NetworkPolicy.
-      if (!builtInGroupVersions().some(({ group }) => group === resource.group)) return;
-      for (const { kinds, text, when } of unusedKinds) {
-        if (kinds.includes(resource.kind) && (when === undefined || (await when.applies(object, cluster))))
-          warn(text);
-      }
+      for (const text of await warningsOfUnused(object, cluster)) warn(text);
       if (isOf(asked, 'persistentvolumeclaims')) await warnOfClaim(object.spec as JsonObject, reads, warn);
     },
   };

@@ -3,8 +3,10 @@
  * most of them. So a warning is left out if the cluster shows a sign of such a controller, and each text
  * stays true if the controller shows none.
  */
+
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { isSet, stringAt } from '../../api/objects/read-path.ts';
+import { builtInGroupVersions } from '../resources/built-in.ts';
 import { refusedInPods } from './support.ts';
 
 export interface UnusedKind {
@@ -76,6 +78,18 @@ export const unusedKinds: readonly UnusedKind[] = [
     },
   },
 ];
+
+/** Returns the warnings for a new object. The builder gives them too. */
+export async function warningsOfUnused(object: ApiObject, cluster: Cluster): Promise<readonly string[]> {
+  // A custom resource can have the name of a built-in kind, like Calico's NetworkPolicy.
+  const group = object.apiVersion.split('/').at(-2) ?? '';
+  if (!builtInGroupVersions().some((one) => one.group === group)) return [];
+  const texts: string[] = [];
+  for (const { kinds, text, when } of unusedKinds)
+    if (kinds.includes(object.kind) && (when === undefined || (await when.applies(object, cluster))))
+      texts.push(text);
+  return texts;
+}
 
 export function hasOwnProvisioner(storageClass: ApiObject | null): boolean {
   return stringAt(storageClass, 'provisioner') === 'trivet.local/directory';

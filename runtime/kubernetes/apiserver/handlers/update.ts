@@ -53,7 +53,8 @@ export async function updateObject(
   return outcome.object;
 }
 
-async function decideUpdate(
+/** All steps before the object is stored. The builder compares versions with them. */
+export async function decideUpdate(
   kind: ServedKind,
   request: UpdateRequest,
   current: ApiObject,
