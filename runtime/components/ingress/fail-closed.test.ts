@@ -123,13 +123,19 @@ t.test('no other route answers for a protected one that is not served', async (t
   );
   for (const [name, status] of Object.entries(statuses)) {
     const answers = await Promise.all(
-      ['/admin/x', '//%61dmin/x', '/x/..%2Fadmin/x', '/x/..;/admin/x', '/'].map((path) =>
-        get(`${name}.test${path}`),
-      ),
+      [
+        '/admin/x',
+        '//%61dmin/x',
+        '/x/..%2Fadmin/x',
+        '/x/..;/admin/x',
+        '/;a/admin/x',
+        '/;jsessionid=a',
+        '/',
+      ].map((path) => get(`${name}.test${path}`)),
     );
     t.same(
       answers.map((one) => one.status),
-      [status, status, 400, 400, 200],
+      [status, status, 400, 400, 400, 200, 200],
       name,
     );
   }

@@ -41,7 +41,7 @@ function filterLines(filter: Filter, define: Definitions): readonly string[] {
       return accessLines(filter, define);
     case 'guardPath':
       return [
-        `${answer(400, 'The path is ambiguous.')} if { path -i -m sub %2f %5c ${word('\\')} /..; /.; }`,
+        `${answer(400, 'The path is ambiguous.')} if { path -i -m sub %2f %5c ${word('\\')} /..; /.; } || { path -m reg ${regex('/;.*/')} }`,
       ];
     case 'requireHttps':
       return [`http-request redirect code 308 location https://%[${hostSample}]%[pathq] unless ${isHttps}`];
