@@ -3,6 +3,7 @@ import { createPrivateKey, createPublicKey } from 'node:crypto';
 import { isIP } from 'node:net';
 import 'reflect-metadata';
 import * as x509 from '@peculiar/x509';
+import { lastingDates } from '../../config/secrets-schema.ts';
 import { type KeyPair, onlyCertificates } from './tls-secret.ts';
 
 export interface CertificateOrder {
@@ -35,8 +36,7 @@ export async function signLasting({
   const certificate = await x509.X509CertificateGenerator.create({
     subject,
     issuer: parent?.subjectName ?? subject,
-    notBefore: new Date('2020-01-01T00:00:00Z'),
-    notAfter: new Date('2055-01-01T00:00:00Z'),
+    ...lastingDates,
     signingAlgorithm,
     publicKey,
     signingKey: createPrivateKey(issuer?.key ?? key).toCryptoKey(signingAlgorithm, false, ['sign']),

@@ -1,5 +1,6 @@
 /** Chooses which objects of a list this site gets, and which of the earlier ones it may lose. Pure. */
 import { objectAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import { isSecret } from './edit-object.ts';
 import { annotationOf, releaseAnnotation } from './hooks/annotations.ts';
 import { type Action, formOf, hasForms } from './hooks/forms.ts';
 import { planReleases } from './hooks/plan-releases.ts';
@@ -39,7 +40,9 @@ function inForms(observed: Observation, actionOf: (chart: string) => Action | un
       one.manifest,
       actionOf(annotationOf(one.manifest, releaseAnnotation)) ?? 'install',
     );
-    if (manifest === null && one.live !== null) left.push({ ...one, isInUse: holdsData(one.manifest) });
+    // Charts leave a Secret out of upgrades so that it stays unchanged, and their pods still need it.
+    const isInUse = holdsData(one.manifest) || isSecret(one.manifest);
+    if (manifest === null && one.live !== null) left.push({ ...one, isInUse });
     return manifest === null ? [] : { ...one, manifest };
   });
   return { wanted, left };

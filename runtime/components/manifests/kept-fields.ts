@@ -30,6 +30,10 @@ export function isCreatedOnce(manifest: unknown): boolean {
   return keptFieldsOf(manifest).includes('*');
 }
 
+export function keepsKey(secret: unknown, key: string): boolean {
+  return keptFieldsOf(secret).some((field) => ['*', 'data', 'data.*', `data.${key}`].includes(field));
+}
+
 /** Returns the kept fields that the manifest does not set, and which are therefore misspelt or needless. */
 export function unsetKeptFields(manifest: AnyObject): readonly string[] {
   return keptFieldsOf(manifest).filter(

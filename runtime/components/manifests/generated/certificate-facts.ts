@@ -1,6 +1,8 @@
 /** Questions about certificates and keys in PEM. Anything unreadable gives false. Pure. */
+
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
+import { lastingDates } from '../../../config/secrets-schema.ts';
 
 function holds(pem: string | null, test: (certificate: X509Certificate) => boolean): boolean {
   try {
@@ -26,4 +28,12 @@ export function covers(certificate: string | null, hosts: readonly string[] = []
 
 export function hostsOf({ subjectAltName = '' }: X509Certificate): string[] {
   return subjectAltName.split(', ').flatMap((entry) => /^(?:DNS|IP Address):(.+)/.exec(entry)?.[1] ?? []);
+}
+
+/** Whether a site has generated the certificate. */
+export function isLasting(certificate: string | null): boolean {
+  return holds(
+    certificate,
+    (one) => +one.validFromDate === +lastingDates.notBefore && +one.validToDate === +lastingDates.notAfter,
+  );
 }

@@ -45,6 +45,8 @@ export interface Declarations {
  * earlier version, can apply it as a password.
  */
 const placeholder = { generated: 'by Trivet 0.4 or later' };
+/** The API wants JSON in some types of Secret, and PEM in others. */
+const standIn = btoa('{"": "-----BEGIN -----END "}');
 const limits = { characters: 262_144, rules: 200, references: 200 };
 const rulesSchema = z.record(z.string(), ruleSchema);
 const keyKinds = ['rsa', 'ecdsa', 'ed25519'];
@@ -146,7 +148,7 @@ export function withRules<Value extends AnyObject>(object: Value, added: Rules):
 export function withStandIns<Value extends AnyObject>(object: Value): Value {
   const rules = parseRules(object);
   if (!hasGeneratedValues(object) || typeof rules === 'string') return object;
-  return withAnnotation(fillFields(object, rules, btoa('{}')), generateAnnotation, undefined);
+  return withAnnotation(fillFields(object, rules, standIn), generateAnnotation, undefined);
 }
 
 function fillFields<Value extends AnyObject>(object: Value, rules: Rules, value: unknown): Value {

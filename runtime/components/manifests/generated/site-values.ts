@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 import { messageOf } from '../../../base/message-of.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { objectAt, stringAt, textEntriesAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { type ObjectRef, resources } from '../../../kubernetes/client/object-ref.ts';
 import type { SignLasting } from '../../certificates/lasting-certificate.ts';
@@ -71,7 +71,14 @@ export async function provideValues(
       ? null
       : (isSecret(one.object) ? decode : fromUnicode)(stringAt(object, ...one.path)) || null;
   };
-  const chooser = new ValueChooser(declarations, { live, spare, sign });
+  const chooser = new ValueChooser(declarations, {
+    live,
+    spare,
+    sign,
+    spares: () =>
+      [...spares.values()].flatMap((copy) => textEntriesAt(copy, 'data').map(([, text]) => decode(text))),
+    isGenerated: (one) => isGenerated(lives.get(one.object), one),
+  });
   const visible = Map.groupBy(
     declarations.all.filter(({ rule }) => !rule.hidden),
     ({ object }) => object,
@@ -83,7 +90,9 @@ export async function provideValues(
     const fault = why && `Its values cannot be generated: ${why}.`;
     values.set(key, { fields: typeof fields === 'string' ? [] : fields, observed, fault });
   }
-  const changed = [...chooser.chosen].filter(([one, value]) => one.text === null && value !== spare(one));
+  const changed = [...chooser.chosen].filter(
+    ([one, value]) => (one.text === null || chooser.adopted.has(one)) && value !== spare(one),
+  );
   // A signed certificate comes last, because it would be useless if a power cut took its CA or its key.
   const rankOf = ({ rule }: Declaration): number => ['ca', 'certificate'].indexOf(rule.generate ?? '');
   changed.sort(([a], [b]) => rankOf(a) - rankOf(b));
@@ -96,9 +105,12 @@ export async function provideValues(
 }
 
 /** Whether a list has written the field without generating it. */
-function isFixed(live: ApiObject | null | undefined, { name, path }: Declaration): boolean {
-  if (annotationOf(live, generatedAnnotation).split(',').includes(name)) return false;
-  return managersOf(live, path).some(isListManager);
+function isFixed(live: ApiObject | null | undefined, one: Declaration): boolean {
+  return !isGenerated(live, one) && managersOf(live, one.path).some(isListManager);
+}
+
+function isGenerated(live: ApiObject | null | undefined, { name }: Declaration): boolean {
+  return annotationOf(live, generatedAnnotation).split(',').includes(name);
 }
 
 async function fieldsOf(declarations: readonly Declaration[], chooser: ValueChooser) {

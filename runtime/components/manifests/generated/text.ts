@@ -95,3 +95,10 @@ function matchBetween([first = '', ...rest]: readonly string[], text: string): r
   }
   return found;
 }
+
+/** Whether an existing text has the word before a reference, which is usually the name of its setting. */
+export function mentionsValue({ literals }: Text, index: number, existing: string): boolean {
+  const wordsOf = (text: string): readonly string[] => text.toLowerCase().match(/\w+/g) ?? [];
+  const word = wordsOf(literals[index]!).at(-1);
+  return word === undefined || wordsOf(existing).includes(word);
+}
