@@ -16,6 +16,7 @@ secrets:
   - { name: client, namespace: shop, generate: certificate, commonName: till, issuer: default/ca }
   - { name: jwt, key: private, generate: ed25519 }
   - { name: jwt, key: public, text: "\${private|public}" }`);
+  t.same(resolved.warnings, []);
   const site = await openKeeper(t);
   await site.apply(1, objectsOf(resolved));
   t.match(await site.secret('jwt'), { private: /BEGIN PRIVATE KEY/, public: /BEGIN PUBLIC KEY/ });

@@ -1,5 +1,10 @@
 /** Turns the recipe's field `secrets` into Secrets with rules, which each site fills. Pure. */
-import { isSecret } from '../../runtime/components/manifests/edit-object.ts';
+
+import {
+  isSecret,
+  withAnnotation,
+  withoutStringData,
+} from '../../runtime/components/manifests/edit-object.ts';
 import {
   hasGeneratedValues,
   type Rules,
@@ -7,9 +12,11 @@ import {
   withRules,
 } from '../../runtime/components/manifests/generated/declarations.ts';
 import { formatReference } from '../../runtime/components/manifests/generated/text.ts';
-import { formOf } from '../../runtime/components/manifests/hooks/forms.ts';
-import type { ParsedManifest } from '../../runtime/components/manifests/parse/parse-manifests.ts';
+import { formOf, onlyAnnotation } from '../../runtime/components/manifests/hooks/forms.ts';
+import { isCreatedOnce, keepAnnotation } from '../../runtime/components/manifests/kept-fields.ts';
+import type { Manifest, ParsedManifest } from '../../runtime/components/manifests/parse/parse-manifests.ts';
 import { isCertificate, type RecipeSecret } from '../../runtime/config/secrets-schema.ts';
+import { objectAt } from '../../runtime/kubernetes/api/objects/read-path.ts';
 import { BuildError } from '../build-error.ts';
 import type { LocatedRecipe } from '../recipe/parse.ts';
 import { missingNamespaces } from './render/chart-objects.ts';
@@ -63,13 +70,23 @@ export function withRecipeSecrets(
         `${place}: two lines set ${repeated[0]} of the Secret ${name}: delete one.`,
       );
     const rules = Object.fromEntries(entries);
-    all[at < 0 ? all.length : at] = { object: withRules(object, rules), placeOf: () => place };
+    all[at < 0 ? all.length : at] = { object: withRules(openTo(rules, object), rules), placeOf: () => place };
   }
   checkRules(all);
   // Annotations that users have written get their placeholders too.
   return all.map((one) =>
     hasGeneratedValues(one.object) ? { ...one, object: withRules(one.object, {}) } : one,
   );
+}
+
+/** A line applies at every site, even if the chart creates its Secret only once. The other keys then stay. */
+function openTo(rules: Rules, secret: Manifest): Manifest {
+  const always = withAnnotation(secret, onlyAnnotation, undefined);
+  if (!isCreatedOnce(secret) && formOf(secret, 'upgrade') !== null) return always;
+  const others = Object.keys(objectAt(withoutStringData(secret), 'data')).filter(
+    (key) => !Object.hasOwn(rules, key),
+  );
+  return withAnnotation(always, keepAnnotation, others.map((key) => `data.${key}`).join() || undefined);
 }
 
 function checkRules(all: readonly ParsedManifest[]): void {

@@ -3,7 +3,10 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { isSecret, withAnnotation } from '../../../runtime/components/manifests/edit-object.ts';
-import { hasGeneratedValues } from '../../../runtime/components/manifests/generated/declarations.ts';
+import {
+  generateAnnotation,
+  hasGeneratedValues,
+} from '../../../runtime/components/manifests/generated/declarations.ts';
 import {
   annotationOf,
   eventsOf,
@@ -33,12 +36,16 @@ export function mergeForms(
     // A site that has never had such an object needs it at an upgrade too.
     const isMadeOnce = upgrade.kept.get(id)?.includes('*');
     const isGenerated = first.some(({ object }) => isSecret(object) && hasGeneratedValues(object));
-    if (isMadeOnce || isGenerated) return joinPair(first);
+    if (isMadeOnce || (isGenerated && rulesIn(first) !== rulesIn(later))) return joinPair(first);
     return joinPair([
       ...first.flatMap((one) => (isIn(later, one) ? [one] : onlyAt('install', one))),
       ...later.filter((one) => !isIn(first, one)).flatMap((one) => onlyAt('upgrade', one)),
     ]);
   });
+}
+
+function rulesIn(list: Rendering): string {
+  return list.map(({ object }) => annotationOf(object, generateAnnotation)).join();
 }
 
 function isIn(list: Rendering, one: ParsedManifest): boolean {

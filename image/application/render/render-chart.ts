@@ -105,7 +105,7 @@ async function renderChecked(release: Release, file: string, helm: Helm, context
             hashOfObjects(asRelease(merged, chart, (one) => all.indexOf(one) > last)) === hash,
         ),
     manifests: [
-      ...(hasUpgrades(chart) ? kept.map(withHelmsRepeats) : kept),
+      ...(hasUpgrades(chart) ? kept.map((one) => withHelmsRepeats(one, chart)) : kept),
       ...releaseOmitted(all, release, context.warn),
     ],
   };

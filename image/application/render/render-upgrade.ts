@@ -11,7 +11,7 @@ import {
 import { BuildError } from '../../build-error.ts';
 import type { ApplicationContext } from '../context.ts';
 import { rulesOfLine } from '../recipe-secrets.ts';
-import { idOf } from './chart-objects.ts';
+import { idOf, keptObjects, titleOf } from './chart-objects.ts';
 import type { ChartRenderer } from './chart-renderer.ts';
 import { type ChartInputs, type SettledChart, settleChart } from './generated/settle-chart.ts';
 import type { Rendering } from './generated/varying-fields.ts';
@@ -63,19 +63,31 @@ export async function renderUpgrade(
   const settled =
     hashOfObjects(first.objects) === hashOfObjects(installed)
       ? install
-      : await settleChart(async (sample) => (sample === 0 ? first : await render(sample)).objects, inputs);
+      : await settleChart(
+          async (sample) => (sample === 0 ? first : await render(sample)).objects,
+          inputs,
+        ).catch(explainUpgrade);
   warnOfUnanswered(first.lookups, context.warn);
   const asked = [
     ...new Set(first.lookups.flatMap(({ found }) => (found && !foreign.includes(found) ? found : []))),
   ];
   const probe = async (changed: readonly Manifest[]) =>
     (await renderer.upgrade(0, [...(await siteOf(0)), ...changed])).objects;
+  await checkNotCopied(first.lookups, probe, inputs);
   return {
     ...settled,
     rendered: first.objects,
     kept: await findKept(asked, probe, namespace),
     isChangedBy: async (values) => settled.differsFrom((await render(0, values)).objects),
   };
+}
+
+function explainUpgrade(error: unknown): never {
+  if (!(error instanceof BuildError)) throw error;
+  throw new BuildError(
+    error.code,
+    `in its form for upgrades, which "upgrades: as-install" leaves out, ${error.message}`,
+  );
 }
 
 function storedObjects(all: Rendering, namespace: string): readonly Manifest[] {
@@ -102,6 +114,35 @@ function secretsOfSite(installed: Rendering, { chart, secrets }: ChartInputs): r
     metadata: { name: same[0]!.name, namespace: same[0]!.namespace },
     data: Object.fromEntries(same.map(({ key }) => [key, btoa(standIn)])),
   }));
+}
+
+/** The copy would have the chart's fallback, such as a default password, instead of the site's value. */
+async function checkNotCopied(
+  lookups: readonly Lookup[],
+  probe: (changed: readonly Manifest[]) => Promise<Rendering>,
+  inputs: ChartInputs,
+): Promise<void> {
+  const { chart } = inputs;
+  const declared = secretsOfSite([], inputs);
+  const missed = declared.filter(({ kind, metadata: { name, namespace } }) =>
+    lookups.some(
+      (one) => !one.found && one.kind === kind && one.name === name && one.namespace === namespace,
+    ),
+  );
+  if (missed.length === 0) return;
+  const copies = keptObjects(await probe(missed).catch(() => []), chart).filter((one) => {
+    const own = declared.find((secret) => idOf(secret, '') === idOf(one.object, chart.namespace));
+    const object = Object.keys(objectAt(own, 'data')).reduce(
+      (rest, key) => withField(rest, ['data', key], undefined),
+      withoutStringData(one.object),
+    );
+    return textsIn([{ ...one, object }]).includes(standIn);
+  });
+  if (copies.length > 0)
+    throw new BuildError(
+      'recipe',
+      `the chart copies a value of ${missed.map(titleOf).join(' or ')} into ${copies.map(({ object }) => titleOf(object)).join(', ')}, but only the site has that value. Let the chart generate it, or declare each copy under "secrets" with a "text".`,
+    );
 }
 
 function keysUsedBy(value: unknown): readonly { readonly name: string; readonly key: string }[] {

@@ -38,12 +38,13 @@ export function withKeptFields(
  * Helm repeats an unchanged Job only if it has deleted itself, or if its name has `.Release.Revision`, which
  * is always 1 in a build.
  */
-export function withHelmsRepeats(one: ParsedManifest): ParsedManifest {
+export function withHelmsRepeats(one: ParsedManifest, chart: RecipeChart): ParsedManifest {
   const { object } = one;
   const isOrdinary =
     isJob({ ...object }) && eventsOf(object).length === 0 && !annotationOf(object, repeatAnnotation);
   const repeats =
-    isSet(object, 'spec', 'ttlSecondsAfterFinished') || /(?<![\d.])0*1(-|$)/.test(object.metadata.name);
+    isSet(object, 'spec', 'ttlSecondsAfterFinished') ||
+    /(?<![\d.])0*1(-|$)/.test(object.metadata.name.replace(chart.name, ''));
   return isOrdinary && !repeats ? annotate(one, repeatAnnotation, 'false') : one;
 }
 

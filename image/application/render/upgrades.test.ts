@@ -20,11 +20,11 @@ const secret = (name: string, data: string) =>
 const job = (name: string, annotations = '') =>
   `---\napiVersion: batch/v1\nkind: Job\nmetadata: { name: ${name}, annotations: { ${annotations} } }\nspec: { template: { spec: { restartPolicy: Never, containers: [{ name: a, image: a }] } } }\n`;
 
-function openChart(t: Test, template: string) {
+function openChart(t: Test, template: string, name = 'a') {
   const { write, resolve } = openProject(t);
   write({ 'c/Chart.yaml': 'apiVersion: v2\nname: c\nversion: 1.0.0\n', 'c/templates/all.yaml': template });
   return async (fields = '', more = '') =>
-    objectsOf(await resolve(`strict: true\ncharts: [{ name: a, chart: c, ${fields} }]\n${more}`));
+    objectsOf(await resolve(`strict: true\ncharts: [{ name: ${name}, chart: c, ${fields} }]\n${more}`));
 }
 
 await t.test('a chart that looks up its Secret is upgraded as Helm does it', options, async (t) => {
@@ -98,4 +98,45 @@ webhooks:
       covers(certificate, ['a.default.svc']) &&
       isSignedBy(certificate, atob(bundle)),
   );
+});
+
+await t.test('Secrets outlast an upgrade, and get its fixed keys and new lines', options, async (t) => {
+  const build = openChart(
+    t,
+    `{{ if .Release.IsInstall }}
+${secret('fixed', 'a: YQ==')}${secret('lined', 'a: YQ==')}{{ end }}
+{{ if not (lookup "v1" "Secret" "default" "once") }}
+${secret('once', 'a: YQ==')}{{ end }}
+${secret('s', 'a: {{ randAlpha 9 | b64enc }}, state: {{ ternary "new" "existing" .Release.IsInstall | b64enc }}')}
+${job('db1-seed')}`,
+    'db1',
+  );
+  const site = await openKeeper(t);
+  await site.apply(1, await build());
+  await site.enter('once', { a: 'own' });
+  const { a } = await site.secret('s');
+  const lines = ['lined', 'once'].map((name) => `{ name: ${name}, key: b, generate: hex }`);
+  await site.apply(2, await build('', `secrets: [${lines}]`));
+  t.same(await site.secret('fixed'), { a: 'a' });
+  t.match(await site.secret('lined'), { a: /^a$/, b: /^\w{64}$/ });
+  t.match(await site.secret('once'), { a: /^own$/, b: /^\w{64}$/ });
+  t.same(await site.secret('s'), { a, state: 'existing' });
+  t.same(site.jobs, ['db1-seed'], 'the 1 in the name of the release is no revision');
+});
+
+await t.test('a chart may not copy a declared Secret by lookup', options, async (t) => {
+  const build = openChart(
+    t,
+    secret('copy', 'a: {{ dig "data" "a" (b64enc "changeme") (lookup "v1" "Secret" "default" "s") }}'),
+  );
+  const line = 'secrets:\n- { name: s, key: a, generate: password }\n';
+  await t.rejects(build('', line), /copies .* into Secret\/copy/);
+  const site = await openKeeper(t);
+  await site.apply(1, await build('', `${line}- { name: copy, key: a, text: "\${s/a}" }`));
+  t.same(await site.secret('copy'), await site.secret('s'));
+});
+
+await t.test('a random name in the upgrade alone is named as such', options, async (t) => {
+  const template = `${job('a')}{{ if .Release.IsUpgrade }}\n${job('b{{ randNumeric 9 }}')}{{ end }}`;
+  await t.rejects(openChart(t, template)(), /as-install.*metadata\.name/s);
 });

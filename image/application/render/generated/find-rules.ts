@@ -33,6 +33,14 @@ type Value = FoundRule & { readonly samples: Samples };
 const isDigest = (samples: Samples): boolean =>
   samples.every((one) => /^([0-9a-f]{40}|([0-9a-f]{64}){1,2})$/.test(one));
 
+/**
+ * Letters do not show whether a chart escapes the password in a URL, but an adopted password can need it. A
+ * hidden value is adopted from the URL itself.
+ */
+function escapeInUrls(text: string): string {
+  return text.replace(/(:\/\/[^\s:@]*:\$\{(?![^}]*\._)[^|}]+)\}@/g, '$1|url}@');
+}
+
 export function findRules(fields: readonly VaryingField[], options: RuleOptions) {
   const finder = new RuleFinder(options);
   // A part is shorter than the texts that contain it, and a hash comes after what it may be made of.
@@ -94,7 +102,7 @@ class RuleFinder {
     if (!varies(text)) return toUnicode(text[0]!).replaceAll('$', () => '$$');
     const known = this.#splitAtValue(text) ?? (this.#addValue(text, field) ? this.#splitAtValue(text) : null);
     const pieces = known?.pieces.map((piece) => this.#describe(piece, field));
-    return !pieces || pieces.includes(null) ? null : pieces.join(known?.reference);
+    return !pieces || pieces.includes(null) ? null : escapeInUrls(pieces.join(known?.reference));
   }
 
   #splitAtValue(text: Samples) {

@@ -67,3 +67,11 @@ t.test('a value that only looks random is refused', async (t) => {
       /repeat:\n {2}Secret\/s: data\.other\n/,
     );
 });
+
+t.test('an adopted password is escaped in a URL', async (t) => {
+  const template = (password: string) => ({ password, url: `pg://a:${encodeURIComponent(password)}@db` });
+  const site = await openKeeper(t);
+  await site.apply(1, await settle(() => template('p@ss/word')));
+  await site.apply(2, await settle(template));
+  t.same(await site.secret('s'), template('p@ss/word'));
+});
