@@ -166,3 +166,21 @@ t.test('a protected path with special characters is protected in each encoding',
     'the open route passes the path on that was matched',
   );
 });
+
+t.test(
+  'what one Ingress demands of its host applies to the others, unless 0.3.0 has served them',
+  async (t) => {
+    const api = ingressOf('api', { host: 'shop.test', paths: [['Prefix', '/api', 'b']] });
+    const targetOf = (...others: ApiObject[]) =>
+      planRoutes(objectsOf([api, ...others])).routes.find(
+        ({ match }) => match.path.value === '/api' && match.scheme === 'http',
+      )!.targets[0]!;
+    const snippet = ingressOf('shop', { nginx: { 'server-snippet': 'location /api/admin { deny all; }' } });
+    t.notOk(targetOf(snippet).upstream);
+    t.ok(targetOf(snippet, classOf030).upstream);
+    const plain = ingressOf('shop');
+    const secured = { ...plain, spec: { ...(plain.spec as object), tls: [{ hosts: ['shop.test'] }] } };
+    t.same(targetOf(secured).filters, [{ kind: 'requireHttps' }]);
+    t.same(targetOf(secured, classOf030).filters, []);
+  },
+);

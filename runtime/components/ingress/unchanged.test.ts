@@ -32,8 +32,9 @@ t.test('the pod gets the original URL and large headers', async (t) => {
   t.has(await get('listed.test/', { method: 'PUT', headers: { 'content-length': '5000000000' } }), {
     status: 413,
   });
-  const { sent } = await get('mesh.test/', { headers: { proxy: 'x' } });
+  const { sent } = await get('mesh.test/', { headers: { proxy: 'x', x_forwarded_for: 'x' } });
   t.strictSame([sent?.host, sent?.proxy], ['a.default.svc:80', undefined]);
+  t.equal(sent?.x_forwarded_for, undefined);
 });
 
 t.test('a large page keeps large cookies and added headers', async (t) => {

@@ -39,7 +39,8 @@ export function forwardingLines(scheme: Scheme, trustedProxies: readonly string[
     // CGI programs would take it for the variable HTTP_PROXY.
     'http-request del-header proxy',
     'http-request del-header forwarded',
-    'http-request del-header x-forwarded- -m beg',
+    // CGI programs also read `x_forwarded_for` as `x-forwarded-for`.
+    `http-request del-header ${regex('^x[-_](forwarded[-_]|real[-_]ip$)')} -m reg`,
     'http-request set-header x-real-ip %[src]',
     'http-request add-header x-forwarded-for %[src]',
     `http-request add-header x-forwarded-host ${orOwn('host', '%[req.fhdr(host)]')}`,

@@ -1,6 +1,11 @@
 /** Keeps visitors from reaching a protected path through another route of its host. Pure. */
+
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import type { Ingress } from '../../../kubernetes/api/schemas/generated/types/api-networking-v1.ts';
 import { accessKinds, type ClientCheck } from './access.ts';
+import type { Annotations } from './annotation-values.ts';
+import { hostsOf } from './ingress-paths.ts';
+import { controllerAnnotations, mayRestrict } from './protections.ts';
 import { failing, filtersOf, type Problem, type Route, titleOf, withFilters } from './route.ts';
 import { type IsKept, unprotected } from './served-before.ts';
 
@@ -49,6 +54,35 @@ export function demandClientCertificates(
         message: `Its paths answer 503: the ${cause}; ${advice}.`,
       });
     }
+    return { ...route, isProtected: true, targets: [failing(503)] };
+  });
+}
+
+/** In nginx, a `server-snippet` also restricts the paths of the host's other Ingresses. */
+export function closeHosts(routes: readonly Route[], isKept: IsKept, problems: Problem[]): readonly Route[] {
+  const hasSnippet = ({ metadata }: ApiObject): boolean =>
+    Object.entries(controllerAnnotations(metadata.annotations as Annotations)).some(
+      (one) => /\/server-snippets?$/.test(one[0]) && mayRestrict(one),
+    );
+  const closers = new Map(
+    problems
+      .filter(({ about, reason }) => reason === 'UnsupportedProtection' && hasSnippet(about))
+      .flatMap(({ about }) => hostsOf(about as Ingress).map((host) => [host, about] as const)),
+  );
+  return routes.map((route) => {
+    const { owner, match } = route;
+    const closer = closers.get(match.host);
+    if (closer === undefined || closer === owner || owner.kind !== 'Ingress') return route;
+    const cause = `the server-snippet of the ${titleOf(closer)} may restrict the whole host; correct that Ingress`;
+    if (isKept(owner)) {
+      problems.push(unprotected(owner, cause));
+      return route;
+    }
+    problems.push({
+      about: owner,
+      reason: 'UnsupportedProtection',
+      message: `Its paths answer 503: ${cause}.`,
+    });
     return { ...route, isProtected: true, targets: [failing(503)] };
   });
 }

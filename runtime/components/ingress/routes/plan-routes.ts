@@ -8,7 +8,7 @@ import { connectAuthServices } from './auth-services.ts';
 import { chooseRoutes } from './choose-routes.ts';
 import { haveSameIssuer } from './default-secrets.ts';
 import { addressProblems, planEntrances } from './entrances.ts';
-import { type ClientDemand, demandClientCertificates, guardPaths } from './guard-hosts.ts';
+import { type ClientDemand, closeHosts, demandClientCertificates, guardPaths } from './guard-hosts.ts';
 import { securedHostsOf } from './ingress-paths.ts';
 import { covers, findKeyPair, type Objects, oldestFirst } from './objects.ts';
 import { type GatewayState, readGateway } from './read-gateway.ts';
@@ -22,7 +22,7 @@ import {
   titleOf,
   withFilters,
 } from './route.ts';
-import { keptObjects } from './served-before.ts';
+import { type IsKept, keptObjects, unprotected } from './served-before.ts';
 import { attempt, RouteError } from './values.ts';
 
 export interface RoutePlan extends RoutingTable {
@@ -79,7 +79,7 @@ export function planRoutes(objects: Objects): RoutePlan {
   const connected = connectAuthServices(chooseRoutes(routesOf, isKept, problems), objects, problems);
   const guarded = guardPaths(demandClientCertificates(connected, demands, isKept, problems));
   return {
-    routes: redirectToHttps(guarded, ingresses),
+    routes: redirectToHttps(closeHosts(guarded, isKept, problems), ingresses, isKept, problems),
     certificates: chooseCertificates(certificatesOf, objects, problems),
     entrances: planEntrances(gateways, objects),
     challenges: textEntriesAt(objects.challenges, 'data').filter((entry) =>
@@ -105,7 +105,12 @@ function missingClassOf(
 }
 
 /** One Ingress with `tls` secures the whole host. The solver of cert-manager must answer in plain HTTP. */
-function redirectToHttps(routes: readonly Route[], ingresses: Objects['ingresses']): readonly Route[] {
+function redirectToHttps(
+  routes: readonly Route[],
+  ingresses: Objects['ingresses'],
+  isKept: IsKept,
+  problems: Problem[],
+): readonly Route[] {
   const own = new Map<ApiObject, ReadonlySet<string>>(
     ingresses.map((one) => [one, new Set(securedHostsOf(one))]),
   );
@@ -118,6 +123,16 @@ function redirectToHttps(routes: readonly Route[], ingresses: Objects['ingresses
     } = route;
     const isApart = host === '' || path.value.startsWith('/.well-known/acme-challenge');
     const hasTls = (isApart ? own.get(owner) : shared)?.has(host);
+    // Devices that know only HTTP must not stop at an update.
+    if (redirectsToHttps === 'withTls' && hasTls && !own.get(owner)?.has(host) && isKept(owner)) {
+      problems.push(
+        unprotected(
+          owner,
+          `they answer in plain HTTP, and ${host} has TLS; add "tls", or set ssl-redirect to "false"`,
+        ),
+      );
+      return route;
+    }
     return redirectsToHttps === 'always' || (redirectsToHttps === 'withTls' && hasTls)
       ? withFilters(route, (filters) => [{ kind: 'requireHttps' }, ...filters])
       : route;
