@@ -1,6 +1,8 @@
 /** Renders a chart as an upgrade of its own installation, and finds out what it keeps by `lookup`. */
+
 import { isSecret, withField, withoutStringData } from '../../../runtime/components/manifests/edit-object.ts';
 import { decode } from '../../../runtime/components/manifests/generated/text.ts';
+import { eventsOf } from '../../../runtime/components/manifests/hooks/annotations.ts';
 import type { Manifest } from '../../../runtime/components/manifests/parse/parse-manifests.ts';
 import {
   listAt,
@@ -63,10 +65,12 @@ export async function renderUpgrade(
   const settled =
     hashOfObjects(first.objects) === hashOfObjects(installed)
       ? install
-      : await settleChart(
+      : await settleUpgrade(
+          renderer,
           async (sample) => (sample === 0 ? first : await render(sample)).objects,
           inputs,
-        ).catch(explainUpgrade);
+          context,
+        );
   warnOfUnanswered(first.lookups, context.warn);
   const asked = [
     ...new Set(first.lookups.flatMap(({ found }) => (found && !foreign.includes(found) ? found : []))),
@@ -82,12 +86,28 @@ export async function renderUpgrade(
   };
 }
 
-function explainUpgrade(error: unknown): never {
-  if (!(error instanceof BuildError)) throw error;
-  throw new BuildError(
-    error.code,
-    `in its form for upgrades, which "upgrades: as-install" leaves out, ${error.message}`,
-  );
+/** If only ordinary objects cannot be repeated, the upgrade gets those of the installation, as in 0.3.0. */
+async function settleUpgrade(
+  renderer: ChartRenderer,
+  render: ChartRenderer['install'],
+  inputs: ChartInputs,
+  { fault }: Pick<ApplicationContext, 'fault'>,
+): Promise<SettledChart> {
+  try {
+    return await settleChart(render, inputs);
+  } catch (error) {
+    if (!(error instanceof BuildError)) throw error;
+    const why = `in its form for upgrades, which "upgrades: as-install" leaves out, ${error.message}`;
+    const onlyHooks = async (sample: number) => [
+      ...(await renderer.install(sample)).filter(({ object }) => eventsOf(object).length === 0),
+      ...(await render(sample)).filter(({ object }) => eventsOf(object).length > 0),
+    ];
+    const settled = await settleChart(onlyHooks, inputs).catch(() =>
+      Promise.reject(new BuildError(error.code, why)),
+    );
+    fault(`sites get only the hooks of this chart’s upgrade, because ${why}`);
+    return settled;
+  }
 }
 
 function storedObjects(all: Rendering, namespace: string): readonly Manifest[] {

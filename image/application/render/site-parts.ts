@@ -45,7 +45,7 @@ export function withHelmsRepeats(one: ParsedManifest, chart: RecipeChart): Parse
   const repeats =
     isSet(object, 'spec', 'ttlSecondsAfterFinished') ||
     /(?<![\d.])0*1(-|$)/.test(object.metadata.name.replace(chart.name, ''));
-  return isOrdinary && !repeats ? annotate(one, repeatAnnotation, 'false') : one;
+  return isOrdinary && !repeats ? annotate(one, repeatAnnotation, 'if-spec-changes') : one;
 }
 
 /** An omitted Secret or ConfigMap is one that the site provides, so an earlier version's is not deleted. */
@@ -57,11 +57,15 @@ export function releaseOmitted(
   const omitted = all.filter(
     ({ object }) => chart.omit.includes(titleOf(object)) && ['Secret', 'ConfigMap'].includes(object.kind),
   );
-  const keys = omitted
-    .map(({ object: { kind, metadata } }) =>
-      formatKey({ group: '', kind, namespace: metadata.namespace || chart.namespace, name: metadata.name }),
-    )
-    .filter((key) => !secrets.some(({ namespace, name }) => key === `Secret ${namespace}/${name}`));
+  const keys = omitted.map(({ object: { kind, metadata } }) =>
+    formatKey({ group: '', kind, namespace: metadata.namespace || chart.namespace, name: metadata.name }),
+  );
+  const declared = secrets.find(({ namespace, name }) => keys.includes(`Secret ${namespace}/${name}`));
+  if (declared)
+    throw new BuildError(
+      'recipe',
+      `omit: Secret/${declared.name} is also under "secrets", so sites would lose its other keys: take it out of "omit".`,
+    );
   if (keys.length === 0) return [];
   warn(
     `sites keep these omitted objects, but a new site must create them if pods need them: ${keys.join(', ')}`,

@@ -45,6 +45,10 @@ ${job('migrate', 'helm.sh/hook: pre-upgrade')}{{ end }}`,
   await site.apply(3, await build('omit: [Secret/s]'));
   t.same(await site.secret('s'), { password, licence: 'paid' });
   t.same(site.jobs, ['seed', 'setup', 'migrate', 'migrate']);
+  await t.rejects(
+    build('omit: [Secret/s]', 'secrets: [{ name: s, key: a, text: a }]'),
+    /take it out of "omit"/,
+  );
   await t.rejects(build('keep: [Secret/s data.license]'), /does not set the kept field data\.license/);
 });
 
@@ -138,5 +142,5 @@ await t.test('a chart may not copy a declared Secret by lookup', options, async 
 
 await t.test('a random name in the upgrade alone is named as such', options, async (t) => {
   const template = `${job('a')}{{ if .Release.IsUpgrade }}\n${job('b{{ randNumeric 9 }}')}{{ end }}`;
-  await t.rejects(openChart(t, template)(), /as-install.*metadata\.name/s);
+  await t.rejects(openChart(t, template)(), /only the hooks.*as-install.*metadata\.name/s);
 });

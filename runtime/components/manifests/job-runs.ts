@@ -9,7 +9,10 @@ import { listAt, objectAt, stringAt } from '../../kubernetes/api/objects/read-pa
 import { stringifyJson } from '../../kubernetes/api/schemas/json-text.ts';
 
 const runAnnotation = 'trivet/run';
-/** With the value `false`, a Job runs again only if its manifest changes. */
+/**
+ * With the value `false`, a Job runs again only if its manifest changes. With `if-spec-changes`, its labels
+ * do not count, which have the version in most charts.
+ */
 export const repeatAnnotation = 'trivet/run-each-version';
 
 export interface JobRuns {
@@ -51,6 +54,12 @@ export function nameRun(
 ): { readonly content: string; readonly run: string } {
   // The annotation is not part of the content, or adding it would cause the run that it must prevent.
   const { [repeatAnnotation]: repeats, ...annotations } = objectAt(manifest, 'metadata', 'annotations');
+  if (repeats === 'if-spec-changes') {
+    const run = hashOf(
+      stringifyJson([manifest.metadata.namespace ?? '', manifest.metadata.name, manifest.spec]),
+    );
+    return { content: run, run };
+  }
   const { annotations: _, ...metadata } = manifest.metadata;
   const content = hashOf(stringifyJson({ ...manifest, metadata: { ...metadata, annotations } }));
   const run = repeats === 'false' ? content : `${content}-${hashOf(origin)}`;

@@ -4,6 +4,7 @@ import { until } from '../../testing/until.ts';
 import { releasedLabel } from './choose-objects.ts';
 import { withAnnotation, withField } from './edit-object.ts';
 import { onlyAnnotation, upgradeAnnotation } from './hooks/forms.ts';
+import { repeatAnnotation } from './job-runs.ts';
 import { keepAnnotation, keepingFields, unsetKeptFields } from './kept-fields.ts';
 import { openKeeper } from './testing/open-keeper.ts';
 import { inChart, jobOf, objectOf } from './testing/releases.ts';
@@ -72,4 +73,13 @@ t.test('a chart has other objects at an upgrade', async (t) => {
   for (const version of [2, 2]) await site.apply(version, list);
   t.same([site.jobs, await site.secret('mode')], [['seed', 'migrate'], { a: 'old' }]);
   t.equal(await site.client.find({ ...resources.jobs, namespace: 'default', name: 'seed' }), null);
+});
+
+t.test('a chart’s Job runs again for a new spec, but not for a new label', async (t) => {
+  const site = await openKeeper(t);
+  for (const [version, image] of ['a', 'a', 'b'].entries()) {
+    const job = withAnnotation(jobOf('seed', image), repeatAnnotation, 'if-spec-changes');
+    await site.apply(version, [withField(job, ['metadata', 'labels', 'chart'], `shop-${version}`)]);
+    t.equal(site.jobs.length, image === 'a' ? 1 : 2);
+  }
 });

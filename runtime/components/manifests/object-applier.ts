@@ -85,7 +85,8 @@ export class ObjectApplier {
     if (live === null) return { ...apply, body: filled };
     if (adopts && !isDeepStrictEqual(live.data, values.observed?.data)) return null;
     const body = withField(
-      keepingFields(filled, live),
+      // The type of an adopted Secret cannot change.
+      keepingFields(adopts && filled.type ? { ...filled, type: live.type } : filled, live),
       ['metadata', 'resourceVersion'],
       live.metadata.resourceVersion,
     );

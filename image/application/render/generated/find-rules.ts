@@ -125,7 +125,13 @@ class RuleFinder {
       // The word before the value names it, so that it keeps its name when the chart adds another.
       const before = text.map((one, index) => one.slice(0, one.indexOf(found.samples[index]!)).slice(-60));
       const words = before.map((one) => one.match(/\w+/g)?.at(-1));
-      this.#addHidden(field, (!varies(words) && words[0]) || 'part', found);
+      const word = (!varies(words) && words[0]) || 'part';
+      // Two values after the same word could change places in the next version.
+      const isTaken = this.values.some(
+        (one) => one.field === field && one.name === `${field.key}._${word}.1`,
+      );
+      if (isTaken && whole.includes('\n') && !part.includes('\n')) return false;
+      this.#addHidden(field, word, found);
     }
     return true;
   }

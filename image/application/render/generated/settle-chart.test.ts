@@ -52,12 +52,13 @@ t.test('every build finds the same rules, and a site makes values of the same sh
   });
 });
 
-t.test('a value that only looks random is refused', async (t) => {
+t.test('a value that only looks random, or has no name of its own, is refused', async (t) => {
   const derived: readonly ((password: string, sample: number) => string)[] = [
     (password) => sha256(`salt${password}`),
     (password) => btoa(`user:${password}`),
     (password) => btoa(`admins:${password}`),
     (password) => password.toUpperCase(),
+    () => `[a]\nkey=${random(20)}\n[b]\nkey=${random(20)}\n`,
     () => `user:$2a$10$${random(53)}`,
     (_, sample) => String(1_800_000_000 + sample),
   ];

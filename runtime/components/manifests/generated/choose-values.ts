@@ -62,7 +62,9 @@ export class ValueChooser {
     return this.#existing(one) ?? (await randomValue(one.rule));
   }
 
-  /** A text can have the site's only copy of a key, so a new value must not replace one that was not found. */
+  /**
+   * A text can have the site's only copy of a key, so a new value must not replace one that was not found.
+   */
   #checkUnused({ id }: Declaration): void {
     for (const { user, index } of this.#uses.get(id) ?? []) {
       if (!isSecret(user.object) || keepsKey(user.object, user.name)) continue;

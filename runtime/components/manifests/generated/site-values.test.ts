@@ -64,7 +64,7 @@ t.test('existing values are adopted, also from inside a text', async (t) => {
     site.client.patch(secretRef('db'), { kind: 'apply', body: db, force: true }),
     'a leader that does not know the rules cannot apply them',
   );
-  await site.apply(2, [db, file]);
+  await site.apply(2, [{ ...db, type: 'kubernetes.io/basic-auth' }, file]);
   t.same(await site.secret('db'), { password: 'old' });
   t.same(await site.secret('file'), { ini: 'a=2\nkey=theirs\n', token: 'own' });
 });
