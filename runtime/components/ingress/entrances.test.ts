@@ -1,10 +1,12 @@
 /** Source ranges and the addresses of Gateways, with a real HAProxy on several loopback addresses. */
+
 import t from 'tap';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { withStatus } from '../load-balancer/own-services.ts';
 import { ingressService } from './classes.ts';
 import { Haproxy } from './haproxy/proxy.ts';
 import { planRoutes } from './routes/plan-routes.ts';
+import { planServices } from './status/own-services.ts';
 import {
   gatewayOf,
   httpListener,
@@ -78,4 +80,16 @@ t.test('each address has its own routes and its own visitors', async (t) => {
   await serve([ingressOf('shop'), serviceAt(shared, ['127.0.8.0/24']), challenges], proxy);
   t.equal(await visit('shop.test/.well-known/acme-challenge/token', shared), 200);
   t.strictSame([await visit('shop.test/', shared), await visit('shop.test/', address)], ['closed', 'closed']);
+});
+
+t.test('the address and the ranges of a deleted Gateway stay its own', async (t) => {
+  const service = serviceAt(address, ['127.0.9.0/24']);
+  const left = objectsOf([ingressOf('shop'), service]);
+  const plan = planRoutes(left);
+  t.has(plan.entrances, [{ address, sources: ['127.0.9.0/24'] }]);
+  const removalsOf = (one: ApiObject) =>
+    planServices({ plan, objects: left, service: null, gatewayServices: [one] } as never).filter(
+      ({ kind }) => kind === 'remove',
+    ).length;
+  t.same([service, serviceAt(address)].map(removalsOf), [0, 1]);
 });

@@ -9,6 +9,7 @@ import type { ComponentContext } from '../component.ts';
 import { controllerName, ingressResources } from './classes.ts';
 import { gatewayResources } from './gateway-api.ts';
 import { authEntries } from './routes/auth-secrets.ts';
+import { isGatewayServiceKey } from './routes/gateway-address.ts';
 import type { Objects } from './routes/objects.ts';
 import { planRoutes, type RoutePlan } from './routes/plan-routes.ts';
 
@@ -79,7 +80,7 @@ export function followRoutes(
   void waitFor(network.services.synced);
   network.services.listen(
     guard((key) => {
-      if (!services.has(key)) return;
+      if (!services.has(key) && !isGatewayServiceKey(key)) return;
       if (services.get(key) === network.services.service(key)) onChange();
       else invalidate();
     }),
@@ -126,6 +127,7 @@ export function followRoutes(
       const objects: Objects = {
         ...listObjects(),
         service,
+        serviceKeys: network.services.keys,
         authSecret,
         now,
         refusalOf: (object) => refusals.get(object),
@@ -161,7 +163,9 @@ function isOutdated({ objects, plan }: Planned, now: number): boolean {
 
 type Follow = <Type>(kind: string, resource: Resource<Type>, fieldSelector?: string) => Lister<Type>;
 
-function openObjects(follow: Follow): () => Omit<Objects, 'service' | 'authSecret' | 'now' | 'refusalOf'> {
+function openObjects(
+  follow: Follow,
+): () => Omit<Objects, 'service' | 'serviceKeys' | 'authSecret' | 'now' | 'refusalOf'> {
   const ingressClasses = follow('IngressClass', ingressResources.ingressClasses);
   const ingresses = follow('Ingress', ingressResources.ingresses);
   const secrets = follow('Secret', resources.secrets, 'type=kubernetes.io/tls');

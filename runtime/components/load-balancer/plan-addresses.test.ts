@@ -180,3 +180,12 @@ t.test('MetalLB’s list of two families gives the IPv4 address, and reports the
   t.strictSame(plan([both]), [high]);
   t.match(explainDifference(both, [high]), /not at "2001:db8::1".* remove it/);
 });
+
+t.test('the ingress chooses its address before a Gateway', async (t) => {
+  const own = (name: string, more = {}) =>
+    service(name, {}, { 'trivet/served-by-host': 'true', ...more }, 'kube-system');
+  t.strictSame(plan([own('trivet-gateway-a', { 'trivet/gateway': 'shop/a' }), own('trivet-ingress')]), [
+    high,
+    low,
+  ]);
+});

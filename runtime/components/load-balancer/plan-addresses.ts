@@ -2,7 +2,7 @@
 import type { Typed } from '../../kubernetes/api/objects/object-bytes.ts';
 import type { Service } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { keyOf } from '../../kubernetes/client/object-ref.ts';
-import { isServedByHost } from '../../kubernetes/network/services/service-elements.ts';
+import { isOfGateway, isServedByHost } from '../../kubernetes/network/services/service-elements.ts';
 import type { Verdict } from './floating/address-checks.ts';
 import { type Assignment, conditionOf, floatingAddressOf } from './own-services.ts';
 import { obstacleToSharing, portsOf, preferredAddress, requestedAddress } from './sharing.ts';
@@ -30,7 +30,9 @@ type Users = Map<string, readonly Own[]>;
 const setRange = 'trivet enable load-balancer --set addresses=FIRST-LAST';
 
 export function planAddresses(observed: ObservedServices): Plan {
-  const ageOf = (service: Own) => `${service.metadata.creationTimestamp} ${keyOf(service)}`;
+  // Routers forward to the address of the ingress, so an internal Gateway must not get it.
+  const ageOf = (service: Own) =>
+    `${Number(isOfGateway(service))} ${service.metadata.creationTimestamp} ${keyOf(service)}`;
   const all = observed.services.toSorted((one, other) => (ageOf(one) < ageOf(other) ? -1 : 1));
   const floats = ({ spec }: Own) => observed.pool.length > 0 && spec?.ipFamilies?.includes('IPv4') !== false;
   const others = all.filter((service) => !floats(service));

@@ -91,7 +91,7 @@ t.test('a name leads to the node while its floating address is outside of the ne
 t.test('pods get the cluster address of the ingress, unless the name leads elsewhere', async (t) => {
   const statusOf = (ip: string) => ({ loadBalancer: { ingress: [{ ip }] } });
   const [own, other, floating, foreign] = ['192.0.2.1', '192.0.2.2', '192.0.2.200', '192.0.2.201'];
-  const resolve = (address: string) =>
+  const resolve = (address: string, ofService = floating) =>
     planPodNames(
       {
         cluster: { name: 'edge' },
@@ -99,12 +99,11 @@ t.test('pods get the cluster address of the ingress, unless the name leads elsew
         nodeAddresses: new Set([own, other]),
         ownAddresses: [own],
       },
-      { spec: { clusterIPs: ['10.96.0.80'] }, status: statusOf(floating) },
+      { spec: { clusterIPs: ['10.96.0.80'] }, status: statusOf(ofService) },
     ).get('shop.local');
-  t.strictSame([own, floating, other, foreign].flatMap(resolve), [
-    '10.96.0.80',
-    '10.96.0.80',
-    other,
-    foreign,
-  ]);
+  t.strictSame(
+    [own, floating, other, foreign].flatMap((one) => resolve(one)),
+    [own, '10.96.0.80', other, foreign],
+  );
+  t.strictSame(resolve(own, own), ['10.96.0.80']);
 });

@@ -71,9 +71,10 @@ export function planPodNames(
 ): ReadonlyMap<string, readonly string[]> {
   const { clusterIPs = [] } = ingress?.spec ?? {};
   const floating = (ingress?.status?.loadBalancer?.ingress ?? []).map(({ ip }) => ip);
+  // Beside a floating ingress, a name with the nodes' addresses belongs to another controller.
   const leadsHere = (address: string): boolean =>
     observed.nodeAddresses.has(address)
-      ? observed.ownAddresses.includes(address)
+      ? observed.ownAddresses.includes(address) && (floating.length === 0 || floating.includes(address))
       : floating.includes(address);
   return new Map(
     [...planNames({ ...observed, nodeAddresses: new Set() })].map(([name, { addresses }]) => [

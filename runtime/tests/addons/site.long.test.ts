@@ -150,10 +150,10 @@ await t.test('a site with three nodes', withNodes, async (t) => {
           async () => (await statusAt(address, 'menu.local')) === status,
         );
     };
-    const admit = (range: string) =>
+    const admit = (...ranges: string[]) =>
       kubectl([
         ...'-n kube-system patch service trivet-ingress -p'.split(' '),
-        JSON.stringify({ spec: { loadBalancerSourceRanges: [range] } }),
+        JSON.stringify({ spec: { loadBalancerSourceRanges: ranges } }),
       ]);
     await untilAll('200');
     await admit('192.0.2.0/24');
@@ -164,6 +164,8 @@ await t.test('a site with three nodes', withNodes, async (t) => {
     }
     await admit('192.168.77.0/24');
     await untilAll('200');
+    // A Service with ranges would outlast the addon.
+    await admit();
     await kubectl(['delete', 'ingress', 'menu']);
   });
 

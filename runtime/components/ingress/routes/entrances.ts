@@ -1,9 +1,12 @@
 /**
  * Lists the addresses of the ingress that have routes of their own, and the visitors that each admits. Pure.
  */
+import { isIPv4 } from 'node:net';
 import { keyOf } from '../../../kubernetes/client/object-ref.ts';
 import { normalRange } from '../../../kubernetes/network/addresses.ts';
+import { floatingAddressOf } from '../../load-balancer/own-services.ts';
 import { ingressService } from '../classes.ts';
+import { isGatewayServiceKey } from './gateway-address.ts';
 import type { Objects } from './objects.ts';
 import type { GatewayState } from './read-gateway.ts';
 import type { Entrance, Problem } from './route.ts';
@@ -12,17 +15,23 @@ import { RouteError } from './values.ts';
 export const sharingRemark =
   'Its routes answer at all addresses of the ingress, which Ingresses and other Gateways share; for an address of its own, set spec.addresses to [{type: IPAddress}].';
 
-export function planEntrances(gateways: readonly GatewayState[], objects: Objects): readonly Entrance[] {
-  const sourcesOf = (metadata: { readonly namespace: string; readonly name: string }) => {
-    const texts = objects.service(keyOf({ metadata }))?.spec?.loadBalancerSourceRanges ?? [];
+/** The address of a refused or deleted Gateway stays separate, because a router may still forward to it. */
+export function planEntrances(objects: Objects): readonly Entrance[] {
+  const sourcesOf = (key: string) => {
+    const texts = objects.service(key)?.spec?.loadBalancerSourceRanges ?? [];
     const ranges = texts.flatMap((text) => normalRange(text.trim()) ?? []);
     return texts.length === 0 ? null : ranges.map(({ text, length }) => `${text}/${length}`);
   };
   return [
-    ...gateways.flatMap(({ own }) =>
-      typeof own?.assigned === 'string' ? { address: own.assigned, sources: sourcesOf(own.service) } : [],
-    ),
-    { address: '', sources: sourcesOf(ingressService) },
+    ...objects
+      .serviceKeys()
+      .filter(isGatewayServiceKey)
+      .sort()
+      .flatMap((key) => {
+        const address = floatingAddressOf(objects.service(key) ?? {}) ?? '';
+        return isIPv4(address) ? { address, sources: sourcesOf(key) } : [];
+      }),
+    { address: '', sources: sourcesOf(keyOf({ metadata: ingressService })) },
   ];
 }
 

@@ -21,7 +21,8 @@ export interface OwnAddress {
 }
 
 /** An annotation of a GatewayClass. With `separate`, each of its Gateways gets an address. */
-const classAnnotation = 'trivet/addresses';
+export const classAnnotation = 'trivet/addresses';
+const servicePrefix = 'trivet-gateway-';
 const needsRange = 'run "trivet enable load-balancer --set addresses=FIRST-LAST"';
 
 /**
@@ -47,7 +48,7 @@ export function readOwnAddress(gateway: Gateway, objects: Objects): OwnAddress |
   const readable = (gateway.metadata.name ?? '').replaceAll('.', '-').slice(0, 30);
   const service = {
     ...ingressService,
-    name: `trivet-gateway-${readable}-${hash('sha256', keyOf(gateway)).slice(0, 16)}`,
+    name: `${servicePrefix}${readable}-${hash('sha256', keyOf(gateway)).slice(0, 16)}`,
   };
   const found = objects.service(keyOf({ metadata: service })) ?? {};
   const address = floatingAddressOf(found);
@@ -61,4 +62,8 @@ export function readOwnAddress(gateway: Gateway, objects: Objects): OwnAddress |
       : `it waits for an address of its own; if this lasts, ${needsRange}`,
   );
   return { service, requested, assigned };
+}
+
+export function isGatewayServiceKey(key: string): boolean {
+  return key.startsWith(`${ingressService.namespace}/${servicePrefix}`);
 }

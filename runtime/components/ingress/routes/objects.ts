@@ -22,6 +22,7 @@ export interface Objects {
   readonly challenges: ApiObject | null;
   readonly namespace: (name: string) => ApiObject | null;
   readonly service: (key: string) => Service | null;
+  readonly serviceKeys: () => readonly string[];
   readonly secret: (key: string) => ApiObject | null;
   /** A Secret of any type, with passwords or the CA of clients. */
   readonly authSecret: (key: string) => ApiObject | null;

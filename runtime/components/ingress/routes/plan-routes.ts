@@ -81,7 +81,7 @@ export function planRoutes(objects: Objects): RoutePlan {
   return {
     routes: redirectToHttps(closeHosts(guarded, isKept, problems), ingresses, isKept, problems),
     certificates: chooseCertificates(certificatesOf, objects, problems),
-    entrances: planEntrances(gateways, objects),
+    entrances: planEntrances(objects),
     challenges: textEntriesAt(objects.challenges, 'data').filter((entry) =>
       entry.every((text) => /^[\w.-]{1,512}$/.test(text)),
     ),

@@ -1,7 +1,10 @@
-/** Removes the addon's own objects, and its entries in the status of users' objects. */
+/**
+ * Removes the addon's own objects, and its entries in the status of users' objects. Objects on which the user
+ * has restricted access stay, for when the addon returns.
+ */
 
 import { timeOf } from '../../../base/clock.ts';
-import { listAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { isSet, listAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { ApiError } from '../../../kubernetes/api/status.ts';
 import { type Resource, resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform, removalOf, type Write } from '../../../kubernetes/client/writes.ts';
@@ -9,8 +12,10 @@ import { isOfGateway } from '../../../kubernetes/network/services/service-elemen
 import type { NodeServices } from '../../component.ts';
 import { className, controllerName, ingressResources, isOwnGateway, isOwnIngress } from '../classes.ts';
 import { gatewayResources } from '../gateway-api.ts';
+import { classAnnotation } from '../routes/gateway-address.ts';
 import { servingAnnotation } from './addresses.ts';
 import { serviceRef } from './own-objects.ts';
+import { hasSourceRanges } from './own-services.ts';
 import { conditionsOf, ifChanged, isOwnParent, statusWrite } from './plan-status.ts';
 import { ingressClient, markWrite } from './run-status.ts';
 
@@ -26,9 +31,10 @@ export async function cleanUp({ server, clock }: Pick<NodeServices, 'server' | '
   const { ingresses, ingressClasses } = ingressResources;
   const { gateways, gatewayClasses, httpRoutes } = gatewayResources;
   const [ofIngresses, ofGateways] = [await list(ingressClasses), await list(gatewayClasses)];
-  const writes: Write[] = [{ kind: 'remove', ref: serviceRef }];
+  const writes: Write[] = [];
   for (const one of (await client.list({ ...resources.services, namespace: serviceRef.namespace })).items)
-    if (isOfGateway(one)) writes.push(removalOf(resources.services, one));
+    if ((isOfGateway(one) || one.metadata.name === serviceRef.name) && !hasSourceRanges(one))
+      writes.push(removalOf(resources.services, one));
   for (const one of await list(ingresses))
     if (isOwnIngress(one, ofIngresses))
       writes.push(statusWrite(ingresses, one, { loadBalancer: { ingress: null } }));
@@ -53,7 +59,11 @@ export async function cleanUp({ server, clock }: Pick<NodeServices, 'server' | '
     if (one.metadata.name === className && one.spec?.controller === controllerName)
       writes.push(removalOf(ingressClasses, one));
   for (const one of ofGateways)
-    if (one.metadata.name === className && one.spec?.controllerName === controllerName)
+    if (
+      one.metadata.name === className &&
+      one.spec?.controllerName === controllerName &&
+      !isSet(one, 'metadata', 'annotations', classAnnotation)
+    )
       writes.push(removalOf(gatewayClasses, one));
   for (const write of writes) await perform(client, write);
 }

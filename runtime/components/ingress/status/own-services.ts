@@ -18,10 +18,15 @@ interface WantedService extends Omit<OwnAddress, 'assigned'> {
 export const labels = { 'app.kubernetes.io/managed-by': 'trivet' };
 const balanced = { type: 'LoadBalancer', loadBalancerClass: className, allocateLoadBalancerNodePorts: false };
 
+/** Such a Service is never removed, because it would return open to everybody. */
+export function hasSourceRanges(service: Service | null): boolean {
+  return Boolean(service?.spec?.loadBalancerSourceRanges?.length);
+}
+
 export function planServices(view: ClusterView): readonly Write[] {
   const { service, plan, objects, gatewayServices = [] } = view;
   // Only the type LoadBalancer can have source ranges, and disabling an addon must not open the ingress.
-  const isBalanced = view.hasLoadBalancer || Boolean(service?.spec?.loadBalancerSourceRanges?.length);
+  const isBalanced = view.hasLoadBalancer || hasSourceRanges(service);
   const ofGateways = plan.gateways.flatMap(({ gateway, own }) =>
     own ? { ...own, isBalanced: true, annotations: { [gatewayAnnotation]: keyOf(gateway) } } : [],
   );
@@ -35,6 +40,7 @@ export function planServices(view: ClusterView): readonly Write[] {
       planService(wanted, objects.service(keyOf({ metadata: wanted.service }))),
     ),
     ...gatewayServices
+      .filter((one) => !hasSourceRanges(one))
       .filter(({ metadata }) => !keepers.includes(metadata?.annotations?.[gatewayAnnotation] ?? ''))
       .map(
         ({ metadata }): Write => ({

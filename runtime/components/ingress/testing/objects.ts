@@ -126,6 +126,7 @@ export function objectsOf(
     challenges: of('ConfigMap')[0] ?? null,
     namespace: find('Namespace'),
     service: find('Service'),
+    serviceKeys: () => of('Service').map(keyOf),
     secret: find('Secret'),
     authSecret: find('Secret'),
     now: Date.now(),
