@@ -37,7 +37,12 @@ export function nextStep(context: OrderContext, situation: Situation): Step | nu
   const { issued, isAsked, failure } = read(shared);
   const held = certificate && plan.order !== 'new' ? { ...pairIn(object), ...certificate } : undefined;
   const best = chooseIssued(issued, read(ofNamespace).issued, held);
-  if (best && best.chain !== held?.chain)
+  // After the hosts have changed back, their old record must not displace a certificate that still works.
+  const isStale =
+    best &&
+    secret.issuer === shared.server &&
+    best.notAfter < Math.min(context.clock.wallNow(), certificate?.notAfter ?? 0);
+  if (best && best.chain !== held?.chain && !(isStale && held === undefined))
     return { inputs: ['fill', best.chain], write: () => store(context, wanted, best, shared.server) };
   if (object && secret.isRenewalAsked)
     return { inputs: ['ask'], write: () => recordRequest(context, shared, object, secret) };

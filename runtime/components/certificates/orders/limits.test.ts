@@ -87,5 +87,6 @@ t.test('the server’s window moves the renewal, but never near the expiry', asy
 
 t.test('a renewal by an earlier version is not undone', async (t) => {
   t.strictSame(chooseIssued(issued(0, 90), issued(60, 150)), issued(60, 150));
+  t.strictSame(chooseIssued(issued(0, 90), issued(20, 110)), issued(20, 110));
   t.strictSame(chooseIssued(issued(0, 90), issued(1, 91)), issued(0, 90));
 });

@@ -18,7 +18,8 @@ export function chooseIssued(
 ): Issued | undefined {
   const [newest] = found.filter((one) => one !== undefined).sort((a, b) => b.notBefore - a.notBefore);
   if (ordered === undefined || newest === undefined) return ordered ?? newest;
-  return newest.notBefore > (ordered.notBefore + ordered.notAfter) / 2 ? newest : ordered;
+  const margin = Math.min(25 * hour, (ordered.notAfter - ordered.notBefore) / 2);
+  return newest.notBefore > ordered.notBefore + margin ? newest : ordered;
 }
 
 /** Returns the time until the server is asked again, or 0 if the renewal is due. */
