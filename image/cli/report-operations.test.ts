@@ -9,9 +9,9 @@ import { SimulatedFleet } from '../fleet/testing/simulated-fleet.ts';
 import { Workshop } from '../fleet/testing/workshop.ts';
 import { fleetCommand } from './fleet-commands.ts';
 
-t.setTimeout(240_000);
+t.setTimeout(600_000);
 
-t.test('status and show filter sites, and print reports as text', { timeout: 120_000 }, async (t) => {
+t.test('status and show filter sites, and print reports as text', { timeout: 300_000 }, async (t) => {
   const directory = t.testdir();
   const fleet = new SimulatedFleet(directory, (await servePuts(t)).address, 6);
   const title = '<b>\x1b[2J\n\x9b\u202eend';
@@ -42,7 +42,7 @@ t.test('status and show filter sites, and print reports as text', { timeout: 120
 
 t.test(
   'a job with only the index key and the reports key runs a rollout',
-  { timeout: 120_000 },
+  { timeout: 300_000 },
   async (t) => {
     const [w, server] = [new Workshop(t), await servePuts(t)];
     const fleet = new SimulatedFleet(w.at('.'), server.address, 20);

@@ -218,7 +218,8 @@ async function findKept(
 
 function warnOfUnanswered(lookups: readonly Lookup[], warn: (text: string) => void): void {
   const names = lookups
-    .filter(({ found }) => found === undefined)
+    // Charts look up a claim to repeat its volume, which a server-side apply keeps anyway.
+    .filter(({ found, kind }) => found === undefined && kind !== 'PersistentVolumeClaim')
     .map(({ kind, name }) => `${kind}/${name || '*'}`);
   if (names.length > 0)
     warn(
