@@ -53,7 +53,7 @@ async function listen(t: Test, handle = measureBody, budgetBytes = 1024 * 1024) 
     const createConnection = () => secure({ ALPNProtocols: ['h2'], ...options });
     return http2.connect('https://127.0.0.1', { createConnection, settings }).on('error', ignore);
   };
-  return { evicted, plain, secure, session };
+  return { close, evicted, plain, secure, session };
 }
 
 const greedyClients: Record<string, (server: Awaited<ReturnType<typeof listen>>) => unknown> = {
@@ -159,4 +159,21 @@ t.test('the streams of one connection have a limit, which allows a log on each',
     return [...new Set(answers.map(([headers]) => headers[':status']))];
   };
   t.same([await codesOf('GET'), await codesOf('POST')], [[200], [200, 429]]);
+});
+
+t.test('closing also ends a connection whose handshake is not complete', async (t) => {
+  const { plain, secure, close } = await listen(t);
+  const socket = plain();
+  await once(socket, 'connect');
+  // The server accepts connections in their order.
+  await once(secure(), 'secureConnect');
+  const closed = close();
+  const outcome = await new Promise((resolve) =>
+    secure({ socket })
+      .once('secureConnect', () => resolve('served'))
+      .once('close', () => resolve('closed')),
+  );
+  t.equal(outcome, 'closed');
+  socket.destroy();
+  await closed;
 });

@@ -6,7 +6,7 @@
 
 import type { X509Certificate } from 'node:crypto';
 import https from 'node:https';
-import type { AddressInfo } from 'node:net';
+import type { AddressInfo, Socket } from 'node:net';
 import { totalmem } from 'node:os';
 import type { TLSSocket } from 'node:tls';
 import type { Http2Connection } from '../http2/connection.ts';
@@ -80,6 +80,11 @@ export async function openListener({
   const acceptHttp1 = takeConnectionListeners(server);
   const track = trackHttp1(server);
   const budget = new PeerBudget(budgetBytes, onEvicted);
+  /** Includes those in their handshake, which would otherwise keep a closed listener open. */
+  const tcpSockets = new Set<Socket>();
+  server.on('connection', (socket: Socket) =>
+    tcpSockets.add(socket.once('close', () => tcpSockets.delete(socket))),
+  );
   // The TCP socket has its own account, so that a connection counts before its handshake ends.
   server.on('connection', (socket) => budget.open(socket).charge(connectionBytes));
   /** Null for HTTP/1.1. */
@@ -119,7 +124,7 @@ export async function openListener({
     close: () =>
       new Promise((resolve) => {
         server.close(() => resolve());
-        for (const socket of connections.keys()) socket.destroy();
+        for (const socket of [...connections.keys(), ...tcpSockets]) socket.destroy();
       }),
   };
 }
