@@ -13,7 +13,7 @@ export function warnOfUnusedObjects(reads: Reads, hasLoadBalancer = () => false)
     validate: async (asked) => {
       const { object, warn } = asked;
       if (object === null || !isNew(asked)) return;
-      for (const text of await warningsOfUnused(object, cluster)) warn(text);
+      for (const text of await warningsOfUnused(object, cluster, asked.resource)) warn(text);
       if (isOf(asked, 'persistentvolumeclaims')) await warnOfClaim(object.spec as JsonObject, reads, warn);
     },
   };

@@ -80,13 +80,16 @@ export const unusedKinds: readonly UnusedKind[] = [
 ];
 
 /** Returns the warnings for a new object. The builder gives them too. */
-export async function warningsOfUnused(object: ApiObject, cluster: Cluster): Promise<readonly string[]> {
+export async function warningsOfUnused(
+  object: ApiObject,
+  cluster: Cluster,
+  { group, kind } = { group: object.apiVersion.split('/').at(-2) ?? '', kind: object.kind },
+): Promise<readonly string[]> {
   // A custom resource can have the name of a built-in kind, like Calico's NetworkPolicy.
-  const group = object.apiVersion.split('/').at(-2) ?? '';
   if (!builtInGroupVersions().some((one) => one.group === group)) return [];
   const texts: string[] = [];
   for (const { kinds, text, when } of unusedKinds)
-    if (kinds.includes(object.kind) && (when === undefined || (await when.applies(object, cluster))))
+    if (kinds.includes(kind) && (when === undefined || (await when.applies(object, cluster))))
       texts.push(text);
   return texts;
 }
