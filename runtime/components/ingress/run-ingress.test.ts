@@ -141,7 +141,12 @@ t.test('an Ingress of 0.3.0 stays served until it changes, also without a quorum
   saved.use();
   const quorum = { isLost: true, listen: () => {} };
   const silent = { ...client, list: () => new Promise<never>(() => {}) };
-  const services = { synced: Promise.resolve(), listen: () => {}, service: () => serviceOf('a') };
+  const services = {
+    synced: Promise.resolve(),
+    listen: () => {},
+    keys: () => [],
+    service: () => serviceOf('a'),
+  };
   const network = {
     ...furtherResources({ ...opened, client: silent, copy: saved, quorum }),
     quorum,
