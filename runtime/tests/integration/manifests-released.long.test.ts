@@ -43,7 +43,8 @@ t.test('the next leader refuses an old commit, while one member runs the first r
   t.notOk(await has('first'));
   git('reset', '--hard', second);
   commit({ 'a.yaml': mapOf('third') }, key);
-  await until('the next commit is applied', async () => (await has('third')) && !(await has('second')));
+  await until('the next commit is applied', () => has('third'));
+  await until('it passes its trial of a minute, and prunes', async () => !(await has('second')), 180);
 
   await released.stop('SIGTERM');
   released.start();

@@ -7,13 +7,25 @@ import { mainFile } from '../../testing/program.ts';
 import { until } from '../../testing/until.ts';
 import { makeNodes, type TestNode } from './testing/test-cluster.ts';
 
-t.setTimeout(200_000);
+t.setTimeout(400_000);
+
+const generated = `apiVersion: v1
+kind: Secret
+metadata:
+  name: tls
+  annotations:
+    trivet/generate: |
+      tls.key: { generate: ecdsa }
+      tls.crt: { generate: certificate, privateKey: tls.key, hosts: [db] }
+`;
 
 t.test(
   'an agent applies the source in its configuration, and then the source from "trivet config set"',
   async (t) => {
     const { publish, makeKey, makeRepository } = await openSourceServer(t);
-    const sources = [{ name: 'shop', ...publish('shop', { 'a.yaml': mapOf('from-archive') }) }];
+    const sources = [
+      { name: 'shop', ...publish('shop', { 'a.yaml': mapOf('from-archive'), 'b.yaml': generated }) },
+    ];
     const [node] = (await makeNodes(t, {
       size: 1,
       expect: 1,
@@ -25,6 +37,7 @@ t.test(
       promisify(execFile)(process.execPath, [mainFile, ...words, '--socket', node.socket]);
     const has = async (name: string) => (await node.get(`/registry/configmaps/default/${name}`)) !== null;
     await until('the archive is applied', () => has('from-archive'));
+    await until('the agent has signed the certificate', () => node.get('/registry/secrets/default/tls'));
 
     const key = makeKey('ada');
     const { url, commit } = makeRepository('shop');
@@ -49,6 +62,8 @@ t.test(
     await until(
       'the branch replaces the archive',
       async () => (await has('from-git')) && !(await has('from-archive')),
+      // The old object goes after the trial, which takes a minute.
+      180,
     );
 
     const checked = mapOf('refused').replace('metadata:', 'metadata:\n  labels: { checked: all }');
