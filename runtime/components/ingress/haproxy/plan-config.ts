@@ -106,6 +106,8 @@ function globalSection(
   return section('global', [
     ...(isRoot ? [`uid ${workerId}`, `gid ${workerId}`, `chroot ${directory}/jail`] : []),
     `stats socket ${directory}/worker.sock mode 600 level admin`,
+    // A busy agent can need longer than the default of 10 s to send its command.
+    'stats timeout 60s',
     `nbthread ${threads}`,
     `maxconn ${maxConnections}`,
     'no strict-limits',
