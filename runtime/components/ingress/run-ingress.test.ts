@@ -215,3 +215,21 @@ t.test('the addon keeps its Services, and reports a policy for another controlle
   await create(policyFor('kube-system'));
   await until('the problem ends', () => problem() === undefined);
 });
+
+t.test('disabling keeps the objects that restrict access', async (t) => {
+  const opened = await openAddon(t);
+  const { client, addon, addons } = opened;
+  await opened.defineGatewayApi();
+  addons['load-balancer'] = { enabled: true };
+  addon.onConfig();
+  await untilType(client, 'LoadBalancer');
+  await opened.untilStatus(gatewayClass, /True/);
+  await opened.stop();
+  const restrictions = [
+    [serviceRef, { spec: { loadBalancerSourceRanges: ['192.0.2.0/24'] } }],
+    [refOf(gatewayClass), { metadata: { annotations: { 'trivet/addresses': 'separate' } } }],
+  ] as const;
+  for (const [ref, body] of restrictions) await client.patch(ref, { kind: 'merge', body });
+  await cleanUp(opened);
+  for (const [ref, body] of restrictions) t.has(await client.get(ref), body);
+});
