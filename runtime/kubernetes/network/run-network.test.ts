@@ -1,4 +1,5 @@
 /** Tests the network of simulated machines while an agent or the quorum is missing. */
+import { setTimeout as pause } from 'node:timers/promises';
 import t from 'tap';
 import { until } from '../../testing/until.ts';
 import { startLab } from './testing/lab.ts';
@@ -16,7 +17,7 @@ t.test('tunnel, rules and DNS come up although no write to the API succeeds', op
 });
 
 t.test('another node answers DNS questions while the agent sends no heartbeats', options, async (t) => {
-  const { machines, networks } = await startLab(t, { hasDnsBackup: true });
+  const { machines, networks } = await startLab(t, { dnsAnswers: async () => true });
   const [node, other] = machines;
   await node.startPod('a');
   const mute = `echo 'table ip test { chain in { type filter hook input priority 0; udp dport 10053 drop; }; }' | nft -f -`;
@@ -35,4 +36,13 @@ t.test('another node answers DNS questions while the agent sends no heartbeats',
   t.match(await other.get('10.42.1.1:1'), /refused/);
   await networks[0]?.leave();
   t.match(await other.get('10.42.1.1:1'), /timed out/, 'a machine that shuts down ignores probes');
+});
+
+t.test('the first rules of an agent name the DNS backup, also if it answers slowly', options, async (t) => {
+  // Only the second node knows another one from its start.
+  const [, node] = (await startLab(t, { dnsAnswers: () => pause(5_000, true) })).machines;
+  const backups = await until('the rules exist', () =>
+    node.run('nft list map ip trivet-services dns-backups'),
+  );
+  t.match(backups, /10\.96\.0\.10 : 10\.42\.1\.1 \. 10053/);
 });

@@ -22,10 +22,14 @@ export interface BackupServer {
   /** The address of the other node in the pod network. Null if none has answered. */
   readonly address: () => string | null;
   readonly listen: (listener: () => void) => void;
+  /** Resolves after the first check. */
+  readonly checked: Promise<void>;
 }
 
 const heartbeatMilliseconds = 1_000;
 const checkMilliseconds = 5_000;
+/** The other nodes were busy or are starting, so they are asked again soon. */
+const searchMilliseconds = 1_000;
 const answerMilliseconds = 1_000;
 /** At most this many nodes are asked in one check. */
 const maxCandidates = 3;
@@ -41,23 +45,34 @@ export function followBackupServer(
   const choose = async (): Promise<string | null> => {
     const all = candidates(options);
     const kept = all.filter((address) => address === backup);
-    for (const address of new Set([...kept, ...all.slice(0, maxCandidates)]))
-      if (await transport.answers(address)) return address;
+    if (kept[0] !== undefined && (await transport.answers(kept[0]))) return kept[0];
+    // Ask them all at once, because the first rules for Services wait for the first check.
+    const others = all.filter((address) => address !== backup).slice(0, maxCandidates);
+    const answers = others.map((address) => transport.answers(address));
+    for (const [index, address] of others.entries()) if (await answers[index]) return address;
     // A server that has answered before may only be busy.
     return kept[0] ?? null;
   };
+  const checked = Promise.withResolvers<void>();
+  const everyMilliseconds = () =>
+    backup === null && candidates(options).length > 0 ? searchMilliseconds : checkMilliseconds;
   void (async () => {
     await informers.of(resources.nodes).synced;
-    await repeat({ clock, signal, everyMilliseconds: checkMilliseconds }, async () => {
+    await repeat({ clock, signal, everyMilliseconds }, async () => {
       const before: string | null = backup;
       backup = await choose();
+      checked.resolve();
       if (backup !== before) for (const listener of listeners) listener();
     });
   })();
   void repeat({ clock, signal, everyMilliseconds: heartbeatMilliseconds }, () => {
     if (backup !== null) for (const service of services) transport.sendHeartbeat(service);
   });
-  return { address: () => backup, listen: (listener) => void listeners.push(listener) };
+  return {
+    address: () => backup,
+    listen: (listener) => void listeners.push(listener),
+    checked: checked.promise,
+  };
 }
 
 /** Begins with the node after this one, so that the nodes choose different servers. */
@@ -78,10 +93,10 @@ function candidates({ nodeName, informers, members }: NetworkContext): readonly 
 function realTransport(signal: AbortSignal): BackupTransport {
   // Sending reports an error, because the kernel drops each heartbeat after it has counted it.
   const socket = createSocket({ type: 'udp4', signal }).on('error', () => {});
-  const resolver = new Resolver({ timeout: answerMilliseconds, tries: 1 });
   return {
     sendHeartbeat: (address) => socket.send('', heartbeatPort, address),
     answers: (address) => {
+      const resolver = new Resolver({ timeout: answerMilliseconds, tries: 1 });
       resolver.setServers([`${address}:${dnsPort}`]);
       return resolver.resolve4('ns.dns.cluster.local').then(
         () => true,

@@ -26,7 +26,7 @@ const steadyClient = `const socket = require('node:dgram').createSocket('udp4');
   process.on('message', () => { socket.send('?', 80, '10.42.1.2'); timer = setTimeout(() => process.send(false), 3000); });`;
 
 t.test('policies hold on every path to and from a pod', { skip: whyNoMachines() }, async (t) => {
-  const { client, machines, outside } = await startLab(t, { hasDnsBackup: true });
+  const { client, machines, outside } = await startLab(t, { dnsAnswers: async () => true });
   const [first, second] = machines;
   const start = async (machine: Machine, app: string) => {
     const addresses = await machine.startPod(app);

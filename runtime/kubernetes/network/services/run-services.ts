@@ -65,7 +65,14 @@ export function runServices(options: ServicesOptions): void {
   });
 
   const work = async (): Promise<void> => {
-    await Promise.all([services.synced, nodes.synced, pods?.synced, options.probed]);
+    // The first write replaces the DNS backup of the agent's previous run, and the agent may end right after.
+    await Promise.all([
+      services.synced,
+      nodes.synced,
+      pods?.synced,
+      options.probed,
+      options.dnsBackup.checked,
+    ]);
     const [began, waiting] = [clock.now(), [...changedAt]];
     const all = nodes.lister.all();
     const next = viewOf(options, all);

@@ -37,8 +37,8 @@ export interface LabOptions {
   readonly addressesOf?: (number: number) => readonly string[];
   /** The setting `cluster.blockedForPods`. Default: none. */
   readonly blocked?: () => readonly string[] | null;
-  /** Whether each node uses the other one's DNS server as its backup. The nodes send no heartbeats. */
-  readonly hasDnsBackup?: boolean;
+  /** Tells a node whether the other one's DNS server can be its backup. The nodes send no heartbeats. */
+  readonly dnsAnswers?: () => Promise<boolean>;
   /** Whether the nodes' writes to the API never end, as without a quorum. */
   readonly isReadOnly?: boolean;
   /** Creates objects before the nodes start. */
@@ -56,7 +56,7 @@ function bothFamilies(number: number): readonly string[] {
 }
 
 export async function startLab(t: Test, options: LabOptions = {}): Promise<Lab> {
-  const { addressesOf = bothFamilies, blocked, hasDnsBackup = false, isReadOnly = false } = options;
+  const { addressesOf = bothFamilies, blocked, dnsAnswers = async () => false, isReadOnly = false } = options;
   const networks: RunningNetwork[] = [];
   const { client } = await openCluster(t);
   const [first, second, outside] = (await startMachines(
@@ -125,7 +125,7 @@ export async function startLab(t: Test, options: LabOptions = {}): Promise<Lab> 
       dns: {
         sockets: [{ protocol: 'udp', address: '127.0.0.1', port: 0 }],
         nameServers: () => [],
-        backup: { answers: async () => hasDnsBackup, sendHeartbeat: () => {} },
+        backup: { answers: dnsAnswers, sendHeartbeat: () => {} },
         onPorts: dnsPorts.resolve,
       },
       dataDirectory: machine.directory,
