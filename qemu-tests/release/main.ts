@@ -81,7 +81,7 @@ async function runDue(
     ...prepareLongRun(due.flatMap(({ source }) => source ?? [])),
   };
   const stop = new AbortController();
-  for (const name of ['SIGTERM', 'SIGINT']) process.once(name, () => stop.abort());
+  for (const name of ['SIGTERM', 'SIGINT', 'SIGHUP']) process.on(name, () => stop.abort());
   const { signal } = stop;
   const run = async ({ name, words, source }: Check): Promise<void> => {
     requireUnchanged(commit);
@@ -90,7 +90,14 @@ async function runDue(
     writeFileSync(log, `# ${name} on ${commit}, TRIVET_SEED=${ofTests.TRIVET_SEED}\n`);
     console.log(`started ${name}`);
     const onText = (text: string): void => appendFileSync(log, text);
-    const ended = await runNode(words, 0, { directory: checkout, environment, signal, onText, isLong: true });
+    const ended = await runNode(words, 0, {
+      directory: checkout,
+      environment,
+      signal,
+      onText,
+      isLong: true,
+      killsLeftovers: true,
+    });
     if (signal.aborted) return;
     const result = { ...judge(source !== null, ended), seconds: ended.seconds, commit };
     addResult(recordFile, name, result);

@@ -26,6 +26,11 @@ export interface JobOptions {
   readonly signal: AbortSignal;
   /** Gives the process the time limit of long tests. */
   readonly isLong?: boolean;
+  /**
+   * Kills the programs that the process leaves behind. It gets its own session for this, where Linux does not
+   * compare its niceness with that of other jobs.
+   */
+  readonly killsLeftovers?: boolean;
   /** Gets standard output and standard error while the process runs. */
   readonly onText?: (text: string) => void;
 }
@@ -63,6 +68,7 @@ export function runNode(
     cwd: options.directory,
     env: { ...process.env, TAP_TIMEOUT: String(testLimitSeconds), ...options.environment },
     stdio: ['ignore', 'pipe', 'pipe'],
+    detached: options.killsLeftovers ?? false,
     timeout: options.isLong ? limitMilliseconds.long : limitMilliseconds.usual,
     // tap handles SIGTERM, which therefore does not end an endless loop.
     killSignal: 'SIGKILL',
@@ -82,6 +88,7 @@ export function runNode(
   child.on('exit', () => {
     options.signal.removeEventListener('abort', stop);
     result.processorSeconds = takeProcessorSeconds();
+    if (options.killsLeftovers && child.pid !== undefined) killGroup(child.pid);
     // A program that the test has left behind may keep the pipes open.
     for (const pipe of [child.stdout, child.stderr]) setTimeout(() => pipe.destroy(), 5_000).unref();
   });
@@ -93,6 +100,14 @@ export function runNode(
       resolve({ ...result, seconds: (performance.now() - startedAt) / 1000, failure });
     }),
   );
+}
+
+function killGroup(leader: number): void {
+  try {
+    process.kill(-leader, 'SIGKILL');
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
+  }
 }
 
 let countedTicks: number | undefined;
