@@ -13,7 +13,7 @@ import { statusOf } from '../../admin/testing/test-cluster.ts';
 import { type Random, seededRandom } from '../../raft/testing/seeded-random.ts';
 import { startCustomers } from './customers.ts';
 import { limitOf } from './limits.ts';
-import { keptBackups, openSite, type Site } from './open-site.ts';
+import { keptBackups, openSite, patiently, type Site } from './open-site.ts';
 import { chores, faults, type Life, restoreLeader, type Step, settle, untilTrialEnds } from './steps.ts';
 import { countInstances, findProgram, takeSample } from './take-sample.ts';
 import { namesIn, type Sample, trendOf } from './trend.ts';
@@ -33,6 +33,8 @@ t.test(`a site lives for ${minutes} minutes with the seed ${seed}`, { ...withNod
   t.teardown(() => customers.stop());
   const life = { site, customers, random: seededRandom(seed), round: 0, versions: { offered: 1, good: 1 } };
   await untilTrialEnds(site);
+  const listBackups = async (): Promise<unknown[]> => JSON.parse(await site.trivet('backups --json')).backups;
+  await patiently('the first backup exists', async () => (await listBackups()).length > 0);
   await restoreLeader(life);
   await settle(life);
   const spared = findSpared(site);
@@ -47,7 +49,7 @@ t.test(`a site lives for ${minutes} minutes with the seed ${seed}`, { ...withNod
   t.strictSame(await customers.findMissing(), { rows: [], messages: [] }, 'no acknowledged record is lost');
   t.strictSame(findSpared(site), spared, 'the spared programs have run all the time');
   await t.resolves(site.trivet('backups check'), 'the backups are intact');
-  const { backups } = JSON.parse(await site.trivet('backups --json'));
+  const backups = await listBackups();
   t.ok(backups.length > 0 && backups.length <= keptBackups, `${backups.length} backups are kept`);
   const expiry = await customers.readPublicExpiry();
   t.ok(expiry > Date.now(), 'the certificate from the ACME server has been renewed');

@@ -93,7 +93,7 @@ export async function settle({ site, customers }: Life): Promise<void> {
   await patiently('the site has recovered', async () => {
     for (const node of site.nodes) {
       const { highAvailability, problems = [] } = await statusOf(site.cluster, node);
-      const left = problems.filter(({ code }) => code !== 'ReleaseUndone');
+      const left = problems.filter(({ code }) => code !== 'ReleaseUndone' && code !== 'BackupFailed');
       if (!highAvailability || left.length > 0) throw new Error(`${node.name}: ${JSON.stringify(left)}`);
     }
     const pods = (await site.kubectl(['get', 'pods', '-A', '--no-headers'])).split('\n');
@@ -102,6 +102,14 @@ export async function settle({ site, customers }: Life): Promise<void> {
     return true;
   });
   await customers.untilServed();
+  // A scheduled backup can fall into an outage. Its second repetition follows after ten minutes.
+  const isBackedUp = async () => {
+    const { problems = [] } = await statusOf(site.cluster, site.nodes[0]);
+    const failure = problems.find(({ code }) => code === 'BackupFailed');
+    if (failure) throw new Error(failure.title);
+    return true;
+  };
+  await patiently('the last backup is complete', isBackedUp, 900);
 }
 
 async function release({ site, customers, versions }: Life, flaw: Flaw | null): Promise<string> {
