@@ -7,7 +7,7 @@ import { RpcError } from '../../peers/rpc.ts';
 import { nodeIdOf } from '../../peers/trust.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { MemberContext } from '../member-context.ts';
-import { readAuthority, readMember, readTrustBundle } from '../members/roster.ts';
+import { isMemberOrRetired, readAuthority, readTrustBundle } from '../members/roster.ts';
 import { bundleOf } from './authority.ts';
 import type { RenewableCredentials, RenewedCertificates } from './renewable-credentials.ts';
 
@@ -33,7 +33,7 @@ export async function renew(
   const { sealing, replica, certificates, clusterId, clock } = context;
   const view = replica.machine.view;
   if (nodeIdOf(publicKey) !== from) throw new RpcError('invalid', 'The public key is another node’s.');
-  if (readMember(view, from) === null) throw new RpcError('notMember', `Node ${from} is no member.`);
+  if (!isMemberOrRetired(view, from)) throw new RpcError('notMember', `Node ${from} is no member.`);
   const authority = sealing.key && readAuthority(view, sealing.key);
   if (!authority) throw new RpcError('notReady', 'This node has no copy of the CA.');
   const peer = { clusterId, nodeId: from };

@@ -106,6 +106,11 @@ export function readMember(view: StateView, id: NodeId): Member | null {
   return stored ? parseMember(stored.value) : null;
 }
 
+/** Whether the node is in the roster, or is retired and returns to it with its next report. */
+export function isMemberOrRetired(view: StateView, id: NodeId): boolean {
+  return readMember(view, id) !== null || view.get(retiredKey(id)) !== null;
+}
+
 /** The key for a node that an operator wants to remove. The node is removed as soon as it has no seat. */
 export function removingKey(id: NodeId): Uint8Array {
   return text.encode(removingPrefix + id);

@@ -6,7 +6,7 @@
 import type { NodeId } from '../../raft/types.ts';
 import type { MemberContext } from '../member-context.ts';
 import { type ReportAnswer, reportAnswerSchema, reportSchema, roleIn } from './reports.ts';
-import { readMember } from './roster.ts';
+import { isMemberOrRetired } from './roster.ts';
 
 /**
  * Returns an answer that has the time, but no keys, settings or addresses. The report is not recorded. Null
@@ -20,7 +20,7 @@ export function tellClock(
   const { role, leader, term, configuration } = replica.status();
   const report = reportSchema.safeParse(params).data;
   const isBefore040 = report !== undefined && report.team === undefined;
-  if (role !== 'leader' || !isBefore040 || readMember(replica.machine.view, from) === null) return null;
+  if (role !== 'leader' || !isBefore040 || !isMemberOrRetired(replica.machine.view, from)) return null;
   return reportAnswerSchema.parse({
     leading: true,
     leader,

@@ -1,4 +1,4 @@
-/** Runs three agents as processes. Some stay off for longer than their certificates are valid. */
+/** Runs agents as processes. Some stay off for longer than their certificates are valid. */
 import t, { type Test } from 'tap';
 import { untilWhole } from '../../admin/testing/cluster-waits.ts';
 import { isLongRun } from '../../testing/long-run.ts';
@@ -10,10 +10,10 @@ import { loopbackCluster, makeNodes, type TestNode } from './testing/test-cluste
 t.setTimeout(600_000);
 
 /** @param program the executable of the node `away`. Default: the sources. */
-async function startSite(t: Test, program?: string) {
+async function startSite(t: Test, { size = 3, program }: { size?: number; program?: string } = {}) {
   const calendar = openCalendar(t);
   const programOf = (index: number) => (index === 2 ? program : undefined);
-  const nodes = await makeNodes(t, { size: 3, environment: calendar.environment, programOf });
+  const nodes = await makeNodes(t, { size, environment: calendar.environment, programOf });
   for (const node of nodes) node.start();
   await untilWhole(loopbackCluster(nodes));
   const [staying, other, away] = nodes as [TestNode, TestNode, TestNode];
@@ -45,11 +45,35 @@ t.test('a voter that returns after two months restores the quorum', async (t) =>
   t.equal(await staying.get('soup'), 'tomato');
 });
 
+t.test('a retired machine returns after two months, unless it was removed', async (t) => {
+  const { staying, away, passMonths } = await startSite(t, { size: 4 });
+  const { id } = await away.info();
+  const isListed = async () => (await staying.status()).nodes.some((node) => node.id === id);
+  const retire = async (): Promise<void> => {
+    await away.stop('SIGKILL');
+    await until('the member is retired', async () => {
+      await staying.request('node.retire', { id });
+      return !(await isListed());
+    });
+    await passMonths();
+  };
+  await retire();
+  away.start();
+  await t.resolves(until('it is a member again', isListed));
+
+  await retire();
+  await until('it is removed', () => staying.request('node.remove', { node: id }));
+  const seen = away.output.length;
+  away.start();
+  await until('it is refused', async () => (await away.status()).self.state === 'removed');
+  t.notMatch(away.output.slice(seen), 'the certificate was renewed');
+});
+
 for (const commit of isLongRun ? [firstRelease, secondRelease, thirdRelease] : [thirdRelease]) {
   t.test(`a voter with the release ${commit} returns after two months`, async (t) => {
     const program = unpackReleasedProgram(t, commit, t.testdir({}));
     if (program === null) return;
-    const { nodes, away, passMonths } = await startSite(t, program);
+    const { nodes, away, passMonths } = await startSite(t, { program });
     await away.stop('SIGKILL');
     await passMonths();
     away.start();
