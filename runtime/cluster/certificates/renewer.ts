@@ -24,20 +24,22 @@ const answerMilliseconds = 10_000;
 /**
  * Makes a fresh certificate for `publicKey`, the key of the member `from`. Runs on a node with the sealing
  * key. Throws `RpcError`.
+ * @param issuedAt seconds of the cluster's clock
  */
 export async function renew(
   context: MemberContext,
   from: NodeId,
   publicKey: string,
+  issuedAt = context.clock.now(),
 ): Promise<RenewedCertificates> {
-  const { sealing, replica, certificates, clusterId, clock } = context;
+  const { sealing, replica, certificates, clusterId } = context;
   const view = replica.machine.view;
   if (nodeIdOf(publicKey) !== from) throw new RpcError('invalid', 'The public key is another node’s.');
   if (!isMemberOrRetired(view, from)) throw new RpcError('notMember', `Node ${from} is no member.`);
   const authority = sealing.key && readAuthority(view, sealing.key);
   if (!authority) throw new RpcError('notReady', 'This node has no copy of the CA.');
   const peer = { clusterId, nodeId: from };
-  const certificate = await certificates.run('issueNodeCertificate', authority, peer, publicKey, clock.now());
+  const certificate = await certificates.run('issueNodeCertificate', authority, peer, publicKey, issuedAt);
   return { certificate, caCertificate: bundleOf(authority) };
 }
 
@@ -119,7 +121,7 @@ export class Renewer {
     const refusing = refusingMember();
     // The cluster's clock stands still on a node that is off. After a long absence, a certificate that this
     // node signed itself would already have expired for the others.
-    if (sealing.key !== null && refusing === null) return renew(context, identity.id, identity.publicKey);
+    if (sealing.key !== null && refusing === null) return this.#sign();
     const params = { publicKey: identity.publicKey };
     let failure: unknown = new RpcError('unavailable', 'no other member is known');
     // Ask the known members one after the other, not only the leader. A node with an expired certificate is
@@ -132,7 +134,14 @@ export class Renewer {
         failure = error;
       }
     }
-    if (sealing.key !== null) return renew(context, identity.id, identity.publicKey);
+    if (sealing.key !== null) return this.#sign();
     throw failure;
+  }
+
+  /** Until a leader tells the time, a certificate from another member can be ahead of this node's clock. */
+  #sign(): Promise<RenewedCertificates> {
+    const { context, credentials } = this.#options;
+    const { identity, clock } = context;
+    return renew(context, identity.id, identity.publicKey, Math.max(clock.now(), credentials.issuedAt));
   }
 }
