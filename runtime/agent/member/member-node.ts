@@ -180,7 +180,10 @@ export class MemberNode {
       credentials,
       lifetimeSeconds,
       leader: () => this.leader(),
-      onRenewed: () => options.onRenewed(credentials),
+      onRenewed: () => {
+        this.#reporter.forgetRefusal();
+        options.onRenewed(credentials);
+      },
       toldBundleHash: () => this.#reporter.bundleHash,
       refusingMember: () => this.#reporter.refusingMember,
       save: (renewed) => saveRenewal(parts.files, config.dataDirectory, renewed),

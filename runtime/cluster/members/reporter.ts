@@ -148,6 +148,11 @@ export class Reporter {
     return this.#refusingMember;
   }
 
+  /** For a new certificate. No accepted report may follow, because a leader sends none. */
+  forgetRefusal(): void {
+    this.#refusingMember = null;
+  }
+
   /** The hash of the present CAs, from the leader's last answer. */
   get bundleHash(): string | null {
     return this.#bundleHash;

@@ -1,4 +1,5 @@
 /** Runs agents as processes. Some stay off for longer than their certificates are valid. */
+import { setTimeout } from 'node:timers/promises';
 import t, { type Test } from 'tap';
 import { untilWhole } from '../../admin/testing/cluster-waits.ts';
 import { isLongRun } from '../../testing/long-run.ts';
@@ -25,7 +26,7 @@ async function startSite(t: Test, { size = 3, program }: { size?: number; progra
       running.every(({ node, seen }) => node.output.includes('the certificate was renewed', seen)),
     );
   };
-  return { nodes, staying, away, other, passMonths };
+  return { nodes, staying, away, other, calendar, passMonths };
 }
 
 t.test('a voter returns after two months', async (t) => {
@@ -43,6 +44,30 @@ t.test('a voter that returns after two months restores the quorum', async (t) =>
   away.start();
   await until('the cluster takes a write', () => away.put('soup', 'tomato'));
   t.equal(await staying.get('soup'), 'tomato');
+});
+
+t.test('a voter that leads right after its return stops renewing its certificate', async (t) => {
+  const { staying, away, other, calendar } = await startSite(t);
+  // Only the returning voter has this write, so only it can win the election.
+  await staying.stop('SIGKILL');
+  await until('the cluster takes a write', () => away.put('soup', 'tomato'));
+  await Promise.all([away.stop('SIGKILL'), other.stop('SIGKILL')]);
+  staying.start();
+  // The node's clock counts only from its first look at the certificate.
+  await until('the certificate is renewed', () => {
+    if (staying.output.includes('the certificate was renewed')) return true;
+    calendar.pass(60);
+    return false;
+  });
+  away.start();
+  await until('the cluster takes a write', () => away.put('soup', 'leek'));
+  const renewals = () => away.output.split('the certificate was renewed').length;
+  const rests = async (): Promise<boolean> => {
+    const before = renewals();
+    await setTimeout(4_000);
+    return renewals() === before;
+  };
+  await t.resolves(until('no renewal comes for four seconds', rests, 30));
 });
 
 t.test('a retired machine returns after two months, unless it was removed', async (t) => {
