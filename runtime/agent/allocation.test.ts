@@ -1,4 +1,5 @@
 import t from 'tap';
+import { collectGarbage } from '../base/collect-garbage.ts';
 import { isBusyDuring } from './allocation.ts';
 
 // The waits of `isBusyDuring` do not keep the process running.
@@ -15,4 +16,15 @@ t.test('a thread that allocates much is busy, even if its garbage was collected 
 
 t.test('a thread that only waits is not busy', async (t) => {
   t.equal(await isBusyDuring(2), false);
+});
+
+t.test('ended observations record no later collections', async (t) => {
+  const observations = Array.from({ length: 100 }, () => isBusyDuring(0));
+  // Their objects move to the old generation, as in a busy thread.
+  for (let count = 0; count < 3; count += 1) collectGarbage({ type: 'minor' });
+  await Promise.all(observations);
+  const before = process.memoryUsage.rss();
+  for (let count = 0; count < 200; count += 1) collectGarbage({ type: 'minor' });
+  const mebibytes = (process.memoryUsage.rss() - before) / 2 ** 20;
+  t.ok(mebibytes < 30, `the process has grown by ${Math.round(mebibytes)} MiB`);
 });
