@@ -33,7 +33,7 @@ const sweepPauseMilliseconds = 5;
 const changesInASweep = 100;
 const pagesReleasedAtOnce = 256;
 /**
- * How many times the leader records the newest revision during one retention period of the history. These
+ * How many times a replica records the newest revision during one retention period of the history. These
  * records show which revisions are old enough to be compacted.
  */
 const marksInHistory = 10;
@@ -45,7 +45,10 @@ export class Housekeeping {
   #checks = 0;
   #busy = false;
   #closed = false;
-  /** Samples of the store's revision, with their times, taken since this node became leader. */
+  /**
+   * Samples of the store's revision, with their times. Followers take them too, or no history would be
+   * compacted while the leader changes every few minutes.
+   */
   #marks: readonly RevisionMark[] = [];
   #compactedMilliseconds = 0;
 
@@ -65,8 +68,7 @@ export class Housekeeping {
     this.#checks += 1;
     if (this.#checks % leaseChecksPerSpaceCheck !== 0) return;
     if (this.#stopSweep === null) this.#sweep();
-    if (!this.#around.isLeader()) this.#marks = [];
-    else if (!this.#busy) void this.#lookAfterSpace();
+    if (!this.#busy) void this.#lookAfterSpace();
   }
 
   #sweep(): void {
@@ -89,7 +91,7 @@ export class Housekeeping {
     this.#busy = true;
     try {
       this.#markRevision();
-      const action = this.#plan();
+      const action = this.#around.isLeader() ? this.#plan() : null;
       if (action !== null) await this.#act(action);
     } catch {
       // This node no longer leads, or there is no quorum. Every leader repeats this check once a second.
