@@ -16,6 +16,8 @@ const limits: readonly (readonly [RegExp, Limit | null])[] = [
   // Events are deleted after an hour, or after 81 minutes if the leader changes. A round writes about 150.
   [/^api count event\b/, { allowance: 150, fromMinute: 85 }],
   [/ bytes \/var\/lib\/trivet\/state\.db$/, { allowance: mebibyte, fromMinute: 85 }],
+  // SQLite reuses its write-ahead log only between two transactions, which the datastore forces at this size.
+  [/ bytes \/var\/lib\/trivet\/state\.db-wal$/, { allowance: mebibyte, ceiling: 64 * mebibyte }],
   // VictoriaMetrics keeps six more files open after each write of its history, until it merges the parts.
   [/ descriptors monitoring$/, { allowance: 48 }],
   // Raft's log grows and shrinks by whole segments.

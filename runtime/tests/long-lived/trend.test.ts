@@ -60,3 +60,9 @@ t.test('a value that appears late counts as zero before', async (t) => {
   t.strictSame(namesIn(samples), ['x', 'y']);
   t.strictSame(trendOf(samples, 'y', { allowance: 2 }), { kind: 'growing', early: 0, late: 9 });
 });
+
+t.test('trendOf accepts a rise up to the ceiling, but not beyond it', async (t) => {
+  const rising = (minute: number) => minute;
+  t.equal(kindOf(rising, { ceiling: 120 }), 'level');
+  t.equal(kindOf(rising, { ceiling: 64 }), 'growing');
+});

@@ -11,6 +11,8 @@ export interface Limit {
   readonly allowance: number;
   /** A further allowance, as a share of the early value. Default: 0. */
   readonly share?: number;
+  /** The product limits the value to this, so only a rise above it counts. Default: 0. */
+  readonly ceiling?: number;
   /** Each period needs this many samples. Default: 8. */
   readonly minSamples?: number;
   /** Samples before this minute are ignored, because the value may rise until then. Default: 0. */
@@ -39,7 +41,8 @@ export function trendOf(samples: readonly Sample[], name: string, limit: Limit):
   const [early, late] = [sortedIn((minute) => minute < middle), sortedIn((minute) => minute >= middle)];
   if (Math.min(early.length, late.length) < (limit.minSamples ?? 8)) return { kind: 'tooShort' };
   const rises = (rank: number) =>
-    quantile(late, rank) > quantile(early, rank) * (1 + (limit.share ?? 0)) + limit.allowance;
+    quantile(late, rank) >
+    Math.max(quantile(early, rank) * (1 + (limit.share ?? 0)), limit.ceiling ?? 0) + limit.allowance;
   const kind = rises(0.25) && rises(0.75) ? 'growing' : 'level';
   return { kind, early: quantile(early, 0.5), late: quantile(late, 0.5) };
 }
