@@ -1,4 +1,5 @@
 import { Buffer } from 'node:buffer';
+import { once } from 'node:events';
 import t, { type Test } from 'tap';
 import { until } from '../../../testing/until.ts';
 import type { ContainerEvent, ContainerNews } from './container-events.ts';
@@ -55,6 +56,20 @@ t.test('openCriClient works with a real containerd', { skip: whyNoContainers() }
     await start;
     await t.rejects(leaving.startContainer({ containerId: second.container }), { code: 'unavailable' });
     t.equal(await stateOf(second.container), cri.containerState.created);
+  });
+
+  t.test('a container starts although its shim does not answer for some seconds', async (t) => {
+    // The private host has its own processes, so this stops only the shims of this test.
+    const stall =
+      'shims=$(grep -ls ^containerd-shim /proc/[0-9]*/comm | cut -d/ -f3); ' +
+      'kill -STOP $shims && echo stopped; sleep 4; kill -CONT $shims';
+    const createContainer: typeof client.createContainer = async (request) => {
+      await once(containerd.host.spawn('/bin/sh', ['-c', stall]).stdout!, 'data');
+      return client.createContainer(request);
+    };
+    const pod = await startPod({ ...engine, client: { ...client, createContainer } }, 'stalled');
+    const { status } = await client.containerStatus({ containerId: pod.container });
+    t.equal(status?.state, cri.containerState.running);
   });
 
   t.test('a command that takes too long is ended', async (t) => {

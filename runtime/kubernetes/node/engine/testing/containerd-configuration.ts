@@ -1,5 +1,5 @@
 /** Writes the configuration files of containerd and of the pod network. */
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 
 export interface ContainerdPaths {
@@ -32,6 +32,7 @@ disabled_plugins = [
   "io.containerd.snapshotter.v1.blockfile", "io.containerd.nri.v1.nri", "io.containerd.internal.v1.opt",
   "io.containerd.internal.v1.restart", "io.containerd.internal.v1.tracing",
 ]
+${imageTimeouts()}
 [grpc]
   address = "${socket}"
 [plugins."io.containerd.grpc.v1.cri"]
@@ -52,6 +53,13 @@ disabled_plugins = [
       [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.default.options]
         BinaryName = "${runtime}"
 `;
+}
+
+/** Returns the table `timeouts` of the image's configuration, so that tests use the limits of a device. */
+function imageTimeouts(): string {
+  const file = '../../../../../image/build/root/files/usr/lib/trivet/containerd.toml';
+  const text = readFileSync(path.resolve(import.meta.dirname, file), 'utf8');
+  return /^\[timeouts\]\n(?: .*\n)*/m.exec(text)?.[0] ?? '';
 }
 
 /** The address at which pods reach the private host. */
