@@ -61,7 +61,7 @@ t.test('the text of the README has no other figures than measured ones', async (
     measuredRow('The demo', 'the first installation and build, in addition')[1],
     measuredRow('The demo', '`npm test`')[1],
     measuredRow('Images', '`cloud-x86_64`')[1],
-    /passes \*\*(\d+ of \d+)/.exec(measured)?.[1],
+    measuredRow('Conformance', 'conformance')[3]?.replaceAll('*', ''),
   ]);
   const [, own, upstream] = measuredRow(pods, '100 pods: Kubernetes, MiB');
   t.match(text, /about a third of upstream's memory/);
