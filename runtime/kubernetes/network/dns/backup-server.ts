@@ -93,11 +93,17 @@ function candidates({ nodeName, informers, members }: NetworkContext): readonly 
 function realTransport(signal: AbortSignal): BackupTransport {
   // Sending reports an error, because the kernel drops each heartbeat after it has counted it.
   const socket = createSocket({ type: 'udp4', signal }).on('error', () => {});
+  // Resolvers are reused, because only a garbage collection frees their native memory.
+  const resolvers = new Map<string, Resolver>();
   return {
     sendHeartbeat: (address) => socket.send('', heartbeatPort, address),
     answers: (address) => {
-      const resolver = new Resolver({ timeout: answerMilliseconds, tries: 1 });
-      resolver.setServers([`${address}:${dnsPort}`]);
+      let resolver = resolvers.get(address);
+      if (resolver === undefined) {
+        resolver = new Resolver({ timeout: answerMilliseconds, tries: 1 });
+        resolver.setServers([`${address}:${dnsPort}`]);
+        resolvers.set(address, resolver);
+      }
       return resolver.resolve4('ns.dns.cluster.local').then(
         () => true,
         () => false,
