@@ -4,7 +4,8 @@
  * network. image/build/native/README.md describes its operations.
  */
 
-import { connect } from 'node:net';
+import { once } from 'node:events';
+import { connect, type Socket } from 'node:net';
 import { addAbortSignal } from 'node:stream';
 import { text } from 'node:stream/consumers';
 
@@ -132,6 +133,13 @@ export interface HelperRead {
   readonly slot?: VeritySlot;
 }
 
+/** Joins the connection to the Unix socket at `path`, which stays open for a while if the client dies. */
+export interface HelperRelay {
+  readonly operation: 'relay';
+  readonly path: string;
+  readonly lingerSeconds: number;
+}
+
 /** A root file system and its hash tree: their block devices, and the parameters of dm-verity. */
 export interface VeritySlot {
   readonly data: string;
@@ -203,7 +211,25 @@ export async function* readFromHelper(
   yield rest.subarray(0, end);
 }
 
-function requireSuccess(request: HelperRequest | HelperRead, answer: string): HelperAnswer {
+/** Returns the connection after the helper's answer. The caller must send something before it gets data. */
+export async function relayThroughHelper(
+  request: HelperRelay,
+  socketPath: string,
+  limitMilliseconds: number,
+): Promise<Socket> {
+  const socket = connect(socketPath);
+  socket.write(`${JSON.stringify(request)}\n`);
+  try {
+    const [answer] = await once(socket, 'data', { signal: AbortSignal.timeout(limitMilliseconds) });
+    requireSuccess(request, String(answer));
+    return socket;
+  } catch (error) {
+    socket.destroy();
+    throw error;
+  }
+}
+
+function requireSuccess(request: { readonly operation: string }, answer: string): HelperAnswer {
   if (answer === '') {
     throw new HelperError('ECONNRESET', `The helper ended during the operation ${request.operation}`);
   }

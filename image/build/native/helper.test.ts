@@ -3,6 +3,7 @@
 import { once } from 'node:events';
 import {
   accessSync,
+  chmodSync,
   constants,
   existsSync,
   mkdirSync,
@@ -11,12 +12,17 @@ import {
   rmdirSync,
   rmSync,
 } from 'node:fs';
-import { connect } from 'node:net';
+import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import t, { type Test } from 'tap';
-import { type AskHelper, askHelper, type HelperRequest } from '../../../runtime/base/helper.ts';
+import {
+  type AskHelper,
+  askHelper,
+  type HelperRequest,
+  relayThroughHelper,
+} from '../../../runtime/base/helper.ts';
 import { PodFreezer } from '../../../runtime/kubernetes/node/pods/pod-freezer.ts';
 import { until } from '../../../runtime/testing/until.ts';
 import { cannotChangeOwners, cannotCreate, Namespaces } from './testing/namespaces.ts';
@@ -472,3 +478,28 @@ t.test(
     );
   },
 );
+
+t.test('relay joins two sockets, and keeps the server for a while', { skip: cannotCreate }, async (t) => {
+  const { pods, socket } = await startHelper(t);
+  const request = { operation: 'relay', path: path.join(pods, 'server'), lingerSeconds: 2 } as const;
+  await t.rejects(relayThroughHelper(request, socket, 10_000), { code: 'ENOENT' });
+  const server = createServer((peer) => peer.write('hello')).listen(request.path);
+  t.teardown(() => server.close());
+  await once(server, 'listening');
+  chmodSync(request.path, 0);
+  await t.rejects(relayThroughHelper(request, socket, 10_000), { code: 'EACCES' }, 'it lends no rights');
+  chmodSync(request.path, 0o600);
+
+  const [[peer], client] = await Promise.all([
+    once(server, 'connection'),
+    relayThroughHelper(request, socket, 10_000),
+  ]);
+  const received = text(peer);
+  client.write('request');
+  t.equal(String(await once(client, 'data')), 'hello');
+  const diedMilliseconds = performance.now();
+  client.destroy();
+  peer.write('an answer that nobody reads');
+  t.equal(await received, 'request');
+  t.ok(performance.now() - diedMilliseconds > 1_500, 'the server is closed only after lingerSeconds');
+});

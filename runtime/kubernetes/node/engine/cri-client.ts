@@ -8,6 +8,7 @@ import { type ContainerNews, followContainers } from './container-events.ts';
 import { CriError } from './cri-error.ts';
 import { type CriDraft, type CriMessage, criCodec } from './cri-messages.ts';
 import { type CallOptions, GrpcSocket, type Method } from './grpc-socket.ts';
+import { throughHelper } from './lasting-connection.ts';
 
 const runtimeMethods = [
   'version',
@@ -72,15 +73,21 @@ const limits: { readonly [M in MethodName]?: (request: Request<M>) => number | n
   pullImage: () => null,
 };
 
-/** @param socket the path of containerd's unix socket. The first call connects to it. */
-export function openCriClient(socket: string): CriClient {
+/**
+ * @param socket the path of containerd's unix socket. The first call connects to it.
+ * @param helper the helper's socket. With it, the start of a container goes on if this process is killed.
+ */
+export function openCriClient(socket: string, helper?: string): CriClient {
   const connection = new GrpcSocket(socket);
+  const ofStarts =
+    helper === undefined ? connection : new GrpcSocket(socket, 'containerd', throughHelper(helper, socket));
   const callOf = (service: string, name: MethodName): unknown => {
     const method = methodOf(service, name);
     const limit = limits[name] as ((request: object) => number | null) | undefined;
     return (request: object, options: CallOptions = {}) => {
       const limitMilliseconds = limit === undefined ? usualLimit : limit(request);
-      return connection.call(method, request, { limitMilliseconds, ...options });
+      const route = name === 'startContainer' ? ofStarts : connection;
+      return route.call(method, request, { limitMilliseconds, ...options });
     };
   };
   const calls = Object.fromEntries([
@@ -103,7 +110,9 @@ export function openCriClient(socket: string): CriClient {
       await Promise.allSettled(starts);
     },
     containerNews: (signal) => followContainers(connection, signal),
-    close: () => connection.close(),
+    close: () => {
+      for (const one of new Set([connection, ofStarts])) one.close();
+    },
   };
 }
 

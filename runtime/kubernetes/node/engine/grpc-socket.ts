@@ -2,6 +2,7 @@
  * gRPC over a unix socket or plain TCP. Loads the gRPC library only at the first call, to save its memory
  * on nodes without containers. Reconnects automatically after a restart of containerd.
  */
+import type { Socket } from 'node:net';
 import type * as grpc from '@grpc/grpc-js';
 import { toCriError } from './cri-error.ts';
 
@@ -29,6 +30,9 @@ export interface TcpServer {
   readonly maxMessageBytes: number;
 }
 
+/** Gets each new connection before its first use, and returns the one that is used. */
+export type Reroute = (socket: Socket) => Promise<Socket>;
+
 interface Open {
   readonly library: typeof grpc;
   readonly client: grpc.Client;
@@ -51,6 +55,7 @@ const channelOptions: grpc.ChannelOptions = {
 export class GrpcSocket {
   readonly #socket: string | TcpServer;
   readonly #server: string;
+  readonly #reroute: Reroute | undefined;
   readonly #closed = Promise.withResolvers<void>();
   #open: Promise<Open> | null = null;
 
@@ -58,7 +63,8 @@ export class GrpcSocket {
    * @param socket the path of a unix socket, or a TCP server
    * @param server the name of the server in messages
    */
-  constructor(socket: string | TcpServer, server = 'containerd') {
+  constructor(socket: string | TcpServer, server = 'containerd', reroute?: Reroute) {
+    this.#reroute = reroute;
     this.#server = server;
     this.#socket = socket;
   }
@@ -127,21 +133,19 @@ export class GrpcSocket {
       .then(this.#closed.resolve);
   }
 
-  /**
-   * The library closes a connection only if the server cooperates, so each probe of a hung pod would leave
-   * one open. The credentials are the only place where it shows its sockets.
-   */
+  /** The credentials are the only place where the library shows its sockets. */
   #credentials(library: typeof grpc): grpc.ChannelCredentials {
     const credentials = library.credentials.createInsecure();
-    if (typeof this.#socket === 'string') return credentials;
     const create = credentials._createSecureConnector.bind(credentials);
     credentials._createSecureConnector = (...words) => {
       const connector = create(...words);
       return {
         ...connector,
-        connect: (socket) => {
-          void this.#closed.promise.then(() => socket.destroy());
-          return connector.connect(socket);
+        connect: async (socket) => {
+          // The library closes a connection only if the server cooperates, so each probe of a hung pod would
+          // leave one open.
+          if (typeof this.#socket !== 'string') void this.#closed.promise.then(() => socket.destroy());
+          return connector.connect(this.#reroute === undefined ? socket : await this.#reroute(socket));
         },
       };
     };

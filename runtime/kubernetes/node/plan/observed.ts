@@ -25,6 +25,8 @@ export interface ObservedContainer {
   readonly shortRuns: number;
   /** `created` means that the container has not started yet. */
   readonly state: 'created' | 'running' | 'exited';
+  /** Set while the start that an earlier agent has asked for may still go on. */
+  readonly mayStartWithinMilliseconds?: number;
   readonly exitCode: number;
   /** The engine's reason for the end, for example `OOMKilled`; '' if there is none. */
   readonly reason: string;

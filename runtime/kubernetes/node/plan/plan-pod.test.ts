@@ -212,4 +212,10 @@ t.test('a start that was interrupted is repeated, and does not count as a restar
     { kind: 'removeContainer', containerId: containers[0]?.id },
     { kind: 'startContainer', restarts: 0 },
   ]);
+  const starting = containers.map((run) => ({ ...run, mayStartWithinMilliseconds: 7_000 }));
+  t.strictSame(
+    planPod({ ...pod.seen, containers: starting }),
+    { actions: [], againInMilliseconds: 7_000 },
+    'but not while the engine may still finish it',
+  );
 });

@@ -150,6 +150,9 @@ function planOnce(seen: ObservedPod, container: Container, sandboxId: string): P
 
 function planContainer(seen: ObservedPod, container: Container, sandboxId: string): PodPlan {
   const run = runIn(seen, container.name, sandboxId);
+  // If its start ended just now, the removal would kill the program.
+  if (run?.state === 'created' && run.mayStartWithinMilliseconds !== undefined)
+    return { actions: [], againInMilliseconds: run.mayStartWithinMilliseconds };
   if (run === null || run.state === 'created') return planStart(seen, container, sandboxId);
   if (run.state === 'running') return planRunning(seen, container, run);
   if (!mayRestart(seen.pod, run)) return nothing;

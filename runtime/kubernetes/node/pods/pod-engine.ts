@@ -4,6 +4,7 @@ import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { CriClient } from '../engine/cri-client.ts';
 import { CriError } from '../engine/cri-error.ts';
 import { type CriMessage, cri } from '../engine/cri-messages.ts';
+import { lingerSeconds } from '../engine/lasting-connection.ts';
 import type { ObservedContainer, ObservedSandbox } from '../plan/observed.ts';
 import { isAbandonedStart } from './abandoned-start.ts';
 import {
@@ -42,11 +43,14 @@ export function openPodEngine(client: CriClient, now: () => number): PodEngine {
     string,
     { readonly status: CriMessage<'ContainerStatus'>; readonly seenMilliseconds: number }
   >();
+  const earlierStartsEnd = now() + lingerSeconds * 1000;
   const statusOf = async (id: string): Promise<ObservedContainer | null> => {
     const known = ended.get(id);
     if (known !== undefined) return containerOf(known.status, now() - known.seenMilliseconds);
     const { status } = await client.containerStatus({ containerId: id }).catch(ifMissing({ status: null }));
     if (status === null) return null;
+    if (status.state === cri.containerState.created && now() < earlierStartsEnd)
+      return { ...containerOf(status, 0), mayStartWithinMilliseconds: earlierStartsEnd - now() };
     if (status.state === cri.containerState.exited) ended.set(id, { status, seenMilliseconds: now() });
     return containerOf(status, 0);
   };

@@ -54,6 +54,7 @@ static const struct operation operations[] = {
     {"forgetStaleConnections", forget_stale_connections, {{"input", TEXT}}},
     {"describeImages", describe_images, {{"path", PATH}, {"slot", OBJECT, true}}},
     {"archiveImage", archive_image, {{"path", PATH}, {"slot", OBJECT, true}}},
+    {"relay", relay, {{"path", PATH}, {"lingerSeconds", ID}}},
     {"floatAddresses",
      float_addresses,
      {{"group", TEXT}, {"lifetimeSeconds", ID}, {"permitSeconds", ID}, {"input", TEXT}}},

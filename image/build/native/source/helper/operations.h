@@ -54,4 +54,6 @@ bool forget_address(const struct json *request, struct problem *problem);
 bool forget_stale_connections(const struct json *request, struct problem *problem);
 bool describe_images(const struct json *request, struct problem *problem);
 bool archive_image(const struct json *request, struct problem *problem);
+/* Returns only if it fails. The connection then has no capabilities left. */
+bool relay(const struct json *request, struct problem *problem);
 bool float_addresses(const struct json *request, struct problem *problem);

@@ -2,7 +2,8 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import net from 'node:net';
 import path from 'node:path';
-import { text } from 'node:stream/consumers';
+import { pipeline } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { type AskHelper, askHelper, type HelperError, type HelperRequest } from '../../../../base/helper.ts';
 import { until } from '../../../../testing/until.ts';
 import type { Engine } from './engine.ts';
@@ -37,15 +38,23 @@ export async function startHelper({ containerd: { directory, host } }: Engine): 
     );
   const socket = path.join(directory, 'agent-helper.sock');
   const server = net.createServer({ allowHalfOpen: true }, (connection) => {
-    const answer = async (): Promise<object> => {
+    const answer = async (start: Buffer): Promise<object> => {
       try {
-        return await ask(JSON.parse(await text(connection)) as HelperRequest);
+        return await ask(
+          JSON.parse(String(Buffer.concat([start, await buffer(connection)]))) as HelperRequest,
+        );
       } catch (error) {
         const { code, message } = error as HelperError;
         return { ok: false, error: code, message };
       }
     };
-    void answer().then((result) => connection.end(`${JSON.stringify(result)}\n`));
+    connection.once('data', (start: Buffer) => {
+      if (!start.includes('{"operation":"relay"'))
+        return void answer(start).then((result) => connection.end(`${JSON.stringify(result)}\n`));
+      const helper = net.connect(own);
+      helper.write(start);
+      pipeline(connection, helper, connection, () => {});
+    });
   });
   await new Promise<void>((resolve) => server.listen(socket, resolve));
   server.unref();
