@@ -51,7 +51,7 @@ t.test(
     const backup = { id: '', records: [] as readonly string[] };
 
     await step('version 0.3.0 serves the shop, and makes a backup', async (t) => {
-      for (const member of members) t.match(member.version, /^0\.3\.0/);
+      await untilAgentsHave(node, '0.3.0');
       await createClaim(node, site.lab.directory, nodes.length);
       await expectRecords(t, visitor, 1);
       visitor.start();
@@ -84,10 +84,9 @@ t.test(
         const systems = await readSystems(nodes);
         return systems.every((system) => system.version === '2' && system.state === 'good') || null;
       });
-      for (const [index, member] of (await readMembers()).entries()) {
+      for (const [index, member] of (await readMembers()).entries())
         t.equal(member.id, members[index]!.id, 'the machine has kept its identity');
-        t.ok(member.version.startsWith(version), member.version);
-      }
+      await untilAgentsHave(node, version);
       // The visitor still trusts only the CA that version 0.3.0 has made.
       await expectWrites(t, 2);
       await untilComplete(nodes);
@@ -135,6 +134,16 @@ async function prepareSite(t: Test) {
     site: await bootSite(t, old.file, 3, { webPort: source.port, machine: announcingStarts }),
     release,
   };
+}
+
+/** A member's own `version` is that of its image. Its Node has the version of Trivet. */
+async function untilAgentsHave({ kubectl }: SiteNode, wanted: string): Promise<void> {
+  await patiently(`three agents have version ${wanted}`, async () => {
+    const found = await kubectl('get', 'nodes', '--output=jsonpath={..kubeletVersion}');
+    if (found.split(' ').filter((one) => one.endsWith(`+trivet.${wanted}`)).length !== 3)
+      throw new Error(found);
+    return true;
+  });
 }
 
 /** Waits until the current version has opened the data of one of these machines, and knows the leader. */
