@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
-import t from 'tap';
+import t, { type Test } from 'tap';
 import { createLog } from '../../base/logging/log.ts';
+import type { NodeId } from '../../raft/types.ts';
 import { until } from '../../testing/until.ts';
 import { authorityKey, authoritySealedKey, retiredKey } from '../members/roster.ts';
 import { makeIdentity } from '../testing/make-credentials.ts';
@@ -10,20 +11,20 @@ import { RenewableCredentials } from './renewable-credentials.ts';
 import { Renewer } from './renewer.ts';
 
 const clusterId = '0123456789abcdef';
+const [old, next] = [
+  await createCertificateAuthority('edge', clusterId),
+  await createCertificateAuthority('edge', clusterId),
+];
+const { nodeId, publicKey, privateKey } = makeIdentity();
+const [peer, key, other] = [{ clusterId, nodeId }, randomBytes(32), 'other' as NodeId];
+const outdatedItems = [
+  { key: authorityKey, value: Buffer.from(old.certificate) },
+  { key: authoritySealedKey, value: sealText(old.privateKey, key) },
+  { key: retiredKey(nodeId), value: Buffer.from('{}') },
+];
 
-t.test('Renewer signs no older certificate than the one that another member has signed', async (t) => {
-  const [old, next] = [
-    await createCertificateAuthority('edge', clusterId),
-    await createCertificateAuthority('edge', clusterId),
-  ];
-  const { nodeId, publicKey, privateKey } = makeIdentity();
-  const [peer, key] = [{ clusterId, nodeId }, randomBytes(32)];
-  // The voter was off when the CA changed. Its datastore and its clock are outdated, unlike its certificate.
-  const items = [
-    { key: authorityKey, value: Buffer.from(old.certificate) },
-    { key: authoritySealedKey, value: sealText(old.privateKey, key) },
-    { key: retiredKey(nodeId), value: Buffer.from('{}') },
-  ];
+/** The node has the sealing key. It was off when the CA changed, but another member has renewed it since. */
+async function renewOnce(t: Test, items: typeof outdatedItems, leader: NodeId) {
   const view = {
     get: (wanted: Uint8Array) => items.find((item) => !Buffer.compare(item.key, wanted)) ?? null,
   };
@@ -32,6 +33,10 @@ t.test('Renewer signs no older certificate than the one that another member has 
     privateKey,
     certificate: await issueNodeCertificate(next, peer, publicKey, 9_000),
     caCertificate: next.certificate + old.certificate,
+  });
+  const request = async () => ({
+    certificate: await issueNodeCertificate(next, peer, publicKey, 9_010),
+    caCertificate: next.certificate,
   });
   const context = {
     clusterId,
@@ -43,19 +48,33 @@ t.test('Renewer signs no older certificate than the one that another member has 
       run: (_name: string, ...values: Parameters<typeof issueNodeCertificate>) =>
         issueNodeCertificate(...values),
     },
+    rpc: { request },
+    addresses: { book: { entries: () => [] } },
     log: createLog(() => {}),
   };
   const renewer = new Renewer({
     context: context as never,
     credentials,
     lifetimeSeconds: () => 100,
-    toldBundleHash: () => null,
+    toldBundleHash: () => 'changed',
     refusingMember: () => null,
-    leader: () => null,
+    leader: () => leader,
     save: async () => {},
     onRenewed: () => {},
   });
   t.teardown(() => renewer.close());
   await until('it renews', () => renewer.count > 0);
-  t.equal(credentials.issuedAt, 9_000);
+  return credentials;
+}
+
+t.test('Renewer signs no older certificate than the one that another member has signed', async (t) => {
+  t.equal((await renewOnce(t, outdatedItems, nodeId)).issuedAt, 9_000);
+});
+
+t.test('Renewer does not go back to the CA of an outdated datastore', async (t) => {
+  t.equal((await renewOnce(t, outdatedItems, other)).caCertificate, next.certificate);
+});
+
+t.test('Renewer asks the leader if the node has the sealing key, but no data', async (t) => {
+  t.equal((await renewOnce(t, [], other)).issuedAt, 9_010);
 });

@@ -4,7 +4,7 @@
  */
 import * as z from 'zod';
 import { RpcError } from '../../peers/rpc.ts';
-import { nodeIdOf } from '../../peers/trust.ts';
+import { nodeIdOf, splitBundle } from '../../peers/trust.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { MemberContext } from '../member-context.ts';
 import { isMemberOrRetired, readAuthority, readTrustBundle } from '../members/roster.ts';
@@ -86,6 +86,8 @@ export class Renewer {
     this.#busy = true;
     try {
       await this.#renew();
+      // An outdated datastore keeps asking for a renewal, until the node has caught up.
+      if (this.#isDue()) this.#notBefore = performance.now() + retryMilliseconds;
     } catch (error) {
       this.#options.context.log.debug({ reason: String(error) }, 'the certificate cannot be renewed yet');
       this.#notBefore = performance.now() + retryMilliseconds;
@@ -117,11 +119,11 @@ export class Renewer {
 
   async #ask(): Promise<RenewedCertificates> {
     const { context, leader, refusingMember } = this.#options;
-    const { identity, rpc, sealing, addresses } = context;
+    const { identity, rpc, addresses } = context;
     const refusing = refusingMember();
     // The cluster's clock stands still on a node that is off. After a long absence, a certificate that this
     // node signed itself would already have expired for the others.
-    if (sealing.key !== null && refusing === null) return this.#sign();
+    if (this.#maySign() && refusing === null) return this.#sign();
     const params = { publicKey: identity.publicKey };
     let failure: unknown = new RpcError('unavailable', 'no other member is known');
     // Ask the known members one after the other, not only the leader. A node with an expired certificate is
@@ -134,8 +136,21 @@ export class Renewer {
         failure = error;
       }
     }
-    if (sealing.key !== null) return this.#sign();
+    if (this.#maySign()) return this.#sign();
     throw failure;
+  }
+
+  /**
+   * False if the datastore does not know the CA of this node's certificate yet. A certificate from the
+   * stored CA would take the new CA out of the node's trust, and lock the node out.
+   */
+  #maySign(): boolean {
+    const { context, credentials, leader } = this.#options;
+    const stored = readTrustBundle(context.replica.machine.view);
+    if (context.sealing.key === null || stored === null) return false;
+    const [signer = ''] = splitBundle(credentials.caCertificate);
+    // After `trivet recover`, the leader's datastore counts, however old it is.
+    return stored.includes(signer.trim()) || leader() === context.identity.id;
   }
 
   /** Until a leader tells the time, a certificate from another member can be ahead of this node's clock. */

@@ -60,6 +60,22 @@ t.test('a node that has received the key, but never becomes a voter, deletes it 
   await until('the key is deleted', async () => keeper.key === null);
 });
 
+t.test('a former voter that has deleted its data as a spare deletes the key too', async (t) => {
+  const { keeper, state } = open(t);
+  await keeper.take(a, { key });
+  keeper.confirmSpare();
+  t.ok(keeper.key, 'a key that was just given stays');
+  state.configuration = { voters: [b], outgoing: [], learners: [] };
+  await rounds(5);
+  state.configuration = { voters: [], outgoing: [], learners: [] };
+  await rounds(60);
+  t.ok(keeper.key, 'a voter that has only lost its data keeps the key');
+  await until('the key is deleted', async () => {
+    keeper.confirmSpare();
+    return keeper.key === null;
+  });
+});
+
 t.test('a voter without the key also asks nodes that do not vote any more', async (t) => {
   const { keeper, state } = open(t);
   state.configuration = { voters: [b], outgoing: [], learners: [a] };

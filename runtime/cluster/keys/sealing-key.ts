@@ -147,6 +147,11 @@ export class SealingKeeper {
     return {};
   }
 
+  /** Call it whenever the leader confirms that this node is a spare, whose own configuration is empty. */
+  confirmSpare(): void {
+    if (this.#key !== null && this.#roundsWithoutVote >= roundsUntilForgotten) this.#forget();
+  }
+
   close(): void {
     clearInterval(this.#timer);
   }

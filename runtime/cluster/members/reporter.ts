@@ -299,7 +299,9 @@ export class Reporter {
     // know this node's new role.
     const isSpare = answer.role === 'spare' && answer.settled && answer.term >= replica.status().term;
     this.#spareCount = isSpare ? this.#spareCount + 1 : 0;
-    if (this.#spareCount >= spareAnswers && replica.machine.applied().index > 0) void this.#deleteData();
+    if (this.#spareCount < spareAnswers) return;
+    this.#context.sealing.confirmSpare();
+    if (replica.machine.applied().index > 0) void this.#deleteData();
   }
 
   /**
