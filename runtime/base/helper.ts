@@ -220,7 +220,8 @@ export async function relayThroughHelper(
   const socket = connect(socketPath);
   socket.write(`${JSON.stringify(request)}\n`);
   try {
-    const [answer] = await once(socket, 'data', { signal: AbortSignal.timeout(limitMilliseconds) });
+    const signal = AbortSignal.timeout(limitMilliseconds);
+    const [answer = ''] = await Promise.race(['data', 'end'].map((name) => once(socket, name, { signal })));
     requireSuccess(request, String(answer));
     return socket;
   } catch (error) {

@@ -172,7 +172,7 @@ export function startNode(options: NodeOptions): RunningNode {
   const beganMilliseconds = clock.now();
   const ending = new AbortController();
   const { signal } = ending;
-  const engine = openCriClient(paths.engine, paths.helper);
+  const engine = openCriClient(paths.engine, { socket: paths.helper, log });
   const quorum = new Quorum(options.serving, clock, signal);
   const kept = keepCopy({ ...options.localCopy, quorum, clock, log, signal });
   const state: NodeState = {

@@ -8,7 +8,7 @@ import { type ContainerNews, followContainers } from './container-events.ts';
 import { CriError } from './cri-error.ts';
 import { type CriDraft, type CriMessage, criCodec } from './cri-messages.ts';
 import { type CallOptions, GrpcSocket, type Method } from './grpc-socket.ts';
-import { throughHelper } from './lasting-connection.ts';
+import { type RelayingHelper, throughHelper } from './lasting-connection.ts';
 
 const runtimeMethods = [
   'version',
@@ -75,9 +75,9 @@ const limits: { readonly [M in MethodName]?: (request: Request<M>) => number | n
 
 /**
  * @param socket the path of containerd's unix socket. The first call connects to it.
- * @param helper the helper's socket. With it, the start of a container goes on if this process is killed.
+ * @param helper with it, the start of a container goes on if this process is killed.
  */
-export function openCriClient(socket: string, helper?: string): CriClient {
+export function openCriClient(socket: string, helper?: RelayingHelper): CriClient {
   const connection = new GrpcSocket(socket);
   const ofStarts =
     helper === undefined ? connection : new GrpcSocket(socket, 'containerd', throughHelper(helper, socket));

@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import t from 'tap';
+import { createLog } from '../../../base/logging/log.ts';
 import { runScript } from '../../../base/private-host/private-host.ts';
 import { until } from '../../../testing/until.ts';
 import { openCriClient } from './cri-client.ts';
@@ -9,8 +10,8 @@ import { startEngine, startPod, whyNoContainers } from './testing/engine.ts';
 import { startHelper } from './testing/start-helper.ts';
 
 const dieDuringStart = `
-  const [module, engine, helper, containerId] = process.argv.slice(1);
-  const client = (await import(module)).openCriClient(engine, helper);
+  const [module, engine, socket, containerId] = process.argv.slice(1);
+  const client = (await import(module)).openCriClient(engine, { socket, log: console });
   await client.startContainer({ containerId: 'only-connects' }).catch(() => {});
   setTimeout(() => process.kill(process.pid, 'SIGKILL'), 1500);
   await client.startContainer({ containerId });`;
@@ -43,7 +44,7 @@ t.test('starts of containers', { skip: whyNoContainers() }, async (t) => {
   t.equal(await stateAfterKill('relayed', helper.socket), cri.containerState.running, 'outlive their caller');
   t.equal(await stateAfterKill('direct', '/nowhere'), cri.containerState.exited, 'but only with the helper');
 
-  const alone = openCriClient(containerd.socket, '/nowhere');
+  const alone = openCriClient(containerd.socket, { socket: '/nowhere', log: createLog(() => {}) });
   t.teardown(() => alone.close());
   const containerId = await create('no-helper');
   await alone.startContainer({ containerId });

@@ -1,6 +1,7 @@
 /** Runs hooks with a real API server and a real container engine. */
 import http from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { setTimeout as pause } from 'node:timers/promises';
 import t from 'tap';
 import { until } from '../../../testing/until.ts';
 import { whyNoContainers } from '../engine/testing/engine.ts';
@@ -45,6 +46,26 @@ t.test('the agent runs hooks with a real containerd', { skip: whyNoContainers() 
     });
     await node.untilMain('failing', { restartCount: 1 });
     t.ok((await node.events()).some((text) => /PostStartHook failed: .* code 3: no luck/.test(text)));
+  });
+
+  t.test('the next agent repeats a postStart hook that has not ended, and no other', async (t) => {
+    // The hook's first run never ends, and a third run would make the container unready.
+    const postStart = command('mkdir /first && sleep 1000; mkdir /second || mkdir /third');
+    const readinessProbe = {
+      ...command('test -e /second -a ! -e /third'),
+      periodSeconds: 1,
+      failureThreshold: 1,
+    };
+    await node.create('interrupted', ['sleep', '1000'], {
+      main: { lifecycle: { postStart }, readinessProbe },
+    });
+    await node.untilPhase('interrupted', 'Running');
+    await pause(2_000);
+    node.restartAgent();
+    await node.untilMain('interrupted', { ready: true, restartCount: 0 });
+    node.restartAgent();
+    await pause(4_000);
+    t.match(await node.statusOf('interrupted'), { containerStatuses: [{ ready: true, restartCount: 0 }] });
   });
 
   t.test('a later deletion shortens the grace period of a container that is ending', async (t) => {

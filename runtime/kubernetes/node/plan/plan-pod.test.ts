@@ -149,6 +149,11 @@ t.test(
     pod.settle();
     t.same(pod.history, ['sandbox 0', 'start proxy']);
     t.match(pod.status.containerStatuses, [{ ready: false, started: false }, { ready: false }]);
+    const containers = pod.seen.containers.map((run) => {
+      return { ...run, state: 'created' as const, mayStartWithinMilliseconds: 7_000 };
+    });
+    const afterKill = { ...pod.seen, containers, startHooks: new Map() };
+    t.same(planPod(afterKill).actions, [], 'it also waits for the start by an earlier agent');
     pod.startHooks.set(pod.idOf('proxy'), 'failed');
     pod.settle();
     t.same(pod.history.slice(2), ['end proxy', 'start proxy']);

@@ -136,7 +136,7 @@ function planContainers(seen: ObservedPod, spec: PodSpec, sandboxId: string): re
     const plan = planOnce(seen, container, sandboxId);
     plans.push(plan);
     // Start the next container only after this one's `postStart` hook, because users rely on this order.
-    if (isStarting(seen, container, plan, runIn(seen, container.name, sandboxId)?.id)) return plans;
+    if (isStarting(seen, container, plan, runIn(seen, container.name, sandboxId))) return plans;
   }
   return plans;
 }
@@ -216,9 +216,15 @@ function planRunning(seen: ObservedPod, container: Container, run: ObservedConta
 }
 
 /** Returns whether the container has a `postStart` hook that has not succeeded yet. */
-function isStarting({ startHooks }: ObservedPod, { lifecycle }: Container, plan: PodPlan, id = ''): boolean {
+function isStarting(
+  { startHooks }: ObservedPod,
+  { lifecycle }: Container,
+  plan: PodPlan,
+  run: ObservedContainer | null,
+): boolean {
   if (lifecycle?.postStart === undefined) return false;
-  return startHooks.has(id) || plan.actions.some(({ kind }) => kind === 'startContainer');
+  if (run !== null && (run.state === 'created' || startHooks.has(run.id))) return true;
+  return plan.actions.some(({ kind }) => kind === 'startContainer');
 }
 
 function runIn({ containers }: ObservedPod, name: string, sandboxId: string): ObservedContainer | null {

@@ -65,6 +65,17 @@ export async function observePod(parts: PodObserverParts, uid: string): Promise<
   const { sandboxes } = found;
   const hasFiles = existsSync(paths.directory);
   const refused = await parts.admission.decide(pod, hasFiles || sandboxes.length > 0);
+  const host = () =>
+    addressOf({ pod, sandboxes }, pod.spec?.hostNetwork === true ? parts.hostAddresses() : []);
+  for (const { id: containerId, name, restarts, state } of containers) {
+    const container = declared.find((one) => one.name === name);
+    if (
+      state === 'running' &&
+      container?.lifecycle?.postStart !== undefined &&
+      !pod.metadata?.deletionTimestamp
+    )
+      startHooks.start(pod, { containerId, container, host: host() }, paths.hookMark(name, restarts));
+  }
   const hooks = startHooks.follow(uid, containers);
   // The probes of a container begin after its `postStart` hook has succeeded.
   const probed = containers.filter(({ id }) => !hooks.has(id));
@@ -75,9 +86,7 @@ export async function observePod(parts: PodObserverParts, uid: string): Promise<
     containers,
     hasFiles,
     hasVolumes: isPublished(paths) || paths.volumeDirectories.some((directory) => existsSync(directory)),
-    probes: probes.follow(pod, probed, () =>
-      addressOf({ pod, sandboxes }, pod.spec?.hostNetwork === true ? parts.hostAddresses() : []),
-    ),
+    probes: probes.follow(pod, probed, host),
     startHooks: hooks,
     problems: problems.of(pod),
     refreshInMilliseconds: refreshInMilliseconds(parts, pod),

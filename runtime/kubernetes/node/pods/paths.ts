@@ -32,6 +32,8 @@ export interface PodPaths {
   readonly terminationMessage: (container: string, restarts: number) => string;
   /** This file exists if the node has ended a run in order to start a new one. */
   readonly restartMark: (container: string, restarts: number) => string;
+  /** This file exists until the `postStart` hook of a run has succeeded. */
+  readonly hookMark: (container: string, restarts: number) => string;
   /** This file exists if all containers of the pod have been restarted since this run began. */
   readonly supersededMark: (container: string, restarts: number) => string;
 }
@@ -55,6 +57,7 @@ export function podPathsOf({ pods, logs, kubelet }: PodDirectories, { metadata }
     part: (container, mount) => path.join(parts, container, String(mount)),
     terminationMessage: (container, restarts) => path.join(runs, container, String(restarts)),
     supersededMark: (container, restarts) => path.join(runs, container, `${restarts}.superseded`),
+    hookMark: (container, restarts) => path.join(runs, container, `${restarts}.hook`),
     restartMark: (container, restarts) => path.join(runs, container, `${restarts}.restart`),
   };
 }

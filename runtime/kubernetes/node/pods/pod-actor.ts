@@ -118,7 +118,7 @@ async function refresh(parts: PodActorParts, seen: ObservedPod): Promise<void> {
 
 /** Removes the logs and the termination messages of runs whose containers were removed. */
 function removeRuns(
-  { logs, terminationMessage, restartMark, supersededMark }: PodPaths,
+  { logs, terminationMessage, hookMark, restartMark, supersededMark }: PodPaths,
   runs: readonly ObservedContainer[],
 ): void {
   for (const { name, restarts } of runs) {
@@ -128,6 +128,7 @@ function removeRuns(
     rmSync(terminationMessage(name, restarts), { force: true });
     rmSync(supersededMark(name, restarts), { force: true });
     rmSync(restartMark(name, restarts), { force: true });
+    rmSync(hookMark(name, restarts), { force: true });
   }
 }
 

@@ -104,6 +104,8 @@ async function configure(
   const { machine, allocatable } = node();
   putFile(paths.hostsFile, hostsFile(pod, sandbox.addresses, textOf('/etc/hosts') ?? ''), 0o644);
   putFile(paths.terminationMessage(container.name, restarts), '', 0o666);
+  if (container.lifecycle?.postStart !== undefined)
+    writeFileSync(paths.hookMark(container.name, restarts), '');
   return containerConfig({
     ...context,
     restarts,
@@ -121,15 +123,16 @@ async function configure(
 
 async function run(
   parts: PodActorParts,
-  { seen, sandbox, container }: Start,
+  { seen, sandbox, container, restarts }: Start,
   config: CriDraft<'ContainerConfig'>,
 ): Promise<void> {
   const { engine, tell, directories } = parts;
   const { pod } = seen;
   const { dnsAddress, hostAddresses } = parts.node();
+  const paths = podPathsOf(directories, pod);
   // The engine allows a privileged container by this configuration, not by the one that started the sandbox.
   // So a privileged ephemeral container can join any pod.
-  const sandboxConfig = sandboxOnThisMachine(pod, sandbox, podPathsOf(directories, pod).logs, dnsAddress);
+  const sandboxConfig = sandboxOnThisMachine(pod, sandbox, paths.logs, dnsAddress);
   const { containerId } = await engine
     .createContainer({ podSandboxId: sandbox.id, config, sandboxConfig })
     .catch((error: unknown) => {
@@ -140,7 +143,8 @@ async function run(
   try {
     await engine.startContainer({ containerId });
     tell(pod, { type: 'Normal', reason: 'Started', message: `Started container ${name}`, container: name });
-    parts.startHooks.start(pod, { containerId, container, host: addressOf(seen, hostAddresses) });
+    const probed = { containerId, container, host: addressOf(seen, hostAddresses) };
+    parts.startHooks.start(pod, probed, paths.hookMark(name, restarts));
   } catch (error) {
     // If the engine cannot start the container, the container counts as ended, with the reason `StartError`,
     // and its restart policy applies. In that case, only write an event. Rethrow all other errors.
