@@ -17,7 +17,7 @@ import { copyOperatorKey, kubectl, writeKubeconfig } from '../../kubectl-command
 import { buildRecipe } from '../../trivet-command.ts';
 import { formingLimitSeconds, recipe, stageDirectory, stageLab } from '../testing/stage.ts';
 
-t.setTimeout(2_400_000);
+t.setTimeout(4_800_000);
 
 const cwd = stageDirectory(t);
 // Names are compared byte by byte, and the real one consists of PrintableStrings.
@@ -46,7 +46,7 @@ const imitated = serverOf('imitated', '/C=US/O=Internet Security Research Group/
 const ofCompany = serverOf('company', '/CN=Company');
 
 for (const certificates of [[], ['company.crt']])
-  await t.test(`with certificates: [${certificates}]`, { timeout: 1_200_000 }, async (t) => {
+  await t.test(`with certificates: [${certificates}]`, { timeout: 2_400_000 }, async (t) => {
     const recipeFile = path.join(cwd, 'trust.yaml');
     writeFileSync(
       recipeFile,

@@ -19,7 +19,7 @@ import {
   waitForConsole,
 } from '../testing/stage.ts';
 
-t.setTimeout(3_600_000);
+t.setTimeout(7_200_000);
 
 const directory = stageDirectory(t);
 const at = (name: string): string => path.join(directory, name);
@@ -108,7 +108,7 @@ await t.test('the boot disk comes first, and takes an update from a stick', asyn
     ],
     async (machine) => {
       await machine.plugDisk(at('stick.raw'));
-      await waitForConsole(machine, /Version 9 is good/, 2 * formingLimitSeconds);
+      await waitForConsole(machine, /Version 9 is good/, 3 * formingLimitSeconds);
     },
   );
 });

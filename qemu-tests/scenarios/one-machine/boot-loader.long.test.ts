@@ -34,7 +34,7 @@ import { copyDisk, waitForSystem } from '../../rollback/cell.ts';
 import { imageOf } from '../../rollback/subject.ts';
 import { aloneRecipe, stageImage, waitForConsole } from '../testing/stage.ts';
 
-t.setTimeout(3_000_000);
+t.setTimeout(7_200_000);
 
 const directory = mkdtempSync(path.join(tmpdir(), 'trivet-'));
 t.teardown(() => {

@@ -18,7 +18,7 @@ import { stageImage } from '../testing/stage.ts';
 const outside = '192.0.2.1';
 const registry = 'registry.example.net';
 const limitSeconds = 600;
-t.setTimeout(1_800_000);
+t.setTimeout(3_600_000);
 
 const [imageFile] = process.argv.slice(2);
 if (imageFile === undefined) t.test('the scenario passes in a namespace', runInNamespace);

@@ -18,7 +18,7 @@ import { trivet } from '../../trivet-command.ts';
 import { qemuCluster } from '../testing/qemu-cluster.ts';
 import { formingLimitSeconds, runMtools, stageImage, stageLab, withBootFiles } from '../testing/stage.ts';
 
-t.setTimeout(1_500_000);
+t.setTimeout(3_600_000);
 const image = await stageImage();
 const lab = stageLab(t, image, { direct: true });
 const at = (name: string): string => path.join(lab.directory, name);

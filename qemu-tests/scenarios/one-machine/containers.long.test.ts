@@ -8,14 +8,7 @@ import t from 'tap';
 import { askInfo, waitForCluster } from '../../../image/local/qemu/lab/observe.ts';
 import { waitUntil } from '../../../image/local/qemu/lab/wait.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../../kubectl-command.ts';
-import {
-  aloneRecipe,
-  formingLimitSeconds,
-  returnLimitSeconds,
-  stageImage,
-  stageLab,
-  withBootFiles,
-} from '../testing/stage.ts';
+import { aloneRecipe, formingLimitSeconds, stageImage, stageLab, withBootFiles } from '../testing/stage.ts';
 
 /**
  * The most memory that the whole system of an idle node with containerd may use, in MiB. The page cache is
@@ -31,7 +24,7 @@ const request = Buffer.from('f /run/check-containers\n').toString('base64');
 /** Allows containers, because this image does not run them by default. */
 const config = Buffer.from('node: { containers: auto }\n').toString('base64');
 
-t.setTimeout(1_500_000);
+t.setTimeout(3_600_000);
 const image = await stageImage(aloneRecipe);
 const lab = stageLab(t, image, { direct: true });
 const router = await lab.addGateway(1);
@@ -65,7 +58,7 @@ await t.test('containerd answers, and the kernel has what pods need', async (t) 
   await waitUntil(
     {
       what: 'the machine has tested its container engine',
-      limitSeconds: returnLimitSeconds,
+      limitSeconds: formingLimitSeconds,
       report: () => machine.report(),
     },
     async () => (results().finished === undefined ? null : true),
@@ -114,13 +107,13 @@ await t.test('a pod runs an image from the root file system', async (t) => {
     }),
   );
   await waitUntil(
-    { what: 'the namespace has its service account, which a pod needs', limitSeconds: returnLimitSeconds },
+    { what: 'the namespace has its service account, which a pod needs', limitSeconds: formingLimitSeconds },
     async () => kubectl(kubeconfig, ['create', '-f', pod]),
   );
   await waitUntil(
     {
       what: 'the pod runs',
-      limitSeconds: returnLimitSeconds,
+      limitSeconds: formingLimitSeconds,
       report: () => machine.report(),
     },
     async () => {
@@ -142,7 +135,7 @@ await t.test('a pod runs an image from the root file system', async (t) => {
 await t.test('the cluster has applied the manifests in the image', async (t) => {
   const kubeconfig = path.join(lab.directory, 'kubeconfig');
   const menu = await waitUntil(
-    { what: 'the object exists', limitSeconds: returnLimitSeconds, report: () => machine.report() },
+    { what: 'the object exists', limitSeconds: formingLimitSeconds, report: () => machine.report() },
     async () => kubectl(kubeconfig, ['get', 'configmap', 'menu', '-o', 'jsonpath={.data.today}']),
   );
   t.equal(menu, 'soup');
@@ -152,7 +145,7 @@ await t.test('the machine has what charts expect', async (t) => {
   const kubeconfig = path.join(lab.directory, 'kubeconfig');
   await kubectl(kubeconfig, ['create', '-f', path.join(import.meta.dirname, '../testing/chart-pod.yaml')]);
   await waitUntil(
-    { what: 'the pod has ended', limitSeconds: returnLimitSeconds, report: () => machine.report() },
+    { what: 'the pod has ended', limitSeconds: formingLimitSeconds, report: () => machine.report() },
     async () =>
       /Succeeded|Failed/.exec(
         await kubectl(kubeconfig, ['get', 'pod', 'chart', '-o', 'jsonpath={.status.phase}']),

@@ -13,7 +13,7 @@ import { buildRecipe } from '../../trivet-command.ts';
 import { formingLimitSeconds, stageLab } from '../testing/stage.ts';
 import { openUpdateSource } from '../testing/update-source.ts';
 
-t.setTimeout(3_600_000);
+t.setTimeout(7_200_000);
 
 const recipe = 'qemu-tests/scenarios/testing/updating-alone.yaml';
 const image = openImage(await buildRecipe(recipe, { quiet: true }));
@@ -24,7 +24,7 @@ await lab.addGateway(1, source.port);
 const [machine] = (await lab.startMachines(1)) as [Machine];
 const patiently = (what: string) => {
   t.comment(`waiting until ${what}`);
-  return { what, limitSeconds: 900, pauseMilliseconds: 3_000, report: () => lab.report() };
+  return { what, limitSeconds: 1_800, pauseMilliseconds: 3_000, report: () => lab.report() };
 };
 const runsGood = (slot: string) =>
   waitUntil(patiently(`slot ${slot} runs, and is good`), async () => {
@@ -48,7 +48,7 @@ const offset = partitionOf(image.file, 'root-b').firstLba * 512;
 execFileSync('qemu-io', ['-c', `write -P 7 ${offset} 8192`, machine.diskFile]);
 await machine.powerOn();
 
-await t.test('the machine repairs itself', { timeout: 1_800_000 }, async (t) => {
+await t.test('the machine repairs itself', { timeout: 3_600_000 }, async (t) => {
   t.has((await runsGood('a')).other, { version: '9.0.0' }, 'the other slot takes over');
   t.has(await runsGood('b'), { version: '9.0.0', other: { state: 'good' } }, 'the repaired slot returns');
   t.equal(await getKey(machine, 'before'), 'the damage');

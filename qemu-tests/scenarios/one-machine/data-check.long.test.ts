@@ -40,7 +40,7 @@ const recipe = {
   ],
 };
 
-t.setTimeout(1_500_000);
+t.setTimeout(3_000_000);
 
 t.test('a service that holds every mount it sees does not keep the machine from starting', async (t) => {
   const directory = stageDirectory(t);

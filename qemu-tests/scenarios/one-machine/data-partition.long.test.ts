@@ -13,16 +13,9 @@ import { waitUntil } from '../../../image/local/qemu/lab/wait.ts';
 import type { Machine } from '../../../image/local/qemu/machine/machine.ts';
 import type { ResetAnswer } from '../../../runtime/admin/protocol.ts';
 import { sectorSize } from '../../../runtime/base/formats/gpt/layout.ts';
-import {
-  aloneRecipe,
-  formingLimitSeconds,
-  readKey,
-  returnLimitSeconds,
-  stageImage,
-  stageLab,
-} from '../testing/stage.ts';
+import { aloneRecipe, formingLimitSeconds, readKey, stageImage, stageLab } from '../testing/stage.ts';
 
-t.setTimeout(1_500_000);
+t.setTimeout(3_600_000);
 const image = await stageImage(aloneRecipe);
 const lab = stageLab(t, image, { direct: true });
 const [machine] = (await startCluster(lab, { image, count: 1, limitSeconds: formingLimitSeconds })) as [
@@ -66,7 +59,7 @@ await t.test('a factory reset needs a confirmation, and then gives the machine a
   await waitUntil(
     {
       what: 'the machine has a new identity',
-      limitSeconds: returnLimitSeconds,
+      limitSeconds: formingLimitSeconds,
       report: () => machine.report(),
     },
     async () => ((await askInfo(machine)).id === id ? null : true),

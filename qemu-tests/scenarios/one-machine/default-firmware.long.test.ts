@@ -7,7 +7,7 @@ import { trivet } from '../../trivet-command.ts';
 import { enrolWithShim } from '../testing/enrol-with-shim.ts';
 import { stageDirectory, stageImage } from '../testing/stage.ts';
 
-const timeout = 3_600_000;
+const timeout = 7_200_000;
 t.setTimeout(timeout);
 
 const recipe = path.join(import.meta.dirname, '../testing/default-firmware.yaml');

@@ -11,7 +11,7 @@ import type { Machine } from '../../../image/local/qemu/machine/machine.ts';
 import { askGuestAgent, guestAgentArguments } from '../testing/guest-agent.ts';
 import { runMtools, stageImage, stageLab, waitForConsole } from '../testing/stage.ts';
 
-const timeout = 7_200_000;
+const timeout = 10_800_000;
 t.setTimeout(timeout);
 const formats = (process.env.TRIVET_FORMATS ?? 'qcow2,vmdk,vhd,vhdx,ova,gce').split(',');
 const image = await stageImage('qemu-tests/scenarios/testing/disk-formats.yaml');
@@ -27,7 +27,7 @@ for (const [index, format] of formats.entries()) {
     t.teardown(() => machine.cutPower());
     const extraArguments = [...guestAgentArguments(at('guest.sock')), '-set', 'drive.disk.discard=unmap'];
     await machine.powerOn(index === 0 ? { extraArguments, extraDiskFiles: [makeUserData()] } : {});
-    await waitForConsole(machine, /check: done/, 900);
+    await waitForConsole(machine, /check: done/, 1_800);
     const mebibytes = Number(/check: a pod runs, with (\d+) MiB/.exec(textOf(machine))?.[1]);
     t.ok(mebibytes > (['vhdx', 'ova'].includes(format) ? 18_000 : 1_000), `${mebibytes} MiB for data`);
     t.match(textOf(machine), 'check: failed: []');

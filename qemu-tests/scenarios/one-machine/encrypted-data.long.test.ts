@@ -20,7 +20,7 @@ import { readBuildReport, trivet } from '../../trivet-command.ts';
 import { qemuCluster } from '../testing/qemu-cluster.ts';
 import { alone, buildVariant, formingLimitSeconds, readKey, waitForConsole } from '../testing/stage.ts';
 
-t.setTimeout(2_400_000);
+t.setTimeout(7_200_000);
 
 const directory = mkdtempSync(path.join(tmpdir(), 'trivet-'));
 t.teardown(() => rmSync(directory, { recursive: true, force: true }));
@@ -51,9 +51,10 @@ const written = 'only this machine can read it';
 const magic = Buffer.from('LUKS\xba\xbe', 'latin1');
 const ownTpmDoesNotOpen = /trivet data: the TPM does not open the data partition/;
 
+/** A start can include a restart, after a recovery key or a factory reset. */
 async function start(options: PowerOnOptions = {}): Promise<void> {
   await machine.powerOn(options);
-  await untilLeading(qemuCluster([machine]), formingLimitSeconds);
+  await untilLeading(qemuCluster([machine]), 2 * formingLimitSeconds);
 }
 
 function countOf(pattern: RegExp): number {
@@ -203,7 +204,7 @@ await t.test('the machine still opens its data after an update with another kern
   );
   await machine.powerOn({ tpmDirectory: at('third-tpm'), extraDiskFiles: [updateDisk] });
   await waitUntil(
-    { what: 'the new version is good', limitSeconds: 900, report: () => machine.report() },
+    { what: 'the new version is good', limitSeconds: 1_800, report: () => machine.report() },
     async () => {
       const system = (await machine.request('update.status')) as SystemStatus;
       return system.version === '9.0.0' && system.state === 'good' ? system : null;

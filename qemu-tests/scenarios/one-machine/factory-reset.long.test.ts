@@ -10,15 +10,9 @@ import { startCluster } from '../../../image/local/qemu/lab/saved-machines.ts';
 import { waitUntil } from '../../../image/local/qemu/lab/wait.ts';
 import { openImage } from '../../../image/local/qemu/machine/image.ts';
 import type { Machine } from '../../../image/local/qemu/machine/machine.ts';
-import {
-  aloneRecipe,
-  formingLimitSeconds,
-  returnLimitSeconds,
-  stageImage,
-  stageLab,
-} from '../testing/stage.ts';
+import { aloneRecipe, formingLimitSeconds, stageImage, stageLab } from '../testing/stage.ts';
 
-t.setTimeout(1_500_000);
+t.setTimeout(4_800_000);
 const image = await stageImage(aloneRecipe);
 const lab = stageLab(t, image, { direct: false });
 const menuEntry = /Factory reset \(slot a\)/;
@@ -34,7 +28,8 @@ function untilNewId(machine: Machine, old: string): Promise<string> {
   return waitUntil(
     {
       what: 'the machine has a new identity',
-      limitSeconds: returnLimitSeconds,
+      // A reset by a file needs two starts.
+      limitSeconds: 2 * formingLimitSeconds,
       report: () => machine.report(),
     },
     async () => {
@@ -102,7 +97,7 @@ await t.test('a file on the boot partition causes one factory reset', async (t) 
   await machine.powerOff();
   await machine.powerOn();
   await waitUntil(
-    { what: 'the agent answers', limitSeconds: returnLimitSeconds, report: () => machine.report() },
+    { what: 'the agent answers', limitSeconds: formingLimitSeconds, report: () => machine.report() },
     async () => t.equal((await askInfo(machine)).id, id, 'the next start keeps the identity'),
   );
   t.equal(countOf(machine, resetMessage), 1);

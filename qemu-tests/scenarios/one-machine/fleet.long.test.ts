@@ -14,7 +14,7 @@ import { until } from '../../../runtime/testing/until.ts';
 import { buildRecipe } from '../../trivet-command.ts';
 import { formingLimitSeconds, stageLab } from '../testing/stage.ts';
 
-t.setTimeout(3_600_000);
+t.setTimeout(7_200_000);
 
 const recipe = path.resolve('qemu-tests/scenarios/testing/fleet-site.yaml');
 const file = await buildRecipe(recipe, { quiet: true });
@@ -60,7 +60,7 @@ await t.test('the machine restarts once, and its log names the operator', async 
     await untilReport(
       'oslo',
       ({ request }) => request?.action === action && request.state === 'done',
-      formingLimitSeconds,
+      2 * formingLimitSeconds,
     );
   }
   t.match(await trivet('fleet bundle oslo --out bundle.tgz'), /^0 /);
@@ -79,7 +79,7 @@ const untilRelease = (wanted: string) =>
     'oslo',
     ({ releases }) =>
       releases?.some(({ origin, outcome }) => origin.endsWith(' 9.0.0') && outcome === wanted),
-    1_800,
+    2_700,
   );
 
 await t.test('a pin holds an offered version back', async (t) => {

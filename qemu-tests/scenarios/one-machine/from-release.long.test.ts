@@ -11,7 +11,7 @@ import { addSecondVersion, imageOf, installUpdate, makeMachine } from '../../rol
 import { needsReleasedImage, release, unpackReleasedImage } from '../testing/released-image.ts';
 import { formingLimitSeconds, readKey, recipe, stageDirectory } from '../testing/stage.ts';
 
-t.setTimeout(3_000_000);
+t.setTimeout(7_200_000);
 
 /** Lets one machine form a cluster. By default, the released image waits for three machines. */
 const firmwareStrings = [

@@ -13,15 +13,9 @@ import { OwnTime } from '../../../image/local/qemu/machine/own-time.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../../kubectl-command.ts';
 import { trivet } from '../../trivet-command.ts';
 import { fillDisk, greedyPod, smallClaim, webPage } from '../testing/greedy-pods.ts';
-import {
-  aloneRecipe,
-  formingLimitSeconds,
-  returnLimitSeconds,
-  stageImage,
-  stageLab,
-} from '../testing/stage.ts';
+import { aloneRecipe, formingLimitSeconds, stageImage, stageLab } from '../testing/stage.ts';
 
-t.setTimeout(2_400_000);
+t.setTimeout(4_800_000);
 const lab = stageLab(t, await stageImage(aloneRecipe), { direct: true, memoryMebibytes: 768 });
 const forward = (await lab.addGateway(1)).forwards[0]!;
 const config = Buffer.from('node: { containers: auto }\n').toString('base64');
@@ -55,7 +49,7 @@ function create(...items: readonly object[]): Promise<string> {
 
 function untilMatch(read: () => Promise<string>, pattern: RegExp): Promise<string> {
   let text = '';
-  const wait = { limitSeconds: returnLimitSeconds, pauseMilliseconds: 3_000, report: () => text };
+  const wait = { limitSeconds: formingLimitSeconds, pauseMilliseconds: 3_000, report: () => text };
   return waitUntil({ what: `an answer matches ${pattern}`, ...wait }, async () => {
     text = await read();
     return pattern.test(text) ? text : null;

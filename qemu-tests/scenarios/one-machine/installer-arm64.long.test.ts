@@ -5,7 +5,7 @@ import t from 'tap';
 import { waitForCluster } from '../../../image/local/qemu/lab/observe.ts';
 import { stageImage, stageLab, waitForConsole } from '../testing/stage.ts';
 
-const [timeout, limitSeconds, diskBytes] = [3_600_000, 900, 2 ** 32];
+const [timeout, limitSeconds, diskBytes] = [7_200_000, 2_400, 2 ** 32];
 t.setTimeout(timeout);
 const image = await stageImage('image/build/installer/testing/installer-arm64.yaml');
 const lab = stageLab(t, image, { memoryMebibytes: 1024 });

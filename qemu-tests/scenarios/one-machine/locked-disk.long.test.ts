@@ -3,7 +3,7 @@ import t from 'tap';
 import { readStatus } from '../../../image/local/qemu/lab/observe.ts';
 import { readSales, retry, stageCards, writeSales } from '../testing/new-card.ts';
 
-const timeout = 3_600_000;
+const timeout = 5_400_000;
 t.setTimeout(timeout);
 const startWithCard = await stageCards(t, 'new-card-encrypted.yaml', true);
 

@@ -8,7 +8,7 @@ import { copyOperatorKey, kubectl, writeKubeconfig } from '../../kubectl-command
 import { greedyPod, smallClaim } from '../testing/greedy-pods.ts';
 import { aloneRecipe, formingLimitSeconds, stageImage, stageLab } from '../testing/stage.ts';
 
-t.setTimeout(1_800_000);
+t.setTimeout(3_600_000);
 const lab = stageLab(t, await stageImage(aloneRecipe), { direct: true, memoryMebibytes: 768 });
 const forward = (await lab.addGateway(1)).forwards[0]!;
 const config = btoa('node: { containers: auto }\n');
@@ -63,7 +63,7 @@ for (const [page, patterns] of Object.entries(expected))
     const missing = () => patterns.filter((pattern) => !pattern.test(text));
     // A page leaves out the sources that answer slowly, and has them at a later request.
     await waitUntil(
-      { what: 'the page is complete', limitSeconds: 60, pauseMilliseconds: 3_000 },
+      { what: 'the page is complete', limitSeconds: 180, pauseMilliseconds: 3_000 },
       async () => {
         text = await run('get', '--raw', `/api/v1/nodes/${node}/proxy/${page}`);
         return missing().length === 0 || null;

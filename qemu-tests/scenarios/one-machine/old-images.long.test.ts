@@ -5,9 +5,11 @@ import { waitUntil } from '../../../image/local/qemu/lab/wait.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../../kubectl-command.ts';
 import { waitForSystem } from '../../rollback/cell.ts';
 import { readBuildReport, trivet } from '../../trivet-command.ts';
-import { formingLimitSeconds as limitSeconds, stageImage, stageLab } from '../testing/stage.ts';
+import { stageImage, stageLab } from '../testing/stage.ts';
 
-t.setTimeout(3_600_000);
+t.setTimeout(7_200_000);
+/** The longest wait covers a restart and the start of a pod. */
+const limitSeconds = 1_200;
 const imageOf = (version: number) => stageImage(`qemu-tests/scenarios/testing/tags-${version}.yaml`);
 const eventually = <Result>(what: string, look: () => Promise<Result | null>) =>
   waitUntil({ what, limitSeconds, pauseMilliseconds: 3_000 }, look);

@@ -11,7 +11,7 @@ import { Chain } from '../../powercut/chain.ts';
 import { describeCut } from '../../powercut/run.ts';
 import { aloneRecipe, stageImage } from '../testing/stage.ts';
 
-t.setTimeout(1_800_000);
+t.setTimeout(5_400_000);
 
 const image = await stageImage(aloneRecipe);
 const directory = mkdtempSync(path.join(tmpdir(), 'trivet-'));

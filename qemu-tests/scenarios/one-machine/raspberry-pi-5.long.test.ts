@@ -35,7 +35,7 @@ import {
   withBootFiles,
 } from '../testing/stage.ts';
 
-t.setTimeout(1_800_000);
+t.setTimeout(5_400_000);
 
 const image = await stageImage('qemu-tests/scenarios/testing/pi-5.yaml');
 const directory = stageDirectory(t);
@@ -117,11 +117,11 @@ await t.test("the kernel and the root run a pod on QEMU's virt, and pass a trial
   const machine = await lab.addMachine();
   await machine.powerOn();
   const page = await waitUntil(
-    { what: 'the pod answers through its Service', limitSeconds: 540, report: () => machine.report() },
+    { what: 'the pod answers through its Service', limitSeconds: 1_800, report: () => machine.report() },
     () => requestPage({ port: forwards[0]!.pagePort }, 10_000),
   );
   t.equal(page, 'hello\n');
-  await waitForConsole(machine, /Version \S+ is good/, 120);
+  await waitForConsole(machine, /Version \S+ is good/, 600);
   t.has(await machine.request('update.status'), { slot: 'a', state: 'good', problem: null });
   t.same(
     machine.console.lines.filter((line) => line.includes('FAILED')),

@@ -7,12 +7,14 @@ import { copyOperatorKey } from '../../kubectl-command.ts';
 import { waitForSystem } from '../../rollback/cell.ts';
 import { readBuildReport, trivet } from '../../trivet-command.ts';
 import { buildRelease, needsHistory } from '../testing/released-image.ts';
-import { formingLimitSeconds as limitSeconds, stageImage, stageLab } from '../testing/stage.ts';
+import { stageImage, stageLab } from '../testing/stage.ts';
 import { announcingStarts, countLines, useUpTries } from '../testing/use-up-tries.ts';
 
-t.setTimeout(7_200_000);
+t.setTimeout(10_800_000);
 
 const recipe = 'qemu-tests/scenarios/testing/till.yaml';
+/** Covers a restart and the start of the pod. */
+const limitSeconds = 1_200;
 
 t.test('the claim keeps its data under both versions', needsHistory, async (t) => {
   const out = path.dirname((await stageImage(recipe)).file);

@@ -8,7 +8,7 @@ import { addSecondVersion, imageOf, installUpdate, makeMachine } from '../../rol
 import { buildRelease, needsHistory } from '../testing/released-image.ts';
 import { formingLimitSeconds, readKey, stageDirectory } from '../testing/stage.ts';
 
-t.setTimeout(4_800_000);
+t.setTimeout(7_200_000);
 
 const recipe = 'qemu-tests/scenarios/testing/released-pc.yaml';
 

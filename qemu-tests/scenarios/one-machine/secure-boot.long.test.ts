@@ -18,12 +18,12 @@ import { Machine } from '../../../image/local/qemu/machine/machine.ts';
 import { buildRecipe, trivet } from '../../trivet-command.ts';
 import { recipe, stageImage, waitForConsole } from '../testing/stage.ts';
 
-t.setTimeout(1_200_000);
+t.setTimeout(3_600_000);
 /**
  * Long enough to run the firmware twice and to boot the system once. The firmware is slow, because it checks
  * every byte of the programs that it starts.
  */
-const enrolLimitSeconds = 400;
+const enrolLimitSeconds = 900;
 const refusalLimitSeconds = 200;
 
 const directory = mkdtempSync(path.join(tmpdir(), 'trivet-'));

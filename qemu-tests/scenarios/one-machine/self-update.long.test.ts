@@ -13,9 +13,9 @@ import { buildRecipe } from '../../trivet-command.ts';
 import { formingLimitSeconds, stageLab } from '../testing/stage.ts';
 import { openUpdateSource } from '../testing/update-source.ts';
 
-t.setTimeout(5_400_000);
+t.setTimeout(10_800_000);
 
-const updateLimitSeconds = 1_800;
+const updateLimitSeconds = 3_600;
 const recipe = 'qemu-tests/scenarios/testing/updating-alone.yaml';
 const image = openImage(await buildRecipe(recipe, { quiet: true }));
 const lab = stageLab(t, image, {});

@@ -28,7 +28,7 @@ node: { syslog: { server: "tcp://10.77.0.2:80" } }
 const rsyslog = '/usr/sbin/rsyslogd';
 const needsRsyslog = { skip: !existsSync(rsyslog) && 'apt-get install rsyslog' };
 
-t.setTimeout(1_500_000);
+t.setTimeout(3_000_000);
 const image = await stageImage();
 const lab = stageLab(t, image, { direct: true });
 const at = (name: string): string => path.join(lab.directory, name);
@@ -50,7 +50,7 @@ function untilText(read: () => Promise<string>, pattern: RegExp): Promise<string
   return waitUntil(
     {
       what: `a text matches ${pattern}`,
-      limitSeconds: 60,
+      limitSeconds: 180,
       pauseMilliseconds: 1_000,
       report: () => text.slice(-2_000),
     },

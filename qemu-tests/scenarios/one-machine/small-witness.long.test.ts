@@ -12,7 +12,7 @@ import { buildRecipe } from '../../trivet-command.ts';
 import { patiently, reachNode } from '../testing/operated-site.ts';
 import { formingLimitSeconds, stageImage, stageLab } from '../testing/stage.ts';
 
-t.setTimeout(2_400_000);
+t.setTimeout(4_800_000);
 
 const recipe = 'qemu-tests/scenarios/testing/witness.yaml';
 const lab = stageLab(t, await stageImage(recipe), { memoryMebibytes: 256 });

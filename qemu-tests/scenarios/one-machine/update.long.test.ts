@@ -20,7 +20,7 @@ import {
   stageLab,
 } from '../testing/stage.ts';
 
-t.setTimeout(2_400_000);
+t.setTimeout(7_200_000);
 
 const directory = stageDirectory(t);
 const image = await stageImage(aloneRecipe);

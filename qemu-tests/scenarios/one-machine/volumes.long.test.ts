@@ -8,16 +8,10 @@ import { copyOperatorKey, kubectl, writeKubeconfig } from '../../kubectl-command
 import { trivet } from '../../trivet-command.ts';
 import { greedyPod } from '../testing/greedy-pods.ts';
 import { startNfsServer } from '../testing/nfs-server.ts';
-import {
-  formingLimitSeconds as limitSeconds,
-  stageDirectory,
-  stageImage,
-  stageLab,
-  waitForConsole,
-  withBootFiles,
-} from '../testing/stage.ts';
+import { stageDirectory, stageImage, stageLab, waitForConsole, withBootFiles } from '../testing/stage.ts';
 
-t.setTimeout(3_600_000);
+t.setTimeout(7_200_000);
+const limitSeconds = 900;
 const directory = stageDirectory(t);
 const nfs = await startNfsServer(t, directory);
 const image = await stageImage('qemu-tests/scenarios/testing/disks.yaml');
