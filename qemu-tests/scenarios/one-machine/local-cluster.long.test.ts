@@ -41,13 +41,14 @@ checkMachine('/mnt');
 await startCluster(${JSON.stringify({ ...plan, directory: '/mnt/cluster' })});`,
 );
 const archive = path.join(lab.directory, 'up.tar.gz');
-const sources = ['package.json', 'image', 'runtime/base/private-host', 'runtime/base/message-of.ts'];
+const sources = ['package.json', 'image', 'runtime'];
 execFileSync('tar', [
   '-c',
   '-I',
   'gzip -1',
   '-f',
   archive,
+  '--exclude=*.test.ts',
   '-C',
   lab.directory,
   'cluster',
