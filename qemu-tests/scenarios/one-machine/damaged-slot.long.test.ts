@@ -20,7 +20,8 @@ const image = openImage(await buildRecipe(recipe, { quiet: true }));
 const lab = stageLab(t, image, {});
 const source = await openUpdateSource(t, lab.directory);
 await lab.addGateway(1, source.port);
-(await source.prepare(recipe, '9.0.0')).release();
+// The recipe's 60 s are too short for a good version on a slow host.
+(await source.prepare(recipe, '9.0.0', 'update: { healthSeconds: 600 }\n')).release();
 const [machine] = (await lab.startMachines(1)) as [Machine];
 const patiently = (what: string) => {
   t.comment(`waiting until ${what}`);

@@ -36,7 +36,11 @@ execFileSync('mcopy', ['-o', '-i', at('card.raw@@1M'), bundle, '::trivet.yaml'],
   env: { ...process.env, MTOOLS_SKIP_CHECK: '1' },
 });
 const menu = '{ apiVersion: v1, kind: ConfigMap, metadata: { name: menu }, data: { today: fish } }';
-write({ 'next.yaml': `extends: ${recipe}\nversion: "9.0.0"\nmanifests: [{ content: "${menu}" }]\n` });
+// The recipe's 60 s are too short for a good version on a slow host.
+const trial = 'update: { healthSeconds: 600 }';
+write({
+  'next.yaml': `extends: ${recipe}\nversion: "9.0.0"\n${trial}\nmanifests: [{ content: "${menu}" }]\n`,
+});
 await buildRecipe(at('next.yaml'), { outputDirectory: at('next'), quiet: true });
 assert.match(await trivet('publish updates next --channel stable --share 0'), /^0 /);
 await waitForCluster(

@@ -53,7 +53,8 @@ async function update(
 
 await t.test('the machine installs a new version, and downloads only a patch', async (t) => {
   await source.prepare(recipe, ownVersion);
-  (await source.prepare(recipe, '9.0.0')).release();
+  // The recipe's 60 s are too short for a good version on a slow host.
+  (await source.prepare(recipe, '9.0.0', 'update: { healthSeconds: 600 }\n')).release();
   await update(({ version, state }) => version === '9.0.0' && state === 'good');
   t.equal(await getKey(machine, 'before'), 'the update');
   const downloads = [...source.downloadedBytes].filter(([file]) => file.startsWith('/files/'));
