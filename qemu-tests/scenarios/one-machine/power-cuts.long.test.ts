@@ -5,9 +5,9 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import t from 'tap';
+import t, { type Test } from 'tap';
 import { seededRandom } from '../../../runtime/raft/testing/seeded-random.ts';
-import { Chain } from '../../powercut/chain.ts';
+import { Chain, type CutOptions } from '../../powercut/chain.ts';
 import { describeCut } from '../../powercut/run.ts';
 import { aloneRecipe, stageImage } from '../testing/stage.ts';
 
@@ -24,21 +24,27 @@ const maxCuts = 4;
 const seed = Date.now() % 1_000_000;
 const chain = new Chain({ name: 'disk', directory, image, random: seededRandom(seed) });
 
-await t.test('acknowledged writes survive a power cut', async (t) => {
-  t.comment(`seed ${seed}`);
+/**
+ * A cut can come before the first acknowledged write. Then cut again: `cutOnce` first checks the disk that
+ * the last cut left.
+ */
+async function cutAfterWrites(t: Test, options: CutOptions): Promise<void> {
   let acknowledged = 0;
-  // A cut can come before the first acknowledged write. Then cut again: `cutOnce` first checks the disk that
-  // the last cut left.
   for (let cut = 1; acknowledged === 0 && cut <= maxCuts; cut += 1) {
-    const report = await chain.cutOnce({ underLoad: true });
+    const report = await chain.cutOnce(options);
     t.comment(describeCut(report, cut, maxCuts));
     acknowledged = report.acknowledged;
   }
   t.ok(acknowledged > 0, 'the machine has written before the last cut');
+}
+
+await t.test('acknowledged writes survive a power cut', async (t) => {
+  t.comment(`seed ${seed}`);
+  await cutAfterWrites(t, { underLoad: true });
   await chain.checkLast();
 });
 
 await t.test('the test detects a disk that lies about flushes', async (t) => {
-  await chain.cutOnce({ liesAboutFlushes: true });
+  await cutAfterWrites(t, { liesAboutFlushes: true });
   await t.rejects(chain.checkLast(), { name: 'LossError', message: /was acknowledged/ });
 });
