@@ -110,7 +110,7 @@ await t.test('the operator reads the current log, and the log from before a powe
   const [machine] = lab.machines as [Machine];
   const server = ['--server', `127.0.0.1:${forwardedPort}`, '--keys', copyOperatorKey(t.testdir({}))];
   t.match(await trivet(['logs', ...server]), / trivet\[\d+\]: trivet: /);
-  t.match(await trivet(['logs', 'system', ...server]), / kernel: Linux version /);
+  t.match(await trivet(['logs', 'system', '--lines', '10000', ...server]), / kernel: Linux version /);
   await t.rejects(trivet(['logs', '--previous', ...server]), /No messages were saved before the last start/);
   await machine.cutPower();
   await machine.powerOn();
