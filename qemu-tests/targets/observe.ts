@@ -48,7 +48,7 @@ const queries = [
 export async function observe(subject: RecipeImage, directory: string): Promise<number> {
   const image = openImage(await buildWithPage(subject, directory));
   await using webhook = await openWebhook();
-  const lab = Lab.open({ image, memoryMebibytes: 1024, directory: `${directory}/lab` });
+  const lab = Lab.open({ image, memoryMebibytes: 1024, directory: `${directory}/observe` });
   try {
     const [forward] = (await lab.addGateway(1, webhook.port)).forwards as [Forward];
     const machine = await lab.addMachine();

@@ -78,9 +78,11 @@ export async function buildWithPage(
   cpSync(path.join(demoDirectory, 'page.sh'), path.join(own, 'page.sh'));
   const demo: object = parse(readFileSync(path.join(demoDirectory, 'demo.yaml'), 'utf8'));
   const parent = path.relative(own, path.resolve(recipe));
+  // The factory's recipe names no cluster.
+  const cluster = { name: 'trivet', secret: 'change-me-before-anything-real', expect: 1 };
   writeFileSync(
     path.join(own, 'page.yaml'),
-    stringify({ ...demo, files: [withoutCompiler], extends: parent, cluster: { expect: 1 } }),
+    stringify({ ...demo, files: [withoutCompiler], extends: parent, cluster }),
   );
   return await buildRecipe(path.join(own, 'page.yaml'), {
     architecture,
