@@ -25,10 +25,10 @@ export interface Subject {
 
 export const secondVersion = '9.0.0';
 /**
- * The time limit of the health check in the second version. It is short, because three tries with an
- * unhealthy agent would otherwise take a quarter of an hour.
+ * The time limit of the health check in the second version. A good agent must start within it on a slow
+ * emulator, and an unhealthy one takes this long in each of its three tries.
  */
-const healthSeconds = 60;
+const healthSeconds = 240;
 
 const memoryMebibytes = 512;
 /** Long, because the machine may be emulated without KVM and shares the host with others. */

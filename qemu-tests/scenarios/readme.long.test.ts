@@ -82,7 +82,8 @@ await root.test('approve the fourth machine, and read its log', async (t) => {
 });
 
 await root.test('update the fourth machine', async (t) => {
-  changeRecipe(/^name: kitchen$/m, '$&\nversion: 9.0.0');
+  // An emulated machine starts slowly beside three others.
+  changeRecipe(/^name: kitchen$/m, '$&\nversion: 9.0.0\nupdate: { healthSeconds: 1200 }');
   trivet('build', 'kitchen.yaml', '--quick');
   trivet('update', 'install', buildReport().files.update, ...at(3));
   const system = await waitUntil(

@@ -1,9 +1,17 @@
 # The image for busy-hour.long.test.ts: a database, a web page, and a job that runs again and again.
 extends: ../../../recipes/cloud-x86_64.yaml
 name: site
+# An emulated machine starts slowly beside two others.
+update: { healthSeconds: 1200 }
 # Fewer heartbeats than usual, as in the demo, because each message takes an emulated machine about 10 ms.
 agent:
   datastore: { heartbeatMilliseconds: 400, electionMilliseconds: 2000 }
+files:
+  # An installation usually takes only idle time, which an emulated machine with visitors hardly has.
+  - path: /usr/lib/systemd/system/trivet-offered-update@.service.d/busy.conf
+    content: |
+      [Service]
+      CPUWeight=100
 images:
   - name: page
     debian: [busybox-static, lighttpd]

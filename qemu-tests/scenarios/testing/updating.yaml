@@ -2,6 +2,12 @@
 extends: ../../demo/demo.yaml
 # Machines install only updates with the name of their image, and this is the name of the released one.
 name: cloud-x86_64
-update: { source: "http://10.77.0.2/" }
+update: { source: "http://10.77.0.2/", healthSeconds: 1200 }
 agent:
   updates: { settleMinutes: 0, drainMinutes: 5 }
+files:
+  # An installation usually takes only idle time, which an emulated machine with visitors hardly has.
+  - path: /usr/lib/systemd/system/trivet-offered-update@.service.d/busy.conf
+    content: |
+      [Service]
+      CPUWeight=100
