@@ -26,9 +26,12 @@ name: edge
 update: { source: "https://updates.example/edge/" }
 `;
 
+const timeout = 3_600_000;
+t.setTimeout(timeout);
+
 t.test(
   'verify --rebuild makes the same image without the private keys, and refuses a recipe that gives a different image',
-  { timeout: 1_200_000 },
+  { timeout },
   async (t) => {
     const directory = t.testdir();
     const at = (name: string): string => path.join(directory, name);

@@ -18,7 +18,7 @@ import type { FileRecord } from '../build/sbom/provenance.ts';
 import { hostArchitecture } from '../build/tools/tools.ts';
 import { installPackage } from './testing/installation.ts';
 
-t.setTimeout(600_000);
+t.setTimeout(2_400_000);
 const title = 'an installed trivet and a checkout build images that contain the same executable';
 t.test(title, longOnly, async (t) => {
   const { directory, package: installed, run } = installPackage(t);

@@ -16,7 +16,7 @@ import { imageOf, makeMachine, type Subject, secondVersion } from './subject.ts'
  * try lasts until the watchdog or the health check ends it. The machine may be emulated without KVM, and
  * shares the host with others.
  */
-const cellLimitSeconds = 1800;
+const cellLimitSeconds = 3600;
 const maxTries = 3;
 
 /** The line that marks each start of the machine on its console, for each boot chain. */

@@ -16,7 +16,7 @@ import { type CellResult, copyDisk, expect, waitForSystem, withMachine } from '.
 import { imageOf, makeMachine, type Subject, secondVersion } from './subject.ts';
 
 const diskBytes = 2 * 1024 ** 3;
-const installLimitMilliseconds = 900_000;
+const installLimitMilliseconds = 2_400_000;
 
 /** When the power is cut: while the device installs the new version, or while it tries the new version. */
 export type Occasion = 'installing' | 'trying';

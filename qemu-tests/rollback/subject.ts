@@ -32,7 +32,7 @@ const healthSeconds = 240;
 
 const memoryMebibytes = 512;
 /** Long, because the machine may be emulated without KVM and shares the host with others. */
-const installLimitMilliseconds = 900_000;
+const installLimitMilliseconds = 2_400_000;
 
 /**
  * Builds both versions of every image of a recipe. The second version and the update disk go into a

@@ -13,9 +13,10 @@ import { PageLoad, summarize } from '../../runtime/testing/page-load.ts';
 import { findPages, manifest, measureOutage, waitForPage } from '../demo/page.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../kubectl-command.ts';
 import { buildRecipe } from '../trivet-command.ts';
+import { patiently } from './testing/operated-site.ts';
 import { formingLimitSeconds, stageLab } from './testing/stage.ts';
 
-t.setTimeout(2_400_000);
+t.setTimeout(7_200_000);
 
 /**
  * Three emulated machines on two cores cannot start pods while each gets the demo's 20 requests a second.
@@ -32,22 +33,24 @@ const machines = await lab.startMachines(3);
 const status = await waitForHa(machines, { limitSeconds: formingLimitSeconds });
 const leader = await findLeader(machines, status);
 const [survivor] = machines.filter((machine) => machine !== leader) as [Machine];
-const kubeconfig = await writeKubeconfig(
-  await findForward(gateway, survivor),
-  path.join(lab.directory, 'kubeconfig'),
-  copyOperatorKey(lab.directory),
+const forward = await findForward(gateway, survivor);
+const keys = copyOperatorKey(lab.directory);
+const kubeconfig = await patiently('there is a kubeconfig', () =>
+  writeKubeconfig(forward, path.join(lab.directory, 'kubeconfig'), keys),
 );
 const pages = await findPages(gateway, machines);
-await kubectl(kubeconfig, ['wait', '--for=condition=Ready', 'nodes', '--all', '--timeout=600s']);
+await patiently('the nodes are ready', () =>
+  kubectl(kubeconfig, ['wait', '--for=condition=Ready', ...pages.map(({ nodeName }) => `node/${nodeName}`)]),
+);
 
 await t.test('a rolling update loses no request', async (t) => {
-  await kubectl(kubeconfig, ['apply', '-f', manifest]);
-  await kubectl(kubeconfig, ['rollout', 'status', 'deployment/page', '--timeout=600s']);
+  await patiently('the objects exist', () => kubectl(kubeconfig, ['apply', '-f', manifest]));
+  await kubectl(kubeconfig, ['rollout', 'status', 'deployment/page', '--timeout=1800s']);
   await waitForPage(pages);
   const load = new PageLoad(pages, requestsPerSecond, requestLimitMilliseconds);
   try {
     await kubectl(kubeconfig, ['set', 'env', 'deployment/page', 'VERSION=2']);
-    await kubectl(kubeconfig, ['rollout', 'status', 'deployment/page', '--timeout=600s']);
+    await kubectl(kubeconfig, ['rollout', 'status', 'deployment/page', '--timeout=1800s']);
   } finally {
     await load.stop();
   }

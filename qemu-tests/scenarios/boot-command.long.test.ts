@@ -10,8 +10,8 @@ import { waitUntil } from '../../image/local/qemu/lab/wait.ts';
 import { builderCommand } from '../../runtime/testing/commands.ts';
 import { stageImage } from './testing/stage.ts';
 
-t.setTimeout(1_800_000);
-const limitSeconds = 120;
+t.setTimeout(3_600_000);
+const limitSeconds = 360;
 
 t.test('trivet boot shows its machines and leaves nothing behind after Ctrl-C', async (t) => {
   const image = await stageImage();

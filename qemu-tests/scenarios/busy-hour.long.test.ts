@@ -17,15 +17,16 @@ import { findPages, manifest, waitForPage } from '../demo/page.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../kubectl-command.ts';
 import { buildRecipe, readBuildReport, trivet } from '../trivet-command.ts';
 import { DatabaseClient } from './testing/database-client.ts';
+import { patiently } from './testing/operated-site.ts';
 import { qemuCluster } from './testing/qemu-cluster.ts';
 import { formingLimitSeconds, stageLab } from './testing/stage.ts';
 
-t.setTimeout(9_000_000);
+t.setTimeout(14_400_000);
 
 const hourMilliseconds = 3_600_000;
 const offMilliseconds = 60_000;
 /** The limit is long, because QEMU emulates three machines at the same time. */
-const updateLimitSeconds = 1_800;
+const updateLimitSeconds = 3_600;
 /** The longest time in which no machine showed the page. */
 const outageLimitSeconds = 15;
 const visitorsPerSecond = 0.5;
@@ -41,7 +42,11 @@ await waitForHa(machines, { limitSeconds: formingLimitSeconds });
 const keys = copyOperatorKey(lab.directory);
 const forwards = await Promise.all(machines.map((machine) => findForward(gateway, machine)));
 const kubeconfigs = await Promise.all(
-  forwards.map((forward, i) => writeKubeconfig(forward, path.join(lab.directory, `kubeconfig-${i}`), keys)),
+  forwards.map((forward, i) =>
+    patiently('there is a kubeconfig', () =>
+      writeKubeconfig(forward, path.join(lab.directory, `kubeconfig-${i}`), keys),
+    ),
+  ),
 );
 const pages = await findPages(gateway, machines);
 
@@ -95,7 +100,7 @@ t.teardown(() => Promise.all([visitors.stop(), database.stop()]));
 
 async function waitForEntries(): Promise<void> {
   const wanted = database.acknowledged.length + 20;
-  await waitUntil({ what: 'the database acknowledges 20 more entries', limitSeconds: 300 }, async () =>
+  await waitUntil({ what: 'the database acknowledges 20 more entries', limitSeconds: 900 }, async () =>
     database.acknowledged.length >= wanted ? true : null,
   );
 }
@@ -121,7 +126,7 @@ await t.test('the database returns with its data after its machine lost power', 
 });
 
 await t.test('the applications survive the loss of the leader', async (t) => {
-  await interrupt((await untilWhole(qemuCluster(machines), { limitSeconds: 300 })).leader);
+  await interrupt((await untilWhole(qemuCluster(machines), { limitSeconds: 900 })).leader);
   await expectEntries(t as Test);
 });
 

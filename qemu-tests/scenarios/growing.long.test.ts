@@ -27,8 +27,10 @@ import {
   waitForConsole,
 } from './testing/stage.ts';
 
-t.setTimeout(1_500_000);
+t.setTimeout(7_200_000);
 const image = await stageImage();
+// Build before the machines start, because the build needs both processors.
+const foreignImage = await strangersImage(t);
 const lab = stageLab(t, image, { direct: true });
 const members = [...(await startCluster(lab, { image, count: 3, limitSeconds: formingLimitSeconds }))];
 const [first] = members as [Machine];
@@ -82,7 +84,7 @@ await t.test(
 );
 
 await t.test('members refuse a machine with another secret, and both sides report this', async (t) => {
-  const stranger = await lab.addMachine({ image: await strangersImage(t) });
+  const stranger = await lab.addMachine({ image: foreignImage });
   await stranger.powerOn();
   await waitForConsole(stranger, /trivet: .*refused.*another enrolment secret/, returnLimitSeconds);
   t.pass('the stranger reports on its console that it was refused');

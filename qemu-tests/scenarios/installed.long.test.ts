@@ -17,9 +17,10 @@ import {
   takeInventory,
   waitForShell,
 } from './testing/foreign-machine.ts';
+import { patiently } from './testing/operated-site.ts';
 import { buildVariant, formingLimitSeconds, stageLab } from './testing/stage.ts';
 
-t.setTimeout(3_000_000);
+t.setTimeout(9_000_000);
 
 // Only the stock Debian runs containers. They would slow down the emulated appliances.
 const image = openImage(
@@ -46,7 +47,7 @@ const describeVpn = (): Promise<string> => runIn(debian, 'ip address show wg0 &&
 const vpn = await describeVpn();
 
 const command = '/root/files/trivet-x86_64 install --cluster trivet --secret -';
-const engine = '--engine /root/files/trivet-engine-x86_64.tar.gz --timeout 800';
+const engine = '--engine /root/files/trivet-engine-x86_64.tar.gz --timeout 2400';
 const secret = 'change-me-before-anything-real';
 
 await t.test('a machine with K3s is refused, and nothing is written', async (t) => {
@@ -79,14 +80,15 @@ await t.test('a stock Debian joins two appliance machines with one command', asy
 
 await t.test('the new member runs a pod', async (t) => {
   const [forward] = gateway.forwards;
-  const kubeconfig = await writeKubeconfig(
-    forward!,
-    path.join(lab.directory, 'kubeconfig'),
-    copyOperatorKey(lab.directory),
+  const keys = copyOperatorKey(lab.directory);
+  const kubeconfig = await patiently('there is a kubeconfig', () =>
+    writeKubeconfig(forward!, path.join(lab.directory, 'kubeconfig'), keys),
   );
   const { nodes } = await readStatus(appliances[0]);
   const node = nodes.find(({ name }) => name.startsWith('debian'))?.name ?? '';
-  await kubectl(kubeconfig, ['wait', '--for=condition=Ready', `node/${node}`, '--timeout=600s']);
+  await patiently('its Node is ready', () =>
+    kubectl(kubeconfig, ['wait', '--for=condition=Ready', `node/${node}`]),
+  );
   const spec = { spec: { nodeName: node } };
   const words = [
     '--image=trivet.local/pause:1',
@@ -94,7 +96,7 @@ await t.test('the new member runs a pod', async (t) => {
     `--overrides=${JSON.stringify(spec)}`,
   ];
   await kubectl(kubeconfig, ['run', 'guest', ...words]);
-  await kubectl(kubeconfig, ['wait', '--for=condition=Ready', 'pod/guest', '--timeout=600s']);
+  await kubectl(kubeconfig, ['wait', '--for=condition=Ready', 'pod/guest', '--timeout=1800s']);
   t.match(await runIn(debian, 'ip -oneline link'), /pod[0-9a-f]{11}/);
   const wg = '/usr/local/lib/trivet/engine/bin/wg show';
   t.equal(await runIn(debian, `${wg} trivet0 listen-port; ${wg} wg0 public-key`), '51820\n(none)\n');

@@ -19,7 +19,7 @@ import {
   stageLab,
 } from './testing/stage.ts';
 
-const timeout = 3_000_000;
+const timeout = 9_000_000;
 t.setTimeout(timeout);
 
 const image = await stageImage('image/build/installer/testing/installer.yaml');

@@ -11,7 +11,7 @@ import { type Roles, readRecord, untilComplete } from './testing/replicated-volu
 import { backUpSite, restoreSite } from './testing/restore-site.ts';
 import { stageImage, stageLab } from './testing/stage.ts';
 
-const timeout = 9_000_000;
+const timeout = 14_400_000;
 t.setTimeout(timeout);
 
 const image = await stageImage('qemu-tests/scenarios/testing/postgres.yaml');

@@ -19,7 +19,7 @@ import {
   stageLab,
 } from './testing/stage.ts';
 
-t.setTimeout(1_500_000);
+t.setTimeout(5_400_000);
 const lab = stageLab(t, await stageImage(), { direct: false });
 const router = await lab.addGateway(3);
 const machines = await lab.startMachines(3);

@@ -12,7 +12,7 @@ import type { EnrolmentAnswer, SystemStatus } from '../../runtime/admin/protocol
 import { kubectl } from '../kubectl-command.ts';
 import { formingLimitSeconds, repairLimitSeconds } from './testing/stage.ts';
 
-root.setTimeout(5_400_000);
+root.setTimeout(14_400_000);
 
 /** Long, because the update's file is sent twice, and QEMU emulates four machines at the same time. */
 const updateLimitSeconds = 2_400;

@@ -23,8 +23,8 @@ import { stageDirectory } from './testing/stage.ts';
 import { openUpdateSource } from './testing/update-source.ts';
 import { announcingStarts, useUpTries } from './testing/use-up-tries.ts';
 
-const timeout = 3 * 3_600_000;
-const updateLimitSeconds = 3_600;
+const timeout = 8 * 3_600_000;
+const updateLimitSeconds = 10_800;
 t.setTimeout(timeout);
 
 t.test(

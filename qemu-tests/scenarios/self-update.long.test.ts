@@ -20,18 +20,19 @@ import { copyOperatorKey, kubectl, writeKubeconfig } from '../kubectl-command.ts
 import { readBuildReport, trivet } from '../trivet-command.ts';
 import { AvailabilityWatch } from './testing/availability-watch.ts';
 import { findLost, startWrites } from './testing/numbered-writes.ts';
+import { patiently } from './testing/operated-site.ts';
 import { losePower } from './testing/power-losses.ts';
 import { hasReleasedImage, needsReleasedImage, unpackReleasedImage } from './testing/released-image.ts';
 import { type ClientResult, RetryingClient } from './testing/retrying-client.ts';
 import { formingLimitSeconds, readKey, stageDirectory, stageLab } from './testing/stage.ts';
 import { openUpdateSource, type PreparedVersion } from './testing/update-source.ts';
 
-t.setTimeout(14_400_000);
+t.setTimeout(28_800_000);
 // Without a plan, tap would end this file and switch the machines off during the steps between two tests.
 t.plan(4);
 
 /** An emulated machine needs several minutes to install an update, and its restart takes some more. */
-const updateLimitSeconds = 5_400;
+const updateLimitSeconds = 10_800;
 const requestLimitMilliseconds = 5_000;
 const recipe = 'qemu-tests/scenarios/testing/updating.yaml';
 /** With these lines the agent does not start, because it cannot create its socket in /proc. */
@@ -83,7 +84,7 @@ await t.test(
       await machine.powerOff();
       await machine.powerOn({ extraDiskFiles: [disk] });
       const what = `${machine.name} runs the current version`;
-      const options = { what, limitSeconds: 1_800, pauseMilliseconds: 5_000, report: () => machine.report() };
+      const options = { what, limitSeconds: 3_600, pauseMilliseconds: 5_000, report: () => machine.report() };
       await waitUntil(options, async () => {
         const { version, state } = (await machine.request('update.status')) as SystemStatus;
         return version === '1' && state === 'good' ? true : null;
@@ -97,7 +98,9 @@ await t.test(
 
 const keys = copyOperatorKey(directory);
 const forward = await findForward(gateway, first);
-const kubeconfig = await writeKubeconfig(forward, path.join(directory, 'kubeconfig'), keys);
+const kubeconfig = await patiently('there is a kubeconfig', () =>
+  writeKubeconfig(forward, path.join(directory, 'kubeconfig'), keys),
+);
 const pages = await findPages(gateway, machines);
 
 /** Repeats the command, because an emulated machine sometimes answers too late. */
@@ -147,7 +150,9 @@ function allRun(version: string): (answer: RolloutAnswer) => boolean {
 /** Releases the version, and tells the cluster to look for it now, not within the next hour. */
 async function releaseNow({ release }: PreparedVersion): Promise<void> {
   release();
-  await trivet(['update', 'now', '--server', `127.0.0.1:${forward.peerPort}`, '--keys', keys]);
+  await patiently('the update is requested', () =>
+    trivet(['update', 'now', '--server', `127.0.0.1:${forward.peerPort}`, '--keys', keys]),
+  );
 }
 
 async function expectResult(t: Test, version: string): Promise<void> {
@@ -210,7 +215,7 @@ await t.test('a version whose agent crashes stops at the first machine, despite 
   await expectResult(t as Test, '2');
   const others = (await readSystems()).map(({ other }) => `${other?.version} ${other?.state}`);
   t.equal(others.filter((other) => other.startsWith('3')).join(), '3 failed', 'one machine has tried it');
-  await waitUntil({ what: 'status shows the failure', limitSeconds: 120 }, async () =>
+  await waitUntil({ what: 'status shows the failure', limitSeconds: 360 }, async () =>
     (await askStatus(first))?.warnings.some((warning) => failure.test(warning)) ? true : null,
   );
 });

@@ -24,7 +24,7 @@ import { openClosedNetwork } from './testing/closed-network.ts';
 import { serveNginx } from './testing/nginx-registry.ts';
 import { readSteps } from './testing/tutorial-steps.ts';
 
-const timeout = 7_200_000;
+const timeout = 14_400_000;
 root.setTimeout(timeout);
 
 root.test('the tutorial works as it is written', { ...withNodes, timeout }, async (t) => {

@@ -20,7 +20,7 @@ import {
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../kubectl-command.ts';
 import { formingLimitSeconds as limitSeconds, stageImage, stageLab } from './testing/stage.ts';
 
-t.setTimeout(3_000_000);
+t.setTimeout(7_200_000);
 
 const image = await stageImage('qemu-tests/scenarios/testing/pulling.yaml');
 

@@ -40,7 +40,7 @@ import {
 } from './testing/stage.ts';
 import { writeUntilPowerCut } from './testing/write-until-power-cut.ts';
 
-t.setTimeout(1_500_000);
+t.setTimeout(9_000_000);
 
 /**
  * Each machine can have one of two network cards, which are in different subnets. Each entry has the first

@@ -10,7 +10,7 @@ import type { SystemStatus } from '../../runtime/admin/protocol.ts';
 import type { RecipeImage } from '../recipe-images.ts';
 
 /** Long, because the machine may be emulated without KVM, and other work runs beside it. */
-const healthyLimitSeconds = 900;
+const healthyLimitSeconds = 1800;
 /** The time between two checks. It is short compared with the boot time that is measured. */
 const pauseMilliseconds = 200;
 const memoryMebibytes = 512;

@@ -4,7 +4,7 @@ import { waitForHa } from '../../image/local/qemu/lab/observe.ts';
 import type { RecipeImage } from '../recipe-images.ts';
 
 /** Long, because three machines without KVM share the host's cores. */
-const formingLimitSeconds = 1200;
+const formingLimitSeconds = 3600;
 const machineCount = 3;
 
 /** @returns the seconds from power-on to high availability. */

@@ -30,7 +30,7 @@ interface Subject {
   readonly webhook: Webhook;
 }
 
-const limitSeconds = 900;
+const limitSeconds = 2400;
 const queryPath = '/api/v1/namespaces/kube-system/services/trivet-monitoring:http/proxy/api/v1/query';
 /** The agent's sandbox and cgroups v2 could hide the sources of these series. */
 const queries = [

@@ -16,7 +16,7 @@ import { buildRecipe, trivet } from '../trivet-command.ts';
 
 const demoDirectory = path.resolve(import.meta.dirname, '../demo');
 /** Long, because the machine may be emulated without KVM, and other work runs beside it. */
-const limitSeconds = 900;
+const limitSeconds = 2400;
 /** An arm64 machine cannot tell that it is emulated, and would spend all its time in V8's compiler. */
 const withoutCompiler = {
   path: '/usr/lib/systemd/system/trivet-emulation.service.d/arm64.conf',

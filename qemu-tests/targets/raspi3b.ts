@@ -46,7 +46,7 @@ const cardBytes = 2 * 1024 ** 3;
 /** The offset of the boot partition. See image/build/disk/partitions.ts. */
 const bootPartitionOffset = 2048 * sectorSize;
 /** Long, because the emulated card transfers only one to ten megabytes per second. */
-const limitSeconds = 900;
+const limitSeconds = 2400;
 
 export interface BoardResult {
   /** The seconds from power-on to each stage. */

@@ -65,7 +65,7 @@ const joinedLines = [
 ];
 
 /** Long, because the machine is emulated without KVM. */
-const limitSeconds = 600;
+const limitSeconds = 1800;
 
 /**
  * @returns the seconds from power-on until the image has joined. If it does not join, the error message

@@ -6,7 +6,7 @@ import { checkHistory, countAcknowledged } from './history.ts';
 import { withStorage } from './with-storage.ts';
 import { readWriters, Writers } from './writers.ts';
 
-const timeout = 1_800_000;
+const timeout = 3_600_000;
 t.setTimeout(timeout);
 
 t.test('an outdated copy is used only after the guarded command', { ...withNodes, timeout }, (t) =>

@@ -5,7 +5,7 @@ import { objectOf } from '../../runtime/components/ingress/testing/objects.ts';
 import { until } from '../../runtime/testing/until.ts';
 import { withStorage } from './with-storage.ts';
 
-const timeout = 1_800_000;
+const timeout = 3_600_000;
 t.setTimeout(timeout);
 
 const classes = ['replicated', 'local'];

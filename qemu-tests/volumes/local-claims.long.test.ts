@@ -6,7 +6,7 @@ import { until } from '../../runtime/testing/until.ts';
 import { startLab } from './lab/lab.ts';
 import { clearLabDirectory, labDirectory } from './lab/lab-directory.ts';
 
-const timeout = 900_000;
+const timeout = 2_700_000;
 t.setTimeout(timeout);
 
 const statefulSet = `

@@ -8,7 +8,7 @@ import { clearLabDirectory, labDirectory } from './lab/lab-directory.ts';
 import type { LabMachine } from './lab/lab-machine.ts';
 import { Writers } from './writers.ts';
 
-const timeout = 3_600_000;
+const timeout = 7_200_000;
 t.setTimeout(timeout);
 
 await clearLabDirectory();

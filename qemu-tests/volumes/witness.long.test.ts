@@ -14,7 +14,7 @@ import { linksBetween } from './lab/lab-switch.ts';
 import { withStorage } from './with-storage.ts';
 import { Writers } from './writers.ts';
 
-const timeout = 1_800_000;
+const timeout = 3_600_000;
 t.setTimeout(timeout);
 
 /** Only the first pod writes the page, so every later one must find it on the volume. */

@@ -13,7 +13,7 @@ import { example, expectedOfExample } from './testing/example.ts';
 
 t.test(
   'buildBinary also makes a dynamic executable, which gives the same answers as the static one',
-  { timeout: 300_000 },
+  { timeout: 1_200_000 },
   async (t) => {
     const { file, dynamicFile } = await buildBinary({
       checkout,

@@ -13,7 +13,10 @@ function digestOf(file: string): string {
   return createHash('sha256').update(readFileSync(file)).digest('hex');
 }
 
-t.test('buildExecutable makes the same bytes in another directory', { timeout: 1_200_000 }, async (t) => {
+const timeout = 3_600_000;
+t.setTimeout(timeout);
+
+t.test('buildExecutable makes the same bytes in another directory', { timeout }, async (t) => {
   const directory = t.testdir({});
   const elsewhere = path.join(directory, 'elsewhere');
   for (const name of ['package.json', 'npm-shrinkwrap.json', 'LICENSE', 'image', 'runtime']) {

@@ -16,7 +16,7 @@ import type { FileRecord } from '../sbom/provenance.ts';
 import { readList } from './list-file.ts';
 import { selectPaths } from './select.ts';
 
-const timeout = 1_800_000;
+const timeout = 3_600_000;
 t.setTimeout(timeout);
 const skip = process.getuid?.() !== 0 && 'debootstrap needs root';
 

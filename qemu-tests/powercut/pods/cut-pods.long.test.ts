@@ -3,7 +3,7 @@ import { withNodes } from '../../../image/local/up/testing/up-cluster.ts';
 import { stageDirectory } from '../../scenarios/testing/stage.ts';
 import { cutPods } from './cut-pods.ts';
 
-const timeout = 900_000;
+const timeout = 2_700_000;
 t.setTimeout(timeout);
 
 t.test(

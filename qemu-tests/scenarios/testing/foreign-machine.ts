@@ -13,8 +13,8 @@ import { makeStockDebian } from '../../bench/stock-debian.ts';
 const guest = (name: string): string => path.join(import.meta.dirname, 'guest', name);
 const unit = 'test-shell.service';
 /** The machine is emulated, and boots beside others. */
-const bootLimitSeconds = 900;
-const commandLimitMilliseconds = 900_000;
+const bootLimitSeconds = 1_800;
+const commandLimitMilliseconds = 2_700_000;
 
 /** Adds the machine to the lab and leaves it off. It finds `files` in the directory /root/files. */
 export async function addStockDebian(lab: Lab, files: readonly string[]): Promise<Machine> {

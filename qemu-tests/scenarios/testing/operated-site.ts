@@ -29,7 +29,7 @@ export interface OperatedSite {
   readonly nodes: readonly [SiteNode, SiteNode, SiteNode];
 }
 
-const limitSeconds = 900;
+const limitSeconds = 1_800;
 
 /** Tries until `look` returns something other than null. The pauses are long, because each look is costly. */
 export function patiently<Result>(what: string, look: () => Promise<Result | null>): Promise<Result> {

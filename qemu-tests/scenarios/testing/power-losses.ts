@@ -21,7 +21,7 @@ export interface PowerLossOptions {
 const wholeSiteShare = 0.2;
 const maxOffSeconds = 20;
 /** The limit is long, because a machine may first try a bad version three times. */
-const returnLimitSeconds = 1_200;
+const returnLimitSeconds = 3_000;
 
 /** Resolves when the machines answer after the last loss. */
 export async function losePower(machines: readonly Machine[], options: PowerLossOptions): Promise<void> {

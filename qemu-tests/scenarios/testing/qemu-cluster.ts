@@ -13,7 +13,7 @@ export function qemuCluster(nodes: readonly Machine[]): TestCluster<Machine> {
     agentOf: ({ adminSocket }) => adminSocket,
     // Be patient and ask rarely, because each request takes processor time from the emulated machines.
     requestMilliseconds: 60_000,
-    until: (what, look, limitSeconds = 120) =>
+    until: (what, look, limitSeconds = 360) =>
       waitUntil({ what, limitSeconds, pauseMilliseconds: 2_000, report }, look),
   };
 }

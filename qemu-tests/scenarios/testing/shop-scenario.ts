@@ -6,7 +6,7 @@ import { buildShop, patchBetween } from './shop-releases.ts';
 import { bootSite, createClaim, expectRecords, outcomeOf, readSystems, showProgress } from './shop-site.ts';
 import { note, type ShopVisitor } from './shop-visitor.ts';
 
-export const timeout = 3 * 3_600_000;
+export const timeout = 6 * 3_600_000;
 
 /** Returns the visitor's count of requests for the page. */
 export async function takeReleases(root: Test, count: 1 | 3): Promise<ShopVisitor['pages']> {
@@ -43,7 +43,7 @@ export async function takeReleases(root: Test, count: 1 | 3): Promise<ShopVisito
       install(bad),
       /ended with 1.*(Version 3 failed on this site|shop 3 (is being|was) undone)/s,
     );
-    const wait = { what: 'all machines run release 2', limitSeconds: 2_400, pauseMilliseconds: 10_000 };
+    const wait = { what: 'all machines run release 2', limitSeconds: 5_400, pauseMilliseconds: 10_000 };
     const systems = await waitUntil(wait, async () => {
       const all = await readSystems(nodes);
       return all.every(({ version, state }) => version === '2' && state === 'good') ? all : null;

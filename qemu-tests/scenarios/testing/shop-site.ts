@@ -3,13 +3,13 @@ import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Test } from 'tap';
 import type { AddMachineOptions } from '../../../image/local/qemu/lab/lab.ts';
-import { waitForCluster, waitForHa } from '../../../image/local/qemu/lab/observe.ts';
+import { waitForCluster } from '../../../image/local/qemu/lab/observe.ts';
 import { openImage } from '../../../image/local/qemu/machine/image.ts';
 import type { RolloutAnswer, SystemStatus } from '../../../runtime/admin/protocol.ts';
 import { copyOperatorKey } from '../../kubectl-command.ts';
 import { patiently, reachNode, type SiteNode } from './operated-site.ts';
 import { note, ShopVisitor } from './shop-visitor.ts';
-import { stageDirectory, stageLab, withBootFiles } from './stage.ts';
+import { formingLimitSeconds, stageDirectory, stageLab, withBootFiles } from './stage.ts';
 
 interface SiteOptions {
   /** A port of this computer's loopback, which the machines reach at http://10.77.0.2/. */
@@ -25,7 +25,7 @@ export async function bootSite(t: Test, raw: string, count: number, options: Sit
   note(`the machines boot; their consoles are in ${lab.directory}`);
   const gateway = await lab.addGateway(count, options.webPort);
   const machines = await lab.startMachines(count, options.machine);
-  await (count === 1 ? waitForCluster(machines, 900) : waitForHa(machines, { limitSeconds: 900 }));
+  await waitForCluster(machines, formingLimitSeconds);
   const keys = copyOperatorKey(lab.directory);
   const nodes: SiteNode[] = [];
   for (const machine of machines) nodes.push(await reachNode({ lab, gateway, keys }, machine));

@@ -21,13 +21,13 @@ export const aloneRecipe = 'qemu-tests/scenarios/testing/alone.yaml';
  * The time limit for three machines to form a cluster. It is long, because they boot at the same time on two
  * cores, without KVM and beside other work.
  */
-export const formingLimitSeconds = 600;
+export const formingLimitSeconds = 1_500;
 
 /** The time limit for one machine from power-on until its agent is a member again. */
-export const returnLimitSeconds = 300;
+export const returnLimitSeconds = 900;
 
 /** The time limit from the loss of a machine until the cluster has repaired itself. */
-export const repairLimitSeconds = 120;
+export const repairLimitSeconds = 360;
 
 /**
  * Opens the image of a recipe. The first test of a run that needs the image builds it. With

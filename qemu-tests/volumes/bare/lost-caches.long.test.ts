@@ -7,7 +7,7 @@ import { checkHistory, countAcknowledged } from '../history.ts';
 import { readWriters } from '../writers.ts';
 import { mountPoint, untilComplete, withPair } from './pair.ts';
 
-const timeout = 1_800_000;
+const timeout = 3_600_000;
 t.setTimeout(timeout);
 const cuts = 30;
 

@@ -9,7 +9,7 @@ import { mountSmallDisk } from '../../datastore/testing/small-disk.ts';
 import { openSoloStore, type SoloStore } from '../../datastore/testing/solo-store.ts';
 import { steppedClock } from '../../datastore/testing/stepped-clock.ts';
 
-t.setTimeout(3_600_000);
+t.setTimeout(7_200_000);
 
 const text = new TextEncoder();
 const minutesInADay = 24 * 60;

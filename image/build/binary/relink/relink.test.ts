@@ -20,7 +20,7 @@ const env = { PATH: '/usr/bin:/bin' };
 
 t.test(
   'relink.sh in the archive links the executable again, even with another C library',
-  { ...longOnly, timeout: 600_000 },
+  { ...longOnly, timeout: 1_200_000 },
   async (t) => {
     const cache = openCache();
     const executable = await buildExecutable({ checkout, version, architecture, cache });
