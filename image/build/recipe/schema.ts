@@ -29,6 +29,9 @@ import { moduleSetNames } from './module-sets.ts';
 import { packageName } from './package-name.ts';
 import { wifiDriverNames } from './wifi-drivers.ts';
 
+/** The time limit of trivet-health.service must allow for it. */
+export const maxHealthSeconds = 3600;
+
 const mebibyte = 1024 * 1024;
 
 /** A size such as `96M` or `2G`, converted to bytes. */
@@ -281,7 +284,7 @@ export const recipeFields = z.strictObject({
       healthSeconds: z
         .int()
         .min(20)
-        .max(3600)
+        .max(maxHealthSeconds)
         .default(300)
         .describe(
           'The time limit for a new version to prove that it works. If the new version fails to do so, the device rolls back to the old version.',

@@ -6,12 +6,19 @@ import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
 import { cloudNames, clouds } from '../../../runtime/config/collect/clouds.ts';
+import { addonsSeconds, containersSeconds } from '../../../runtime/machine/updates/confirm.ts';
+import { maxHealthSeconds } from '../recipe/schema.ts';
 
 const read = (name: string): string => readFileSync(path.join(import.meta.dirname, name), 'utf8');
 
 t.test('an error in the data partition restarts the machine', async (t) => {
   t.match(read('system/var.mount'), /^Options=.*\berrors=panic\b/m);
   t.match(read('system/var.mount'), /^ReadWriteOnly=yes$/m, 'also if it could be mounted only read-only');
+});
+
+t.test('systemd lets the health check use all the time that a recipe can give it', async (t) => {
+  const limit = Number(/^TimeoutStartSec=(\d+)$/m.exec(read('system/trivet-health.service'))?.[1]);
+  t.ok(limit > maxHealthSeconds + containersSeconds + addonsSeconds);
 });
 
 t.test('no other process sees the mount with which the data partition is checked', async (t) => {

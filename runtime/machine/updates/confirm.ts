@@ -31,8 +31,8 @@ const pauseSeconds = 1;
 /**
  * The containers have their own time limit, because a recipe's `healthSeconds` may allow only for the agent.
  */
-const containersSeconds = 180;
-const addonsSeconds = 300;
+export const containersSeconds = 180;
+export const addonsSeconds = 300;
 /** Addons must work at this many looks in a row, because one may crash soon after its start. */
 const addonLooks = 3;
 
