@@ -9,9 +9,9 @@ import type { Job } from './plan-lanes.ts';
 
 /**
  * The time limit of a process. The tests have their own, shorter limits, so only a file that hangs reaches
- * this one. Some long tests take more than an hour.
+ * this one. Some long tests take hours on a slow emulator.
  */
-const limitMilliseconds = { usual: 3_000_000, long: 14_400_000 };
+const limitMilliseconds = { usual: 3_000_000, long: 32_400_000 };
 /** tap's default time limit of a test. It is long, because builds and clusters share two cores. */
 const testLimitSeconds = 1200;
 /** A file that prints more than this asserts in an endless loop. */

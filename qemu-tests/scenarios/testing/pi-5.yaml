@@ -2,6 +2,7 @@
 extends: ../../../recipes/raspberry-pi-5.yaml
 name: pi-5
 cluster: { expect: 1 }
+update: { healthSeconds: 1200 }
 files:
   # An arm64 machine cannot tell that it is emulated, and would spend all its time in V8's compiler.
   - path: /usr/lib/systemd/system/trivet-emulation.service.d/arm64.conf
