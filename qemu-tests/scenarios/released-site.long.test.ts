@@ -9,7 +9,7 @@ import { startSeaweed, withSeaweed } from '../../image/fleet/testing/seaweed.ts'
 import { askInfo, askStatus, readStatus, waitForHa } from '../../image/local/qemu/lab/observe.ts';
 import { waitUntil } from '../../image/local/qemu/lab/wait.ts';
 import type { SystemStatus } from '../../runtime/admin/protocol.ts';
-import { version } from '../../runtime/base/version.ts';
+import { commit } from '../../runtime/base/version.ts';
 import { waitForSystem } from '../rollback/cell.ts';
 import { buildRecipe } from '../trivet-command.ts';
 import { inspectSite, patiently, type SiteNode } from './testing/operated-site.ts';
@@ -51,7 +51,7 @@ t.test(
     const backup = { id: '', records: [] as readonly string[] };
 
     await step('version 0.3.0 serves the shop, and makes a backup', async (t) => {
-      await untilAgentsHave(node, '0.3.0');
+      await expectCommit(t, nodes, releasedCommits['0.3.0']);
       await createClaim(node, site.lab.directory, nodes.length);
       await expectRecords(t, visitor, 1);
       visitor.start();
@@ -86,7 +86,7 @@ t.test(
       });
       for (const [index, member] of (await readMembers()).entries())
         t.equal(member.id, members[index]!.id, 'the machine has kept its identity');
-      await untilAgentsHave(node, version);
+      await expectCommit(t, nodes, commit());
       // The visitor still trusts only the CA that version 0.3.0 has made.
       await expectWrites(t, 2);
       await untilComplete(nodes);
@@ -136,14 +136,12 @@ async function prepareSite(t: Test) {
   };
 }
 
-/** A member's own `version` is that of its image. Its Node has the version of Trivet. */
-async function untilAgentsHave({ kubectl }: SiteNode, wanted: string): Promise<void> {
-  await patiently(`three agents have version ${wanted}`, async () => {
-    const found = await kubectl('get', 'nodes', '--output=jsonpath={..kubeletVersion}');
-    if (found.split(' ').filter((one) => one.endsWith(`+trivet.${wanted}`)).length !== 3)
-      throw new Error(found);
-    return true;
-  });
+/** Agents report the version of their recipe, so only the commit tells which Trivet runs. */
+async function expectCommit(t: Test, nodes: readonly SiteNode[], wanted: string): Promise<void> {
+  for (const { name, kubectl } of nodes) {
+    const answer = await patiently(`${name} tells its version`, () => kubectl('get', '--raw', '/version'));
+    t.equal(JSON.parse(answer).gitCommit.slice(0, 7), wanted.slice(0, 7));
+  }
 }
 
 /** Waits until the current version has opened the data of one of these machines, and knows the leader. */
