@@ -86,8 +86,6 @@ export class Renewer {
     this.#busy = true;
     try {
       await this.#renew();
-      // An outdated datastore keeps asking for a renewal, until the node has caught up.
-      if (this.#isDue()) this.#notBefore = performance.now() + retryMilliseconds;
     } catch (error) {
       this.#options.context.log.debug({ reason: String(error) }, 'the certificate cannot be renewed yet');
       this.#notBefore = performance.now() + retryMilliseconds;
