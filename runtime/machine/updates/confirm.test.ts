@@ -56,6 +56,7 @@ interface Scenario {
   readonly addons?: readonly string[] | undefined;
   /** If set, the machine ran containers before the update. */
   readonly containers?: (seconds: number) => ContainerCheck;
+  readonly healthSeconds?: number;
 }
 
 /**
@@ -64,9 +65,17 @@ interface Scenario {
  */
 async function confirmScenario(
   t: Test,
-  { looks, addons, containers, bootChain = 'systemd-boot', entry = 'trivet-b+2-1.efi' }: Scenario,
+  {
+    looks,
+    addons,
+    containers,
+    healthSeconds = 60,
+    bootChain = 'systemd-boot',
+    entry = 'trivet-b+2-1.efi',
+  }: Scenario,
 ) {
-  const { device, directory, remounts } = makeDevice({ slot: 'b', version: '2.0', bootChain });
+  const { device: made, directory, remounts } = makeDevice({ slot: 'b', version: '2.0', bootChain });
+  const device = { ...made, image: { ...made.image, health: { seconds: healthSeconds } } };
   t.teardown(() => rmSync(directory, { recursive: true }));
   const linux = path.join(device.paths.bootPartition, 'EFI/Linux');
   if (bootChain === 'systemd-boot') renameSync(path.join(linux, 'trivet-b.efi'), path.join(linux, entry));
@@ -205,6 +214,11 @@ t.test('a machine that ran containers passes its trial only if it starts one', a
   );
   t.equal(await confirmWith((seconds) => (seconds < 100 ? noEngine : { kind: 'started' })), true);
   t.equal(await confirmWith(() => ({ kind: 'off' })), true);
+});
+
+t.test('a slow machine can start its container in the time that the recipe allows', async (t) => {
+  const containers = (seconds: number): ContainerCheck => (seconds < 900 ? noEngine : { kind: 'started' });
+  t.ok(await (await confirmScenario(t, { looks: [lookOf({})], containers, healthSeconds: 1200 })).run);
 });
 
 t.test('confirmUpdate requires the addons that worked before, and no others', async (t) => {

@@ -30,6 +30,7 @@ export interface ConfirmOptions {
 const pauseSeconds = 1;
 /**
  * The containers have their own time limit, because a recipe's `healthSeconds` may allow only for the agent.
+ * Containers and addons can also use what the agent has left of `healthSeconds`.
  */
 export const containersSeconds = 180;
 export const addonsSeconds = 300;
@@ -56,6 +57,7 @@ export async function confirmUpdate(device: Device, options: ConfirmOptions): Pr
   const rollback = isPi5
     ? 'The machine restarts with the previous version.'
     : 'The machine restarts; after three failed tries the previous version runs again.';
+  const recipeDeadline = options.now() + limit;
   const verdict = await waitForHealth(device, options);
   if (verdict.kind === 'unhealthy') {
     throw new UpdateError(
@@ -63,14 +65,16 @@ export async function confirmUpdate(device: Device, options: ConfirmOptions): Pr
       `Version ${version} did not become healthy within ${limit} s: ${verdict.why}. ${rollback}`,
     );
   }
-  const problem = readBefore(device.paths)?.ranContainers ? await waitForContainers(options) : null;
+  const problem = readBefore(device.paths)?.ranContainers
+    ? await waitForContainers(options, recipeDeadline)
+    : null;
   if (problem !== null) {
     throw new UpdateError(
       'unhealthy',
       `Version ${version} cannot start a container, but the previous version could: ${problem}. ${rollback}`,
     );
   }
-  const broken = await waitForAddons(readBefore(device.paths)?.addons ?? [], options);
+  const broken = await waitForAddons(readBefore(device.paths)?.addons ?? [], options, recipeDeadline);
   if (broken !== null)
     throw new UpdateError(
       'unhealthy',
@@ -122,18 +126,16 @@ async function waitForHealth(device: Device, { look, now, pause }: ConfirmOption
 }
 
 /** Returns why no container has started in time; null if one did, or if containers are switched off now. */
-async function waitForContainers({
-  checkContainers,
-  now,
-  pause,
-  tell,
-}: ConfirmOptions): Promise<string | null> {
-  const deadline = now() + containersSeconds;
+async function waitForContainers(
+  { checkContainers, now, pause, tell }: ConfirmOptions,
+  recipeDeadline: number,
+): Promise<string | null> {
+  const deadline = Math.max(now() + containersSeconds, recipeDeadline);
   for (;;) {
     const check = await checkContainers();
     if (check.kind === 'started') tell('This version has started a container.');
     if (check.kind !== 'failed') return null;
-    if (now() >= deadline) return check.problem;
+    if (now() >= deadline) return check.problem.replace(/\.$/, '');
     await pause(5 * pauseSeconds);
   }
 }
@@ -142,9 +144,10 @@ async function waitForContainers({
 async function waitForAddons(
   before: readonly string[],
   { look, now, pause, selfContained }: ConfirmOptions,
+  recipeDeadline: number,
 ): Promise<string | null> {
   if (before.length === 0) return null;
-  const deadline = now() + addonsSeconds;
+  const deadline = Math.max(now() + addonsSeconds, recipeDeadline);
   for (let goodLooks = 0; ; await pause(5 * pauseSeconds)) {
     const broken = findBrokenAddon((await look()).agent, before, selfContained);
     goodLooks = broken === null ? goodLooks + 1 : 0;
