@@ -24,6 +24,9 @@ const limits: readonly (readonly [RegExp, Limit | null])[] = [
   [/ bytes \/var\/lib\/trivet\/log$/, { allowance: 8 * mebibyte }],
   // The faults restart these programs, and their memory depends on the time since then.
   [/^node-[23] memory agent$| memory monitoring$/, { allowance: 25 * mebibyte }],
+  // The faults restart this containerd, and it has 11 to 20 threads from the first round on. A leak would
+  // also show on the second node, whose containerd is spared.
+  [/^node-3 threads containerd$/, { allowance: 2, ceiling: 20 }],
   // This is measured only once a round, and V8 returns the freed pages late.
   [/ memory collected-agent$/, { allowance: 20 * mebibyte, minSamples: 3 }],
   [/ memory helper$/, { allowance: mebibyte / 8 }],
