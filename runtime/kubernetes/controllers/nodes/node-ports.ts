@@ -22,3 +22,15 @@ export function apiPortOf(node: ApiObject | null): number {
   const [, api, metrics] = /^api=(\d+),metrics=(\d+)/.exec(text) ?? [];
   return Number(metrics) === kubeletPortOf(node) ? Number(api) : kubeletPortOf(node);
 }
+
+/**
+ * Whether the Node is one of Trivet 0.2.0, which served 1.32, and named a port but no annotation. On an
+ * image, the version after `+trivet.` is the recipe's. It decides only if the Node has an annotation, which
+ * a rollback leaves.
+ */
+export function isFromVersion020(node: ApiObject): boolean {
+  const version = stringAt(node, 'status', 'nodeInfo', 'kubeletVersion');
+  const [, own] = /^v1\.32\.\d+\+trivet\.(.*)/.exec(version) ?? [];
+  if (own === undefined || kubeletPortOf(node) === 0) return false;
+  return own === '0.2.0' || stringAt(node, 'metadata', 'annotations', portsAnnotation) === '';
+}

@@ -1,10 +1,11 @@
 /** Keeps the kernel's rules in step with the NetworkPolicies, and holds new pods back until they are. */
 import { type Clock, pause } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
-import type { Node } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { openWorkQueue, type WorkQueue } from '../../client/machinery/work-queue.ts';
 import { resources } from '../../client/object-ref.ts';
+import { isFromVersion020 } from '../../controllers/nodes/node-ports.ts';
 import type { NetworkContext } from '../context.ts';
 import { networkPolicies, type ObserverOptions, PolicyObserver } from './observe-policies.ts';
 import { identityOf, linkOf, type Sandbox } from './peers.ts';
@@ -137,10 +138,8 @@ export class Policies {
 }
 
 /** Version 0.2.0 is the only one that runs pods without enforcing policies. */
-function outdatedWarnings(nodes: readonly Node[]): readonly string[] {
-  const names = nodes
-    .filter(({ status }) => status?.nodeInfo?.kubeletVersion?.endsWith('trivet.0.2.0'))
-    .map(({ metadata }) => metadata?.name);
+function outdatedWarnings(nodes: readonly ApiObject[]): readonly string[] {
+  const names = nodes.filter(isFromVersion020).map(({ metadata }) => metadata.name);
   if (names.length === 0) return [];
   return [
     `NetworkPolicies are not enforced for the pods on ${names.sort().join(', ')}, because Trivet 0.2.0 runs there. Update these machines.`,
