@@ -1,4 +1,6 @@
 /** Tests the network of simulated machines while an agent or the quorum is missing. */
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import t from 'tap';
 import { until } from '../../testing/until.ts';
@@ -45,4 +47,24 @@ t.test('the first rules of an agent name the DNS backup, also if it answers slow
     node.run('nft list map ip trivet-services dns-backups'),
   );
   t.match(backups, /10\.96\.0\.10 : 10\.42\.1\.1 \. 10053/);
+});
+
+t.test('the DNS backup keeps the questions until the own server listens', options, async (t) => {
+  const occupier = createSocket('udp4').bind(0, '127.0.0.1').unref();
+  await once(occupier, 'listening');
+  const { port } = occupier.address();
+  let [checks, heartbeats] = [0, 0];
+  const starting = startLab(t, {
+    dnsPortOf: (number) => (number === 2 ? port : 0),
+    dnsAnswers: async () => ++checks > 0,
+    onHeartbeat: (number) => {
+      if (number === 2) heartbeats += 1;
+    },
+  });
+  // With two nodes, the third check follows five seconds after a first one.
+  await until('the backup is checked again', () => checks > 2, 60);
+  t.equal(heartbeats, 0);
+  occupier.close();
+  await starting;
+  await t.resolves(until('the heartbeats begin', () => heartbeats > 0));
 });

@@ -70,14 +70,19 @@ export function runNetwork(options: NetworkOptions): RunningNetwork {
   const context = { ...options, tunnel, members, ranges, services: openServiceIndex(informers) };
   runTunnel({ ...context, keyFile: tunnelKeyFile(dataDirectory) });
   const blocking = runBlocking(context);
+  let isListening = false;
   runServices({
     ...context,
     tell: eventRecorder({ ...options, client: options.api, component: 'trivet-network' }),
     probed: members.probed,
-    dnsBackup: followBackupServer(context, dns.backup),
+    dnsBackup: followBackupServer(context, () => isListening, dns.backup),
   });
   const siteNames = new Map<string, readonly string[]>();
-  runDns({ ...context, ...dns, siteNames });
+  const onPorts = (ports: readonly number[]): void => {
+    isListening = true;
+    dns.onPorts?.(ports);
+  };
+  runDns({ ...context, ...dns, siteNames, onPorts });
   const ingressSources = podRanges.flatMap((range) => ingressSourceOf(range) ?? []);
   return {
     shared: { ranges, ingressSources, siteNames, services: context.services, machines: members },

@@ -34,8 +34,10 @@ const answerMilliseconds = 1_000;
 /** At most this many nodes are asked in one check. */
 const maxCandidates = 3;
 
+/** @param isListening whether this node's own server listens. Heartbeats would lead questions to it. */
 export function followBackupServer(
   options: NetworkContext,
+  isListening: () => boolean,
   transport: BackupTransport = realTransport(options.signal),
 ): BackupServer {
   const { serviceRanges, informers, clock, signal } = options;
@@ -66,7 +68,7 @@ export function followBackupServer(
     });
   })();
   void repeat({ clock, signal, everyMilliseconds: heartbeatMilliseconds }, () => {
-    if (backup !== null) for (const service of services) transport.sendHeartbeat(service);
+    if (backup !== null && isListening()) for (const service of services) transport.sendHeartbeat(service);
   });
   return {
     address: () => backup,

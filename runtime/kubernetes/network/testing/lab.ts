@@ -37,8 +37,12 @@ export interface LabOptions {
   readonly addressesOf?: (number: number) => readonly string[];
   /** The setting `cluster.blockedForPods`. Default: none. */
   readonly blocked?: () => readonly string[] | null;
-  /** Tells a node whether the other one's DNS server can be its backup. The nodes send no heartbeats. */
+  /** Tells a node whether the other one's DNS server can be its backup. */
   readonly dnsAnswers?: () => Promise<boolean>;
+  /** Gets the nodes' heartbeats, which do not reach their kernels. */
+  readonly onHeartbeat?: (number: number) => void;
+  /** The port of a node's DNS server, on the loopback of this process. Default: a free one. */
+  readonly dnsPortOf?: (number: number) => number;
   /** Whether the nodes' writes to the API never end, as without a quorum. */
   readonly isReadOnly?: boolean;
   /** Creates objects before the nodes start. */
@@ -123,9 +127,9 @@ export async function startLab(t: Test, options: LabOptions = {}): Promise<Lab> 
       interfaces: () => machine.interfaces(),
       links: (names) => readLinks(names, `/proc/${machine.pid}/root`),
       dns: {
-        sockets: [{ protocol: 'udp', address: '127.0.0.1', port: 0 }],
+        sockets: [{ protocol: 'udp', address: '127.0.0.1', port: options.dnsPortOf?.(number) ?? 0 }],
         nameServers: () => [],
-        backup: { answers: dnsAnswers, sendHeartbeat: () => {} },
+        backup: { answers: dnsAnswers, sendHeartbeat: () => options.onHeartbeat?.(number) },
         onPorts: dnsPorts.resolve,
       },
       dataDirectory: machine.directory,
