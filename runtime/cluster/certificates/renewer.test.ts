@@ -17,6 +17,8 @@ const [old, next] = [
 ];
 const { nodeId, publicKey, privateKey } = makeIdentity();
 const [peer, key, other] = [{ clusterId, nodeId }, randomBytes(32), 'other' as NodeId];
+/** A member that knows only the old CA. */
+const outdated = 'outdated' as NodeId;
 const outdatedItems = [
   { key: authorityKey, value: Buffer.from(old.certificate) },
   { key: authoritySealedKey, value: sealText(old.privateKey, key) },
@@ -24,7 +26,12 @@ const outdatedItems = [
 ];
 
 /** The node has the sealing key. It was off when the CA changed, but another member has renewed it since. */
-async function renewOnce(t: Test, items: typeof outdatedItems, leader: NodeId) {
+async function renewOnce(
+  t: Test,
+  items: typeof outdatedItems,
+  leader: NodeId | null,
+  members: readonly NodeId[] = [],
+) {
   const view = {
     get: (wanted: Uint8Array) => items.find((item) => !Buffer.compare(item.key, wanted)) ?? null,
   };
@@ -34,10 +41,11 @@ async function renewOnce(t: Test, items: typeof outdatedItems, leader: NodeId) {
     certificate: await issueNodeCertificate(next, peer, publicKey, 9_000),
     caCertificate: next.certificate + old.certificate,
   });
-  const request = async () => ({
-    certificate: await issueNodeCertificate(next, peer, publicKey, 9_010),
-    caCertificate: next.certificate,
-  });
+  const request = async (id: NodeId) => {
+    const signer = id === outdated ? old : next;
+    const certificate = await issueNodeCertificate(signer, peer, publicKey, 9_010);
+    return { certificate, caCertificate: signer.certificate };
+  };
   const context = {
     clusterId,
     identity: { id: nodeId, publicKey },
@@ -49,7 +57,7 @@ async function renewOnce(t: Test, items: typeof outdatedItems, leader: NodeId) {
         issueNodeCertificate(...values),
     },
     rpc: { request },
-    addresses: { book: { entries: () => [] } },
+    addresses: { book: { entries: () => members.map((id) => ({ id })) } },
     log: createLog(() => {}),
   };
   const renewer = new Renewer({
@@ -73,6 +81,11 @@ t.test('Renewer signs no older certificate than the one that another member has 
 
 t.test('Renewer does not go back to the CA of an outdated datastore', async (t) => {
   t.equal((await renewOnce(t, outdatedItems, other)).caCertificate, next.certificate);
+});
+
+t.test('Renewer does not go back to the CA of an outdated member, unless that one leads', async (t) => {
+  t.equal((await renewOnce(t, outdatedItems, null, [outdated, other])).caCertificate, next.certificate);
+  t.equal((await renewOnce(t, outdatedItems, outdated)).caCertificate, old.certificate);
 });
 
 t.test('Renewer asks the leader if the node has the sealing key, but no data', async (t) => {

@@ -129,7 +129,10 @@ export class Renewer {
     for (const id of new Set([refusing, leader(), ...addresses.book.entries().map((entry) => entry.id)])) {
       if (id === null || id === identity.id) continue;
       try {
-        return renewAnswer.parse(await rpc.request(id, 'cluster.renew', params, answerMilliseconds));
+        const answer = renewAnswer.parse(await rpc.request(id, 'cluster.renew', params, answerMilliseconds));
+        // Any other member may have been off for as long as this node, and know only a replaced CA.
+        if (id === refusing || id === leader() || this.#isSignerIn(answer.caCertificate)) return answer;
+        failure = new RpcError('notReady', `${id} does not know the CA of this node`);
       } catch (error) {
         failure = error;
       }
@@ -143,12 +146,16 @@ export class Renewer {
    * stored CA would take the new CA out of the node's trust, and lock the node out.
    */
   #maySign(): boolean {
-    const { context, credentials, leader } = this.#options;
+    const { context, leader } = this.#options;
     const stored = readTrustBundle(context.replica.machine.view);
     if (context.sealing.key === null || stored === null) return false;
-    const [signer = ''] = splitBundle(credentials.caCertificate);
     // After `trivet recover`, the leader's datastore counts, however old it is.
-    return stored.includes(signer.trim()) || leader() === context.identity.id;
+    return this.#isSignerIn(stored) || leader() === context.identity.id;
+  }
+
+  #isSignerIn(bundle: string): boolean {
+    const [signer = ''] = splitBundle(this.#options.credentials.caCertificate);
+    return bundle.includes(signer.trim());
   }
 
   /** Until a leader tells the time, a certificate from another member can be ahead of this node's clock. */
