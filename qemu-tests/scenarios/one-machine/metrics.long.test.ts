@@ -24,8 +24,8 @@ const untilDone = (what: string, attempt: () => Promise<string>) =>
     async () => (await attempt()) || null,
   );
 
-const script =
-  'for file in /v/a /dev/shm/a; do dd if=/dev/zero of=$file bs=1M count=8 conv=fsync; done 2>/dev/null; echo done; sleep 999';
+const script = `for file in /v/a /dev/shm/a; do dd if=/dev/zero of=$file bs=1M count=8 conv=fsync; done 2>/dev/null
+  cd /sys/fs/cgroup; while :; do echo current $(cat memory.current memory.stat); sleep 5; done`;
 const items = [smallClaim, greedyPod('writer', script, { persistentVolumeClaim: { claimName: 'big' } })];
 const file = path.join(lab.directory, 'objects.json');
 writeFileSync(file, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
@@ -72,7 +72,16 @@ for (const [page, patterns] of Object.entries(expected))
     t.same(missing().map(String), []);
   });
 
-await t.test("kubectl top shows the pod's 8 MiB, and the Node names port 10250", async (t) => {
-  t.match(await untilDone('the pod is measured', () => run('top', 'pod', 'writer')), / [89]Mi/);
+await t.test("kubectl top leaves out the pod's idle cache, and the Node names port 10250", async (t) => {
+  const table = await untilDone('the pod is measured', () => run('top', 'pod', 'writer'));
+  const shown = Number(/ (\d+)Mi/.exec(table)?.[1]);
+  const counters = await run('logs', 'writer', '--tail=1');
+  const mebibytesOf = (name: string) => Number(new RegExp(`\\b${name} (\\d+)`).exec(counters)?.[1]) / 2 ** 20;
+  t.comment(counters);
+  t.equal(mebibytesOf('shmem'), 8);
+  t.ok(mebibytesOf('inactive_file') >= 8, 'the kernel still has the file of the claim in its cache');
+  // The pod is also charged for the pages of its program, if it is the first to read them.
+  const working = Math.floor(mebibytesOf('current') - mebibytesOf('inactive_file'));
+  t.ok(Math.abs(shown - working) <= 1, `${shown} MiB are shown, and the kernel counts ${working}`);
   t.equal(await run('get', 'node', node, '-o', 'jsonpath={..kubeletEndpoint.Port}'), '10250');
 });
