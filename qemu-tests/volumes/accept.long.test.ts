@@ -47,9 +47,13 @@ t.test('an outdated copy is used only after the guarded command', { ...withNodes
     t.match(checkHistory(history()), [/found only 1 to/], 'the checker of the fault run notices this loss');
 
     writer.powerOn();
+    await lab.untilReady();
     t.comment(await untilShown(/Healthy/));
-    await lab.machines.find(({ name }) => name === other)!.cutPower();
-    await until('the pod writes to the second copy', () => countAcknowledged(history().slice(2)) > 0, 300);
+    // The pod may have started on the third machine, if that has got its copy quickly.
+    const active = (await writers.untilComplete())[0]?.writer;
+    const pods = history().length;
+    await lab.machines.find(({ name }) => name === active)!.cutPower();
+    await until('the pod writes to the second copy', () => countAcknowledged(history().slice(pods)) > 0, 300);
     t.strictSame(checkHistory(history().slice(1)), [], 'the accepted data has replaced the lost');
   }),
 );

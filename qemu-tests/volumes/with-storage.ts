@@ -1,5 +1,6 @@
 /** Runs a job in a new lab with the addon `storage`, and saves the state of the machines if it fails. */
-import { writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { messageOf } from '../../runtime/base/message-of.ts';
 import { serveControl } from './lab/control.ts';
@@ -55,5 +56,8 @@ async function saveState({ machines, kubectl, trivet, paths }: Lab): Promise<voi
       writeFileSync(path.join(paths.logs, `state-${name}.txt`), `${await text.catch(messageOf)}\n`),
     ),
   );
-  say(`The logs and the state of the machines are in ${paths.logs}`);
+  // The next lab of a long run clears this one's directory.
+  const kept = mkdtempSync(path.join(tmpdir(), 'trivet-lab-logs-'));
+  cpSync(paths.logs, kept, { recursive: true });
+  say(`The logs and the state of the machines are in ${kept}`);
 }
