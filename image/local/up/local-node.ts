@@ -23,6 +23,7 @@ import {
   pathsOf,
 } from './cluster-plan.ts';
 import type { LocalNetwork } from './local-network.ts';
+import { trimPreload } from './malloc-trim.ts';
 import { SupervisedProgram } from './supervised-program.ts';
 
 /**
@@ -104,9 +105,11 @@ export class LocalNode {
     const wayOut = isOffline ? addresses.switch : `${addresses.gateway} ${addresses.nameServer}`;
     await runScript(host, `sh /usr/lib/trivet/boot-node.sh ${this.name} ${this.address} ${wayOut}`);
     const proxy = isOffline ? {} : proxyEnvironment(process.env);
+    const unit = unitEnvironment();
     const ofAgent = {
       ...proxy,
-      ...unitEnvironment(),
+      ...unit,
+      NODE_OPTIONS: `${unit.NODE_OPTIONS ?? ''} --require=/${trimPreload}`,
       ...(existsSync(path.join(system, recipeAuthorities)) && {
         NODE_EXTRA_CA_CERTS: `/${recipeAuthorities}`,
       }),

@@ -14,6 +14,7 @@ import { placeExpectedFiles } from '../../build/root/expected-files.ts';
 import { placeCopy, placeDirectory, placeText } from '../../build/root/place.ts';
 import { hostArchitecture } from '../../build/tools/tools.ts';
 import { listImageFolders } from './live-change.ts';
+import { placeMallocTrim } from './malloc-trim.ts';
 import {
   placeNodePrograms,
   placeTree,
@@ -37,6 +38,7 @@ export async function placeNodeSystem(system: string, options: SystemOptions): P
   const programs = await provideNodePrograms(cache);
   await placeNodePrograms(system, programs);
   await placeCopy(system, 'usr/bin/node', process.execPath, { shared: true });
+  await placeMallocTrim(system, cache);
   await placeCopy(system, 'usr/lib/trivet/boot-node.sh', path.join(import.meta.dirname, 'boot-node.sh'));
   await placeDirectory(system, 'usr/lib/modules');
   await placeText(
