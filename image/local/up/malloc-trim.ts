@@ -1,6 +1,6 @@
 /**
  * Lets the agent of a local node return malloc's free pages, as the static executable does. Without this,
- * a busy agent keeps ever more free memory in the arenas of its threads.
+ * a busy agent keeps much free memory in the arenas of its threads.
  */
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
