@@ -76,6 +76,18 @@ t.test('local nodes behave as machines', withNodes, async (t) => {
     t.equal(await until('exec works again', () => inPod('till', 'cat /data/index.html'), 120), 'started');
   });
 
+  await t.test('a DNS question waits while the agent restarts', async (t) => {
+    const server = await inPod('till', "awk '/^nameserver/ { print $2 }' /etc/resolv.conf");
+    await node.killProgram('agent');
+    // Neither another node nor a second attempt may bring the answer.
+    await runScript(node.host, 'nft flush set ip trivet-services dns-with-backup');
+    const question = `nslookup -type=a -retry=1 -timeout=120 till.default.svc.cluster.local ${server}`;
+    const answer = runScript(node.host, question).catch(String);
+    await until('the client has its socket', () => runScript(node.host, `netstat -un | grep ${server}:53`));
+    node.startProgram('agent');
+    t.match(await answer, /Name:\s+till\.default/);
+  });
+
   await t.test('a node that is cut off answers nobody, until it is connected again', async (t) => {
     await node.cutOff();
     await t.rejects(runScript(network.host, `ping -c 1 -W 1 ${node.address}`));

@@ -22,6 +22,7 @@ import {
   nodeName,
   pathsOf,
 } from './cluster-plan.ts';
+import { holdDnsSockets, withDnsSockets } from './dns-sockets.ts';
 import type { LocalNetwork } from './local-network.ts';
 import { trimPreload } from './malloc-trim.ts';
 import { SupervisedProgram } from './supervised-program.ts';
@@ -104,6 +105,7 @@ export class LocalNode {
     await this.#network.plugIn(this, host.pid);
     const wayOut = isOffline ? addresses.switch : `${addresses.gateway} ${addresses.nameServer}`;
     await runScript(host, `sh /usr/lib/trivet/boot-node.sh ${this.name} ${this.address} ${wayOut}`);
+    await runScript(host, holdDnsSockets);
     const proxy = isOffline ? {} : proxyEnvironment(process.env);
     const unit = unitEnvironment();
     const ofAgent = {
@@ -118,7 +120,7 @@ export class LocalNode {
       const program = new SupervisedProgram(path.join(logs, `${this.name}-${name}.log`), (log) =>
         host.spawn(
           '/bin/sh',
-          ['-c', name === 'agent' ? this.#agentCommand() : command],
+          ['-c', name === 'agent' ? withDnsSockets(this.#agentCommand()) : command],
           ['ignore', log, log],
           name === 'agent' ? ofAgent : proxy,
         ),

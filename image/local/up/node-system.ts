@@ -13,6 +13,7 @@ import { addCertificates } from '../../build/root/certificates.ts';
 import { placeExpectedFiles } from '../../build/root/expected-files.ts';
 import { placeCopy, placeDirectory, placeText } from '../../build/root/place.ts';
 import { hostArchitecture } from '../../build/tools/tools.ts';
+import { dnsSocketsProgram } from './dns-sockets.ts';
 import { listImageFolders } from './live-change.ts';
 import { placeMallocTrim } from './malloc-trim.ts';
 import {
@@ -22,6 +23,7 @@ import {
   provideNodePrograms,
   providePackages,
 } from './node-programs.ts';
+import { placeCompiled } from './place-compiled.ts';
 
 export interface SystemOptions {
   readonly cache: Cache;
@@ -39,6 +41,7 @@ export async function placeNodeSystem(system: string, options: SystemOptions): P
   await placeNodePrograms(system, programs);
   await placeCopy(system, 'usr/bin/node', process.execPath, { shared: true });
   await placeMallocTrim(system, cache);
+  await placeCompiled(system, cache, dnsSocketsProgram);
   await placeCopy(system, 'usr/lib/trivet/boot-node.sh', path.join(import.meta.dirname, 'boot-node.sh'));
   await placeDirectory(system, 'usr/lib/modules');
   await placeText(

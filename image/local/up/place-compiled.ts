@@ -1,0 +1,25 @@
+/** Compiles a C file that only local nodes need, and keeps the result in the cache. */
+import { readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { type Cache, cached, cacheKey } from '../../base/cache/cache.ts';
+import { run } from '../../base/process/run.ts';
+import { findToolchain } from '../../build/binary/static/toolchain.ts';
+import { placeCopy } from '../../build/root/place.ts';
+import { hostArchitecture } from '../../build/tools/tools.ts';
+
+export interface CompiledFile {
+  readonly source: string;
+  readonly flags: readonly string[];
+  /** The path of the result in the node's system. */
+  readonly target: string;
+}
+
+export async function placeCompiled(system: string, cache: Cache, file: CompiledFile): Promise<void> {
+  const { source, flags, target } = file;
+  const toolchain = await findToolchain(hostArchitecture);
+  const key = cacheKey({ source: await readFile(source, 'utf8'), flags, toolchain: toolchain.identity });
+  const directory = await cached(cache, 'node-compiled', key, async (output) => {
+    await run(toolchain.c, [...flags, source, '-o', path.join(output, 'result')]);
+  });
+  await placeCopy(system, target, path.join(directory, 'result'));
+}
