@@ -3,6 +3,7 @@
  * its result.
  */
 import t from 'tap';
+import { askAgent } from '../../admin/client.ts';
 import { untilWhole } from '../../admin/testing/cluster-waits.ts';
 import { until } from '../../testing/until.ts';
 import { makeOperator } from './testing/kubectl.ts';
@@ -32,11 +33,13 @@ t.test('kubectl gets the result of a write, even if no majority answers for 16 s
   const writes = Promise.all([
     operator.kubectl(leading, ['create', 'configmap', 'second']),
     operator.kubectl(leading, ['delete', 'configmap', 'first', '--wait=false']),
-    leading.put('k', 'v'),
+    // This has the time limit of `trivet kv put`. That of `leading.put` ends 4 seconds after the stall.
+    askAgent(leading.socket, 'kv.put', { key: 'k', value: 'v' }),
   ]);
   setTimeout(() => signal('SIGCONT'), stallMilliseconds);
   const [created, deleted] = await writes;
-  t.ok(performance.now() - started > stallMilliseconds);
+  const lateMilliseconds = Math.round(performance.now() - started - stallMilliseconds);
+  t.ok(lateMilliseconds > 0, `the last write ends ${lateMilliseconds} ms after the stall`);
   t.match(created, { code: 0, out: 'configmap/second created\n', err: '' });
   t.match(deleted, { code: 0, out: /"first" deleted/, err: '' });
 });
