@@ -81,6 +81,13 @@ t.test('composeStatus explains a lost quorum', async (t) => {
   });
 });
 
+t.test('composeStatus does not count voters on a node that has just joined, and knows none', async (t) => {
+  t.match(composeStatus(observe([node('a', 'spare')], null)), {
+    highAvailability: false,
+    reason: /^This node has not heard from the leader yet.*check the power and network/,
+  });
+});
+
 t.test('composeBlankStatus shows the name and the id of a node, but not its private key', async (t) => {
   const identity = { id: 'a', name: 'n', privateKey: 'secret' };
   t.same(composeBlankStatus('shop', identity, 'Waiting.', []).self, { id: 'a', name: 'n', state: 'blank' });

@@ -130,7 +130,9 @@ function explain(
 }
 
 function explainNoLeader(voters: number, online: number, quorum: number, offline: readonly string[]): string {
+  if (voters === 0)
+    return 'This node has not heard from the leader yet, and does not know the voters. If this lasts for minutes, check the power and network of the other nodes.';
   if (online >= quorum) return 'A leader is being elected; no action is needed.';
   const who = offline.length > 0 ? ` Switch on: ${offline.join(', ')}.` : '';
-  return `No leader: ${online} of ${voters} voters can be reached, ${quorum} are needed. Without a leader, nothing can be written or read.${who}`;
+  return `No leader: ${online} of ${voters} voters can be reached, ${quorum} ${quorum === 1 ? 'is' : 'are'} needed. Without a leader, nothing can be written or read.${who}`;
 }
