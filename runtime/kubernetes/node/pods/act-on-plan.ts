@@ -1,7 +1,10 @@
 /** Carries out all actions of a pod's plan, and remembers failed starts. */
-import type { ObservedPod } from '../plan/observed.ts';
+
+import { allContainersOf, lastRun, type ObservedPod } from '../plan/observed.ts';
 import type { PodAction } from '../plan/plan-pod.ts';
+import { releaseMounts } from '../volumes/container-mounts.ts';
 import type { PodActorParts } from './actor-parts.ts';
+import { podPathsOf } from './paths.ts';
 import { actOnPod } from './pod-actor.ts';
 import type { StartProblems } from './problems.ts';
 import { StartError } from './start-error.ts';
@@ -35,5 +38,16 @@ export async function actOnPlan(
       );
     }
   }
+  if (actions.length === 0 && seen.hasVolumes) await releaseLeftMounts(parts, seen);
   return isComplete;
+}
+
+/** A start leaves its read-only copies mounted if the agent or the helper dies meanwhile. */
+async function releaseLeftMounts({ directories, ask }: PodActorParts, seen: ObservedPod): Promise<void> {
+  const paths = podPathsOf(directories, seen.pod);
+  for (const container of allContainersOf(seen.pod)) {
+    // containerd may still carry out the start of an earlier agent, and would mount an empty directory.
+    if (lastRun(seen.containers, container.name)?.state === 'created') continue;
+    await releaseMounts({ container, paths, ask });
+  }
 }

@@ -17,6 +17,8 @@ export interface MountContext extends Pick<VolumeContext, 'pod' | 'paths' | 'ask
   readonly environment: ReadonlyMap<string, string>;
 }
 
+type CopyContext = Pick<MountContext, 'container' | 'paths' | 'ask'>;
+
 const propagations: Readonly<Record<string, number>> = {
   HostToContainer: cri.mountPropagation.hostToContainer,
   Bidirectional: cri.mountPropagation.bidirectional,
@@ -51,7 +53,7 @@ export async function prepareMounts(context: MountContext): Promise<readonly Cri
 /**
  * Unmounts the read-only copies. A copy of `/` contains other pods' mounts, and would block their removal.
  */
-export async function releaseMounts(context: MountContext): Promise<void> {
+export async function releaseMounts(context: CopyContext): Promise<void> {
   for (const { target } of readOnlyCopies(context)) await context.ask({ operation: 'unmount', path: target });
 }
 
@@ -74,7 +76,7 @@ function refuseMode(refuse: MountContext['refuse'], name: string, mismatch: stri
   }
 }
 
-function readOnlyCopies({ container: { name, volumeMounts = [] }, paths }: MountContext) {
+function readOnlyCopies({ container: { name, volumeMounts = [] }, paths }: CopyContext) {
   return volumeMounts
     .map((mount, index) => ({ mount, target: `${paths.part(name, index)}-read-only` }))
     .filter(({ mount }) => (mount.recursiveReadOnly ?? 'Disabled') !== 'Disabled');
