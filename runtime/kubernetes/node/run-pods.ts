@@ -248,6 +248,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
     ? new MemoryCeilings({ ...duties, pods: activePods, earlier, ask })
     : null;
   const actor: PodActorParts = {
+    podEngine,
     ceilings,
     sizes,
     imageVolumes: new ImageVolumes({ engine, socket: options.engineSocket, images }),

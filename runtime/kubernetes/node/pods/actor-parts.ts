@@ -19,12 +19,14 @@ import type { ImageVolumes } from '../volumes/image-volumes.ts';
 import type { PodVolumes } from '../volumes/pod-volumes.ts';
 import type { ExitCodes } from './exit-codes.ts';
 import type { PodDirectories } from './paths.ts';
+import type { PodEngine } from './pod-engine.ts';
 import type { Semaphore } from './semaphore.ts';
 import type { ShimGroups } from './shim-groups.ts';
 import type { StartSources } from './start-sources.ts';
 
 export interface PodActorParts {
   readonly engine: CriClient;
+  readonly podEngine: PodEngine;
   readonly exits: ExitCodes;
   readonly api: ApiClient;
   readonly startSources: StartSources;

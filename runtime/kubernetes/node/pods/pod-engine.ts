@@ -30,6 +30,8 @@ export interface PodEngine {
    * that changes whenever the state of the pod changes.
    */
   readonly all: () => Promise<ReadonlyMap<string, string>>;
+  /** Notes that containerd has answered a start with an error. Such a start never counts as abandoned. */
+  readonly noteFailedStart: (containerId: string) => void;
 }
 
 const nanosecondsPerMillisecond = 1_000_000;
@@ -43,18 +45,21 @@ export function openPodEngine(client: CriClient, now: () => number): PodEngine {
     string,
     { readonly status: CriMessage<'ContainerStatus'>; readonly seenMilliseconds: number }
   >();
+  const failedStarts = new Set<string>();
   const earlierStartsEnd = now() + lingerSeconds * 1000;
   const statusOf = async (id: string): Promise<ObservedContainer | null> => {
     const known = ended.get(id);
-    if (known !== undefined) return containerOf(known.status, now() - known.seenMilliseconds);
+    const hasFailed = failedStarts.has(id);
+    if (known !== undefined) return containerOf(known.status, now() - known.seenMilliseconds, hasFailed);
     const { status } = await client.containerStatus({ containerId: id }).catch(ifMissing({ status: null }));
     if (status === null) return null;
     if (status.state === cri.containerState.created && now() < earlierStartsEnd)
-      return { ...containerOf(status, 0), mayStartWithinMilliseconds: earlierStartsEnd - now() };
+      return { ...containerOf(status, 0, hasFailed), mayStartWithinMilliseconds: earlierStartsEnd - now() };
     if (status.state === cri.containerState.exited) ended.set(id, { status, seenMilliseconds: now() });
-    return containerOf(status, 0);
+    return containerOf(status, 0, hasFailed);
   };
   return {
+    noteFailedStart: (id) => void failedStarts.add(id),
     observe: async (uid) => {
       const labelSelector = { [podUidLabel]: uid };
       const { items } = await client.listPodSandbox({ filter: { labelSelector } });
@@ -75,7 +80,10 @@ export function openPodEngine(client: CriClient, now: () => number): PodEngine {
     },
     all: async () => {
       const { items } = await client.listPodSandbox({});
+      // A start that fails during the call may be missing from the list.
+      const failedBefore = [...failedStarts];
       const { containers } = await client.listContainers({});
+      for (const id of failedBefore) if (!containers.some((one) => one.id === id)) failedStarts.delete(id);
       for (const id of ended.keys()) if (!containers.some((one) => one.id === id)) ended.delete(id);
       const states = new Map<string, string>();
       for (const { id, state, labels } of [...items, ...containers]) {
@@ -123,11 +131,16 @@ function ranMilliseconds({ startedAt, finishedAt }: CriMessage<'ContainerStatus'
   return Math.min((finishedAt - startedAt) / nanosecondsPerMillisecond, os.uptime() * 1000);
 }
 
-function containerOf(status: CriMessage<'ContainerStatus'>, endedForMilliseconds: number): ObservedContainer {
+function containerOf(
+  status: CriMessage<'ContainerStatus'>,
+  endedForMilliseconds: number,
+  hasFailed: boolean,
+): ObservedContainer {
   const isLost = status.state === cri.containerState.unknown;
-  const state = isAbandonedStart(status.message)
-    ? 'created'
-    : (['created', 'running', 'exited'] as const)[status.state];
+  const state =
+    !hasFailed && isAbandonedStart(status.message)
+      ? 'created'
+      : (['created', 'running', 'exited'] as const)[status.state];
   const millisecondsOf = (nanoseconds: number): number => Math.floor(nanoseconds / nanosecondsPerMillisecond);
   return {
     id: status.id,

@@ -31,3 +31,28 @@ t.test('the next agent unmounts the read-only copies of a start', { skip: whyNoC
   await until('the file is read', async () => (await node.logOf('reader')).includes('kept'), 20);
   await until('the copy is unmounted', () => !hasCopy(), 20);
 });
+
+t.test('a failed start counts, even if it looks abandoned', { skip: whyNoContainers() }, async (t) => {
+  const node = await openNode(t);
+  // containerd quotes the missing program in its error.
+  const command = ['context canceled'];
+
+  t.test('a pod that never restarts fails', async () => {
+    await node.create('once', command, { restartPolicy: 'Never' });
+    await node.untilPhase('once', 'Failed');
+  });
+
+  t.test('another pod counts its restarts', async () => {
+    await node.create('always', command);
+    await node.untilMain('always', { restartCount: 1 });
+  });
+
+  t.test('the next agent keeps the result', async (t) => {
+    node.restartAgent();
+    await node.output('other', 'true');
+    t.has(await node.statusOf('once'), {
+      phase: 'Failed',
+      containerStatuses: [{ state: { terminated: { reason: 'StartError' } } }],
+    });
+  });
+});

@@ -149,6 +149,8 @@ async function run(
     // If the engine cannot start the container, the container counts as ended, with the reason `StartError`,
     // and its restart policy applies. In that case, only write an event. Rethrow all other errors.
     if (!(error instanceof CriError) || error.code === 'unavailable') throw error;
+    // Only containerd's own answer names the task. Its status code could also come from a broken connection.
+    if (error.message.includes('containerd task')) parts.podEngine.noteFailedStart(containerId);
     tell(pod, { type: 'Warning', reason: 'Failed', message: `Error: ${error.message}`, container: name });
   } finally {
     // The container may run even if the engine has died during the call.
