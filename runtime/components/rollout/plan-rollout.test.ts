@@ -172,6 +172,12 @@ t.test('planRollout does not try a failed version on any other machine', async (
   t.match(lost.state.failures, [{ reason: /did not return/ }]);
 });
 
+t.test('planRollout does not call a machine missing whose trial takes more than an hour', async (t) => {
+  const late = { phaseMilliseconds: returnLimitMilliseconds + 1 };
+  const { state } = during('restart', facts('2', { state: 'trial' }), late);
+  t.match(state.failures, [{ reason: /did not become healthy within an hour/ }]);
+});
+
 t.test('planRollout does not continue while an updated spare is offline', async (t) => {
   const spare = machine('b', { role: 'spare', isOnline: false, system: facts('2') });
   const machines = [machine('a'), spare, machine('c'), machine('d')];

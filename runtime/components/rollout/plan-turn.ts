@@ -48,11 +48,18 @@ export function planTurn(observation: RolloutObservation, turn: Turn): Step {
       if (isHeldBack(observation, machine) && system?.other?.state === 'trial')
         return enter(state, turn, 'drain');
       return observation.phaseMilliseconds > returnLimitMilliseconds
-        ? fail(state, turn, 'The machine did not return from its restart within an hour.')
+        ? fail(state, turn, explainOverdue(machine))
         : { state, text: describeTurn(turn) };
     case 'settle':
       return settle(observation, turn);
   }
+}
+
+/** With a long `update.healthSeconds`, the tries of a version can outlast the rollout's limit. */
+function explainOverdue({ isOnline, system }: RolloutMachine): string {
+  return isOnline && system?.state === 'trial'
+    ? 'The new version did not become healthy within an hour. The rollout continues if it still does.'
+    : 'The machine did not return from its restart within an hour.';
 }
 
 /** Why the version of the current turn must no longer be installed; null if the turn may continue. */
