@@ -1,26 +1,31 @@
 /** Finds the volumes of CSI drivers that need a person. Loaded only in a cluster with a driver. */
 import { type Problem, problemOf } from '../../base/problems/problem.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { isSet, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import { isSet, stringAt, stringsAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { objectIndex } from '../../kubernetes/client/machinery/object-index.ts';
 import { keyOf, type ResourceName, resources } from '../../kubernetes/client/object-ref.ts';
 import {
+  attachmentName,
   type CsiObjects,
   type Demand,
   demandsOf,
   isAttached,
   isNodeReady,
+  uniqueNameOf,
 } from '../../kubernetes/controllers/csi/demands.ts';
+import { isOutOfService } from '../../kubernetes/controllers/pods/plan-pod-end.ts';
 import {
   allowsManyNodes,
   awaitedProvisionerOf,
   isExclusiveDisk,
+  predatesCsi,
 } from '../../kubernetes/controllers/volumes/external-volumes.ts';
 import { claimOf, reaches } from '../../kubernetes/controllers/volumes/find-volume.ts';
 import { titleOf } from '../storage/volume-object.ts';
 
 type Seen = Omit<CsiObjects, 'drivers'>;
+type Use = Omit<Demand, 'pods'>;
 
 export async function readDriverProblems(client: Pick<ApiClient, 'list'>): Promise<readonly Problem[]> {
   const read = async (of: ResourceName, isNeeded = true) => {
@@ -37,13 +42,27 @@ export async function readDriverProblems(client: Pick<ApiClient, 'list'>): Promi
     attachments: await read(resources.volumeAttachments),
   };
   return [
-    ...demandsOf(seen).flatMap((one) => heldByLostNode(one, seen) ?? []),
+    ...usesOf(seen).flatMap((one) => heldByLostNode(one, seen) ?? []),
     ...seen.attachments.lister.all().flatMap((one) => stuckAttachment(one, seen) ?? []),
     ...seen.claims.lister.all().flatMap((one) => unansweredClaim(one) ?? []),
   ];
 }
 
-function heldByLostNode({ name, node, volume }: Demand, { nodes, attachments }: Seen): Problem | null {
+/** Returns the volumes that pods need, and those that a node has not unmounted although its pod is gone. */
+function usesOf(seen: Seen): readonly Use[] {
+  const volumes = new Map(seen.volumes.lister.all().map((one) => [uniqueNameOf(one), one]));
+  const uses = new Map<string, Use>(demandsOf(seen).map((one) => [one.name, one]));
+  for (const holder of seen.nodes.lister.all().filter((one) => !isOutOfService(one) && !predatesCsi(one))) {
+    const node = keyOf(holder);
+    for (const uniqueName of stringsAt(holder, 'status', 'volumesInUse')) {
+      const [name, volume] = [attachmentName(uniqueName, node), volumes.get(uniqueName)];
+      if (volume !== undefined && !uses.has(name)) uses.set(name, { name, node, volume });
+    }
+  }
+  return [...uses.values()];
+}
+
+function heldByLostNode({ name, node, volume }: Use, { nodes, attachments }: Seen): Problem | null {
   const holder = nodes.lister.byKey(node);
   if (holder === null || isNodeReady(holder) || allowsManyNodes(volume)) return null;
   if (attachments.lister.byKey(name) === null && !isExclusiveDisk(volume)) return null;

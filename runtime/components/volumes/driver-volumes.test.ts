@@ -56,6 +56,16 @@ t.test('a disk on a lost node is a problem only if another node could take it', 
   t.equal(await problemsIn(...site, volumeWith({ accessModes: ['ReadWriteMany'] })), '');
 });
 
+t.test('a disk that a lost node has not unmounted is one problem, with or without its pod', async (t) => {
+  const status = { conditions: [], volumesInUse: ['kubernetes.io/csi/san.example^h'] };
+  const site = [claim, volumeWith(), testNode('b')];
+  const held = await problemsIn(...site, testNode('a', { status }));
+  t.match(held, /d\/data cannot move.*kubectl taint node a /);
+  t.equal(await problemsIn(...site, pod, testNode('a', { status })), held);
+  const taints = [{ key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }];
+  t.equal(await problemsIn(...site, testNode('a', { status, spec: { taints } })), '');
+});
+
 t.test('sidecars that fail or do not answer are problems', async (t) => {
   const spec = { attacher: csi.driver, nodeName: 'a', source: { persistentVolumeName: 'v' } };
   const given = (status: object) => problemsIn(volumeWith(), object('VolumeAttachment', { spec, status }));

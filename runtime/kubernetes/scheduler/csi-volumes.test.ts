@@ -220,6 +220,19 @@ await t.test('a lost node keeps a volume until a person gives up its pod or the 
   t.ok(await attachment('data', 'b'), 'an evicted pod may still write');
 });
 
+await t.test('a lost node keeps a disk, although its pod has no grace period and is gone', async (t) => {
+  await provision(await addClaim('hasty'));
+  await use('b', 'data', 'hasty');
+  const tolerations = [{ operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 5 }];
+  await addPod('hasty', 'hasty', { nodeName: 'b', tolerations, terminationGracePeriodSeconds: 0 });
+  await until('it is attached', () => attachment('hasty', 'b'));
+  await until('the pod is evicted', async () => !(await client.find(ref(pods, 'hasty'))));
+  await pass(400);
+  t.ok(await attachment('hasty', 'b'));
+  await lose('b', 'node.kubernetes.io/out-of-service');
+  await t.resolves(until('the taint frees the disk', async () => !(await attachment('hasty', 'b'))));
+});
+
 await t.test(
   'without attachments, a pod with a disk stays on a lost node, and one with a share moves',
   async (t) => {

@@ -35,7 +35,7 @@ export interface AttachmentPlan {
   readonly events: readonly { readonly pod: ApiObject; readonly event: EventText }[];
 }
 
-/** A node that is not ready gets this time to unmount a volume whose pods were deleted by force. */
+/** A node that is not ready gets this time to unmount a shared volume whose pods are gone. */
 const unmountMilliseconds = 360_000;
 
 export function planAttachments(seen: ObservedAttachments): AttachmentPlan {
@@ -114,6 +114,10 @@ function mayDetach(seen: ObservedAttachments, attachment: ApiObject, node: ApiOb
     (one) => attachmentName(one, keyOf(node)) === keyOf(attachment),
   );
   if (!isInUse) return true;
+  // A missing pod does not prove that its node has stopped writing: without a grace period, every deletion
+  // removes a pod at once.
+  const volume = seen.volumes.lister.byKey(stringAt(attachment, 'spec', 'source', 'persistentVolumeName'));
+  if (!allowsManyNodes(volume)) return false;
   return !isNodeReady(node) && seen.durationOf(`unmount ${attachment.metadata.uid}`) >= unmountMilliseconds;
 }
 
