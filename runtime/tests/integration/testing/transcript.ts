@@ -49,6 +49,8 @@ export interface Line {
    * command and these lines are repeated, so the lines must be repeatable.
    */
   readonly meanwhile?: readonly Line[];
+  /** The lines of `meanwhile` are not repeatable, so a lost command is repeated without them. */
+  readonly meanwhileOnce?: true;
   readonly begins?: RegExp;
 }
 
@@ -130,11 +132,16 @@ async function runUntilExpected(line: Line, { saved, options }: Scene): Promise<
  */
 async function followUntilExpected(t: Test, line: Line, scene: Scene): Promise<Output> {
   const { saved, options } = scene;
-  const { begins = /(?:)/, meanwhile = [] } = line;
+  const { begins = /(?:)/ } = line;
+  let meanwhile = line.meanwhile ?? [];
   for (let tries = 1; ; tries += 1) {
     const followed = await options.person.follow(split(fill(line.command, saved)));
-    save(line, await followUntil(followed, ({ out }) => begins.test(out)), saved);
-    for (const one of meanwhile) await playLine(t, one, scene);
+    const beginning = await followUntil(followed, ({ out }) => begins.test(out));
+    if (options.isLost?.(beginning) !== true) {
+      save(line, beginning, saved);
+      for (const one of meanwhile) await playLine(t, one, scene);
+      if (line.meanwhileOnce) meanwhile = [];
+    }
     const said = await followUntil(followed, (heard) => decide(line, heard) === null);
     const endedByItself = followed.said().code !== null;
     await followed.end();

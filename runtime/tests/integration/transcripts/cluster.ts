@@ -144,6 +144,7 @@ export const draining: Transcript = {
     {
       command: 'drain {ns}-d --force --pod-selector=run=free --timeout=90s',
       begins: /evicting pod/,
+      meanwhileOnce: true,
       meanwhile: [
         {
           command: 'get pod free -n {ns} -o jsonpath={.metadata.deletionTimestamp}',
