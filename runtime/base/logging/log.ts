@@ -14,7 +14,8 @@ export function createLog(
   level = process.env.TRIVET_LOG_LEVEL ?? 'info',
 ): Log {
   return pino(
-    { base: null, level, timestamp: false },
+    // As JSON, an `Error` has no message, but may have fields with secrets.
+    { base: null, level, timestamp: false, serializers: { error: describeError } },
     { write: (record: string) => write(formatRecord(record)) },
   );
 }
@@ -22,6 +23,10 @@ export function createLog(
 /** Whether a line of this log is a warning or an error. */
 export function isWarning(line: string): boolean {
   return /^trivet: (warning|error|fatal): /.test(line);
+}
+
+function describeError(error: unknown): unknown {
+  return error instanceof Error ? error.message : error;
 }
 
 function formatRecord(record: string): string {
