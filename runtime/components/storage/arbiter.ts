@@ -56,8 +56,12 @@ export function withNewPeer(record: VolumeRecord, kept: Copy, node: string): Vol
   const retired = old?.state === 'outdated' ? old : record.retired;
   const generation = record.generation + 1;
   const copies = [kept, newCopy(generation + 2, node)];
+  // DRBD begins a new generation when the peer's disk fails, even without a write. A copy with the first
+  // generation could then diverge from the kept one, so it must be filled like any later copy.
+  const wasPaired = kept.state === 'current' && old !== undefined && old.state !== 'new';
   return {
     ...record,
+    phase: record.phase === 'blank' && wasPaired ? 'opened' : record.phase,
     generation,
     copies,
     dismissed: undefined,

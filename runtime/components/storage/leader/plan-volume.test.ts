@@ -100,3 +100,10 @@ t.test('updates wait for a second copy only if it can come', async (t) => {
   t.match(explain(behind), /v has only one current copy/);
   t.same([explain({}), explain({ copies: [copy('a')] }), explain(behind, [b])], [null, null, null]);
 });
+
+t.test('a new copy of a blank volume is filled if the kept copy has had a peer', async (t) => {
+  const phaseAfter = (state: 'new' | 'outdated') =>
+    planVolume(seen({ phase: 'blank', copies: [copy('a'), copy('b', { state })] }, [a, c]))?.phase;
+  t.equal(phaseAfter('outdated'), 'opened');
+  t.equal(phaseAfter('new'), 'blank');
+});

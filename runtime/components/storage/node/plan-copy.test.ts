@@ -1,4 +1,5 @@
 import t from 'tap';
+import { withNewPeer } from '../arbiter.ts';
 import { sampleCopy, sampleRecord } from '../testing/samples.ts';
 import { planCopy } from './plan-copy.ts';
 
@@ -14,4 +15,29 @@ t.test('a clone makes way for a new copy only while its original is sound', asyn
   t.equal(firstStep({ isClone: false }), undefined);
   t.equal(firstStep({ isPeerOnline: false }), undefined);
   t.equal(firstStep({}, 'its files are missing'), undefined);
+});
+
+const oldPair = sampleRecord({
+  writer: 'a',
+  copies: [sampleCopy('a'), sampleCopy('b', { state: 'outdated' })],
+});
+const newPair = withNewPeer(oldPair, sampleCopy('a'), 'c');
+const { origin } = oldPair;
+const keeper = { node: 'a', record: newPair, origin, files: { id: 1, origin, record: oldPair } };
+
+t.test('a node leaves its replaced peer before it forgets that peer', async (t) => {
+  const stepsWhile = (connection: string) =>
+    planCopy({ ...keeper, hasRightLink: false, device: { connection, disk: 'UpToDate' } } as never);
+  for (const connection of ['Connected', 'SyncSource', 'WFConnection'])
+    t.strictSame(stepsWhile(connection), [{ kind: 'disconnect' }], connection);
+  t.strictSame(stepsWhile('StandAlone'), [{ kind: 'saveRecord' }]);
+});
+
+t.test('a failed disk is compared with the replaced peer, also after a restore', async (t) => {
+  for (const present of [origin, 'restored/uid']) {
+    const seen = { ...keeper, origin: present, hasFailed: true, device: null };
+    const doubted = { ...oldPair, dismissed: undefined, origin: '', generation: 2 };
+    t.has(planCopy(seen as never), [{ kind: 'record', record: doubted }], present);
+    t.strictSame(planCopy({ ...seen, record: doubted } as never), [{ kind: 'saveRecord' }], 'only once');
+  }
 });

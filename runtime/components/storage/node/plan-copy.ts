@@ -30,7 +30,8 @@ export function planCopy(seen: ObservedCopy): readonly Step[] {
       'this node knows a newer pair of copies',
     );
   if (own === undefined || own.id !== files?.id) return planWithoutCopy(seen, own, isTrusted);
-  if (isTrusted && seen.hasFailed && isOnlyCurrent(record, node)) {
+  const hasNewPeer = record.phase !== 'blank' && peerOf(files.record, node)?.id !== peerOf(record, node)?.id;
+  if ((isTrusted || hasNewPeer) && seen.hasFailed && isOnlyCurrent(record, node)) {
     // A peer that had just caught up may have taken writes in place of the failed disk, and been replaced
     // since.
     const { copies } = files.record.generation === record.generation ? record : files.record;
@@ -38,7 +39,11 @@ export function planCopy(seen: ObservedCopy): readonly Step[] {
     return store(doubted, 'the disk has failed, so the copies must be compared');
   }
   const isSaved = files.record.generation === record.generation && files.origin === seen.origin;
-  if (!isSaved) return [{ kind: 'saveRecord' }];
+  if (!isSaved) {
+    // The saved record must name the old peer for as long as that peer could take writes for a failed disk.
+    const hasOldLink = device !== null && device.connection !== 'StandAlone' && !seen.hasRightLink;
+    return [{ kind: hasOldLink ? 'disconnect' : 'saveRecord' }];
+  }
   if (!isTrusted) return device === null ? [{ kind: 'attach' }] : planComparison(seen, own, device);
   if (own.state === 'new') {
     const state = record.phase === 'blank' ? 'current' : 'partial';
