@@ -1,15 +1,10 @@
 /** Decides when a pod must make way for a replacement on the other copy of its volumes. Pure. */
 
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { stringsAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { controllerOf } from '../../../kubernetes/client/machinery/ownership.ts';
-import { uniqueNameOf } from '../../../kubernetes/controllers/csi/demands.ts';
+import { isDriverDisk } from '../../../kubernetes/controllers/csi/demands.ts';
 import { canMove } from '../../../kubernetes/controllers/taints/can-move.ts';
-import {
-  allowsManyNodes,
-  isExclusiveDisk,
-} from '../../../kubernetes/controllers/volumes/external-volumes.ts';
 import { recordOf, type VolumeRecord } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import { usedVolumes } from '../../../kubernetes/node/volumes/pod-volumes.ts';
 import { usableCopies } from '../arbiter.ts';
@@ -24,8 +19,9 @@ export function isFenced(pod: ApiObject, site: StorageView, clusterId: string): 
   const node = nodeOf(pod);
   if (node === '' || site.isOnline(node) || !isTerminating(pod)) return false;
   if (pod.metadata.deletionGracePeriodSeconds === 0) return false;
+  const holder = site.nodes.find(({ metadata }) => metadata.name === node) ?? null;
   // The arbiter cannot keep the pod from writing to the disk of a CSI driver.
-  if (claimKeys(pod).some((claim) => isDriverDisk(site.volumeOf(claim), node, site))) return false;
+  if (claimKeys(pod).some((claim) => isDriverDisk(site.volumeOf(claim), holder))) return false;
   return recordsOf(pod, site, clusterId)?.every(({ writer }) => writer !== node) === true;
 }
 
@@ -42,13 +38,6 @@ export function isMisplaced(pod: ApiObject, site: StorageView, clusterId: string
     volumeOf: (namespace, name) => site.volumeOf(`${namespace}/${name}`),
     ownerOf: () => null,
   });
-}
-
-/** An attached disk may name no file system. Its node lists it, unlike a share without attachments. */
-function isDriverDisk(volume: ApiObject | null, nodeName: string, { nodes }: StorageView): boolean {
-  if (volume === null || allowsManyNodes(volume)) return false;
-  const node = nodes.find(({ metadata }) => metadata.name === nodeName) ?? null;
-  return isExclusiveDisk(volume) || stringsAt(node, 'status', 'volumesInUse').includes(uniqueNameOf(volume));
 }
 
 /** Returns null if the pod mounts no replicated volume, or one whose record may be outdated. */

@@ -140,3 +140,42 @@ t.test('replicated copies follow their disks, also into a new cluster', async (t
   );
   t.equal(readCopy(`${root}/2/replicas/${revived?.metadata.name}`)?.origin, 'kept/');
 });
+
+t.test('a moved disk does not free the disk of a CSI driver, to which a pod may still write', async (t) => {
+  const { root, site } = await stage(t);
+  const { client } = site;
+  const accessModes = ['ReadWriteOnce'];
+  const size = { storage: '1Gi' };
+  for (const [name, fsType] of Object.entries({ disk: 'ext4', attached: '', share: '' })) {
+    const metadata = { namespace: 'a', name };
+    await client.create(allVolumes, {
+      kind: 'PersistentVolume',
+      apiVersion: 'v1',
+      metadata: { name },
+      spec: { accessModes, capacity: size, csi: { driver: 'san', volumeHandle: name, fsType } },
+    });
+    await client.create(resources.persistentVolumeClaims, {
+      kind: 'PersistentVolumeClaim',
+      apiVersion: 'v1',
+      metadata,
+      spec: { accessModes, storageClassName: '', volumeName: name, resources: { requests: size } },
+    });
+    const volumes = ['data', name].map((one) => ({ name: one, persistentVolumeClaim: { claimName: one } }));
+    const containers = [{ name: 'main', image: 'shop' }];
+    const spec = { nodeName: 'a', terminationGracePeriodSeconds: 0, volumes, containers };
+    await client.create(resources.pods, { kind: 'Pod', apiVersion: 'v1', metadata, spec });
+  }
+  await client.patch(
+    { ...resources.nodes, namespace: '', name: 'a', subresource: 'status' },
+    { kind: 'merge', body: { status: { volumesInUse: ['kubernetes.io/csi/san^attached'] } } },
+  );
+  site.members[0]!.isOnline = false;
+  renameSync(`${root}/a`, `${root}/b`);
+  await site.addNode('b', `${root}/b`);
+  await site.look();
+  const { items } = await client.list({ ...resources.pods, namespace: 'a' });
+  t.strictSame(
+    Object.fromEntries(items.map(({ metadata }) => [metadata.name, metadata.deletionGracePeriodSeconds])),
+    { attached: 1, disk: 1 },
+  );
+});

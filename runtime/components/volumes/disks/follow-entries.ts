@@ -2,9 +2,11 @@
 
 import { existsSync } from 'node:fs';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { hasEnded } from '../../../kubernetes/client/machinery/pod-state.ts';
 import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform } from '../../../kubernetes/client/writes.ts';
+import { isDriverDisk } from '../../../kubernetes/controllers/csi/demands.ts';
 import { claimOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
 import {
   annotationOf,
@@ -144,10 +146,29 @@ async function removeStrandedPods({ client }: DiskNode, { label }: Entry, volume
   if (recordOf(volume)?.copies.some(({ node }) => node === label?.node)) return;
   const fieldSelector = `spec.nodeName=${label?.node}`;
   const { items } = await client.list({ ...resources.pods, namespace: claim.namespace, fieldSelector });
-  for (const { metadata } of items.filter((pod) => claimsOf(pod).includes(claim.name) && !hasEnded(pod))) {
-    const options = { uid: metadata.uid ?? '', graceSeconds: 0 };
+  for (const pod of items.filter((one) => claimsOf(one).includes(claim.name) && !hasEnded(one))) {
+    const { metadata, spec } = pod;
+    // A node that is cut off may still write to a driver's disk, and its pod may be the only sign of that.
+    const mustConfirm = await hasDriverDisk(client, pod);
+    const graceSeconds = mustConfirm ? Math.max(1, Number(spec?.terminationGracePeriodSeconds ?? 0)) : 0;
+    const options = { uid: metadata.uid ?? '', graceSeconds };
     await perform(client, { kind: 'remove', ref: refIn(resources.pods, metadata), options });
   }
+}
+
+async function hasDriverDisk(client: DiskNode['client'], pod: ApiObject): Promise<boolean> {
+  const { namespace = '' } = pod.metadata;
+  const node = await client.find({
+    ...resources.nodes,
+    namespace: '',
+    name: stringAt(pod, 'spec', 'nodeName'),
+  });
+  for (const claimName of claimsOf(pod)) {
+    const claim = await client.find({ ...resources.persistentVolumeClaims, namespace, name: claimName });
+    const name = claim?.spec?.volumeName;
+    if (name && isDriverDisk(await client.find({ ...allVolumes, name }), node)) return true;
+  }
+  return false;
 }
 
 /** Keeps a new pod from writing beside a pod that the node has not ended yet. */

@@ -1,13 +1,13 @@
 /** Finds the CSI volumes that the pods of each node need, and names their VolumeAttachments. Pure. */
 import { createHash } from 'node:crypto';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { booleanAt, listAt, stringAt } from '../../api/objects/read-path.ts';
+import { booleanAt, listAt, stringAt, stringsAt } from '../../api/objects/read-path.ts';
 import type { Informer } from '../../client/machinery/informer.ts';
 import type { Informers } from '../../client/machinery/informers.ts';
 import type { Lister } from '../../client/machinery/object-index.ts';
 import { hasEnded } from '../../client/machinery/pod-state.ts';
 import { resources } from '../../client/object-ref.ts';
-import { driverOf } from '../volumes/external-volumes.ts';
+import { allowsManyNodes, driverOf, isExclusiveDisk } from '../volumes/external-volumes.ts';
 import { claimOf } from '../volumes/find-volume.ts';
 import { claimsOf } from '../volumes/plan-protection.ts';
 
@@ -53,6 +53,12 @@ export function demandsOf({ pods, claims, volumes }: Omit<CsiObjects, 'drivers'>
     }
   }
   return [...demands.values()];
+}
+
+/** An attached disk may name no file system. Its node lists it, unlike a share without attachments. */
+export function isDriverDisk(volume: ApiObject | null, node: ApiObject | null): boolean {
+  if (volume === null || allowsManyNodes(volume)) return false;
+  return isExclusiveDisk(volume) || stringsAt(node, 'status', 'volumesInUse').includes(uniqueNameOf(volume));
 }
 
 /** The volume's name in the status of a Node. Several PersistentVolumes can share it. */
