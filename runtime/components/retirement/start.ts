@@ -68,7 +68,7 @@ async function run(
       retireSeconds: retireAfterMinutes * 60,
     });
     record = plan.record;
-    const kept = await retire(context, retireAfterMinutes > 0 ? plan.due : [], nodes);
+    const kept = await retire(context, client, retireAfterMinutes > 0 ? plan.due : [], nodes);
     const data = {
       cluster: cluster.id,
       size: String(record.size),
@@ -88,9 +88,10 @@ async function run(
     });
 }
 
-/** Returns a line for each member that must stay. */
+/** Returns a line for each member that must stay because of its data. */
 async function retire(
   context: ComponentContext,
+  client: ApiClient,
   due: SiteLook['nodes'],
   nodes: SiteLook['nodes'],
 ): Promise<string> {
@@ -98,11 +99,14 @@ async function retire(
   const { readVolumes } = await import('../volumes/list-volumes.ts');
   const { volumes, warnings } = await readVolumes(context);
   if (warnings.length > 0) throw new Error(warnings.join(' '));
+  // The deletion of a Node frees its disks, but its machine may only be cut off. `VolumeHeld` reports these.
+  const { readDiskHolders } = await import('../volumes/driver-problems.ts');
+  const holders = await readDiskHolders(client);
   const lines: string[] = [];
   for (const { id, name } of due) {
     const held = volumesKeeping(name, nodes, volumes);
     if (held.length > 0) lines.push(`${id} ${name} ${held.slice(0, maxNamedVolumes).join(', ')}`);
-    else await askAgent(context.config().admin.socket, 'node.retire', { id });
+    else if (!holders.includes(name)) await askAgent(context.config().admin.socket, 'node.retire', { id });
   }
   return lines.join('\n');
 }

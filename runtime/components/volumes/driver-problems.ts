@@ -1,4 +1,4 @@
-/** Finds the volumes of CSI drivers that need a person. Loaded only in a cluster with a driver. */
+/** Finds the volumes of CSI drivers that need a person. */
 import { type Problem, problemOf } from '../../base/problems/problem.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { isSet, stringAt, stringsAt } from '../../kubernetes/api/objects/read-path.ts';
@@ -46,6 +46,12 @@ export async function readDriverProblems(client: Pick<ApiClient, 'list'>): Promi
     ...seen.attachments.lister.all().flatMap((one) => stuckAttachment(one, seen) ?? []),
     ...seen.claims.lister.all().flatMap((one) => unansweredClaim(one) ?? []),
   ];
+}
+
+/** Returns the lost nodes that may still write to a disk which another node could take. */
+export async function readDiskHolders(client: Pick<ApiClient, 'list'>): Promise<readonly string[]> {
+  const problems = await readDriverProblems(client);
+  return problems.flatMap(({ code, nodes }) => (code === 'VolumeHeld' ? nodes : []));
 }
 
 /** Returns the volumes that pods need, and those that a node has not unmounted although its pod is gone. */

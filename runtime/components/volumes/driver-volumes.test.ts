@@ -13,7 +13,7 @@ import { statusOfClaims } from '../backup/addon/claim-status.ts';
 import { siteChanges } from '../backup/restore/stored-changes.ts';
 import { planVolumes } from '../backup/volumes/plan-volumes.ts';
 import { describeVolumes } from './describe-volumes.ts';
-import { readDriverProblems } from './driver-problems.ts';
+import { readDiskHolders, readDriverProblems } from './driver-problems.ts';
 
 const metadata = { namespace: 'd', name: 'data', uid: 'u' };
 const object = (kind: string, fields: object): ApiObject => ({
@@ -64,6 +64,14 @@ t.test('a disk that a lost node has not unmounted is one problem, with or withou
   t.equal(await problemsIn(...site, pod, testNode('a', { status })), held);
   const taints = [{ key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }];
   t.equal(await problemsIn(...site, testNode('a', { status, spec: { taints } })), '');
+});
+
+t.test('readDiskHolders names a lost node with a disk, but not one with a share', async (t) => {
+  const site = [claim, pod, testNode('a', { status: { conditions: [] } }), testNode('b')];
+  const holdersOf = (volume: ApiObject) =>
+    readDiskHolders({ list: async (of: ResourceName) => ({ items: among([...site, volume], of) }) } as never);
+  t.strictSame(await holdersOf(volumeWith()), ['a']);
+  t.strictSame(await holdersOf(volumeWith({ accessModes: ['ReadWriteMany'] })), []);
 });
 
 t.test('sidecars that fail or do not answer are problems', async (t) => {
