@@ -69,6 +69,17 @@ export function withNewPeer(record: VolumeRecord, kept: Copy, node: string): Vol
   };
 }
 
+/** Exchanges two names. For DRBD, a moved disk is a machine that has restarted with another address. */
+export function withNames(record: VolumeRecord, from: string, to: string): VolumeRecord {
+  const rename = (node: string): string => (node === from ? to : node === to ? from : node);
+  return {
+    ...record,
+    copies: record.copies.map((copy) => ({ ...copy, node: rename(copy.node) })),
+    writer: record.writer && rename(record.writer),
+    isRecalled: record.isRecalled && record.writer !== from,
+  };
+}
+
 /** A restored record may lack later generations, whose numbers must not be used again. */
 export function withTrust(record: VolumeRecord, origin: string): VolumeRecord {
   return { ...record, origin, dismissed: undefined, generation: record.generation + 1_000_000 };

@@ -6,6 +6,7 @@ import type { Log } from '../../../base/logging/log.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import type { TrashContext } from '../../../kubernetes/node/volumes/trash.ts';
 import { copyOn } from '../arbiter.ts';
+import { isDetached } from '../device.ts';
 import { titleOf } from '../volume-object.ts';
 import { CopyFolder } from './copy-folder.ts';
 import { DeviceHistory } from './device-history.ts';
@@ -43,6 +44,7 @@ export class CopyActor {
   readonly history: DeviceHistory;
   readonly #node: StorageNode;
   readonly #name: string;
+  #aborts = 0;
 
   constructor(node: StorageNode, name: string, minor: number) {
     const { directories, ask, clock } = node;
@@ -81,7 +83,7 @@ export class CopyActor {
       case 'connect':
         return await this.#connect(seen);
       case 'disconnect':
-        return await drbd.disconnect();
+        return await this.#disconnect();
       case 'mount':
         return await mount.mount(drbd.minor, record.phase !== 'formatted');
       case 'growFileSystem':
@@ -103,6 +105,7 @@ export class CopyActor {
 
   /** Stops a writer as a power cut would. It also works while another step hangs on the frozen device. */
   async abort(): Promise<void> {
+    this.#aborts += 1;
     await this.mount.killPods();
     await this.drbd.abort();
   }
@@ -150,6 +153,13 @@ export class CopyActor {
     }
     this.history.clearFailure();
     await this.drbd.attach(this.folder.directory());
+  }
+
+  /** Without a connection, a disk that has just failed looks like one that `abort` has detached. */
+  async #disconnect(): Promise<void> {
+    const aborts = this.#aborts;
+    await this.drbd.disconnect();
+    if (this.#aborts === aborts && isDetached(this.drbd.state()?.disk ?? '')) this.history.noteFailure();
   }
 
   async #connect({ record, hasRightLink }: ObservedCopy): Promise<void> {

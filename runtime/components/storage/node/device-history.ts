@@ -37,7 +37,7 @@ export class DeviceHistory {
     if (device === null) return;
     if (this.#progress !== null || isMirrored(device)) this.#refusals = 0;
     // The node itself detaches a disk only after it has disconnected.
-    if (isDetached(device.disk) && device.connection !== 'StandAlone' && !this.#hasFailed) this.#fail();
+    if (isDetached(device.disk) && device.connection !== 'StandAlone') this.noteFailure();
   }
 
   facts() {
@@ -72,7 +72,8 @@ export class DeviceHistory {
     this.#refusals = 0;
   }
 
-  #fail(): void {
+  noteFailure(): void {
+    if (this.#hasFailed) return;
     this.#hasFailed = true;
     this.#diskFailures += 1;
     try {

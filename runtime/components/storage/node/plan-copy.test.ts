@@ -1,5 +1,5 @@
 import t from 'tap';
-import { withNewPeer } from '../arbiter.ts';
+import { withAccepted, withNames, withNewPeer } from '../arbiter.ts';
 import { sampleCopy, sampleRecord } from '../testing/samples.ts';
 import { planCopy } from './plan-copy.ts';
 
@@ -40,4 +40,20 @@ t.test('a failed disk is compared with the replaced peer, also after a restore',
     t.has(planCopy(seen as never), [{ kind: 'record', record: doubted }], present);
     t.strictSame(planCopy({ ...seen, record: doubted } as never), [{ kind: 'saveRecord' }], 'only once');
   }
+});
+
+t.test('a failed disk that has moved is compared under the name of its new node', async (t) => {
+  for (const before of [oldPair, newPair]) {
+    const seen = { ...keeper, node: 'd', record: withNames(before, 'a', 'd'), hasFailed: true, device: null };
+    const { copies } = withNames(oldPair, 'a', 'd');
+    const doubted = { ...seen.record, copies, retired: null, origin: '', generation: before.generation + 1 };
+    t.has(planCopy(seen as never), [{ record: doubted }]);
+    t.strictSame(planCopy({ ...seen, record: doubted } as never), [{ kind: 'saveRecord' }], 'only once');
+  }
+});
+
+t.test('an accepted copy does not wait for its former peer after a disk error', async (t) => {
+  const record = withAccepted(oldPair, sampleCopy('a'), origin);
+  const [step] = planCopy({ ...keeper, record, hasFailed: true, device: null } as never);
+  t.strictSame(step?.kind === 'record' && step.record.copies, record.copies);
 });

@@ -8,6 +8,7 @@ import {
   isOnlyCurrent,
   peerOf,
   withCopy,
+  withNames,
   withPeerOutdated,
   withTrust,
   withWriter,
@@ -30,11 +31,10 @@ export function planCopy(seen: ObservedCopy): readonly Step[] {
       'this node knows a newer pair of copies',
     );
   if (own === undefined || own.id !== files?.id) return planWithoutCopy(seen, own, isTrusted);
-  const hasNewPeer = record.phase !== 'blank' && peerOf(files.record, node)?.id !== peerOf(record, node)?.id;
-  if ((isTrusted || hasNewPeer) && seen.hasFailed && isOnlyCurrent(record, node)) {
-    // A peer that had just caught up may have taken writes in place of the failed disk, and been replaced
-    // since.
-    const { copies } = files.record.generation === record.generation ? record : files.record;
+  // A peer that had just caught up may have taken writes in place of a failed disk, and been replaced since.
+  const formerPair = pairBeforeReplacement(record, files.record, own);
+  if ((isTrusted || formerPair !== null) && seen.hasFailed && isOnlyCurrent(record, node)) {
+    const copies = formerPair ?? record.copies;
     const doubted = { ...record, copies, retired: null, origin: '', generation: record.generation + 1 };
     return store(doubted, 'the disk has failed, so the copies must be compared');
   }
@@ -65,6 +65,17 @@ export function planCopy(seen: ObservedCopy): readonly Step[] {
     ...planReport(seen, own),
     ...(files.bytes < record.wantedBytes ? [{ kind: 'growFiles' } as const] : []),
   ];
+}
+
+/** Returns the saved copies if the record has replaced their peer since; otherwise null. */
+function pairBeforeReplacement(record: VolumeRecord, saved: VolumeRecord, own: Copy): readonly Copy[] | null {
+  const peer = peerOf(record, own.node);
+  // If the peer is gone without a successor, an operator has accepted this copy.
+  if (peer === undefined || record.phase === 'blank' || saved.copies.some(({ id }) => id === peer.id))
+    return null;
+  // The disk may have come from another node.
+  const from = saved.copies.find(({ id }) => id === own.id)?.node ?? own.node;
+  return withNames(saved, from, own.node).copies;
 }
 
 function store(record: VolumeRecord, why: string): readonly Step[] {

@@ -1,4 +1,5 @@
 /** Makes and changes the PersistentVolumes of files that a node has found on its disks. Pure. */
+
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { objectAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { movedFromAnnotation } from '../../../kubernetes/api/objects/replication-annotation.ts';
@@ -15,6 +16,7 @@ import {
 } from '../../../kubernetes/controllers/volumes/local-state.ts';
 import { recordOf, type VolumeRecord } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import type { VolumeFacts } from '../../../kubernetes/node/volumes/volume-labels.ts';
+import { withNames } from '../../storage/arbiter.ts';
 import { freeMinor, maxVolumes, newVolume, withRecord } from '../../storage/volume-object.ts';
 import type { Entry } from './entries.ts';
 
@@ -88,17 +90,6 @@ export function withSpec(volume: ApiObject, changes: object): ApiObject {
 
 export function referenceTo({ namespace, name }: { namespace: string; name: string }) {
   return { kind: 'PersistentVolumeClaim', apiVersion: 'v1', namespace, name } satisfies ClaimReference;
-}
-
-/** Exchanges two names. For DRBD, a moved disk is a machine that has restarted with another address. */
-function withNames(record: VolumeRecord, from: string, to: string): VolumeRecord {
-  const rename = (node: string): string => (node === from ? to : node === to ? from : node);
-  return {
-    ...record,
-    copies: record.copies.map((copy) => ({ ...copy, node: rename(copy.node) })),
-    writer: record.writer && rename(record.writer),
-    isRecalled: record.isRecalled && record.writer !== from,
-  };
 }
 
 function affinityTo(node: string) {

@@ -53,7 +53,7 @@ export interface VolumeRecord {
   readonly writer: string | null;
   /** Whether the writer is offline, and its pods were evicted. */
   readonly isRecalled: boolean;
-  /** `blank`: it never had a writer, and new copies need no data. `opened`: it may have no file system yet. */
+  /** `blank`: it never had a writer, and new copies need no data. `opened`: it may lack a file system. */
   readonly phase: 'blank' | 'opened' | 'formatted';
   readonly wantedBytes: number;
   readonly fileSystemBytes: number;
