@@ -35,6 +35,7 @@ export class Replica {
   #work: Promise<void> | null = null;
   #step: Step['kind'] | null = null;
   #isAborting = false;
+  #hasEnded = false;
   #repairedAt = Number.NEGATIVE_INFINITY;
 
   constructor(node: StorageNode, name: string, minor: number) {
@@ -96,6 +97,18 @@ export class Replica {
     );
   }
 
+  /** Takes no further step, so that a successor never acts beside it. If `cleanUp` fails, it goes on. */
+  async end(cleanUp: () => Promise<void>): Promise<void> {
+    this.#hasEnded = true;
+    try {
+      await this.#work;
+      await cleanUp();
+    } catch (error) {
+      this.#hasEnded = false;
+      throw error;
+    }
+  }
+
   async shutDown(): Promise<void> {
     const { actor } = this;
     // If this fails or hangs, the rest has the effect of a power cut, which loses nothing that was synced.
@@ -141,7 +154,7 @@ export class Replica {
     const { records, links, signal } = this.#node;
     /** An action that has no effect must not be repeated without a pause. */
     const taken = new Set<Step['kind']>();
-    while (!signal.aborted && !this.#isAborting && links.isReady) {
+    while (!signal.aborted && !this.#isAborting && !this.#hasEnded && links.isReady) {
       const volume = records.known(this.name);
       const record = recordOf(volume);
       if (volume === null || record?.minor !== this.actor.drbd.minor) return;

@@ -71,7 +71,7 @@ export class Replicas implements VolumeDriver {
           log.debug({ volume: name, error: messageOf(error) }, 'a copy without a volume stays for now'),
         );
       else if (replica !== undefined && this.#minorOf(name) !== replica.actor.drbd.minor) {
-        await replica.actor.takeDown();
+        await replica.end(() => replica.actor.takeDown());
         this.#byName.delete(name);
       }
     }
@@ -106,8 +106,10 @@ export class Replicas implements VolumeDriver {
   /** Without a recorded deletion, the files stay, and `components/volumes` offers them. */
   async #tidyUnknown(name: string, replica: Replica | undefined): Promise<void> {
     if ((await this.#node.records.read(name)) !== null) return;
-    await replica?.actor.release();
-    this.#byName.delete(name);
+    if (replica !== undefined) {
+      await replica.end(() => replica.actor.release());
+      this.#byName.delete(name);
+    }
     const folder = this.#folderOf(name);
     const saved = folder.read();
     if (saved === null) return;
@@ -117,7 +119,7 @@ export class Replicas implements VolumeDriver {
       const reason = deletion.current.includes(saved.id) ? 'deleted' : 'replaced';
       await folder.discard({ reason, record: `the PersistentVolume ${uid}` });
       replica?.actor.history.reset();
-    } else if (!saved.origin.startsWith(keptOrigin))
+    } else if (!saved.origin.startsWith(keptOrigin) && this.#node.records.known(name) === null)
       await folder.save({ ...saved, origin: keptOrigin + uid });
   }
 }
