@@ -56,8 +56,9 @@ t.test('a spare runs its pods from its local copy', withNodes, async (t) => {
       },
       120,
     );
-  const servers = async () =>
-    (await runScript(spare.host, `ps -o pid,args | awk '$2 == "httpd" { print $1 }'`)).split('\n');
+  // httpd forks for each request and each probe. Only the server leads its process group.
+  const listServers = `ps -o pid,pgid,args | awk '$1 == $2 && $3 == "httpd" { print $1 }'`;
+  const servers = async () => (await runScript(spare.host, listServers)).split('\n');
   const copy = path.join(spare.disk, 'lib/trivet/local-copy');
 
   await kubectl(['apply', '-f', '-'], shopManifest(`127.0.0.1:${registry.port}`, name));
