@@ -1,5 +1,6 @@
 /** Performs only one run. For more runs, use `npm run faults`. */
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import path from 'node:path';
 import t from 'tap';
 import { sandboxWords } from './sandbox.ts';
@@ -32,4 +33,17 @@ t.test('main prints its options with --help', async (t) => {
 t.test('main ends with exit code 2 if its arguments are invalid', async (t) => {
   t.match(run('--runs', 'many'), { status: 2, output: /--runs many: it must be a whole number/ });
   t.match(run('--what'), { status: 2, output: /--what/ });
+});
+
+t.test('runInside ends the program in the namespaces after SIGTERM', { skip: cannot }, async (t) => {
+  const inner = `console.log('started'); setTimeout(() => console.log('survived'), 60_000)`;
+  const outer = `const { runInside, sandboxWords } = await import(process.argv[1]);
+    process.exitCode = await runInside(sandboxWords(), ['-e', process.argv[2]]);`;
+  const child = spawn(process.execPath, ['-e', outer, import.meta.resolve('./sandbox.ts'), inner]);
+  let output = '';
+  child.stdout.on('data', (text) => (output += text));
+  await once(child.stdout, 'data');
+  child.kill('SIGTERM');
+  const [code] = await once(child, 'close');
+  t.strictSame({ code, output }, { code: 1, output: 'started\n' });
 });

@@ -25,13 +25,12 @@ export function sandboxWords(): readonly string[] | null {
 /** Runs this program again inside the namespaces. Resolves with its exit code. */
 export function runInside(words: readonly string[], programArguments: readonly string[]): Promise<number> {
   const [program = '', ...more] = words;
+  // `unshare --fork` ignores both signals. Its death ends all processes in the namespaces.
+  for (const signal of ['SIGTERM', 'SIGINT']) process.once(signal, () => child.kill('SIGKILL'));
   const child = spawn(program, [...more, process.execPath, ...programArguments], {
     stdio: 'inherit',
     env: { ...process.env, [insideVariable]: '1' },
   });
-  const forward = (signal: NodeJS.Signals): void => void child.kill(signal);
-  process.once('SIGTERM', forward);
-  process.once('SIGINT', forward);
   return new Promise((resolve, reject) => {
     child.once('error', reject);
     child.once('exit', (code) => resolve(code ?? 1));
