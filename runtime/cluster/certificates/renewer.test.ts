@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import t, { type Test } from 'tap';
 import { createLog } from '../../base/logging/log.ts';
 import type { NodeId } from '../../raft/types.ts';
@@ -72,7 +73,7 @@ async function renewOnce(
   });
   t.teardown(() => renewer.close());
   await until('it renews', () => renewer.count > 0);
-  return credentials;
+  return { renewer, issuedAt: credentials.issuedAt, caCertificate: credentials.caCertificate };
 }
 
 t.test('Renewer signs no older certificate than the one that another member has signed', async (t) => {
@@ -90,4 +91,14 @@ t.test('Renewer does not go back to the CA of an outdated member, unless that on
 
 t.test('Renewer asks the leader if the node has the sealing key, but no data', async (t) => {
   t.equal((await renewOnce(t, [], other)).issuedAt, 9_010);
+});
+
+t.test('Renewer does not renew every second while its datastore is outdated', async (t) => {
+  const items = [...outdatedItems];
+  const { renewer } = await renewOnce(t, items, other);
+  await sleep(2_500);
+  t.equal(renewer.count, 1);
+  const third = await createCertificateAuthority('edge', clusterId);
+  items[0] = { key: authorityKey, value: Buffer.from(third.certificate) };
+  await t.resolves(until('other CAs in the datastore cause a renewal', () => renewer.count === 2, 20));
 });

@@ -20,6 +20,7 @@ const renewAnswer = z.object({
 const everyMilliseconds = 1_000;
 const retryMilliseconds = 5_000;
 const answerMilliseconds = 10_000;
+const sameBundleMilliseconds = 30_000;
 
 /**
  * Makes a fresh certificate for `publicKey`, the key of the member `from`. Runs on a node with the sealing
@@ -66,6 +67,8 @@ export class Renewer {
   #notBefore = 0;
   #busy = false;
   #count = 0;
+  /** The CAs in this node's datastore at the last renewal. */
+  #renewedWith: { readonly bundle: string | null; readonly at: number } | null = null;
 
   constructor(options: RenewerOptions) {
     this.#options = options;
@@ -100,16 +103,24 @@ export class Renewer {
     const haveAuthoritiesChanged =
       bundle === null
         ? told !== null && told !== credentials.bundleHash
-        : bundle !== credentials.caCertificate;
+        : bundle !== credentials.caCertificate && !this.#hasJustRenewedWith(bundle);
     const age = context.clock.now() - credentials.issuedAt;
     return haveAuthoritiesChanged || refusingMember() !== null || age > lifetimeSeconds() / 2;
   }
 
+  /** Until an outdated datastore has caught up, its CAs differ from those of every new certificate. */
+  #hasJustRenewedWith(bundle: string): boolean {
+    const last = this.#renewedWith;
+    return last?.bundle === bundle && performance.now() - last.at < sameBundleMilliseconds;
+  }
+
   async #renew(): Promise<void> {
     const { context, credentials, save, onRenewed } = this.#options;
+    const bundle = readTrustBundle(context.replica.machine.view);
     const renewed = await this.#ask();
     await save(renewed);
     credentials.replace(renewed);
+    this.#renewedWith = { bundle, at: performance.now() };
     this.#count += 1;
     context.log.info({ renewals: this.#count }, 'the certificate was renewed');
     onRenewed();
