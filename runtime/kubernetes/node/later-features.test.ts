@@ -41,11 +41,7 @@ t.test('pods under Kubernetes 1.36', { skip: whyNoContainers() }, async (t) => {
     );
     return status.containerStatuses?.[0];
   };
-  const inMain = async (name: string, script: string): Promise<string> => {
-    const containerId = (await node.statusOf(name)).containerStatuses?.[0]?.containerID?.split('//')[1];
-    const { stdout } = await node.engine.client.execSync({ containerId, cmd: ['sh', '-c', script] });
-    return Buffer.from(stdout).toString().trim();
-  };
+  const { inMain } = node;
 
   t.test('a resize changes the cgroup, waits for room, and never kills for lack of memory', async (t) => {
     const main = { resources: { requests: { cpu: '900m', memory: '8Mi' }, limits: { memory: '64Mi' } } };

@@ -18,7 +18,7 @@ t.test('the agent runs pods with a real containerd', { skip: whyNoContainers() }
       hostIP: /^192\.0\.2\.1$/,
       containerStatuses: [{ ready: true, restartCount: 0, image: busyboxImage, state: { running: Object } }],
     });
-    t.match(await logOf('web'), /stdout F hello\n/);
+    await until('the log has the line', async () => (await logOf('web')).includes('stdout F hello\n'));
     await node.remove('web');
     await until('the pod is gone', () => node.isGone('web'), 20);
     t.same((await node.engine.client.listPodSandbox({})).items, []);
@@ -50,19 +50,20 @@ t.test('the agent runs pods with a real containerd', { skip: whyNoContainers() }
   });
 
   t.test('probes decide whether a container is ready, and whether it must start again', async (t) => {
-    const probe = (file: string) => ({
-      exec: { command: ['test', '-e', file] },
+    const probe = (...words: string[]) => ({
+      exec: { command: ['test', ...words] },
       periodSeconds: 1,
+      timeoutSeconds: 20,
       failureThreshold: 1,
     });
-    await create(
-      'probed',
-      ['sh', '-c', 'touch /alive; sleep 2; touch /ready; sleep 3; rm /alive; exec sleep 1000'],
-      { main: { readinessProbe: probe('/ready'), livenessProbe: probe('/alive') } },
-    );
+    await create('probed', ['sleep', '1000'], {
+      main: { readinessProbe: probe('-e', '/ready'), livenessProbe: probe('!', '-e', '/dead') },
+    });
     await untilPhase('probed', 'Running');
     t.match(await statusOf('probed'), { containerStatuses: [{ ready: false, started: true }] });
+    await node.inMain('probed', 'touch /ready');
     await untilMain('probed', { ready: true, restartCount: 0 });
+    await node.inMain('probed', 'touch /dead');
     await untilMain('probed', { restartCount: 1 });
   });
 
@@ -79,8 +80,7 @@ t.test('the agent runs pods with a real containerd', { skip: whyNoContainers() }
     await untilReason('no-map', 'CreateContainerConfigError');
     await create('no-program', ['/none']);
     await untilReason('no-program', 'CrashLoopBackOff');
-    const messages = await node.events();
-    t.ok(messages.some((text) => /configmap "later" not found/.test(text)));
-    t.ok(messages.some((text) => /\/none.*no such file/.test(text)));
+    await t.resolves(node.untilEvent(/configmap "later" not found/));
+    await t.resolves(node.untilEvent(/\/none.*no such file/));
   });
 });

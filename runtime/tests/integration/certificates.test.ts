@@ -4,9 +4,10 @@
  */
 import t from 'tap';
 import type { AuthorityAnswer } from '../../admin/protocol.ts';
+import { untilWhole } from '../../admin/testing/cluster-waits.ts';
 import { isLongRun } from '../../testing/long-run.ts';
 import { until } from '../../testing/until.ts';
-import { makeNodes, type TestNode, untilHighlyAvailable } from './testing/test-cluster.ts';
+import { loopbackCluster, makeNodes, type TestNode, untilHighlyAvailable } from './testing/test-cluster.ts';
 
 t.setTimeout(600_000);
 
@@ -39,7 +40,7 @@ function writeUnderWay(nodes: readonly TestNode[]) {
     await ended;
     return { failures, writes };
   };
-  return { end };
+  return { end, count: () => writes };
 }
 
 t.test('a cluster renews certificates many times and replaces its CA without a failed write', async (t) => {
@@ -48,8 +49,7 @@ t.test('a cluster renews certificates many times and replaces its CA without a f
     more: { cluster: { ...cluster, certificateHours: 4 / 3600 } },
   });
   for (const node of nodes) node.start();
-  await untilHighlyAvailable(nodes);
-  await until('the fourth node is a member', async () => (await nodes[0]!.status()).nodes.length === 4);
+  await untilWhole(loopbackCluster(nodes));
   const before = await until('there is a CA', () => ca(nodes[0]!, 'status'));
   t.equal(before.waitingFor, null);
   const load = writeUnderWay(nodes);
@@ -66,9 +66,9 @@ t.test('a cluster renews certificates many times and replaces its CA without a f
   await until(`every certificate was renewed ${renewals} times`, async () =>
     nodes.every((node) => renewalsOf(node) >= renewals),
   );
+  await until('there were more than 100 writes', () => load.count() > 100);
   const { failures, writes } = await load.end();
   t.same(failures, [], `none of ${writes} writes failed`);
-  t.ok(writes > 100, `there were ${writes} writes`);
   for (const node of nodes) {
     await node.stop('SIGKILL');
     node.start();
@@ -84,8 +84,7 @@ t.test(
       more: { cluster: { ...cluster, certificateHours: 6 / 3600 } },
     });
     for (const node of nodes) node.start();
-    await untilHighlyAvailable(nodes);
-    await until('the fourth node is a member', async () => (await nodes[0]!.status()).nodes.length === 4);
+    await untilWhole(loopbackCluster(nodes));
     const away = nodes[3]!;
     const { name } = await away.info();
     await away.stop('SIGTERM');

@@ -40,8 +40,11 @@ t.test('the secret admits only the allowed number of machines, and an operator c
     for (const node of late) if (!(await isMember(node))) others.push(node);
     return others.length === 2 ? others : null;
   });
-  const status = await outside[0]!.status();
-  t.match(status.reason, /admits 4 machines .* has admitted 4 already\. .*trivet nodes approve [0-9a-f]{16}/);
+  await until('a waiting machine knows why', async () =>
+    /admits 4 machines .* has admitted 4 already\. .*trivet nodes approve [0-9a-f]{16}/.test(
+      (await outside[0]!.status()).reason ?? '',
+    ),
+  );
   t.equal((await nodes[0]!.status()).warnings.filter((text) => /wants to join/.test(text)).length, 2);
   await t.rejects(
     askEnrolment(nodes[0]!, 'approve', { node: 'nobody' }),
@@ -64,9 +67,10 @@ t.test('the secret admits only the allowed number of machines, and an operator c
 });
 
 t.test('the secret admits no machine after the configured time, even after a restart', async (t) => {
-  const hours = 4 / 3600;
-  const nodes = await makeNodes(t, { size: 4, more: { cluster: { ...cluster, enrolment: { hours } } } });
+  const nodes = await makeNodes(t, { size: 4 });
   await startThree(nodes);
+  // Set the limit only now, because it would also lock out a slow one of the first three machines.
+  await nodes[0]!.request('settings', { action: 'set', key: 'cluster.enrolment.hours', value: 4 / 3600 });
   await until(
     'the time for enrolment is over',
     async () => (await askEnrolment(nodes[0]!, 'list')).closed !== null,

@@ -199,9 +199,10 @@ t.test('a leader transfers its leadership before it stops', async (t) => {
     /leadership handed over/.test(leader.output.slice(logged)),
   );
   // A follower does not know the new leader until it gets that leader's first message.
-  const after = await until('a remaining node knows the new leader', async () => {
-    const status = await other.status();
-    return status.leader === null ? null : status.leader;
-  });
-  t.not(after, before.leader);
+  await t.resolves(
+    until('a remaining node knows the new leader', async () => {
+      const status = await other.status();
+      return status.leader !== null && status.leader !== before.leader;
+    }),
+  );
 });

@@ -8,7 +8,7 @@ import { mkdirSync, rmSync, statfsSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import type { TokensAnswer } from '../../admin/protocol.ts';
-import { untilLeading } from '../../admin/testing/cluster-waits.ts';
+import { untilLeading, untilStatus } from '../../admin/testing/cluster-waits.ts';
 import { mountSmallDisk, type SmallDisk } from '../../datastore/testing/small-disk.ts';
 import { until } from '../../testing/until.ts';
 import { loopbackCluster, makeNodes, type TestNode, untilHighlyAvailable } from './testing/test-cluster.ts';
@@ -73,8 +73,15 @@ t.test('a voter with a full disk is replaced, and every node reports the reason'
   });
   const free = fill(disk.directory, 1024 * 1024);
   await until('the node with the full disk is no longer a voter', async () => !(await isVoter(others[0])));
-  const status = await untilHighlyAvailable(others);
-  t.match(status.warnings, [new RegExp(`^${name}: The disk is (nearly )?full`)]);
+  // A new leader knows of the disk only after the node's next report.
+  const full = new RegExp(`^${name}: The disk is (nearly )?full`);
+  await t.resolves(
+    untilStatus(
+      loopbackCluster(others),
+      'the cluster is highly available, and warns of the disk',
+      ({ highAvailability, warnings }) => highAvailability && full.test(warnings[0] ?? ''),
+    ),
+  );
   for (const node of nodes)
     await until('every node reports the full disk', async () =>
       (await node.status()).warnings.some((warning) => warning.includes(`${name}: The disk is`)),
@@ -102,7 +109,7 @@ t.test('on a full disk, large writes fail; deletions, small writes, settings and
     return answer.created?.token ?? null;
   });
   spare.start();
-  await until('a spare has joined', async () => (await node.status()).nodes.length === 2);
+  await until('a spare has joined', async () => (await spare.status()).nodes.length === 2);
   for (let i = 0; i < 20; i += 1) await node.put(`key-${i}`, 'x'.repeat(500_000));
   fill(disk.directory, 1024 * 1024);
   // Write a new key each time, because a write that replaces a value of the same size is accepted.

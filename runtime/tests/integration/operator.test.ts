@@ -10,13 +10,14 @@ import tls from 'node:tls';
 import t, { type Test } from 'tap';
 import { parse } from 'yaml';
 import type { ClusterStatus } from '../../admin/protocol.ts';
+import { untilWhole } from '../../admin/testing/cluster-waits.ts';
 import { createCertificateAuthority, createSelfSigned } from '../../cluster/certificates/certificates.ts';
 import { KnownClusters } from '../../cluster/operator/known-clusters.ts';
 import { alpn } from '../../peers/alpn.ts';
 import { fc } from '../../testing/fast-check.ts';
 import { until } from '../../testing/until.ts';
 import { makePerson, trivet } from './testing/person.ts';
-import { makeNodes, type TestNode } from './testing/test-cluster.ts';
+import { loopbackCluster, makeNodes, type TestNode } from './testing/test-cluster.ts';
 
 t.setTimeout(300_000);
 
@@ -48,7 +49,9 @@ async function knock(
     socket.on('data', (chunk: Buffer) => (received += chunk.length));
     socket.on('error', () => {});
     socket.once('close', () => resolve(received));
-    setTimeout(() => socket.destroy(), 3_000).unref();
+    // The node keeps an operator's connection open after its answer.
+    socket.once('data', () => setTimeout(() => socket.destroy(), 3_000).unref());
+    socket.setTimeout(60_000, () => socket.destroy());
   });
 }
 
@@ -91,7 +94,7 @@ t.test('an operator sees a waiting machine, then the cluster, and gets a kubecon
   t.match(status, { highAvailability: true, clusterName: 'test', self: { id: self.id, state: 'member' } });
   t.ok('system' in status, 'the status contains the section "system"');
   t.same(knownIn(home), ['test.json']);
-  await until('the fourth node is a member', async () => (await first.status()).nodes.length === 4);
+  await untilWhole(loopbackCluster(nodes));
 
   const file = path.join(home, 'kubeconfig');
   for (const node of [second, fourth]) {
@@ -176,10 +179,14 @@ t.test('an agent refuses, counts and throttles clients with unknown keys, but no
     explained >= 25 && explained < 60,
     `${explained} of 80 refused clients got the reason, and the others got no answer`,
   );
-  t.equal(await knock(node!, null, Buffer.from('x')), 0, 'a client without a key gets no answer');
   t.match(
     (await node!.status()).warnings.join(),
     /127\.0\.0\.1 asked 8\d times with a key that is not an operator's/,
+  );
+  // The throttle ends half a second after the last failure, and further failures bring it back.
+  await until(
+    'a client without a key gets no answer',
+    async () => (await knock(node!, null, Buffer.from('x'))) === 0,
   );
   const right = await trivet(operator.home, 'status', '--server', node!.address);
   t.equal(right.code, 0, right.err);

@@ -89,13 +89,15 @@ t.test('an operator watches keys, and gives a colleague access that can be revok
   await until('the API answers', async () => (await make('--out', 'own', '--force')).code === 0 || null);
   const grace = async (file: string, ...words: readonly string[]): Promise<boolean> =>
     (await kubectlCommand(path.join(home, file)).run(words)).code === 0;
+  await until('the API has its roles', () => grace('own', 'get', 'clusterrole', 'view', 'edit'));
   t.match(await make('--user', 'grace', '--role', 'viw', '--out', 'g'), {
     code: 1,
     err: /no ClusterRole "viw"/,
   });
   const given = await make('--user', 'grace', '--out', 'g');
   t.match(given, { code: 0, err: /valid for grace, with the role view/ });
-  t.ok(await grace('g', 'get', 'configmaps', '-A'));
+  // A controller fills in the rules of the role.
+  await until('the colleague can read', () => grace('g', 'get', 'configmaps', '-A'));
   t.notOk(await grace('g', 'create', 'configmap', 'x'), 'view allows no changes');
   t.notOk(await grace('g', 'get', 'secrets', '-A'));
   t.match(await make('--revoke', 'grace'), { code: 0, out: /^grace has no rights/ });

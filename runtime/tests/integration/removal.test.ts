@@ -3,8 +3,9 @@ import { existsSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
 import type { AuthorityAnswer, TokensAnswer } from '../../admin/protocol.ts';
+import { untilLeading, untilWhole } from '../../admin/testing/cluster-waits.ts';
 import { until } from '../../testing/until.ts';
-import { makeNodes, type TestNode, untilHighlyAvailable } from './testing/test-cluster.ts';
+import { loopbackCluster, makeNodes, type TestNode, untilHighlyAvailable } from './testing/test-cluster.ts';
 
 t.setTimeout(600_000);
 
@@ -27,14 +28,12 @@ async function authority(node: TestNode): Promise<string> {
 
 async function startAll(nodes: readonly TestNode[]): Promise<void> {
   for (const node of nodes) node.start();
-  await untilHighlyAvailable(nodes);
-  await until('every node is a member', async () => (await nodes[0]!.status()).nodes.length === nodes.length);
+  await untilWhole(loopbackCluster(nodes));
 }
 
 async function find(nodes: readonly TestNode[], isLeader: boolean): Promise<TestNode> {
-  const { leader } = await nodes[0]!.status();
-  for (const node of nodes) if (((await node.info()).id === leader) === isLeader) return node;
-  throw new Error(`no node is ${isLeader ? 'the leader' : 'a follower'}`);
+  const { leader } = await untilLeading(loopbackCluster(nodes));
+  return isLeader ? leader : nodes.find((node) => node !== leader)!;
 }
 
 /** Whether there are three voters, and only they have the key that decrypts the CA's key. */

@@ -2,6 +2,7 @@
  * Replaces the pods of a Deployment on three nodes, while visitors from outside send 20 requests a second to
  * each node. Every request uses a new connection, and has one second.
  */
+import { once } from 'node:events';
 import path from 'node:path';
 import { json } from 'node:stream/consumers';
 import t from 'tap';
@@ -57,6 +58,8 @@ t.test('a rolling update loses no request', withNodes, async (t) => {
   const words = [visitorsProgram, String(requestsPerSecond), String(nodePort), ...hosts];
   const visitors = network.host.spawnInNetwork(process.execPath, words);
   t.teardown(() => visitors.kill());
+  // The visitors must see the old page before the update begins.
+  await once(visitors.stdout!, 'readable');
   await kubectl(['set', 'env', 'deployment/page', 'VERSION=new']);
   await kubectl(['rollout', 'status', 'deployment/page', '--timeout=80s']);
   // The rollout is complete before the last old pod has ended.

@@ -38,11 +38,13 @@ t.test('a member deletes the secret, but the cluster still admits others by secr
       i === 3 ? JSON.stringify({ cluster: { name: 'test', secret } }) : block(`secret: ${secret}`),
   });
   const founders = nodes.slice(0, 3);
-  for (const node of founders) node.start();
+  // A machine stays blank while it is alone.
+  founders[0]!.start();
   await until(
     'a blank machine has a copy of the secret',
     async () => filesWith(founders[0]!, secret).length === 2,
   );
+  for (const node of founders.slice(1)) node.start();
   await untilHighlyAvailable(nodes);
   const isForgotten = (node: TestNode) => async (): Promise<boolean> => filesWith(node, secret).length === 0;
   for (const node of founders) await until('the secret was deleted', isForgotten(node));

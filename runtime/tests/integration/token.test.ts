@@ -2,12 +2,13 @@
 import { generateKeyPairSync } from 'node:crypto';
 import t, { type Test } from 'tap';
 import type { TokensAnswer } from '../../admin/protocol.ts';
+import { untilWhole } from '../../admin/testing/cluster-waits.ts';
 import { EnrolmentLinks } from '../../cluster/enrolment/enrolment.ts';
 import { parseEndpoint } from '../../peers/address-book.ts';
 import { parseToken, tokenKeys } from '../../peers/token.ts';
 import type { NodeId } from '../../raft/types.ts';
 import { until } from '../../testing/until.ts';
-import { makeNodes, type TestNode, untilHighlyAvailable } from './testing/test-cluster.ts';
+import { loopbackCluster, makeNodes, type TestNode, untilHighlyAvailable } from './testing/test-cluster.ts';
 
 t.setTimeout(600_000);
 
@@ -40,11 +41,11 @@ async function startCluster(t: Test, others: number) {
 }
 
 t.test('a machine joins with a token instead of the secret, and the token works only once', async (t) => {
-  const { first, strangers, given } = await startCluster(t, 3);
+  const { first, cluster, strangers, given } = await startCluster(t, 3);
   const [token, spare] = [await createToken(first), await createToken(first, { role: 'spare' })];
   given.push(token, spare, token);
   for (const node of strangers.slice(0, 2)) node.start();
-  await until('both machines are members', async () => (await first.status()).nodes.length === 5);
+  await untilWhole(loopbackCluster([...cluster, ...strangers.slice(0, 2)]));
   strangers[2]!.start();
   await until('the second use of the token is refused', async () =>
     /was used by node [0-9a-f]{16}/.test((await strangers[2]!.status()).reason ?? ''),

@@ -187,11 +187,11 @@ async function upgradeMembers(t: Test, release: Release): Promise<void> {
   });
   t.strictSame(features, [...release.features, ...added], 'the update switches nothing else on');
   if (added.length > 0) await downgradeToSpare(first, third, program);
+  await until('more than 100 writes are acknowledged', () => clients.acknowledged.size > 100);
   await clients.stop();
   const { items } = await store.range({ key: text.encode(prefix), end: text.encode('written0') });
   const present = new Set(items.map(({ key }) => Buffer.from(key).toString()));
   const lost = [...clients.acknowledged].filter((key) => !present.has(key));
-  t.ok(clients.acknowledged.size > 100, `${clients.acknowledged.size} writes were acknowledged`);
   t.same(lost, [], 'no acknowledged write is lost');
   t.same(clients.seen, [...present].sort(), 'the watch has sent each write once, in order');
 }

@@ -49,6 +49,8 @@ t.test(
     for (const node of [a, b, c]) node.start();
     await untilHighlyAvailable(nodes);
     await vouchers(a, { action: 'refuse', id: lost.id });
+    // The other two can commit the refusal alone. A read makes the survivor catch up.
+    await a.get('any');
     await Promise.all([b.stop('SIGKILL'), c.stop('SIGKILL')]);
     await until('the remaining node has no leader', async () => (await a.status()).leader === null);
     await a.request('recover', { confirm: 'test' });

@@ -47,9 +47,10 @@ t.test('a node with a wrong clock serves the API with the time of the others', a
     const username = 'system:serviceaccount:default:default';
     t.match(answer, { code: 201, status: { userInfo: { username } } }, 'the other node accepts the token');
   }
-  const { warnings } = await right.status();
-  t.match(
-    warnings.filter((text) => /clock/.test(text)),
-    [/its clock is 266\d\d days ahead of that of most nodes.*time server/],
-  );
+  // Only the leader compares the clocks, and a new leader must first get the reports.
+  await until('the status warns of the wrong clock', async () => {
+    const { warnings } = await right.status();
+    const warning = warnings.find((text) => /clock/.test(text)) ?? '';
+    return /its clock is 266\d\d days ahead of that of most nodes.*time server/.test(warning);
+  });
 });

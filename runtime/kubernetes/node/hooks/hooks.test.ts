@@ -26,7 +26,7 @@ t.test('the agent runs hooks with a real containerd', { skip: whyNoContainers() 
       terminationGracePeriodSeconds: 20,
       main: {
         lifecycle: {
-          postStart: command('sleep 1; touch /started'),
+          postStart: command('until [ -e /go ]; do sleep 0.1; done; touch /started'),
           preStop: { httpGet: { host: '127.0.0.1', port, path: '/bye' } },
         },
         readinessProbe: { ...command('test -e /started'), periodSeconds: 1, failureThreshold: 1 },
@@ -34,6 +34,7 @@ t.test('the agent runs hooks with a real containerd', { skip: whyNoContainers() 
     });
     await node.untilPhase('hooked', 'Running');
     t.match(await node.statusOf('hooked'), { containerStatuses: [{ ready: false, started: false }] });
+    await node.inMain('hooked', 'touch /go');
     await node.untilMain('hooked', { ready: true, restartCount: 0 });
     await node.remove('hooked');
     await until('the pod is gone', () => node.isGone('hooked'), 10);
@@ -45,7 +46,7 @@ t.test('the agent runs hooks with a real containerd', { skip: whyNoContainers() 
       main: { lifecycle: { postStart: command('echo no luck; exit 3') } },
     });
     await node.untilMain('failing', { restartCount: 1 });
-    t.ok((await node.events()).some((text) => /PostStartHook failed: .* code 3: no luck/.test(text)));
+    await t.resolves(node.untilEvent(/PostStartHook failed: .* code 3: no luck/));
   });
 
   t.test('the next agent repeats a postStart hook that has not ended, and no other', async (t) => {
@@ -54,17 +55,22 @@ t.test('the agent runs hooks with a real containerd', { skip: whyNoContainers() 
     const readinessProbe = {
       ...command('test -e /second -a ! -e /third'),
       periodSeconds: 1,
+      timeoutSeconds: 20,
       failureThreshold: 1,
     };
     await node.create('interrupted', ['sleep', '1000'], {
       main: { lifecycle: { postStart }, readinessProbe },
     });
     await node.untilPhase('interrupted', 'Running');
-    await pause(2_000);
+    await until(
+      'the hook has begun',
+      async () => (await node.inMain('interrupted', 'ls -d /first')) === '/first',
+    );
     node.restartAgent();
     await node.untilMain('interrupted', { ready: true, restartCount: 0 });
     node.restartAgent();
     await pause(4_000);
+    t.equal(await node.inMain('interrupted', 'ls -d /second /third'), '/second');
     t.match(await node.statusOf('interrupted'), { containerStatuses: [{ ready: true, restartCount: 0 }] });
   });
 

@@ -48,6 +48,8 @@ export interface TestNode {
   readonly logOf: (name: string) => Promise<string>;
   /** Runs a shell script in a new pod, and returns its output when the pod has finished. */
   readonly output: (name: string, script: string, spec?: TestPodSpec) => Promise<string>;
+  /** Runs a shell script in the running container `main`, and returns its output. */
+  readonly inMain: (name: string, script: string) => Promise<string>;
   /** Runs a shell script in the private host of the engine, and returns its output. */
   readonly shell: (script: string) => string;
   /** Waits for an event whose `REASON: MESSAGE` matches. */
@@ -170,6 +172,11 @@ export async function openNode(
         throw error;
       });
       return textOfLog(await node.logOf(name)).trim();
+    },
+    inMain: async (name, script) => {
+      const containerId = (await statusOf(name)).containerStatuses?.[0]?.containerID?.split('//')[1];
+      const { stdout } = await engine.client.execSync({ containerId, cmd: ['sh', '-c', script] });
+      return Buffer.from(stdout).toString().trim();
     },
     shell: (script) => {
       const enter = ['--target', String(engine.containerd.host.pid), '--all', '/bin/sh', '-ec', script];
