@@ -13,6 +13,8 @@ import { stageImage, stageLab } from './testing/stage.ts';
 
 const timeout = 14_400_000;
 t.setTimeout(timeout);
+// Without a plan, tap would end this file and switch the machines off during a wait between two steps.
+t.plan(9);
 
 const image = await stageImage('qemu-tests/scenarios/testing/postgres.yaml');
 const lab = stageLab(t, image, { direct: true, memoryMebibytes: 1024 });
@@ -27,7 +29,7 @@ t.teardown(() => clients.stop());
 
 /** Each step needs the earlier ones. */
 async function step(name: string, body: (t: Test) => Promise<void>): Promise<void> {
-  if (!t.passing()) return;
+  if (!t.passing()) return void (await t.test(name, { skip: 'an earlier step has failed' }, body));
   await t.test(name, { timeout }, body);
   if (!t.passing()) await inspectSite(t, site);
 }
