@@ -1,7 +1,13 @@
 import t from 'tap';
 import { formatSightings, parseSightings } from '../problems/sightings.ts';
 import type { VolumeView } from '../volumes/volume-view.ts';
-import { planRetirement, type SiteLook, type SiteRecord, volumesKeeping } from './plan-retirement.ts';
+import {
+  judgeMember,
+  planRetirement,
+  type SiteLook,
+  type SiteRecord,
+  volumesKeeping,
+} from './plan-retirement.ts';
 
 /**
  * Each phase is minutes and members: a capital letter is online, a small one offline, and `!` marks a dead
@@ -59,4 +65,12 @@ t.test('a dead member stays for a claim that a new machine with its name has not
   t.strictSame(volumesKeeping('c', [{ id: 'new', name: 'c', online: true, role: 'voter' }], [lost]), [
     'shop/data',
   ]);
+});
+
+t.test('a dead member stays for a CSI disk, even if no other node can take it yet', async (t) => {
+  const disk = { node: 'c', title: 'shop/data', namespace: 'shop', canMove: false };
+  t.strictSame(judgeMember('c', [], [disk]), { mayRetire: false, titles: ['shop/data'] });
+  t.strictSame(judgeMember('c', [], [{ ...disk, canMove: true }]), { mayRetire: false, titles: [] });
+  t.strictSame(judgeMember('c', ['shop/logs'], []), { mayRetire: false, titles: ['shop/logs'] });
+  t.strictSame(judgeMember('b', [], [disk]), { mayRetire: true, titles: [] });
 });

@@ -2,6 +2,7 @@
 import type { NodeStatus } from '../../admin/protocol.ts';
 import { isHistoryClaim } from '../monitoring/names.ts';
 import { advanceSightings, type Look, type Sightings } from '../problems/sightings.ts';
+import type { HeldDisk } from '../volumes/driver-problems.ts';
 import type { VolumeView } from '../volumes/volume-view.ts';
 
 export interface SiteRecord {
@@ -56,4 +57,14 @@ export function volumesKeeping(
     })
     .filter((one) => !isHistoryClaim(one))
     .map((one) => (one.namespace === '' ? one.name : `${one.namespace}/${one.name}`));
+}
+
+/**
+ * The deletion of a Node frees its CSI disks, but its machine may only be cut off. So each of them keeps the
+ * member. `titles` leaves out those that `VolumeHeld` reports.
+ */
+export function judgeMember(name: string, volumes: readonly string[], disks: readonly HeldDisk[]) {
+  const own = disks.filter(({ node }) => node === name);
+  const titles = [...new Set([...volumes, ...own.flatMap(({ title, canMove }) => (canMove ? [] : title))])];
+  return { mayRetire: volumes.length === 0 && own.length === 0, titles };
 }

@@ -13,7 +13,13 @@ import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import type { ComponentContext, RunningComponent, Server } from '../component.ts';
 import { formatSightings, parseSightings } from '../problems/sightings.ts';
 import { componentClient } from '../runner/rights.ts';
-import { planRetirement, type SiteLook, type SiteRecord, volumesKeeping } from './plan-retirement.ts';
+import {
+  judgeMember,
+  planRetirement,
+  type SiteLook,
+  type SiteRecord,
+  volumesKeeping,
+} from './plan-retirement.ts';
 
 const metadata = { namespace: 'kube-system', name: 'trivet-machines' };
 const recordRef = refIn(resources.configMaps, metadata);
@@ -99,14 +105,13 @@ async function retire(
   const { readVolumes } = await import('../volumes/list-volumes.ts');
   const { volumes, warnings } = await readVolumes(context);
   if (warnings.length > 0) throw new Error(warnings.join(' '));
-  // The deletion of a Node frees its disks, but its machine may only be cut off. `VolumeHeld` reports these.
-  const { readDiskHolders } = await import('../volumes/driver-problems.ts');
-  const holders = await readDiskHolders(client);
+  const { readHeldDisks } = await import('../volumes/driver-problems.ts');
+  const disks = await readHeldDisks(client);
   const lines: string[] = [];
   for (const { id, name } of due) {
-    const held = volumesKeeping(name, nodes, volumes);
-    if (held.length > 0) lines.push(`${id} ${name} ${held.slice(0, maxNamedVolumes).join(', ')}`);
-    else if (!holders.includes(name)) await askAgent(context.config().admin.socket, 'node.retire', { id });
+    const { mayRetire, titles } = judgeMember(name, volumesKeeping(name, nodes, volumes), disks);
+    if (titles.length > 0) lines.push(`${id} ${name} ${titles.slice(0, maxNamedVolumes).join(', ')}`);
+    if (mayRetire) await askAgent(context.config().admin.socket, 'node.retire', { id });
   }
   return lines.join('\n');
 }

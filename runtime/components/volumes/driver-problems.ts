@@ -27,31 +27,42 @@ import { titleOf } from '../storage/volume-object.ts';
 type Seen = Omit<CsiObjects, 'drivers'>;
 type Use = Omit<Demand, 'pods'>;
 
+/** A disk to which a lost node may still write. */
+export interface HeldDisk {
+  readonly node: string;
+  readonly title: string;
+  readonly namespace: string;
+  /** Whether a ready node could take the disk now. Only then is it reported as `VolumeHeld`. */
+  readonly canMove: boolean;
+}
+
 export async function readDriverProblems(client: Pick<ApiClient, 'list'>): Promise<readonly Problem[]> {
+  const seen = await readObjects(client);
+  return [
+    ...heldDisksOf(seen).flatMap((one) => (one.canMove ? heldByLostNode(one) : [])),
+    ...seen.attachments.lister.all().flatMap((one) => stuckAttachment(one, seen) ?? []),
+    ...seen.claims.lister.all().flatMap((one) => unansweredClaim(one) ?? []),
+  ];
+}
+
+export async function readHeldDisks(client: Pick<ApiClient, 'list'>): Promise<readonly HeldDisk[]> {
+  return heldDisksOf(await readObjects(client));
+}
+
+async function readObjects(client: Pick<ApiClient, 'list'>): Promise<Seen> {
   const read = async (of: ResourceName, isNeeded = true) => {
     const index = objectIndex();
     if (isNeeded) for (const one of (await client.list({ ...of, namespace: '' })).items) index.put(one);
     return index;
   };
   const nodes = await read(resources.nodes);
-  const seen: Seen = {
+  return {
     nodes,
     pods: await read(resources.pods, !nodes.lister.all().every(isNodeReady)),
     claims: await read(resources.persistentVolumeClaims),
     volumes: await read(resources.persistentVolumes),
     attachments: await read(resources.volumeAttachments),
   };
-  return [
-    ...usesOf(seen).flatMap((one) => heldByLostNode(one, seen) ?? []),
-    ...seen.attachments.lister.all().flatMap((one) => stuckAttachment(one, seen) ?? []),
-    ...seen.claims.lister.all().flatMap((one) => unansweredClaim(one) ?? []),
-  ];
-}
-
-/** Returns the lost nodes that may still write to a disk which another node could take. */
-export async function readDiskHolders(client: Pick<ApiClient, 'list'>): Promise<readonly string[]> {
-  const problems = await readDriverProblems(client);
-  return problems.flatMap(({ code, nodes }) => (code === 'VolumeHeld' ? nodes : []));
 }
 
 /** Returns the volumes that pods need, and those that a node has not unmounted although its pod is gone. */
@@ -68,17 +79,24 @@ function usesOf(seen: Seen): readonly Use[] {
   return [...uses.values()];
 }
 
-function heldByLostNode({ name, node, volume }: Use, { nodes, attachments }: Seen): Problem | null {
-  const holder = nodes.lister.byKey(node);
-  if (holder === null || isNodeReady(holder) || allowsManyNodes(volume)) return null;
-  if (attachments.lister.byKey(name) === null && !isExclusiveDisk(volume)) return null;
-  const canTake = (other: ApiObject): boolean =>
-    isNodeReady(other) && reaches({ name: keyOf(other), labels: other.metadata.labels ?? {} }, volume);
-  if (!nodes.lister.all().some(canTake)) return null;
-  return problemOf('VolumeHeld', `Volume ${titleOf(volume)}`, {
-    title: `The volume of ${titleOf(volume)} cannot move, because ${node} is not ready and may still write to it.`,
+function heldDisksOf(seen: Seen): readonly HeldDisk[] {
+  const { nodes, attachments } = seen;
+  return usesOf(seen).flatMap(({ name, node, volume }) => {
+    const holder = nodes.lister.byKey(node);
+    if (holder === null || isNodeReady(holder) || allowsManyNodes(volume)) return [];
+    if (attachments.lister.byKey(name) === null && !isExclusiveDisk(volume)) return [];
+    const canTake = (other: ApiObject): boolean =>
+      isNodeReady(other) && reaches({ name: keyOf(other), labels: other.metadata.labels ?? {} }, volume);
+    const namespace = claimOf(volume)?.namespace ?? '';
+    return { node, title: titleOf(volume), namespace, canMove: nodes.lister.all().some(canTake) };
+  });
+}
+
+function heldByLostNode({ node, title, namespace }: HeldDisk): Problem {
+  return problemOf('VolumeHeld', `Volume ${title}`, {
+    title: `The volume of ${title} cannot move, because ${node} is not ready and may still write to it.`,
     advice: `Bring ${node} back, or switch it off and then run "kubectl taint node ${node} node.kubernetes.io/out-of-service:NoExecute". Remove the taint when it has returned.`,
-    namespace: claimOf(volume)?.namespace ?? '',
+    namespace,
     nodes: [node],
   });
 }

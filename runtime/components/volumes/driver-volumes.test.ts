@@ -13,7 +13,7 @@ import { statusOfClaims } from '../backup/addon/claim-status.ts';
 import { siteChanges } from '../backup/restore/stored-changes.ts';
 import { planVolumes } from '../backup/volumes/plan-volumes.ts';
 import { describeVolumes } from './describe-volumes.ts';
-import { readDiskHolders, readDriverProblems } from './driver-problems.ts';
+import { readDriverProblems, readHeldDisks } from './driver-problems.ts';
 
 const metadata = { namespace: 'd', name: 'data', uid: 'u' };
 const object = (kind: string, fields: object): ApiObject => ({
@@ -66,11 +66,13 @@ t.test('a disk that a lost node has not unmounted is one problem, with or withou
   t.equal(await problemsIn(...site, testNode('a', { status, spec: { taints } })), '');
 });
 
-t.test('readDiskHolders names a lost node with a disk, but not one with a share', async (t) => {
+t.test('readHeldDisks names a lost node with a disk, but not one with a share', async (t) => {
   const site = [claim, pod, testNode('a', { status: { conditions: [] } }), testNode('b')];
   const holdersOf = (volume: ApiObject) =>
-    readDiskHolders({ list: async (of: ResourceName) => ({ items: among([...site, volume], of) }) } as never);
-  t.strictSame(await holdersOf(volumeWith()), ['a']);
+    readHeldDisks({ list: async (of: ResourceName) => ({ items: among([...site, volume], of) }) } as never);
+  const disk = { node: 'a', title: 'd/data', namespace: 'd' };
+  t.strictSame(await holdersOf(volumeWith()), [{ ...disk, canMove: true }]);
+  t.strictSame(await holdersOf(onNode), [{ ...disk, canMove: false }]);
   t.strictSame(await holdersOf(volumeWith({ accessModes: ['ReadWriteMany'] })), []);
 });
 
