@@ -1,3 +1,5 @@
+import { existsSync } from 'node:fs';
+import path from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import t from 'tap';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
@@ -5,22 +7,25 @@ import { sampleRecord } from '../testing/samples.ts';
 import { newVolume } from '../volume-object.ts';
 import { Replicas } from './replicas.ts';
 
-t.test('a copy that is being released takes no step, although its volume appears', async (t) => {
-  const directory = t.testdir();
-  const volume = newVolume('volume', {}, sampleRecord({ writer: 'a' }));
-  let known: ApiObject | null = volume;
-  const node = {
+function nodeWith(directory: string, known: () => ApiObject | null) {
+  return {
     name: 'a',
     directories: { pods: directory, kubelet: directory, run: directory },
-    records: { known: () => known, read: async () => known },
+    records: { known, read: async () => known() },
     links: { isReady: true },
     signal: new AbortController().signal,
     clock: { now: () => 0 },
     isOnline: () => true,
     log: { info: () => {} },
   };
+}
+
+t.test('a copy that is being released takes no step, although its volume appears', async (t) => {
+  const directory = t.testdir();
+  const volume = newVolume('volume', {}, sampleRecord({ writer: 'a' }));
+  let known: ApiObject | null = volume;
   const volumes = { listen: () => {}, hasSynced: () => true, lister: { all: () => [volume] } };
-  const replicas = new Replicas(node as never, volumes as never, {} as never);
+  const replicas = new Replicas(nodeWith(directory, () => known) as never, volumes as never, {} as never);
   await replicas.tidy();
   const old = replicas.all()[0]!;
   const release = Promise.withResolvers<void>();
@@ -43,4 +48,28 @@ t.test('a copy that is being released takes no step, although its volume appears
   t.strictSame(steps, []);
   t.equal(replicas.all().length, 1);
   t.not(replicas.all()[0], old, 'a new replica takes over');
+});
+
+t.test('a volume that returns while its deletion is read keeps its files', async (t) => {
+  const saved = JSON.stringify({ id: 1, origin: 'cluster/uid', record: sampleRecord() });
+  const directory = t.testdir({ replicas: { volume: { data: '', 'copy.json': saved } } });
+  const volume = newVolume('volume', {}, sampleRecord());
+  let known: ApiObject | null = null;
+  const listeners: ((change: object) => void)[] = [];
+  const listen = listeners.push.bind(listeners);
+  const volumes = { listen, hasSynced: () => true, lister: { all: () => [volume] } };
+  const deletions = Promise.withResolvers<object>();
+  const client = { find: () => deletions.promise };
+  const replicas = new Replicas(nodeWith(directory, () => known) as never, volumes as never, client as never);
+  Object.assign(replicas.all()[0]!.actor, { release: async () => {} });
+
+  const tidying = replicas.tidy();
+  await nextTurn();
+  known = volume;
+  listeners[0]!({ next: volume });
+  t.equal(replicas.all().length, 0, 'no replica begins while the folder is tidied');
+  deletions.resolve({ data: { deletions: '[{"uid":"uid","current":[1]}]' } });
+  await tidying;
+  t.ok(existsSync(path.join(directory, 'replicas/volume/data')));
+  t.equal(replicas.all().length, 1);
 });

@@ -21,6 +21,8 @@ export class Replicas implements VolumeDriver {
   readonly #volumes: Informer;
   readonly #deletions: Deletions;
   readonly #byName = new Map<string, Replica>();
+  /** The volumes whose folders are being tidied. They get no replica meanwhile. */
+  readonly #tidying = new Set<string>();
 
   constructor(node: StorageNode, volumes: Informer, client: ApiClient) {
     this.#node = node;
@@ -66,11 +68,13 @@ export class Replicas implements VolumeDriver {
     for (const name of new Set([...listVolumeData(directories.pods, copiesFolder), ...this.#byName.keys()])) {
       const replica = this.#byName.get(name);
       if (replica?.work) continue;
-      if (records.known(name) === null)
+      if (records.known(name) === null) {
+        this.#tidying.add(name);
         await this.#tidyUnknown(name, replica).catch((error: unknown) =>
           log.debug({ volume: name, error: messageOf(error) }, 'a copy without a volume stays for now'),
         );
-      else if (replica !== undefined && this.#minorOf(name) !== replica.actor.drbd.minor) {
+        this.#tidying.delete(name);
+      } else if (replica !== undefined && this.#minorOf(name) !== replica.actor.drbd.minor) {
         await replica.end(() => replica.actor.takeDown());
         this.#byName.delete(name);
       }
@@ -81,7 +85,7 @@ export class Replicas implements VolumeDriver {
 
   /** Two volumes have the same number while the copy of a deleted one remains. The new one waits. */
   #find(name: string): Replica | undefined {
-    const minor = this.#byName.has(name) ? null : this.#minorOf(name);
+    const minor = this.#byName.has(name) || this.#tidying.has(name) ? null : this.#minorOf(name);
     if (minor !== null && this.withMinor(minor) === undefined)
       this.#byName.set(name, new Replica(this.#node, name, minor));
     return this.#byName.get(name);
@@ -115,11 +119,12 @@ export class Replicas implements VolumeDriver {
     if (saved === null) return;
     const [, uid = ''] = saved.origin.split('/');
     const deletion = await this.#deletions.find(uid);
+    if (this.#node.records.known(name) !== null) return;
     if (deletion !== undefined) {
       const reason = deletion.current.includes(saved.id) ? 'deleted' : 'replaced';
       await folder.discard({ reason, record: `the PersistentVolume ${uid}` });
       replica?.actor.history.reset();
-    } else if (!saved.origin.startsWith(keptOrigin) && this.#node.records.known(name) === null)
+    } else if (!saved.origin.startsWith(keptOrigin))
       await folder.save({ ...saved, origin: keptOrigin + uid });
   }
 }
