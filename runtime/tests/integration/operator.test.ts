@@ -185,7 +185,7 @@ t.test('an agent refuses, counts and throttles clients with unknown keys, but no
   );
   // The throttle ends half a second after the last failure, and further failures bring it back.
   await until(
-    'a client without a key gets no answer',
+    'a client without a key is throttled too',
     async () => (await knock(node!, null, Buffer.from('x'))) === 0,
   );
   const right = await trivet(operator.home, 'status', '--server', node!.address);
