@@ -55,15 +55,17 @@ export function withNewPeer(record: VolumeRecord, kept: Copy, node: string): Vol
   const old = peerOf(record, kept.node);
   const retired = old?.state === 'outdated' ? old : record.retired;
   const generation = record.generation + 1;
-  const copies = [kept, newCopy(generation + 2, node)];
-  // DRBD begins a new generation when the peer's disk fails, even without a write. A copy with the first
-  // generation could then diverge from the kept one, so it must be filled like any later copy.
   const wasPaired = kept.state === 'current' && old !== undefined && old.state !== 'new';
+  if (record.phase === 'blank' && wasPaired) {
+    // After a disk error, the kept copy may have another DRBD generation than a new copy gets. It has no
+    // data, so make it again too.
+    const remade = newCopy(generation + 2, kept.node);
+    return withNewPeer({ ...record, generation, copies: [remade] }, remade, node);
+  }
   return {
     ...record,
-    phase: record.phase === 'blank' && wasPaired ? 'opened' : record.phase,
     generation,
-    copies,
+    copies: [kept, newCopy(generation + 2, node)],
     dismissed: undefined,
     retired: retired?.node === node ? null : retired,
   };
@@ -90,8 +92,10 @@ export function withAccepted(record: VolumeRecord, accepted: Copy, origin: strin
   const other = record.copies.find(
     ({ node, state }) => node !== accepted.node && (state === 'current' || state === 'outdated'),
   );
+  const trusted = withTrust(withWriter(record, null), origin);
   return {
-    ...withTrust(withWriter(record, null), origin),
+    ...trusted,
+    acceptedGeneration: trusted.generation,
     copies: [{ ...accepted, state: 'current', percent: null }],
     retired: other === undefined ? null : { ...other, state: 'outdated' },
   };

@@ -101,9 +101,20 @@ t.test('updates wait for a second copy only if it can come', async (t) => {
   t.same([explain({}), explain({ copies: [copy('a')] }), explain(behind, [b])], [null, null, null]);
 });
 
-t.test('a new copy of a blank volume is filled if the kept copy has had a peer', async (t) => {
-  const phaseAfter = (state: 'new' | 'outdated') =>
-    planVolume(seen({ phase: 'blank', copies: [copy('a'), copy('b', { state })] }, [a, c]))?.phase;
-  t.equal(phaseAfter('outdated'), 'opened');
-  t.equal(phaseAfter('new'), 'blank');
+t.test('the kept copy is made again only if its volume is blank and it has had a peer', async (t) => {
+  const copiesAfter = (phase: VolumeRecord['phase'], state: 'new' | 'outdated') =>
+    planVolume(seen({ phase, copies: [copy('a'), copy('b', { state })] }, [a, c]))?.copies.map(
+      (one) => `${one.id} ${one.node} ${one.state}`,
+    );
+  t.strictSame(copiesAfter('blank', 'outdated'), ['3 a new', '4 c new']);
+  t.strictSame(copiesAfter('blank', 'new'), ['1 a current', '3 c new']);
+  t.strictSame(copiesAfter('opened', 'outdated'), ['1 a current', '3 c new']);
+});
+
+t.test('a blank volume survives the loss of both of its first machines in turn', async (t) => {
+  const replaced = planVolume(seen({ ...behind, phase: 'blank' }, [a, c]))!;
+  t.has(planVolume(seen(replaced, [c, machine('d')])), {
+    phase: 'blank',
+    copies: [{ node: 'c' }, { node: 'd' }],
+  });
 });

@@ -44,7 +44,7 @@ export class CopyActor {
   readonly history: DeviceHistory;
   readonly #node: StorageNode;
   readonly #name: string;
-  #aborts = 0;
+  #ownDetaches = 0;
 
   constructor(node: StorageNode, name: string, minor: number) {
     const { directories, ask, clock } = node;
@@ -105,7 +105,7 @@ export class CopyActor {
 
   /** Stops a writer as a power cut would. It also works while another step hangs on the frozen device. */
   async abort(): Promise<void> {
-    this.#aborts += 1;
+    this.#ownDetaches += 1;
     await this.mount.killPods();
     await this.drbd.abort();
   }
@@ -115,6 +115,7 @@ export class CopyActor {
       await this.abort();
       await this.demote();
     }
+    this.#ownDetaches += 1;
     await this.drbd.remove();
     this.folder.forget();
   }
@@ -157,9 +158,11 @@ export class CopyActor {
 
   /** Without a connection, a disk that has just failed looks like one that `abort` has detached. */
   async #disconnect(): Promise<void> {
-    const aborts = this.#aborts;
+    const ownDetaches = this.#ownDetaches;
     await this.drbd.disconnect();
-    if (this.#aborts === aborts && isDetached(this.drbd.state()?.disk ?? '')) this.history.noteFailure();
+    // The kernel lists a secondary device without disk and connection as unconfigured.
+    const disk = this.drbd.state()?.disk ?? 'Diskless';
+    if (this.#ownDetaches === ownDetaches && isDetached(disk)) this.history.noteFailure();
   }
 
   async #connect({ record, hasRightLink }: ObservedCopy): Promise<void> {

@@ -52,8 +52,23 @@ t.test('a failed disk that has moved is compared under the name of its new node'
   }
 });
 
-t.test('an accepted copy does not wait for its former peer after a disk error', async (t) => {
-  const record = withAccepted(oldPair, sampleCopy('a'), origin);
+t.test('a copy that 0.3.0 has accepted does not wait for its former peer after a disk error', async (t) => {
+  const record = { ...withAccepted(oldPair, sampleCopy('a'), origin), acceptedGeneration: undefined };
   const [step] = planCopy({ ...keeper, record, hasFailed: true, device: null } as never);
   t.strictSame(step?.kind === 'record' && step.record.copies, record.copies);
+});
+
+t.test('accepting a copy settles an earlier disk error, but no later one', async (t) => {
+  const accepted = withAccepted(oldPair, sampleCopy('a'), origin);
+  for (const record of [accepted, withNewPeer(accepted, sampleCopy('a'), 'c')]) {
+    const seen = { ...keeper, record, hasFailed: true, device: null };
+    t.strictSame(planCopy(seen as never), [{ kind: 'attach' }]);
+    t.has(planCopy({ ...seen, files: { id: 1, origin, record } } as never), [{ record: { origin: '' } }]);
+  }
+});
+
+t.test('a failed disk is not compared with a copy that has yet to be made', async (t) => {
+  const files = { id: 1, origin, record: newPair };
+  const [step] = planCopy({ ...keeper, files, hasFailed: true, device: null } as never);
+  t.strictSame(step?.kind === 'record' && step.record.copies, [sampleCopy('a')]);
 });

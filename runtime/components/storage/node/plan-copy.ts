@@ -34,7 +34,11 @@ export function planCopy(seen: ObservedCopy): readonly Step[] {
   // A peer that had just caught up may have taken writes in place of a failed disk, and been replaced since.
   const formerPair = pairBeforeReplacement(record, files.record, own);
   if ((isTrusted || formerPair !== null) && seen.hasFailed && isOnlyCurrent(record, node)) {
-    const copies = formerPair ?? record.copies;
+    // An operator has given up the former peer's writes. Attaching clears the failure.
+    const isAccepted = files.record.generation < (record.acceptedGeneration ?? 0);
+    if (isTrusted && isAccepted && device === null) return [{ kind: 'attach' }];
+    // A new copy has never been connected, and its node makes no files during a comparison.
+    const copies = formerPair ?? record.copies.filter(({ state }) => state !== 'new');
     const doubted = { ...record, copies, retired: null, origin: '', generation: record.generation + 1 };
     return store(doubted, 'the disk has failed, so the copies must be compared');
   }

@@ -44,6 +44,8 @@ export interface VolumeRecord {
   readonly minor: number;
   /** Grows when a writer is deposed. Only copies that know the same generation can connect. */
   readonly generation: number;
+  /** The generation that the last `trivet volumes accept` began. Version 0.3.0 does not set it. */
+  readonly acceptedGeneration?: number;
   readonly copies: readonly Copy[];
   /** The id of a current copy that the leader wants to replace. The other copy must first outdate it. */
   readonly dismissed?: number | undefined;

@@ -173,7 +173,7 @@ class World {
 
   /** One disk fails at a time, and its agent notices that before the machine loses power. */
   #failDisk(machine: Machine): void {
-    if (!machine.kernel?.peer || this.#machines.some(({ hasFailed }) => hasFailed)) return;
+    if (!machine.kernel || this.#machines.some(({ hasFailed }) => hasFailed)) return;
     machine.kernel.failDisk();
     machine.hasFailed = true;
   }
