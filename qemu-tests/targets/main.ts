@@ -12,7 +12,7 @@ import { buildImages, type RecipeImage } from '../recipe-images.ts';
 import { startAlone } from './alone.ts';
 import { formCluster } from './cluster.ts';
 import { observe } from './observe.ts';
-import { showPage } from './page.ts';
+import { buildWithPage, showPage } from './page.ts';
 import { boardDifferences, boardRecipe, startBoard } from './raspi3b.ts';
 import { cardRecipe, startFromCard } from './sd-card.ts';
 import { formatTable, type Outcome } from './table.ts';
@@ -71,17 +71,19 @@ interface Start {
 function startsOf(subject: RecipeImage, directory: string): readonly Start[] {
   const plain = (seconds: number) => ({ seconds, remark: '' });
   const chain = subject.image.bootChain === 'u-boot' ? 'u-boot on QEMU’s virt' : 'firmware, systemd-boot';
+  let built: Promise<string> | undefined;
+  const withPage = () => (built ??= buildWithPage(subject, directory));
   const starts: Start[] = [
     { way: 'alone', title: chain, run: async () => plain(await startAlone(subject, directory)) },
     {
       way: 'observe',
       title: `runs alerts, dashboard and monitoring, ${chain}`,
-      run: async () => plain(await observe(subject, directory)),
+      run: async () => plain(await observe(await withPage(), directory)),
     },
     {
       way: 'page',
       title: `runs the demo's application and addons, ${chain}`,
-      run: async () => plain(await showPage(subject, directory)),
+      run: async () => plain(await showPage(await withPage(), directory)),
     },
   ];
   if (subject.recipe === clusterRecipe)

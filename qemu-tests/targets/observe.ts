@@ -13,9 +13,7 @@ import { openImage } from '../../image/local/qemu/machine/image.ts';
 import type { Machine } from '../../image/local/qemu/machine/machine.ts';
 import { unlessCreated } from '../demo/site.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../kubectl-command.ts';
-import type { RecipeImage } from '../recipe-images.ts';
 import { trivet } from '../trivet-command.ts';
-import { buildWithPage } from './page.ts';
 
 interface Webhook extends AsyncDisposable {
   readonly port: number;
@@ -45,8 +43,8 @@ const queries = [
 ];
 
 /** @returns the seconds from power-on until all of them have worked. */
-export async function observe(subject: RecipeImage, directory: string): Promise<number> {
-  const image = openImage(await buildWithPage(subject, directory));
+export async function observe(imageFile: string, directory: string): Promise<number> {
+  const image = openImage(imageFile);
   await using webhook = await openWebhook();
   const lab = Lab.open({ image, memoryMebibytes: 1024, directory: `${directory}/observe` });
   try {

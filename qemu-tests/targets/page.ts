@@ -24,8 +24,7 @@ const withoutCompiler = {
 };
 
 /** @returns the seconds from power-on until the machine shows the page through the addons, with HTTPS. */
-export async function showPage(subject: RecipeImage, directory: string): Promise<number> {
-  const image = await buildWithPage(subject, directory);
+export async function showPage(image: string, directory: string): Promise<number> {
   const lab = Lab.open({
     memoryMebibytes: 1024,
     image: openImage(image),

@@ -1,14 +1,15 @@
 /**
- * A single machine updates itself from a web server, with a patch. Then it returns from a version whose agent
- * does not start.
+ * A single machine updates itself from a web server, with a patch. Then it repairs a damaged block of the new
+ * slot, and returns from a version whose agent does not start.
  */
+import { execFileSync } from 'node:child_process';
 import t from 'tap';
-import { version as ownVersion } from '../../../image/base/checkout.ts';
 import { getKey, putKey, waitForCluster } from '../../../image/local/qemu/lab/observe.ts';
 import { waitUntil } from '../../../image/local/qemu/lab/wait.ts';
 import { openImage } from '../../../image/local/qemu/machine/image.ts';
 import type { Machine } from '../../../image/local/qemu/machine/machine.ts';
 import type { RolloutAnswer, SystemStatus } from '../../../runtime/admin/protocol.ts';
+import { partitionOf } from '../../rollback/sabotage.ts';
 import { buildRecipe } from '../../trivet-command.ts';
 import { formingLimitSeconds, stageLab } from '../testing/stage.ts';
 import { openUpdateSource } from '../testing/update-source.ts';
@@ -25,13 +26,27 @@ const [machine] = (await lab.startMachines(1)) as [Machine];
 await waitForCluster([machine], formingLimitSeconds);
 await putKey(machine, 'before', 'the update');
 
+const patiently = (what: string) => ({
+  what,
+  limitSeconds: 1_800,
+  pauseMilliseconds: 3_000,
+  report: () => lab.report(),
+});
+const ask = (action: 'now' | 'pause' | 'resume') =>
+  waitUntil(patiently(`the machine takes the request ${action}`), () =>
+    machine.request('update.rollout', { action }),
+  );
+const runsGood = (slot: string) =>
+  waitUntil(patiently(`slot ${slot} runs, and is good`), async () => {
+    const system = (await machine.request('update.status')) as SystemStatus;
+    return system.slot === slot && system.state === 'good' ? system : null;
+  });
+
 /** Asks the machine to update itself, and waits until `isDone`. */
 async function update(
   isDone: (system: SystemStatus, cluster: RolloutAnswer) => boolean,
 ): Promise<RolloutAnswer> {
-  await waitUntil({ what: 'the machine takes the request', limitSeconds: 300 }, () =>
-    machine.request('update.rollout', { action: 'now' }).then(() => true),
-  );
+  await ask('now');
   let last = '';
   return await waitUntil(
     {
@@ -52,7 +67,7 @@ async function update(
 }
 
 await t.test('the machine installs a new version, and downloads only a patch', async (t) => {
-  await source.prepare(recipe, ownVersion);
+  await source.publish(image.file);
   // The recipe's 60 s are too short for a good version on a slow host.
   (await source.prepare(recipe, '9.0.0', 'update: { healthSeconds: 600 }\n')).release();
   await update(({ version, state }) => version === '9.0.0' && state === 'good');
@@ -61,6 +76,21 @@ await t.test('the machine installs a new version, and downloads only a patch', a
   t.comment(JSON.stringify(downloads));
   t.match(downloads, [[/\.patch$/, Number]]);
   t.equal(downloads.length, 1);
+});
+
+await t.test('the machine repairs a damaged slot', { timeout: 3_600_000 }, async (t) => {
+  await putKey(machine, 'before', 'the damage');
+  // Only the repair may bring the version back.
+  await ask('pause');
+  await machine.cutPower();
+  // The first block also has the UUID by which the initrd finds the slot.
+  const offset = partitionOf(image.file, 'root-b').firstLba * 512;
+  execFileSync('qemu-io', ['-c', `write -P 7 ${offset} 8192`, machine.diskFile]);
+  await machine.powerOn();
+  t.has((await runsGood('a')).other, { version: '9.0.0' }, 'the other slot takes over');
+  t.has(await runsGood('b'), { version: '9.0.0', other: { state: 'good' } }, 'the repaired slot returns');
+  t.equal(await getKey(machine, 'before'), 'the damage');
+  await ask('resume');
 });
 
 await t.test('the machine returns from a version whose agent does not start', async (t) => {
