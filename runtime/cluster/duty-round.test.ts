@@ -43,3 +43,15 @@ t.test('DutyRound ends the round and reports no problem if the store is unavaila
   t.same(done, ['rotate keys']);
   t.same(round.problems, []);
 });
+
+t.test('DutyRound runs and reports nothing more once it is closed', async (t) => {
+  for (const error of [null, new Error('The database connection is not open')]) {
+    const { done, round } = makeRound(() => {
+      round.close();
+      return error;
+    });
+    await round.run();
+    t.same(done, error === null ? ['rotate keys'] : []);
+    t.same(round.problems, []);
+  }
+});

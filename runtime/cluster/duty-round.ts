@@ -21,6 +21,7 @@ export class DutyRound {
   readonly #duties: readonly Duty[];
   readonly #log: Log;
   readonly #failures = new Map<string, string>();
+  #isClosed = false;
 
   constructor(duties: readonly Duty[], log: Log) {
     this.#duties = duties;
@@ -29,10 +30,12 @@ export class DutyRound {
 
   async run(): Promise<void> {
     for (const { name, run } of this.#duties) {
+      if (this.#isClosed) return;
       try {
         await run();
         this.#failures.delete(name);
       } catch (error) {
+        if (this.#isClosed) return;
         if (isTemporary(error)) {
           this.#log.debug({ duty: name, reason: messageOf(error) }, 'the duty waits for the next round');
           return;
@@ -40,6 +43,11 @@ export class DutyRound {
         this.#fail(name, error);
       }
     }
+  }
+
+  /** Ends a running round. Its duty may then fail, because the datastore closes; that is not reported. */
+  close(): void {
+    this.#isClosed = true;
   }
 
   /** Sentences for `status` about the duties that failed when they last ran. */

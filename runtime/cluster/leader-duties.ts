@@ -137,6 +137,8 @@ export class LeaderDuties {
 
   close(): void {
     clearInterval(this.#timer);
+    this.#duties.close();
+    this.#roles.close();
   }
 
   /**
