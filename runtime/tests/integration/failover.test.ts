@@ -22,7 +22,8 @@ const useCluster = await shareCluster(t);
 
 async function start(nodes: readonly TestNode[]): Promise<ClusterStatus> {
   for (const node of nodes) node.start();
-  return untilHighlyAvailable(nodes);
+  // The starting agents share the processors.
+  return untilHighlyAvailable(nodes, 20 * nodes.length);
 }
 
 interface OpenedBackup {
