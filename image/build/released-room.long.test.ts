@@ -70,7 +70,7 @@ await t.test('a recipe with little room loses further drivers and microcode, but
   writeFileSync(file, 'extends: usb-x86_64\nsizes: { esp: 64M, slot: 192M }\n');
   const { contents, leftOut } = await build(t as Test, file, 'x86_64', path.join(directory, 'out'));
   t.comment(leftOut.join('\n'));
-  t.match(leftOut, [/left out: sensors, input/, /left out of the initrd: microcode/]);
+  t.match(leftOut.toSorted(), [/left out of the initrd: microcode/, /left out: sensors, input/]);
   t.notOk(contents.includes('/usbhid.ko'));
   for (const name of ['igc', 'megaraid_sas', 'coretemp']) t.ok(contents.includes(`/${name}.ko`), name);
 });
