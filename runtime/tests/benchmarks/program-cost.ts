@@ -103,16 +103,10 @@ interface Memory {
   readonly anonymous: number;
 }
 
-/**
- * Measures an agent that is the only node of its cluster. The agent is restarted before the measurement,
- * because its first start also creates the cluster, which devices do only once.
- */
+/** Measures an agent that is the only node of its cluster. */
 async function measureMemory(options: CostOptions): Promise<CostRow[]> {
   const measured = await inTurns(options.memoryRounds, (side, round) =>
     withAgent(options, `${side}${round}`, options.programs[side], async (node) => {
-      await node.stop('SIGTERM');
-      node.start();
-      await untilLeading(node);
       await sleep(options.idleMilliseconds);
       return memoryOf(node.pid!);
     }),
@@ -149,8 +143,12 @@ async function withAgents<T>(
   );
 }
 
+/**
+ * The static executable founds the cluster, and `program` then starts it again. Devices found a cluster only
+ * once, and under pkg the core cannot start the thread that makes certificates.
+ */
 async function withAgent<T>(
-  { directory }: CostOptions,
+  { directory, programs }: CostOptions,
   name: string,
   program: string,
   work: (node: TestNode) => Promise<T>,
@@ -159,11 +157,18 @@ async function withAgent<T>(
   const addresses = [`127.0.0.1:${port}`];
   // The empty section selects the datastore defaults of a device, not those of tests.
   const more = { datastore: {} };
-  const node = new TestNode(path.join(directory, name), { port, addresses, program, more, expect: 1 });
+  const node = new TestNode(path.join(directory, name), { port, addresses, more, expect: 1 });
+  node.runBy(programs.static);
   node.start();
   try {
+    await until('the leader has done its first duties', () => node.output.includes('ranges of addresses'));
+    await node.stop('SIGTERM');
+    node.runBy(program);
+    node.start();
     await untilLeading(node);
-    return await work(node);
+    const result = await work(node);
+    if (node.output.includes('Cannot find module')) throw new Error(`${program} cannot start a thread`);
+    return result;
   } catch (error) {
     throw new Error(`${String(error)}\n${node.output.slice(-2_000)}`);
   } finally {
