@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { ProxyFiles } from '../../../components/ingress/haproxy/files.ts';
+import { bufferLines } from '../../../components/ingress/haproxy/limits.ts';
 import { planConfig } from '../../../components/ingress/haproxy/plan-config.ts';
 import { configText } from '../../../components/ingress/haproxy/servers.ts';
 import { planRoutes } from '../../../components/ingress/routes/plan-routes.ts';
@@ -16,7 +17,7 @@ const ports = { minimal: 8002, ingress: 8001, comparable: 8004, nginx: 8003 };
 const titles = [
   'minimal HAProxy',
   'the ingress with 100 hosts',
-  'HAProxy with its headers and retries',
+  'HAProxy with its headers, retries and buffers',
   'minimal nginx',
 ];
 /** Each proxy serves HTTPS this far above its port. */
@@ -28,13 +29,16 @@ const loads = {
 };
 const hosts = 100;
 const minShare = 0.9;
+const settings = addonSettings({ addons: {} }, 'ingress');
 /** Shows how much of the difference is caused by these duties, and how much by routing. */
 const sameDuties = `retry-on conn-failure empty-response
   http-request set-header x-real-ip %[src]
   http-request set-header x-forwarded-for %[src]
   http-request set-header x-forwarded-host %[req.fhdr(host)]
   http-request set-header x-forwarded-proto http
-  http-request set-header x-forwarded-port 80\n`;
+  http-request set-header x-forwarded-port 80
+global
+  ${bufferLines([], settings.maxHeaderKilobytes).join('\n  ')}\n`;
 
 export async function measureIngress({
   node,
@@ -90,7 +94,7 @@ async function writeIngress(directory: string, backend: string): Promise<string>
     ingressOf(`shop-${index}`, index === 0 ? { host: '127.0.0.1' } : {}),
   );
   const config = planConfig(planRoutes(objectsOf(ingresses)), {
-    ...addonSettings({ addons: {} }, 'ingress'),
+    ...settings,
     directory,
     addresses: ['127.0.0.1'],
     ports: { http: ports.ingress, https: ports.ingress + tlsOffset },
