@@ -75,36 +75,39 @@ export async function startLab(
   for (const machine of machines) machine.powerOn();
 
   const hosts = machines.map(({ address }) => address);
-  const forwards = hosts.flatMap((address, index) =>
-    [apiPort, peerPort].map((port) => ({ ...anyPort(port), hosts: index === 0 ? hosts : [address] })),
+  // The first pair of ports leads to any machine that is on, and each further pair to one machine.
+  const forwards = [hosts, ...hosts.map((address) => [address])].flatMap((some) =>
+    [apiPort, peerPort].map((port) => ({ ...anyPort(port), hosts: some })),
   );
-  const direct = hosts.map((address) => ({ ...anyPort(peerPort), hosts: [address] }));
-  const { relay, ports } = await forwardPorts(
-    host,
-    [...forwards, ...direct],
-    path.join(paths.logs, 'ports.log'),
-  );
+  const { relay, ports } = await forwardPorts(host, forwards, path.join(paths.logs, 'ports.log'));
+  const [sharedApiPort, sharedPeerPort, ...direct] = ports;
   starting.defer(() => relay.stop());
   const endpoints = machines.map(({ name }, index) => ({
     name,
-    apiPort: ports[2 * index]!,
-    peerPort: ports[2 * index + 1]!,
+    apiPort: direct[2 * index]!,
+    peerPort: direct[2 * index + 1]!,
   }));
-  const server = `127.0.0.1:${ports[1]}`;
+  const server = `127.0.0.1:${sharedPeerPort}`;
   const started = starting.move();
   const closing = { [Symbol.asyncDispose]: () => started.disposeAsync() };
   return {
     ...closing,
     machines,
-    cluster: labCluster(machines, ports.slice(forwards.length), paths.keys),
+    cluster: labCluster(
+      machines,
+      endpoints.map((one) => one.peerPort),
+      paths.keys,
+    ),
     paths,
     outside,
-    untilReady: () => untilReady(plan, { ...closing, endpoints, ports: [], programs: () => [relay] }, 300),
+    untilReady: () =>
+      untilReady(plan, { ...closing, endpoints, ports: [], programs: () => [relay] }, 300, sharedApiPort),
     renewAccess: () =>
       untilReady(
         plan,
         { ...closing, endpoints: endpoints.slice(0, 1), ports: [], programs: () => [relay] },
         60,
+        sharedApiPort,
       ),
     untilAnswering: async () => {
       const script = hosts.map(
