@@ -29,7 +29,7 @@ export interface Lab extends AsyncDisposable {
   readonly outside: string;
   /** Resolves when pods can run, and the kubeconfig is written. */
   readonly untilReady: () => Promise<void>;
-  /** Writes the kubeconfig again. Needs only the first machine. */
+  /** Writes the kubeconfig again, through any machine that is on. */
   readonly renewAccess: () => Promise<void>;
   /** Resolves when the agents of all machines have opened their API. */
   readonly untilAnswering: () => Promise<void>;
@@ -105,9 +105,13 @@ export async function startLab(
     renewAccess: () =>
       untilReady(
         plan,
-        { ...closing, endpoints: endpoints.slice(0, 1), ports: [], programs: () => [relay] },
+        {
+          ...closing,
+          endpoints: [{ name: machines[0]!.name, apiPort: sharedApiPort!, peerPort: sharedPeerPort! }],
+          ports: [],
+          programs: () => [relay],
+        },
         60,
-        sharedApiPort,
       ),
     untilAnswering: async () => {
       const script = hosts.map(
