@@ -73,3 +73,33 @@ t.test('a volume that returns while its deletion is read keeps its files', async
   t.ok(existsSync(path.join(directory, 'replicas/volume/data')));
   t.equal(replicas.all().length, 1);
 });
+
+t.test('a device that hangs or fails does not stop the tidying of other copies', async (t) => {
+  const names = ['hangs', 'fails', 'works'];
+  const all = names.map((name, minor) => newVolume(name, {}, sampleRecord({ minor })));
+  const known = (name: string) => all.find(({ metadata }) => metadata.name === name) ?? null;
+  const node = { ...nodeWith(t.testdir(), () => null), records: { known } };
+  const volumes = { listen: () => {}, hasSynced: () => true, lister: { all: () => all } };
+  const replicas = new Replicas(node as never, volumes as never, {} as never);
+  await replicas.tidy();
+  const tries: number[] = [];
+  const outcomes = [() => new Promise(() => {}), () => Promise.reject(new Error('busy')), async () => {}];
+  for (const { actor } of replicas.all()) {
+    const { minor } = actor.drbd;
+    const takeDown = () => {
+      tries.push(minor);
+      return outcomes[minor]!();
+    };
+    Object.assign(actor, { takeDown });
+  }
+
+  node.name = 'without-copies';
+  await t.rejects(replicas.tidy(), /busy/);
+  await t.rejects(replicas.tidy(), /busy/);
+  t.strictSame(tries, [0, 1, 2, 1], 'only the failed one is tried again');
+  t.strictSame(
+    replicas.all().map(({ actor }) => actor.drbd.minor),
+    [0, 1],
+    'the numbers of both devices stay in use',
+  );
+});

@@ -1,6 +1,7 @@
 /** All copies on this node. It is also the driver with which pods open their volumes. */
 import { pause } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
+import { within } from '../../../base/within.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import type { Informer } from '../../../kubernetes/client/machinery/informer.ts';
 import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
@@ -15,6 +16,8 @@ import { copiesFolder } from './folders.ts';
 import { Replica } from './replica.ts';
 
 const unknownMilliseconds = 2_000;
+/** After this time, the other copies no longer wait for one whose device hangs. */
+const tidyMilliseconds = 5_000;
 
 export class Replicas implements VolumeDriver {
   readonly #node: StorageNode;
@@ -63,24 +66,14 @@ export class Replicas implements VolumeDriver {
 
   /** Moves the copies of deleted volumes to the trash, and forgets the copies that have moved away. */
   async tidy(): Promise<void> {
-    const { directories, records, log } = this.#node;
+    const { directories } = this.#node;
     if (!this.#volumes.hasSynced()) return;
-    for (const name of new Set([...listVolumeData(directories.pods, copiesFolder), ...this.#byName.keys()])) {
-      const replica = this.#byName.get(name);
-      if (replica?.work) continue;
-      if (records.known(name) === null) {
-        this.#tidying.add(name);
-        await this.#tidyUnknown(name, replica).catch((error: unknown) =>
-          log.debug({ volume: name, error: messageOf(error) }, 'a copy without a volume stays for now'),
-        );
-        this.#tidying.delete(name);
-      } else if (replica !== undefined && this.#minorOf(name) !== replica.actor.drbd.minor) {
-        await replica.end(() => replica.actor.takeDown());
-        this.#byName.delete(name);
-      }
-    }
+    const errors: unknown[] = [];
+    for (const name of new Set([...listVolumeData(directories.pods, copiesFolder), ...this.#byName.keys()]))
+      await within(tidyMilliseconds, this.#tidyCopy(name)).catch((error: unknown) => errors.push(error));
     for (const { metadata } of this.#volumes.lister.all()) this.#find(metadata.name ?? '');
     await this.#deletions.save();
+    if (errors.length > 0) throw errors[0];
   }
 
   /** Two volumes have the same number while the copy of a deleted one remains. The new one waits. */
@@ -105,6 +98,25 @@ export class Replicas implements VolumeDriver {
 
   #folderOf(name: string): CopyFolder {
     return new CopyFolder(trashOf(this.#node), name);
+  }
+
+  async #tidyCopy(name: string): Promise<void> {
+    const { records, log } = this.#node;
+    const replica = this.#byName.get(name);
+    if (replica?.work || this.#tidying.has(name)) return;
+    this.#tidying.add(name);
+    try {
+      if (records.known(name) === null) {
+        await this.#tidyUnknown(name, replica).catch((error: unknown) =>
+          log.debug({ volume: name, error: messageOf(error) }, 'a copy without a volume stays for now'),
+        );
+      } else if (replica !== undefined && this.#minorOf(name) !== replica.actor.drbd.minor) {
+        await replica.end(() => replica.actor.takeDown());
+        this.#byName.delete(name);
+      }
+    } finally {
+      this.#tidying.delete(name);
+    }
   }
 
   /** Without a recorded deletion, the files stay, and `components/volumes` offers them. */
