@@ -90,7 +90,7 @@ export function explainStranded({ node, version, reason }: Failure): string {
 function describeReturn({ node, version, phase }: Return): string {
   const texts: Readonly<Record<Return['phase'], string>> = {
     verify: `${node} checks its other slot, before it leaves version ${version}.`,
-    drain: `The pods of ${node} move to other machines, before it leaves version ${version}.`,
+    drain: `${node} prepares to leave version ${version}. Pods that another machine can take move first.`,
     restart: `${node} restarts with its previous version.`,
     settle: `${node} has left version ${version}.`,
   };

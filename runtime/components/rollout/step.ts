@@ -30,7 +30,7 @@ export function explainFailure({ version, node, reason }: Failure): string {
 export function describeTurn({ node, version, phase }: Turn): string {
   const texts: Readonly<Record<Turn['phase'], string>> = {
     install: `${node} installs version ${version}.`,
-    drain: `The pods of ${node} move to other machines, before it starts version ${version}.`,
+    drain: `${node} prepares to start version ${version}. Pods that another machine can take move first.`,
     restart: `${node} restarts with version ${version}.`,
     settle: `${node} runs version ${version}. The next machine follows when this one has been healthy for a while.`,
   };
