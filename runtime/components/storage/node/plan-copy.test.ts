@@ -72,3 +72,14 @@ t.test('a failed disk is not compared with a copy that has yet to be made', asyn
   const [step] = planCopy({ ...keeper, files, hasFailed: true, device: null } as never);
   t.strictSame(step?.kind === 'record' && step.record.copies, [sampleCopy('a')]);
 });
+
+t.test('after a restore, the replaced peer is compared although the disk error is forgotten', async (t) => {
+  const [step] = planCopy({ ...keeper, origin: 'restored/uid', hasFailed: false, device: null } as never);
+  t.strictSame(step?.kind === 'record' && step.record.copies, oldPair.copies);
+});
+
+t.test('the retired copy can still be accepted after the only current disk has failed', async (t) => {
+  const files = { id: 1, origin, record: newPair };
+  const [step] = planCopy({ ...keeper, files, hasFailed: true, device: null } as never);
+  t.strictSame(step?.kind === 'record' && step.record.retired, oldPair.copies[1]);
+});

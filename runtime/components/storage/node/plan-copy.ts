@@ -33,14 +33,17 @@ export function planCopy(seen: ObservedCopy): readonly Step[] {
   if (own === undefined || own.id !== files?.id) return planWithoutCopy(seen, own, isTrusted);
   // A peer that had just caught up may have taken writes in place of a failed disk, and been replaced since.
   const formerPair = pairBeforeReplacement(record, files.record, own);
-  if ((isTrusted || formerPair !== null) && seen.hasFailed && isOnlyCurrent(record, node)) {
+  // A restored record may have let the node attach its disk, which clears the failure.
+  const mayHaveFailed = isTrusted ? seen.hasFailed : formerPair !== null;
+  if (mayHaveFailed && isOnlyCurrent(record, node)) {
     // An operator has given up the former peer's writes. Attaching clears the failure.
     const isAccepted = files.record.generation < (record.acceptedGeneration ?? 0);
     if (isTrusted && isAccepted && device === null) return [{ kind: 'attach' }];
     // A new copy has never been connected, and its node makes no files during a comparison.
     const copies = formerPair ?? record.copies.filter(({ state }) => state !== 'new');
-    const doubted = { ...record, copies, retired: null, origin: '', generation: record.generation + 1 };
-    return store(doubted, 'the disk has failed, so the copies must be compared');
+    const retired = copies.some((copy) => copy.node === record.retired?.node) ? null : record.retired;
+    const doubted = { ...record, copies, retired, origin: '', generation: record.generation + 1 };
+    return store(doubted, 'the disk may have missed writes, so the copies must be compared');
   }
   const isSaved = files.record.generation === record.generation && files.origin === seen.origin;
   if (!isSaved) {

@@ -33,5 +33,5 @@ export const mutations: Readonly<Record<string, Patch>> = {
     'isMirrored(device)',
   ),
   'a restored pair of copies is not corrected': node('files.record.generation > record.generation', 'false'),
-  'the only current copy is trusted after a disk error': node('&& seen.hasFailed &&', '&& false &&'),
+  'the only current copy is trusted after a disk error': node('(mayHaveFailed &&', '(false &&'),
 };
