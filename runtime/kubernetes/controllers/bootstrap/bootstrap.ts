@@ -119,7 +119,7 @@ async function untilDone(
   signal: AbortSignal,
   work: () => Promise<void>,
 ): Promise<void> {
-  let quietUntil = clock.now() + 30_000;
+  let quietUntil: number | undefined;
   for (let failures = 0; !signal.aborted; failures += 1) {
     const milliseconds = backoff(failures, { first: 100, max: maxPauseMilliseconds });
     try {
@@ -127,6 +127,7 @@ async function untilDone(
       return;
     } catch (error) {
       const fields = { error: String(error), retryInMs: milliseconds };
+      quietUntil ??= clock.now() + 30_000;
       const isLasting = clock.now() >= quietUntil;
       if (isLasting) quietUntil = clock.now() + 3_600_000;
       log[isLasting ? 'warn' : 'debug'](
