@@ -58,17 +58,24 @@ function untilMatch(read: () => Promise<string>, pattern: RegExp): Promise<strin
 
 /** Writes to the datastore and visits the page until `read` matches. Then checks that nothing was harmed. */
 async function survive(t: Test, read: () => Promise<string>, pattern: RegExp): Promise<string> {
-  let slowest = 0;
+  const slowest = { write: 0, visit: 0 };
+  const timed = async (kind: keyof typeof slowest, work: Promise<unknown>): Promise<void> => {
+    const time = new OwnTime();
+    await work.catch(t.error);
+    slowest[kind] = Math.max(slowest[kind], time.seconds());
+  };
   const use = async (): Promise<string> => {
     const text = await read().catch(String);
-    const time = new OwnTime();
-    await Promise.all([write(`key-${performance.now()}`, 10_000), readPage()]).catch(t.error);
-    slowest = Math.max(slowest, time.seconds());
+    await Promise.all([
+      timed('write', write(`key-${performance.now()}`, 10_000)),
+      timed('visit', readPage()),
+    ]);
     return text;
   };
   const text = await untilMatch(use, pattern);
   t.comment(text.trim());
-  t.ok(slowest < stallSeconds, `the slowest write or visit took ${slowest.toFixed(1)} s`);
+  for (const [kind, seconds] of Object.entries(slowest))
+    t.ok(seconds < stallSeconds, `the slowest ${kind} took ${seconds.toFixed(1)} s`);
   t.match(
     await untilMatch(() => rowOf('web'), /web/),
     /1\/1 +Running +0 /,
