@@ -66,7 +66,7 @@ await t.test(
     const scan = await PortScan.open(await lab.virtualSwitch.addPort('stranger'), address, others);
     t.teardown(() => scan.close());
     t.same(await scan.tcp(), [6443, 7443, 10_250, 30_080]);
-    t.same(await scan.udp([...range(1, 1024), 5353, 8472, 10_250, 30_080, 51_820]), [5353, 51_820]);
+    t.same(await scan.udp([...range(1, 1024), 5353, 8472, 10_250, 30_080, 51_820]), [68, 5353, 51_820]);
   },
 );
 
