@@ -3,6 +3,7 @@
  * allocates memory, which an idle node hardly does. Without a forced collection, source texts and compiled
  * code would stay in memory for days.
  */
+import { performance } from 'node:perf_hooks';
 import { collectGarbage } from '../base/collect-garbage.ts';
 import { isBusyDuring, waitInBackground } from './allocation.ts';
 
@@ -12,10 +13,21 @@ import { isBusyDuring, waitInBackground } from './allocation.ts';
  */
 const delaysSeconds = [20, 180];
 const observedSeconds = 10;
+const maxIdleUtilization = 1 / 3;
+
+/**
+ * Observes the calling thread. On a slow or crowded processor, it allocates little although it works all the
+ * time, and that is where a collection takes longest. So the utilization of its event loop counts too.
+ */
+export async function isOccupiedDuring(seconds: number): Promise<boolean> {
+  const before = performance.eventLoopUtilization();
+  if (await isBusyDuring(seconds)) return true;
+  return performance.eventLoopUtilization(before).utilization > maxIdleUtilization;
+}
 
 const thisThread = {
   wait: waitInBackground,
-  isBusyDuring,
+  isBusyDuring: isOccupiedDuring,
   // This kind of collection also frees compiled code that has not run recently.
   collect: (): void => collectGarbage({ type: 'major', flavor: 'last-resort' }),
 };

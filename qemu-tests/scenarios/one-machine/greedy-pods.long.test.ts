@@ -92,7 +92,7 @@ await untilMatch(() => run('get', 'serviceaccounts'), /default/);
 await create(...webPage);
 await untilMatch(() => rowOf('web'), /Running/);
 await untilMatch(readPage, /hello/);
-const bootId = await readBootId();
+const bootId = await untilMatch(readBootId, /./);
 
 await t.test('a memory hog is ended', async (t) => {
   await create(greedyPod('hog', 'tail /dev/zero'));
