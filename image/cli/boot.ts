@@ -11,6 +11,8 @@ import type { MachineView } from '../local/qemu/lab/cluster-watch.ts';
 import { floatingAddress } from '../local/qemu/lab/gateway.ts';
 import { defaultMemoryMebibytes, Lab } from '../local/qemu/lab/lab.ts';
 import { LiveView } from '../local/qemu/lab/live-view.ts';
+import { acceleratorFor, detectAccelerator } from '../local/qemu/machine/accelerator.ts';
+import { boardOf } from '../local/qemu/machine/board.ts';
 import { openImage } from '../local/qemu/machine/image.ts';
 import { optionFor } from '../local/up/announcement.ts';
 import {
@@ -64,7 +66,8 @@ export async function bootCommand(options: BootCommandOptions): Promise<void> {
   const kept = images.length;
   const nodes = kept > 0 && options.nodes === undefined ? kept : Math.max(wanted, kept);
   const recipe = readRecipeBeside(image.file);
-  const plan = planBoot({ ...options, nodes }, image, recipe);
+  const accelerator = acceleratorFor(boardOf(image.architecture), await detectAccelerator());
+  const plan = planBoot({ ...options, nodes }, image, recipe, accelerator);
   const resumed =
     kept === 0
       ? []
@@ -84,6 +87,7 @@ export async function bootCommand(options: BootCommandOptions): Promise<void> {
       { ...options, nodes: expected },
       own,
       readRecipeBeside(file),
+      accelerator,
     );
     const keepsDisk = lab.machines.length < kept;
     const machine = await lab.addMachine({ image: own, diskBytes, firmwareStrings, keepsDisk });

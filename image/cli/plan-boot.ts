@@ -7,6 +7,8 @@ import {
   hostAddress,
   networkRange,
 } from '../local/qemu/lab/gateway.ts';
+import type { Accelerator } from '../local/qemu/machine/accelerator.ts';
+import { configCredential, emulatedTiming } from '../local/qemu/machine/config-credential.ts';
 import type { BootImage } from '../local/qemu/machine/image.ts';
 import { maxNodes as maxExpected } from '../local/up/cluster-plan.ts';
 import {
@@ -37,6 +39,12 @@ export interface BootPlan {
 
 type Image = Pick<BootImage, 'sizeBytes' | 'architecture' | 'bootChain'>;
 
+interface Override {
+  /** A line of YAML. */
+  readonly setting?: string;
+  readonly notice?: string;
+}
+
 const defaultExpected = 3;
 const offlineNotice =
   'The machines are offline, and cannot pull images: give --online, or add the images to the recipe.';
@@ -45,7 +53,12 @@ const withoutFirmwareNotice =
 const onlineNotice = `The machines are online, and contact the servers that the recipe names. This computer is ${hostAddress} for them.`;
 
 /** @throws BuildError `usage` */
-export function planBoot(options: BootOptions, image: Image, recipe: RecipeBeside | null): BootPlan {
+export function planBoot(
+  options: BootOptions,
+  image: Image,
+  recipe: RecipeBeside | null,
+  accelerator: Accelerator,
+): BootPlan {
   const diskBytes = chooseDiskBytes('--disk', options.disk, image.sizeBytes);
   const published = options.publish.map(parsePublishedPort);
   validateTargets(published, { range: networkRange, floating: floatingAddress });
@@ -55,40 +68,53 @@ export function planBoot(options: BootOptions, image: Image, recipe: RecipeBesid
       'usage',
       `--publish ${formatListener(udp)} needs --online, because QEMU drops the UDP answers of offline machines.`,
     );
-  const { firmwareStrings = [], notices = [] } = planClusterSize(options, image, recipe);
+  const overrides = [
+    planClusterSize(options, image, recipe),
+    accelerator === 'kvm' ? {} : planEmulatedTiming(options, image, recipe),
+  ];
   const { api, peers } = recipe?.agent ?? {};
   return {
     diskBytes,
-    firmwareStrings,
+    firmwareStrings: configCredential(...overrides.flatMap(({ setting }) => setting ?? [])),
     published,
     gateway: { isOnline: options.online, published, apiPort: api?.port, peerPort: peers?.port },
     notices: [
       options.online ? onlineNotice : offlineNotice,
       ...(image.bootChain === 'pi-firmware' ? [withoutFirmwareNotice] : []),
-      ...notices,
+      ...overrides.flatMap(({ notice }) => notice ?? []),
       ...diskWarnings({ diskBytes, imageBytes: image.sizeBytes }),
     ],
   };
 }
 
-/** Overrides `cluster.expect` with a systemd credential, so that the image itself stays as it is. */
-function planClusterSize(
-  { nodes, direct }: BootOptions,
-  { architecture, bootChain }: Image,
-  recipe: RecipeBeside | null,
-): Partial<Pick<BootPlan, 'firmwareStrings' | 'notices'>> {
+/** On arm64, the kernel finds the firmware's strings only through UEFI. */
+function readsCredential({ direct }: BootOptions, { architecture, bootChain }: Image): boolean {
+  return architecture === 'x86_64' || (bootChain === 'systemd-boot' && !direct);
+}
+
+/** Keeps a timing that the recipe sets, or that members outside of this computer may have. */
+function planEmulatedTiming(options: BootOptions, image: Image, recipe: RecipeBeside | null): Override {
+  const { datastore, discovery } = recipe?.agent ?? {};
+  const isSet = (datastore?.heartbeatMilliseconds ?? datastore?.electionMilliseconds) !== undefined;
+  const mayJoinOthers = options.online && (recipe?.cluster === undefined || !!discovery?.addresses?.length);
+  if (isSet || mayJoinOthers || !readsCredential(options, image)) return {};
+  return {
+    setting: emulatedTiming,
+    notice: 'Emulated machines send fewer heartbeats, so a failover takes ten times as long as on devices.',
+  };
+}
+
+/** Overrides `cluster.expect`. */
+function planClusterSize(options: BootOptions, image: Image, recipe: RecipeBeside | null): Override {
+  const { nodes } = options;
   if (recipe !== null && recipe.cluster === undefined)
-    return { notices: ['The recipe has no section "cluster", so the machines wait for "trivet join".'] };
+    return { notice: 'The recipe has no section "cluster", so the machines wait for "trivet join".' };
   const { expect: written = defaultExpected, enrolment } = recipe?.cluster ?? {};
   // Further machines join later, or wait for an approval. An unknown recipe may admit only three.
   const admitted = recipe === null ? defaultExpected : (enrolment?.nodes ?? nodes);
   const expect = Math.min(nodes, maxExpected, admitted, enrolment?.serials?.length ?? nodes);
   if (recipe !== null && expect === written) return {};
-  // On arm64, the kernel finds the firmware's strings only through UEFI.
-  if (architecture === 'x86_64' || (bootChain === 'systemd-boot' && !direct)) {
-    const config = btoa(`cluster: { expect: ${expect} }\n`);
-    return { firmwareStrings: [`io.systemd.credential.binary:trivet.config=${config}`] };
-  }
+  if (readsCredential(options, image)) return { setting: `cluster: { expect: ${expect} }` };
   const notice = `Without UEFI, the machines keep the recipe's cluster.expect, and wait until they are ${written}: give --nodes ${written}, or change the recipe.`;
-  return nodes < written ? { notices: [notice] } : {};
+  return nodes < written ? { notice } : {};
 }

@@ -17,6 +17,7 @@ import type { Machine } from '../../image/local/qemu/machine/machine.ts';
 import { untilStatus } from '../../runtime/admin/testing/cluster-waits.ts';
 import { qemuCluster } from './testing/qemu-cluster.ts';
 import {
+  calm,
   formingLimitSeconds,
   readKey,
   repairLimitSeconds,
@@ -31,7 +32,7 @@ t.setTimeout(7_200_000);
 const image = await stageImage();
 // Build before the machines start, because the build needs both processors.
 const foreignImage = await strangersImage(t);
-const lab = stageLab(t, image, { direct: true });
+const lab = stageLab(t, image, { ...calm, direct: true });
 const members = [...(await startCluster(lab, { image, count: 3, limitSeconds: formingLimitSeconds }))];
 const [first] = members as [Machine];
 

@@ -12,6 +12,7 @@ import { waitUntil } from '../../image/local/qemu/lab/wait.ts';
 import type { Machine } from '../../image/local/qemu/machine/machine.ts';
 import { trivet } from '../trivet-command.ts';
 import {
+  calm,
   formingLimitSeconds as limitSeconds,
   readKey,
   recipe,
@@ -23,7 +24,7 @@ const timeout = 9_000_000;
 t.setTimeout(timeout);
 
 const image = await stageImage('image/build/installer/testing/installer.yaml');
-const lab = stageLab(t, image, { memoryMebibytes: 1024 });
+const lab = stageLab(t, image, { ...calm, memoryMebibytes: 1024 });
 const at = (name: string): string => path.join(lab.directory, name);
 const [iso, stick, batch] = [at('batch.iso'), at('stick'), at('batch')];
 writeFileSync(at('serials'), 'PC-n1\nPC-n2\nPC-n3\n');

@@ -11,6 +11,7 @@ import { loseLeader } from '../../runtime/admin/testing/lose-leader.ts';
 import { checkApiFromHost } from './testing/check-api.ts';
 import { qemuCluster } from './testing/qemu-cluster.ts';
 import {
+  calm,
   formingLimitSeconds,
   readKey,
   repairLimitSeconds,
@@ -20,7 +21,7 @@ import {
 } from './testing/stage.ts';
 
 t.setTimeout(5_400_000);
-const lab = stageLab(t, await stageImage(), { direct: false });
+const lab = stageLab(t, await stageImage(), { ...calm, direct: false });
 const router = await lab.addGateway(3);
 const machines = await lab.startMachines(3);
 const [first, second, third] = machines as [Machine, Machine, Machine];

@@ -30,6 +30,7 @@ import { trivet } from '../trivet-command.ts';
 import { checkApiFromHost } from './testing/check-api.ts';
 import {
   buildVariant,
+  calm,
   formingLimitSeconds,
   readKey,
   recipe,
@@ -62,7 +63,7 @@ const image = openImage(
     [/^target: cloud$/m, `target: cloud\nnode: { containers: off }\n${network}`],
   ]),
 );
-const lab = stageLab(t, image, { direct: true });
+const lab = stageLab(t, image, { ...calm, direct: true });
 const router = await lab.addGateway(3);
 
 /**

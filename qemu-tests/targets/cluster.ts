@@ -9,7 +9,7 @@ const machineCount = 3;
 
 /** @returns the seconds from power-on to high availability. */
 export async function formCluster(subject: RecipeImage): Promise<number> {
-  const lab = Lab.open({ image: subject.image });
+  const lab = Lab.open({ ...calm, image: subject.image });
   try {
     const startedAt = performance.now();
     const machines = await lab.startMachines(machineCount);

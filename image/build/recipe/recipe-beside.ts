@@ -13,7 +13,10 @@ export interface RecipeBeside {
   };
   readonly agent?: Readonly<
     Partial<Record<'api' | 'peers', { readonly port?: number; readonly enabled?: boolean }>>
-  >;
+  > & {
+    readonly datastore?: { readonly heartbeatMilliseconds?: number; readonly electionMilliseconds?: number };
+    readonly discovery?: { readonly addresses?: readonly unknown[] };
+  };
 }
 
 /** Returns null if there is no readable recipe. */

@@ -7,6 +7,7 @@ import type { Test } from 'tap';
 import { oncePerRun } from '../../../image/base/cache/testing/once-per-run.ts';
 import { Lab, type LabOptions } from '../../../image/local/qemu/lab/lab.ts';
 import { waitUntil } from '../../../image/local/qemu/lab/wait.ts';
+import { configCredential, emulatedTiming } from '../../../image/local/qemu/machine/config-credential.ts';
 import { type BootImage, openImage } from '../../../image/local/qemu/machine/image.ts';
 import type { Machine } from '../../../image/local/qemu/machine/machine.ts';
 import { untilRead } from '../../../runtime/admin/testing/cluster-waits.ts';
@@ -16,6 +17,9 @@ import { qemuCluster } from './qemu-cluster.ts';
 export const recipe = 'recipes/cloud-x86_64.yaml';
 /** The recipe of an image with which one machine forms a cluster. */
 export const aloneRecipe = 'qemu-tests/scenarios/testing/alone.yaml';
+
+/** Options of a lab whose machines get the timing that `trivet boot` uses without KVM. */
+export const calm = { firmwareStrings: configCredential(emulatedTiming) };
 
 /**
  * The time limit for three machines to form a cluster. It is long, because they boot at the same time on two

@@ -13,6 +13,8 @@ import { VirtualSwitch } from '../switch/virtual-switch.ts';
 import { Gateway, type GatewayOptions } from './gateway.ts';
 
 export interface LabOptions {
+  /** For all machines that have none of their own. */
+  readonly firmwareStrings?: readonly string[];
   readonly image: BootImage;
   /**
    * The directory for disks and logs of consoles. If it is given, `close` keeps it. Default: a temporary
@@ -95,6 +97,7 @@ export class Lab {
       image: image ?? this.#options.image,
       memoryMebibytes: this.#options.memoryMebibytes ?? defaultMemoryMebibytes,
       diskBytes: diskBytesFor(image ?? this.#options.image),
+      firmwareStrings: this.#options.firmwareStrings ?? [],
       ...more,
       direct: this.#options.direct ?? false,
       networkSocket: more.forwardedPort === undefined ? await this.virtualSwitch.addPort(name) : null,
