@@ -8,6 +8,7 @@ import path from 'node:path';
 import t from 'tap';
 import { checkout } from '../../../image/base/checkout.ts';
 import { waitUntil } from '../../../image/local/qemu/lab/wait.ts';
+import { emulatedTiming } from '../../../image/local/qemu/machine/config-credential.ts';
 import { prepareCluster } from '../../../image/local/up/prepare-cluster.ts';
 import { addStockDebian, runIn, waitForShell } from '../testing/foreign-machine.ts';
 import { aloneRecipe, formingLimitSeconds, stageImage, stageLab } from '../testing/stage.ts';
@@ -19,11 +20,14 @@ await lab.addGateway(1);
 
 // Prepare the cluster here, because the machine reaches no Debian mirror.
 const directory = path.join(lab.directory, 'cluster');
+const recipeFile = path.join(lab.directory, 'shop.yaml');
+const shop = path.join(checkout, 'image/local/up/testing/shop.yaml');
+writeFileSync(recipeFile, `extends: ${shop}\nname: shop\nagent: { ${emulatedTiming} }\n`);
 const { plan } = await prepareCluster({
   name: 'guest',
   directory,
   nodes: 2,
-  recipeFile: path.join(checkout, 'image/local/up/testing/shop.yaml'),
+  recipeFile,
   isApiOnly: false,
   isOffline: true,
   ports: [{ protocol: 'tcp', address: '127.0.0.1', port: 8080, nodePort: 80 }],
@@ -62,6 +66,8 @@ const debian = await addStockDebian(lab, [archive]);
 await debian.powerOn();
 await waitForShell(debian);
 await runIn(debian, 'mount --mkdir -t tmpfs -o size=4G up /mnt && tar -xf ~root/files/up.tar.gz -C /mnt');
+// The nodes take their options from this unit. As on an emulated appliance, they are faster without V8's JIT.
+await runIn(debian, "sed -i 's/--expose-gc/& --jitless/' /mnt/image/build/units/system/trivet.service");
 
 await t.test('a pod serves its page, and the nodes end with their process', async (t) => {
   await runIn(
