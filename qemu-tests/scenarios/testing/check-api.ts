@@ -9,11 +9,12 @@ import { copyOperatorKey, kubectl, writeKubeconfig } from '../../kubectl-command
 import { repairLimitSeconds } from './stage.ts';
 
 /**
- * Checks through the router that each of the lab's three machines answers kubectl and accepts writes. Then
+ * Checks through the router that each of the three running machines answers kubectl and accepts writes. Then
  * checks that the first machine has all these writes, and that its API has the address of every machine.
  */
 export async function checkApiFromHost(t: Test, lab: Lab, router: Gateway): Promise<void> {
-  const { nodes } = await waitForHa(lab.machines, { limitSeconds: repairLimitSeconds });
+  const running = lab.machines.filter(({ isRunning }) => isRunning);
+  const { nodes } = await waitForHa(running, { limitSeconds: repairLimitSeconds });
   const names = nodes.map(({ name }) => `node/${name}`).toSorted();
   const keys = copyOperatorKey(lab.directory);
   const addresses = router.forwards.map(({ address }) => address);
