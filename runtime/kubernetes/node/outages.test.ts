@@ -1,5 +1,5 @@
 /** Runs pods while the API does not answer, and runs many pods at the same time. */
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
 import { until } from '../../testing/until.ts';
@@ -32,6 +32,14 @@ t.test('the agent runs pods with a real containerd', { skip: whyNoContainers() }
   };
   const node = await openNode(t, { around });
   const { create, untilMain } = node;
+
+  t.test('a node without pods has a directory for logs, which its group may read', async (t) => {
+    const { logs } = node.directories;
+    t.ok(existsSync(logs));
+    chmodSync(logs, 0o700);
+    node.restartAgent();
+    await until('the group may read', () => (statSync(logs).mode & 0o777) === 0o750, 20);
+  });
 
   t.test('a container starts again while the API does not answer', async (t) => {
     await node.createObject(resources.configMaps, {

@@ -37,6 +37,7 @@ import { Images, type PullSupport } from './images/provide-image.ts';
 import { isFullForPods } from './images/until-disk-full.ts';
 import { HeldPods } from './local-copy/held-pods.ts';
 import type { LocalCopy } from './local-copy/local-copy.ts';
+import { makeLogDirectory } from './logs/log-directory.ts';
 import { linkLogs } from './logs/log-links.ts';
 import type { LogLimits } from './logs/plan-rotation.ts';
 import { rotateLogs } from './logs/rotate-logs.ts';
@@ -153,6 +154,7 @@ export function podsOfNode(informers: Informers, nodeName: string): Informer<Pod
 
 export function runPods(options: RunPodsOptions): RunningPods {
   const { nodeName, api, pods, services, copy, directories, clock, log, signal } = options;
+  makeLogDirectory(directories.logs, log);
   const meters = openWorkMeters(clock.now);
   const records = new PodRecords(clock.now, meters.podStarted);
   const engine = meters.engine(options.engine);
