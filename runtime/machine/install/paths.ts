@@ -23,6 +23,8 @@ export const installPaths = {
   /** A link to `kubelet`, at the path that charts expect. */
   kubeletLink: '/var/lib/kubelet',
   podLogs: '/var/log/pods',
+  /** Links to these logs. Other programs may use the directory too. */
+  podLogLinks: '/var/log/containers',
   runtime: '/run/trivet',
   /** Exists only on an appliance. */
   imageFacts: '/usr/lib/trivet/image.json',

@@ -3,7 +3,7 @@
  * node stays unless the caller wants it deleted.
  */
 
-import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, readlinkSync, rmdirSync, rmSync } from 'node:fs';
 import type { AddonUnit } from '../../config/addons/needs.ts';
 import { ownMounts, removeLeftovers } from './leftovers.ts';
 import type { Machine } from './machine.ts';
@@ -38,12 +38,12 @@ export function removeInstallation(
       ...problems,
       `${mounted} is still mounted, so no files were deleted. Unmount it, or restart the machine.`,
     ];
-  const data = [installPaths.data, installPaths.podLogs];
+  const data = deleteData ? [installPaths.data, installPaths.podLogs, ...logLinks(machine)] : [];
   // Another program may have replaced the link by a directory of its own.
   const isForeign = isTaken(machine, { path: installPaths.kubeletLink, target: installPaths.kubelet });
   const files = record.files.filter((file) => !isForeign || file !== installPaths.kubeletLink);
-  for (const file of [...runtimeFiles, ...files, ...(deleteData ? data : [])])
-    problems.push(...remove(machine, file));
+  for (const file of [...runtimeFiles, ...files, ...data]) problems.push(...remove(machine, file));
+  if (deleteData) removeIfEmpty(machine, installPaths.podLogLinks);
   // The record is deleted last, so that an interrupted removal can be repeated.
   problems.push(...(problems.length === 0 ? remove(machine, installPaths.record) : []));
   for (const directory of record.directories.toReversed()) removeIfEmpty(machine, directory);
@@ -62,6 +62,15 @@ function isEnabled(unit: string, addonUnits: readonly AddonUnit[]): boolean {
   return !['trivet-containerd.service', 'trivet-helper.service', ...ofAddons].includes(unit);
 }
 
+function logLinks(machine: Machine): readonly string[] {
+  const { podLogs, podLogLinks } = installPaths;
+  if (!existsSync(machine.at(podLogLinks))) return [];
+  return readdirSync(machine.at(podLogLinks), { withFileTypes: true })
+    .filter((entry) => entry.isSymbolicLink())
+    .map(({ name }) => `${podLogLinks}/${name}`)
+    .filter((link) => readlinkSync(machine.at(link)).startsWith(`${podLogs}/`));
+}
+
 function remove(machine: Machine, file: string): readonly string[] {
   try {
     rmSync(machine.at(file), { recursive: true, force: true });
@@ -73,6 +82,11 @@ function remove(machine: Machine, file: string): readonly string[] {
 
 /** Removes the directory if it is empty. Other programs may have put files into it since the installation. */
 function removeIfEmpty(machine: Machine, directory: string): void {
-  const place = machine.at(directory);
-  if (existsSync(place) && readdirSync(place).length === 0) rmdirSync(place);
+  try {
+    rmdirSync(machine.at(directory));
+  } catch (error) {
+    // An administrator may also have made it a link or a mount point.
+    const { code = '' } = error as NodeJS.ErrnoException;
+    if (!['ENOENT', 'ENOTEMPTY', 'ENOTDIR', 'EBUSY'].includes(code)) throw error;
+  }
 }

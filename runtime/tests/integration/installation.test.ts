@@ -1,4 +1,13 @@
-import { existsSync, readFileSync, renameSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import { parse } from 'yaml';
@@ -57,6 +66,8 @@ t.test('a removed installation leaves the machine as it was', async (t) => {
   // Files that the node creates while it runs.
   machine.write('/var/lib/trivet/member.json', '{}');
   machine.write('/var/log/pods/one/0.log', '');
+  mkdirSync(machine.at('/var/log/containers'));
+  symlinkSync('/var/log/pods/one/0.log', machine.at('/var/log/containers/one.log'));
   machine.write('/run/trivet/trivet.sock', '');
   t.same(remove(machine, true), []);
   t.same(
@@ -75,6 +86,15 @@ t.test('a removal can keep the data, and never deletes files that Trivet did not
   const rest = machine.list();
   t.ok(rest.includes('/var/lib/trivet/member.json: {}'));
   t.ok(rest.includes('/usr/local/bin/other: of somebody else'));
+});
+
+t.test('a removal keeps the logs of other programs', async (t) => {
+  const machine = fakeMachine(t);
+  install(t, machine, 'cluster: { name: a }\n');
+  machine.write('/var/log/containers/file.log', '');
+  symlinkSync('/var/log/podman/0.log', machine.at('/var/log/containers/link.log'));
+  t.same(remove(machine, true), []);
+  t.same(readdirSync(machine.at('/var/log/containers')).toSorted(), ['file.log', 'link.log']);
 });
 
 t.test('a second installation changes nothing, and keeps the configuration', async (t) => {
