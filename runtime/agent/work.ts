@@ -69,7 +69,11 @@ export async function startNode(
     onAskStatus: askStatus,
     onFatal: (message) => fail(new Error(message)),
   });
-  const serving = new ServingCondition({ clock: realClock, probe: () => askStore(core.store) });
+  const serving = new ServingCondition({
+    clock: realClock,
+    electionMilliseconds: config.datastore.electionMilliseconds,
+    probe: () => askStore(core.store),
+  });
   const api = new ApiPort(config, core.store, log, {
     view: async () => (await core.request('status', {})) as ClusterStatus,
     status: async () => withoutLogs((await askStatus()) as ClusterStatus),

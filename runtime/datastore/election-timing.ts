@@ -43,6 +43,14 @@ export function decideElectionTicks(measured: TimingMeasurements): number {
   return presentTicks - Math.ceil((presentTicks - target) * fallPerDecision);
 }
 
+/**
+ * Returns how long to wait for a new leader. An election begins after one to two timeouts. The result stays
+ * well below the minute for which clients wait, so that they learn the reason of a failure.
+ */
+export function patienceForElection(minMilliseconds: number, electionMilliseconds: number): number {
+  return Math.max(minMilliseconds, Math.min(3 * electionMilliseconds, 25_000));
+}
+
 /** The second slowest sample: a single slow sample says little about the disk or the network. */
 function secondSlowest(samples: readonly number[]): number {
   return samples.toSorted((one, other) => other - one)[1] ?? 0;

@@ -5,6 +5,7 @@
 import type { NodeId } from '../raft/types.ts';
 import { type Cancel, pause, type StoreClock } from './clock.ts';
 import { OutcomeUnknownError } from './commands-in-flight.ts';
+import { patienceForElection } from './election-timing.ts';
 import { StoreError, type StoreErrorCode } from './store.ts';
 
 /** How a node sends requests to other nodes. */
@@ -24,6 +25,8 @@ export interface LeaderClientOptions {
   readonly id: NodeId;
   readonly network: LeaderNetwork;
   readonly clock: StoreClock;
+  /** The configured election timeout. */
+  readonly electionMilliseconds: number;
   /** Returns a sentence that says why the store is unavailable and what to do. */
   readonly explainUnavailable: () => string;
   /** Why this node does not accept writes, in full sentences; null if it accepts them. */
@@ -44,8 +47,8 @@ export type WriteAttempt<Result> =
   /** The leader may have accepted the write, but has not answered. */
   | { readonly kind: 'pending' };
 
-/** Time limit of reads, and of writes that no node has accepted. */
-const limitMilliseconds = 10_000;
+/** The shortest time limit of reads, and of writes that no node has accepted. */
+const minLimitMilliseconds = 10_000;
 /**
  * Time limit of a write that a node may have accepted. Requests to the Kubernetes API have the same time
  * limit.
@@ -70,6 +73,7 @@ const outcomeUnknownText = `the write had no result within ${writeLimitMilliseco
 
 export class LeaderClient {
   readonly #options: LeaderClientOptions;
+  readonly #limitMilliseconds: number;
   /**
    * One function for each unanswered request. It checks whether another node has become the leader since the
    * request was sent.
@@ -79,6 +83,7 @@ export class LeaderClient {
 
   constructor(options: LeaderClientOptions) {
     this.#options = options;
+    this.#limitMilliseconds = patienceForElection(minLimitMilliseconds, options.electionMilliseconds);
   }
 
   close(): void {
@@ -95,7 +100,8 @@ export class LeaderClient {
     for (;;) {
       const result = await attempt();
       if (result !== null) return result;
-      if (clock.now() - began > limitMilliseconds) throw new StoreError('unavailable', explainUnavailable());
+      if (clock.now() - began > this.#limitMilliseconds)
+        throw new StoreError('unavailable', explainUnavailable());
       await pause(clock, pauseMilliseconds);
     }
   }
@@ -115,7 +121,8 @@ export class LeaderClient {
       const waited = clock.now() - began;
       if (isTaken && waited > writeLimitMilliseconds)
         throw new OutcomeUnknownError([outcomeUnknownText, obstacle() ?? []].flat().join('. '));
-      if (!isTaken && waited > limitMilliseconds) throw new StoreError('unavailable', explainUnavailable());
+      if (!isTaken && waited > this.#limitMilliseconds)
+        throw new StoreError('unavailable', explainUnavailable());
       await pause(clock, pauseMilliseconds);
     }
   }

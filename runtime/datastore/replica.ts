@@ -168,6 +168,10 @@ export class Replica {
     return this.#timing.electionTicks * this.#timing.tickMilliseconds;
   }
 
+  get configuredElectionMilliseconds(): number {
+    return this.#options.electionMilliseconds;
+  }
+
   get machine(): StateMachine {
     return this.#applying.machine;
   }

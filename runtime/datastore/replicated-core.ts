@@ -125,6 +125,7 @@ export class ReplicatedCore implements StoreCore {
       network,
       clock,
       id: replica.status().id,
+      electionMilliseconds: replica.configuredElectionMilliseconds,
       obstacle: () => replica.obstacle,
       explainUnavailable: () => replica.obstacle ?? network.explainUnavailable(),
     });

@@ -11,12 +11,14 @@ export interface LeaderRequest {
 }
 
 const pauseMilliseconds = 100;
+/** Long enough for several elections with the default timing. */
+export const minPatienceMilliseconds = 5_000;
 
-/**
- * Rejects with `RpcError`, or with the error of `send`.
- * @param patienceMilliseconds by default, long enough for several elections
- */
-export async function askLeader(request: LeaderRequest, patienceMilliseconds = 5_000): Promise<unknown> {
+/** Rejects with `RpcError`, or with the error of `send`. */
+export async function askLeader(
+  request: LeaderRequest,
+  patienceMilliseconds = minPatienceMilliseconds,
+): Promise<unknown> {
   const deadline = performance.now() + patienceMilliseconds;
   for (;;) {
     const leader = request.leader();

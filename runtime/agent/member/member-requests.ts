@@ -40,13 +40,14 @@ import { cutOffStatus, fencedStatus } from '../../cluster/members/status.ts';
 import { serveSettings, settingsParams } from '../../cluster/settings.ts';
 import { teamParams } from '../../cluster/team/protocol.ts';
 import { serveVouchers, voucherParams } from '../../cluster/vouchers/handler.ts';
+import { patienceForElection } from '../../datastore/election-timing.ts';
 import type { Replica } from '../../datastore/replica.ts';
 import type { ReplicatedCore } from '../../datastore/replicated-core.ts';
 import { formatEndpoint } from '../../peers/endpoint.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { LogEnd } from '../administration/recovery-plan.ts';
-import { askLeader } from './ask-leader.ts';
+import { askLeader, type LeaderRequest, minPatienceMilliseconds } from './ask-leader.ts';
 
 type Params = Readonly<Record<string, unknown>>;
 
@@ -199,11 +200,13 @@ export class MemberRequests {
    * errors of `serve`.
    */
   async ask(method: ClusterRequest | 'cluster.remove', params: Params): Promise<unknown> {
-    return await askLeader({
+    const request: LeaderRequest = {
       leader: () => this.#options.reporter.leader(),
       send: (leader) => this.#sendTo(leader, method, params),
       whyNoLeader: () => this.#options.duties.status().reason ?? 'There is no leader.',
-    });
+    };
+    const { electionMilliseconds } = this.#context.replica;
+    return await askLeader(request, patienceForElection(minPatienceMilliseconds, electionMilliseconds));
   }
 
   async #sendTo(leader: NodeId, method: string, params: Params): Promise<unknown> {

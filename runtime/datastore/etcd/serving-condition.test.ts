@@ -17,7 +17,7 @@ t.test('ServingCondition notices a new leader within 200 milliseconds', async (t
   const probe = async (): Promise<void> => {
     if (!hasLeader) throw new Error('no leader');
   };
-  const condition = new ServingCondition({ clock, probe });
+  const condition = new ServingCondition({ clock, probe, electionMilliseconds: 500 });
   await pass(0);
   t.equal(condition.obstacle, 'no leader');
   hasLeader = true;
@@ -32,6 +32,7 @@ t.test('ServingCondition aborts `lost` if a probe is not answered in time', asyn
   let answers = true;
   const condition = new ServingCondition({
     clock,
+    electionMilliseconds: 500,
     probe: () => (answers ? Promise.resolve() : new Promise(() => {})),
   });
   await pass(0);
@@ -42,5 +43,16 @@ t.test('ServingCondition aborts `lost` if a probe is not answered in time', asyn
   await pass(6_000);
   t.ok(lost.aborted);
   t.match(condition.obstacle, /no connection to a leader/);
+  condition.close();
+});
+
+t.test('ServingCondition outlasts an election with a long timeout', async (t) => {
+  const { clock, pass } = openClock();
+  const probe = () => new Promise(() => {});
+  const condition = new ServingCondition({ clock, probe, electionMilliseconds: 5_000 });
+  await pass(14_000);
+  t.notOk(condition.lost.aborted);
+  await pass(1_000);
+  t.ok(condition.lost.aborted);
   condition.close();
 });

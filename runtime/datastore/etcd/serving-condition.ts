@@ -7,6 +7,7 @@
 
 import { messageOf } from '../../base/message-of.ts';
 import type { Cancel, StoreClock } from '../clock.ts';
+import { patienceForElection } from '../election-timing.ts';
 import type { Store } from '../store.ts';
 
 export interface Serving {
@@ -21,6 +22,8 @@ export interface Serving {
 
 export interface ServingConditionOptions {
   readonly clock: StoreClock;
+  /** The configured election timeout. */
+  readonly electionMilliseconds: number;
   /**
    * Resolves if this node can serve, else rejects with the reason. If it does not settle in time, the node
    * counts as unable to serve. This function must check all conditions for serving.
@@ -33,8 +36,8 @@ export interface ServingConditionOptions {
  * again almost as soon as it accepts writes again.
  */
 const pauseMilliseconds = { serving: 2_000, waiting: 200 } as const;
-/** Time limit of a probe. It is longer than an election normally takes. */
-const patienceMilliseconds = 6_000;
+/** The shortest time limit of a probe. */
+const minPatienceMilliseconds = 6_000;
 
 export class ServingCondition implements Serving {
   readonly #options: ServingConditionOptions;
@@ -62,7 +65,8 @@ export class ServingCondition implements Serving {
   }
 
   async #look(): Promise<void> {
-    const { clock, probe } = this.#options;
+    const { clock, probe, electionMilliseconds } = this.#options;
+    const patienceMilliseconds = patienceForElection(minPatienceMilliseconds, electionMilliseconds);
     const text = 'this node has no connection to a leader that a majority follows';
     const cancelLimit = clock.after(patienceMilliseconds, () => this.#settle(text));
     try {
