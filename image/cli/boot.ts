@@ -25,7 +25,7 @@ import { BootAccess } from './boot-access.ts';
 import { readKeptMachines, recordMachines, stampImage } from './boot-directory.ts';
 import { publishPorts } from './boot-ports.ts';
 import { BootSite } from './boot-site.ts';
-import { type BootOptions, planBoot } from './plan-boot.ts';
+import { type BootOptions, planBoot, planTiming } from './plan-boot.ts';
 
 export interface BootCommandOptions extends Omit<BootOptions, 'nodes'> {
   readonly image: string;
@@ -67,7 +67,8 @@ export async function bootCommand(options: BootCommandOptions): Promise<void> {
   const nodes = kept > 0 && options.nodes === undefined ? kept : Math.max(wanted, kept);
   const recipe = readRecipeBeside(image.file);
   const accelerator = acceleratorFor(boardOf(image.architecture), await detectAccelerator());
-  const plan = planBoot({ ...options, nodes }, image, recipe, accelerator);
+  const timing = planTiming({ ...options, nodes }, image, recipe, accelerator);
+  const plan = planBoot({ ...options, nodes }, image, recipe, timing);
   const resumed =
     kept === 0
       ? []
@@ -87,7 +88,7 @@ export async function bootCommand(options: BootCommandOptions): Promise<void> {
       { ...options, nodes: expected },
       own,
       readRecipeBeside(file),
-      accelerator,
+      timing,
     );
     const keepsDisk = lab.machines.length < kept;
     const machine = await lab.addMachine({ image: own, diskBytes, firmwareStrings, keepsDisk });

@@ -1,13 +1,13 @@
 import t from 'tap';
 import { parse } from 'yaml';
 import type { RecipeBeside } from '../build/recipe/recipe-beside.ts';
-import { type BootOptions, planBoot } from './plan-boot.ts';
+import { type BootOptions, planBoot, planTiming } from './plan-boot.ts';
 
 const gibibyte = 2 ** 30;
 const image = { sizeBytes: gibibyte, architecture: 'x86_64', bootChain: 'systemd-boot' } as const;
 const defaults: BootOptions = { nodes: 3, direct: false, online: false, disk: undefined, publish: [] };
 const plan = (options: Partial<BootOptions>, recipe: RecipeBeside | null = { cluster: {} }) =>
-  planBoot({ ...defaults, ...options }, image, recipe, 'kvm');
+  planBoot({ ...defaults, ...options }, image, recipe, {});
 
 t.test('planBoot lets the cluster expect the machines that start, as far as it admits them', async (t) => {
   const cases: readonly (readonly [nodes: number, recipe: RecipeBeside | null, expect: number | null])[] = [
@@ -27,21 +27,23 @@ t.test('planBoot lets the cluster expect the machines that start, as far as it a
     { ...defaults, nodes: 1, direct: true },
     { ...image, architecture: 'arm64' },
     null,
-    'tcg',
+    {},
   );
-  t.same(arm.firmwareStrings, []);
   t.match(arm.notices[1], /give --nodes 3, or change the recipe/);
 });
 
 t.test('planBoot slows the heartbeats of emulated machines, unless another timing applies', async (t) => {
   const configOf = (options: Partial<BootOptions>, recipe: RecipeBeside | null) => {
-    const { firmwareStrings } = planBoot({ ...defaults, ...options }, image, recipe, 'tcg');
+    const all = { ...defaults, ...options };
+    const { firmwareStrings } = planBoot(all, image, recipe, planTiming(all, image, recipe, 'tcg'));
     return firmwareStrings.map((text) => parse(atob(text.replace(/^.*?=/, ''))));
   };
   const datastore = { heartbeatMilliseconds: 1000, electionMilliseconds: 5000 };
   const withPeers = { cluster: {}, agent: { discovery: { addresses: ['192.0.2.11'] } } };
   t.same(configOf({ nodes: 1 }, null), [{ cluster: { expect: 1 }, datastore }]);
   t.same(configOf({ online: true }, { cluster: {} }), [{ datastore }]);
+  t.same(planTiming(defaults, image, null, 'kvm'), {});
+  t.same(planTiming({ ...defaults, direct: true }, { ...image, architecture: 'arm64' }, null, 'tcg'), {});
   t.same(configOf({}, withPeers), [{ datastore }]);
   t.same(configOf({ online: true }, withPeers), []);
   t.same(configOf({ online: true }, {}), []);

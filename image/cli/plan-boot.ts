@@ -39,7 +39,7 @@ export interface BootPlan {
 
 type Image = Pick<BootImage, 'sizeBytes' | 'architecture' | 'bootChain'>;
 
-interface Override {
+export interface Override {
   /** A line of YAML. */
   readonly setting?: string;
   readonly notice?: string;
@@ -57,7 +57,7 @@ export function planBoot(
   options: BootOptions,
   image: Image,
   recipe: RecipeBeside | null,
-  accelerator: Accelerator,
+  timing: Override,
 ): BootPlan {
   const diskBytes = chooseDiskBytes('--disk', options.disk, image.sizeBytes);
   const published = options.publish.map(parsePublishedPort);
@@ -68,10 +68,7 @@ export function planBoot(
       'usage',
       `--publish ${formatListener(udp)} needs --online, because QEMU drops the UDP answers of offline machines.`,
     );
-  const overrides = [
-    planClusterSize(options, image, recipe),
-    accelerator === 'kvm' ? {} : planEmulatedTiming(options, image, recipe),
-  ];
+  const overrides = [planClusterSize(options, image, recipe), timing];
   const { api, peers } = recipe?.agent ?? {};
   return {
     diskBytes,
@@ -92,15 +89,23 @@ function readsCredential({ direct }: BootOptions, { architecture, bootChain }: I
   return architecture === 'x86_64' || (bootChain === 'systemd-boot' && !direct);
 }
 
-/** Keeps a timing that the recipe sets, or that members outside of this computer may have. */
-function planEmulatedTiming(options: BootOptions, image: Image, recipe: RecipeBeside | null): Override {
+/**
+ * Plans one timing for all machines, from the first image. Keeps a timing that the recipe sets, or that
+ * members outside of this computer may have.
+ */
+export function planTiming(
+  options: BootOptions,
+  image: Image,
+  recipe: RecipeBeside | null,
+  accelerator: Accelerator,
+): Override {
   const { datastore, discovery } = recipe?.agent ?? {};
   const isSet = (datastore?.heartbeatMilliseconds ?? datastore?.electionMilliseconds) !== undefined;
   const mayJoinOthers = options.online && (recipe?.cluster === undefined || !!discovery?.addresses?.length);
-  if (isSet || mayJoinOthers || !readsCredential(options, image)) return {};
+  if (accelerator === 'kvm' || isSet || mayJoinOthers || !readsCredential(options, image)) return {};
   return {
     setting: emulatedTiming,
-    notice: 'Emulated machines send fewer heartbeats, so a failover takes ten times as long as on devices.',
+    notice: 'Emulated machines send fewer heartbeats, so a failover takes longer than on devices.',
   };
 }
 
