@@ -78,7 +78,9 @@ await root.test('approve the fourth machine, and read its log', async (t) => {
     },
   );
   t.match(status, applicants[0]?.id);
-  t.match(trivet('logs', ...at(3)), /this node has a new role/);
+  await waitUntil({ what: 'the log has the new role', limitSeconds: repairLimitSeconds }, async () =>
+    /this node has a new role/.exec(trivet('logs', ...at(3))),
+  );
 });
 
 await root.test('update the fourth machine', async (t) => {

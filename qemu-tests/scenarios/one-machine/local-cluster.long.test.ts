@@ -76,7 +76,7 @@ await t.test('a pod serves its page, and the nodes end with their process', asyn
   );
   const get = `python3 -c "import urllib.request as r; print(r.urlopen('http://127.0.0.1:8080').read().decode())"`;
   const page = await waitUntil(
-    { what: 'the page is served, or the start has failed', limitSeconds: 5 * formingLimitSeconds },
+    { what: 'the page is served, or the start has failed', limitSeconds: 3 * formingLimitSeconds },
     () => runIn(debian, `sleep 10; ${get} 2>/dev/null || grep . /mnt/cluster/logs/start.log`),
   ).catch(() => runIn(debian, 'tail -n 5 /mnt/cluster/logs/*'));
   t.equal(page.trim(), 'open');
