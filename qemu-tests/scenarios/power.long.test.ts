@@ -36,7 +36,9 @@ await t.test('three blank machines form a highly available cluster by themselves
   t.equal(onlineNodes(status, 'voter').length, 3);
   t.equal(status.nodes.length, 3);
   t.equal(new Set(await identities()).size, 3, 'each machine has made its own identity');
-  await putKey(first, 'story/first', 'written on the first');
+  await waitUntil({ what: 'the first machine accepts a write', limitSeconds: repairLimitSeconds }, () =>
+    putKey(first, 'story/first', 'written on the first'),
+  );
   t.equal(await readKey(second, 'story/first'), 'written on the first');
   t.equal(await readKey(third, 'story/first'), 'written on the first');
 });

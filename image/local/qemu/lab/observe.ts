@@ -8,6 +8,8 @@ import { waitUntil } from './wait.ts';
  * late, and another request would only add to its load.
  */
 const statusLimitMilliseconds = 60_000;
+/** While an emulated machine loads Kubernetes beside others, it can be silent for over a minute. */
+const loadingLimitMilliseconds = 240_000;
 
 /** Returns a machine's view of its cluster, or null when the machine's agent does not answer. */
 export async function askStatus(machine: Machine): Promise<ClusterStatus | null> {
@@ -30,7 +32,7 @@ export function readStatus(machine: Machine, limitSeconds = 120): Promise<Cluste
 }
 
 export async function askInfo(machine: Machine): Promise<NodeInfo> {
-  return await machine.request('node.info');
+  return await machine.request('node.info', {}, loadingLimitMilliseconds);
 }
 
 /** @returns the revision of the write. */
