@@ -32,11 +32,15 @@ function causesOf({ metadata, status = {} }: Pod): readonly Cause[] {
     return [{ ...starting, advice: `No machine can take its pod: ${quote(unscheduled.message)}.` }];
   const causes = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])]
     .filter(({ ready }) => !ready)
-    .map((container) => explainContainer(metadata?.name ?? '', container));
+    .map((container) => explainContainer(metadata?.name ?? '', container, status.phase));
   return [...causes, { ...starting, advice: 'Its pod is not ready.' }];
 }
 
-function explainContainer(pod: string, { name, image = '', state = {}, lastState }: ContainerStatus): Cause {
+function explainContainer(
+  pod: string,
+  { name, image = '', state = {}, lastState }: ContainerStatus,
+  phase: string | undefined,
+): Cause {
   const [describe, logs] = [`describe pod ${pod}`, `logs ${pod} -c ${name}`];
   const say = (text: string, words: string, hasFailed: boolean) => ({
     advice: `The container ${name} ${text}.`,
@@ -47,6 +51,9 @@ function explainContainer(pod: string, { name, image = '', state = {}, lastState
   const isLooping = reason === 'CrashLoopBackOff';
   const ended = isLooping ? lastState?.terminated : state.terminated;
   if (ended?.reason === 'OOMKilled') return say('runs out of memory: raise its limit', describe, true);
+  // The node has not seen this end, so its exit code says nothing about the application.
+  if (state.terminated?.reason === 'ContainerStatusUnknown')
+    return say('was interrupted, for example by a power cut', describe, phase === 'Failed');
   if (ended)
     return say(
       `keeps ending with exit code ${ended.exitCode ?? 0}`,
