@@ -8,6 +8,7 @@ import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Lab } from '../../image/local/qemu/lab/lab.ts';
 import { waitUntil } from '../../image/local/qemu/lab/wait.ts';
+import { configCredential } from '../../image/local/qemu/machine/config-credential.ts';
 import { openImage } from '../../image/local/qemu/machine/image.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../kubectl-command.ts';
 import { readNumber, readWords, runCommand } from '../long-command.ts';
@@ -90,9 +91,8 @@ async function main(): Promise<void> {
   const say = (line: string): void => void process.stdout.write(`${line}\n`);
   try {
     const router = await lab.addGateway(1);
-    const config = Buffer.from('node: { containers: auto }\n').toString('base64');
     const machine = await lab.addMachine({
-      firmwareStrings: [`io.systemd.credential.binary:trivet.config=${config}`],
+      firmwareStrings: configCredential('node: { containers: auto }'),
     });
     await machine.powerOn();
     const file = path.join(lab.directory, 'kubeconfig');

@@ -9,6 +9,7 @@ import path from 'node:path';
 import t, { type Test } from 'tap';
 import { readStatus, waitForCluster } from '../../../image/local/qemu/lab/observe.ts';
 import { waitUntil } from '../../../image/local/qemu/lab/wait.ts';
+import { configCredential } from '../../../image/local/qemu/machine/config-credential.ts';
 import { OwnTime } from '../../../image/local/qemu/machine/own-time.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../../kubectl-command.ts';
 import { trivet } from '../../trivet-command.ts';
@@ -18,9 +19,8 @@ import { aloneRecipe, formingLimitSeconds, stageImage, stageLab } from '../testi
 t.setTimeout(4_800_000);
 const lab = stageLab(t, await stageImage(aloneRecipe), { direct: true, memoryMebibytes: 768 });
 const forward = (await lab.addGateway(1)).forwards[0]!;
-const config = Buffer.from('node: { containers: auto }\n').toString('base64');
 const machine = await lab.addMachine({
-  firmwareStrings: [`io.systemd.credential.binary:trivet.config=${config}`],
+  firmwareStrings: configCredential('node: { containers: auto }'),
 });
 const keys = copyOperatorKey(lab.directory);
 const kubeconfig = path.join(lab.directory, 'kubeconfig');

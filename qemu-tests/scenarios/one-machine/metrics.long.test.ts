@@ -4,6 +4,7 @@ import path from 'node:path';
 import t from 'tap';
 import { waitForCluster } from '../../../image/local/qemu/lab/observe.ts';
 import { waitUntil } from '../../../image/local/qemu/lab/wait.ts';
+import { configCredential } from '../../../image/local/qemu/machine/config-credential.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../../kubectl-command.ts';
 import { greedyPod, smallClaim } from '../testing/greedy-pods.ts';
 import { aloneRecipe, formingLimitSeconds, stageImage, stageLab } from '../testing/stage.ts';
@@ -11,9 +12,8 @@ import { aloneRecipe, formingLimitSeconds, stageImage, stageLab } from '../testi
 t.setTimeout(3_600_000);
 const lab = stageLab(t, await stageImage(aloneRecipe), { direct: true, memoryMebibytes: 768 });
 const forward = (await lab.addGateway(1)).forwards[0]!;
-const config = btoa('node: { containers: auto }\n');
 const machine = await lab.addMachine({
-  firmwareStrings: [`io.systemd.credential.binary:trivet.config=${config}`],
+  firmwareStrings: configCredential('node: { containers: auto }'),
 });
 const kubeconfig = path.join(lab.directory, 'kubeconfig');
 const keys = copyOperatorKey(lab.directory);
