@@ -8,6 +8,7 @@ const systemRows = [
   ['TCP 10250', 'other machines, pods, Prometheus', '[metrics](metrics.md#port-10250)'],
   ['UDP 51820', 'other machines', 'traffic between pods (WireGuard)'],
   ['UDP 5353', 'the same link', 'discovery by multicast DNS'],
+  ['UDP 68, 546', 'the DHCP server', "the machine's IPv4 and IPv6 addresses, unless they are fixed"],
   ['TCP and UDP 30000 to 32767', 'visitors', 'the node ports of your Services'],
 ];
 
