@@ -1,6 +1,6 @@
 /** Asks this machine's agent before `trivet update install` restarts the machine. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { askAgent } from '../admin/client.ts';
+import { askAgent, isAdminError } from '../admin/client.ts';
 import type { RestartAnswer } from '../admin/updates.ts';
 import { explainQuorumLoss } from '../agent/administration/reset-plan.ts';
 import { awaitRestart, type RestartOptions } from '../machine/updates/await-restart.ts';
@@ -14,13 +14,20 @@ interface RestartOrder extends Pick<RestartOptions, 'isUnattended' | 'tell'> {
 /** Resolves when the machine may restart. Rejects with `CommandError` if it must not. */
 export async function prepareRestart(socket: string, order: RestartOrder): Promise<void> {
   const { version, force, isUnattended } = order;
+  let mayRecover = true;
+  const judgeFailure = async (error: unknown): Promise<RestartAnswer | null> => {
+    if (force) return null;
+    const risk = isUnattended ? null : await checkQuorum(socket);
+    if (risk !== null || !mayRecover || !isAdminError(error) || error.reason !== 'notPossible') return risk;
+    // The agent runs, so this may be only an election, which is no reason to skip the drain.
+    mayRecover = false;
+    return { kind: 'wait', text: 'The cluster does not answer yet.' };
+  };
   const refusal = await awaitRestart({
     ...order,
     pause: (seconds) => pause(seconds * 1_000),
     ask: (waitedSeconds) =>
-      askAgent(socket, 'update.restart', { version, retry: false, force, waitedSeconds }).catch(() =>
-        force || isUnattended ? null : checkQuorum(socket),
-      ),
+      askAgent(socket, 'update.restart', { version, retry: false, force, waitedSeconds }).catch(judgeFailure),
   });
   if (refusal !== null)
     throw new CommandError(`Version ${version} is installed, but the machine does not restart. ${refusal}`);
