@@ -118,6 +118,7 @@ export function connect(
   endpoint: Endpoint,
   protocol: AlpnProtocol,
   options: tls.ConnectionOptions,
+  firstLimitMilliseconds = handshakeMilliseconds,
 ): Promise<tls.TLSSocket> {
   return new Promise((resolve, reject) => {
     const socket = tls.connect({
@@ -138,7 +139,7 @@ export function connect(
     });
     socket.once('connect', () => {
       stopTimer();
-      const limit = handshakeTimes.limit(key, handshakeMilliseconds);
+      const limit = handshakeTimes.limit(key, firstLimitMilliseconds);
       const startedAt = performance.now();
       socket.once('secureConnect', () => handshakeTimes.answered(key, performance.now() - startedAt));
       stopTimer = startPatientTimer(limit, () => {

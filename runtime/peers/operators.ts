@@ -27,6 +27,9 @@ export function refuseOperator(socket: tls.TLSSocket): void {
   setTimeout(() => socket.destroy(), farewellMilliseconds).unref();
 }
 
+/** Longer than between members, because each command is a new process and cannot learn who is slow. */
+const handshakeMilliseconds = 30_000;
+
 /**
  * Connects with an operator's key and its certificate, in PEM. Rejects with `DialError`. The server's
  * certificate is not checked.
@@ -37,10 +40,6 @@ export function dialAsOperator(
   protocol: AlpnProtocol = alpn.operator,
   signal?: AbortSignal,
 ): Promise<tls.TLSSocket> {
-  return connect(endpoint, protocol, {
-    key: privateKey,
-    cert: certificate,
-    minVersion: 'TLSv1.3',
-    ...(signal && { signal }),
-  });
+  const options = { key: privateKey, cert: certificate, minVersion: 'TLSv1.3' } as const;
+  return connect(endpoint, protocol, { ...options, ...(signal && { signal }) }, handshakeMilliseconds);
 }
