@@ -5,6 +5,7 @@
 import { open } from 'node:fs/promises';
 import net from 'node:net';
 import path from 'node:path';
+import { messageOf } from '../../base/message-of.ts';
 import { offerUpdate } from '../../machine/updates/offered-update.ts';
 import { FleetError, TemporaryError } from '../../machine/updates/source/fleet-error.ts';
 import { completeDownload, downloadUpdate, type OpenBytes, removeOldDownloads } from './download.ts';
@@ -74,7 +75,10 @@ async function installFile(
   { roots, offered }: RolloutState,
 ): Promise<void> {
   const openBytes: OpenBytes = async (offset) => {
-    const shared = await openShared(file.sha256, offset).catch(() => null);
+    const shared = await openShared(file.sha256, offset).catch((error: unknown) => {
+      tell(`The update could not be copied from another machine: ${messageOf(error)}`);
+      return null;
+    });
     if (shared === null && offered?.file.sha256 === file.sha256)
       throw new TemporaryError(
         'No machine that answers has the file: repeat trivet update install FILE --all.',
