@@ -19,7 +19,7 @@ import { buildRecipe, readBuildReport, trivet } from '../trivet-command.ts';
 import { DatabaseClient } from './testing/database-client.ts';
 import { patiently } from './testing/operated-site.ts';
 import { qemuCluster } from './testing/qemu-cluster.ts';
-import { formingLimitSeconds, stageLab } from './testing/stage.ts';
+import { calm, formingLimitSeconds, stageLab } from './testing/stage.ts';
 
 t.setTimeout(14_400_000);
 
@@ -34,7 +34,7 @@ const requestLimitMilliseconds = 5_000;
 
 const recipe = 'qemu-tests/scenarios/testing/site.yaml';
 const image = openImage(await buildRecipe(recipe, { quiet: true }));
-const lab = stageLab(t, image, { memoryMebibytes: 640 });
+const lab = stageLab(t, image, { ...calm, memoryMebibytes: 640 });
 const updateFile = await buildUpdate();
 const gateway = await lab.addGateway(3);
 const machines = await lab.startMachines(3);

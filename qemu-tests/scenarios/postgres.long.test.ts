@@ -30,8 +30,10 @@ t.teardown(() => clients.stop());
 /** Each step needs the earlier ones. */
 async function step(name: string, body: (t: Test) => Promise<void>): Promise<void> {
   if (!t.passing()) return void (await t.test(name, { skip: 'an earlier step has failed' }, body));
-  await t.test(name, { timeout }, body);
-  if (!t.passing()) await inspectSite(t, site);
+  await t.test(name, { timeout }, async (t) => {
+    await body(t).catch((error: unknown) => t.error(error));
+    if (!t.passing()) await inspectSite(t, site);
+  });
 }
 
 async function untilMoved({ writer, third }: Roles): Promise<void> {

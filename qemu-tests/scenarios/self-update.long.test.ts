@@ -24,7 +24,7 @@ import { patiently } from './testing/operated-site.ts';
 import { losePower } from './testing/power-losses.ts';
 import { hasReleasedImage, needsReleasedImage, unpackReleasedImage } from './testing/released-image.ts';
 import { type ClientResult, RetryingClient } from './testing/retrying-client.ts';
-import { formingLimitSeconds, readKey, stageDirectory, stageLab } from './testing/stage.ts';
+import { calm, formingLimitSeconds, readKey, stageDirectory, stageLab } from './testing/stage.ts';
 import { openUpdateSource, type PreparedVersion } from './testing/update-source.ts';
 
 t.setTimeout(28_800_000);
@@ -47,20 +47,22 @@ const two = await source.prepare(recipe, '2');
 const three = await source.prepare(recipe, '3', crashing);
 const four = await source.prepare(recipe, '4');
 const image = hasReleasedImage ? unpackReleasedImage(directory) : openImage(one.imageFile);
-const lab = stageLab(t, image, { memoryMebibytes: 640 });
+const lab = stageLab(t, image, { ...calm, memoryMebibytes: 640 });
 const gateway = await lab.addGateway(3, source.port);
 const startedAtMilliseconds = performance.now();
 const machines = await lab.startMachines(3);
 const [first] = machines as [Machine];
 await waitForHa(machines, { limitSeconds: formingLimitSeconds });
-await putKey(first, 'first', 'written before all updates');
+await patiently('the first key is written', () => putKey(first, 'first', 'written before all updates'));
 
 function note(t: Test, text: string): void {
   t.comment(`${Math.round((performance.now() - startedAtMilliseconds) / 1_000)} s: ${text}`);
 }
 
 function readSystems(): Promise<readonly SystemStatus[]> {
-  return Promise.all(machines.map((machine) => machine.request('update.status') as Promise<SystemStatus>));
+  return patiently('all machines report their system', () =>
+    Promise.all(machines.map((machine) => machine.request('update.status') as Promise<SystemStatus>)),
+  );
 }
 
 async function expectWrites(t: Test, name: string, { acknowledged, repeated }: ClientResult): Promise<void> {
@@ -142,9 +144,11 @@ async function follow(t: Test, isOver: (answer: RolloutAnswer) => boolean): Prom
   });
 }
 
-function allRun(version: string): (answer: RolloutAnswer) => boolean {
-  return ({ text, machines }) =>
-    text === 'No machine needs an update.' && machines.every((machine) => machine.version === version);
+/** A failure also ends the wait, so that `expectResult` reports it at once. */
+function hasEnded(version: string): (answer: RolloutAnswer) => boolean {
+  return ({ text, machines, failures = [] }) =>
+    failures.some((failure) => failure.version === version) ||
+    (text === 'No machine needs an update.' && machines.every((machine) => machine.version === version));
 }
 
 /** Releases the version, and tells the cluster to look for it now, not within the next hour. */
@@ -176,7 +180,7 @@ await t.test('the cluster updates itself, and every request succeeds by the seco
     return (await requestPage({ port: pages[index]?.port ?? 0 }, requestLimitMilliseconds)) !== null;
   });
   t.teardown(() => Promise.all([availability.stop(), writes.stop(), visitors.stop()]));
-  await follow(t as Test, allRun('2'));
+  await follow(t as Test, hasEnded('2'));
   updateSeconds = (performance.now() - beganAtMilliseconds) / 1_000;
   const [written, visited] = await Promise.all([writes.stop(), visitors.stop()]);
   await expectWrites(t as Test, 'two', written);
@@ -225,7 +229,7 @@ await t.test('the cluster installs the next good version, despite power losses',
   t.teardown(() => writes.stop());
   await releaseNow(four);
   const [{ problems }] = await Promise.all([
-    follow(t as Test, allRun('4')),
+    follow(t as Test, hasEnded('4')),
     losePowerDuring(t as Test, 7, 3),
   ]);
   t.same(problems, []);

@@ -50,6 +50,7 @@ export class DatabaseClient {
       const answers = createInterface(socket);
       // `nextLine` notices the end of the connection.
       socket.on('error', () => {});
+      answers.on('error', () => answers.close());
       try {
         while (!this.#isStopping) {
           const entry = this.#next;

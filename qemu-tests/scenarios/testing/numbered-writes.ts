@@ -26,7 +26,7 @@ export async function findLost(
   const lost: number[] = [];
   for (const [key, numbers] of Map.groupBy(acknowledged, (number) => prefixOf(name, number))) {
     const { items } = await waitUntil(
-      { what: `${machine.name} reads ${key}`, limitSeconds: 120 },
+      { what: `${machine.name} reads ${key}`, limitSeconds: 600 },
       () => machine.request('kv.get', { key, prefix: true }) as Promise<{ items: readonly KeyValue[] }>,
     );
     lost.push(...numbers.filter((number) => !items.some(({ value }) => value === String(number))));

@@ -1,7 +1,7 @@
 # The image for postgres.long.test.ts.
 extends: ../../../recipes/cloud-x86_64.yaml
 name: postgres
-sizes: { slot: 384M }
+sizes: { slot: 448M }
 # Three emulated machines share two processors, so they answer late.
 agent:
   datastore: { heartbeatMilliseconds: 1000, electionMilliseconds: 5000 }

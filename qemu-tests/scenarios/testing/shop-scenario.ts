@@ -34,8 +34,9 @@ export async function takeReleases(root: Test, count: 1 | 3): Promise<ShopVisito
   });
   await step('one command installs a good release', async (t) => {
     await install(good);
-    t.equal(await outcomeOf(node, 2), 'passed');
-    for (const system of await readSystems(nodes)) t.has(system, { version: '2', state: 'good' });
+    t.equal(await patiently('the verdict is shown', () => outcomeOf(node, 2)), 'passed');
+    const systems = await patiently('all machines report their system', () => readSystems(nodes));
+    for (const system of systems) t.has(system, { version: '2', state: 'good' });
     await expectRecords(t, visitor, 2);
   });
   await step('a bad release is undone, and its machine returns', async (t) => {

@@ -43,6 +43,8 @@ spec:
   successfulJobsHistoryLimit: 20
   jobTemplate:
     spec:
+      # The default gives up after five minutes, and an emulated database is often away for longer.
+      backoffLimit: 100
       template:
         spec:
           restartPolicy: OnFailure

@@ -3,10 +3,13 @@ extends: ../../../recipes/cloud-x86_64.yaml
 name: site
 # An emulated machine starts slowly beside two others.
 update: { healthSeconds: 1200 }
-# Fewer heartbeats than usual, as in the demo, because each message takes an emulated machine about 10 ms.
-agent:
-  datastore: { heartbeatMilliseconds: 400, electionMilliseconds: 2000 }
+# The emulator computes SHA-256 twice as fast if OpenSSL does not use SSSE3.
+kernel: { commandLine: "mitigations=off systemd.setenv=OPENSSL_ia32cap=~0x20000000000" }
 files:
+  - path: /usr/lib/systemd/system/trivet-console.service.d/off.conf
+    content: |
+      [Unit]
+      ConditionPathExists=!/
   # An installation usually takes only idle time, which an emulated machine with visitors hardly has.
   - path: /usr/lib/systemd/system/trivet-offered-update@.service.d/busy.conf
     content: |

@@ -5,7 +5,13 @@ name: cloud-x86_64
 update: { source: "http://10.77.0.2/", healthSeconds: 1200 }
 agent:
   updates: { settleMinutes: 0, drainMinutes: 5 }
+# The emulator computes SHA-256 twice as fast if OpenSSL does not use SSSE3.
+kernel: { commandLine: "mitigations=off systemd.setenv=OPENSSL_ia32cap=~0x20000000000" }
 files:
+  - path: /usr/lib/systemd/system/trivet-console.service.d/off.conf
+    content: |
+      [Unit]
+      ConditionPathExists=!/
   # An installation usually takes only idle time, which an emulated machine with visitors hardly has.
   - path: /usr/lib/systemd/system/trivet-offered-update@.service.d/busy.conf
     content: |

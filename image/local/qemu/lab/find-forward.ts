@@ -4,7 +4,7 @@ import type { Forward, Gateway } from './gateway.ts';
 import { askStatus } from './observe.ts';
 import { waitUntil } from './wait.ts';
 
-const limitSeconds = 120;
+const limitSeconds = 600;
 
 /** Asks repeatedly, because a busy machine may not answer in time. Rejects with `WaitError`. */
 export function findForward(gateway: Gateway, machine: Machine): Promise<Forward> {

@@ -22,7 +22,7 @@ export async function askStatus(machine: Machine): Promise<ClusterStatus | null>
 }
 
 /** Returns a machine's view of its cluster, as soon as the machine answers. Rejects with `WaitError`. */
-export function readStatus(machine: Machine, limitSeconds = 120): Promise<ClusterStatus> {
+export function readStatus(machine: Machine, limitSeconds = 600): Promise<ClusterStatus> {
   const options = {
     what: `${machine.name} reports its status`,
     limitSeconds,
