@@ -71,9 +71,11 @@ await t.test('a machine on which the port of the tunnel is in use is refused', a
 await t.test('a stock Debian joins two appliance machines with one command', async (t) => {
   t.match(await runIn(debian, `echo ${secret} | ${command} ${engine} 2>&1`), /is a member of trivet/);
   await waitForHa(appliances, { limitSeconds: formingLimitSeconds });
-  t.notMatch(
-    await runIn(debian, 'cat /etc/trivet/*.yaml'),
-    secret,
+  // The agent keeps the secret until it has seen that the cluster stores the key.
+  await t.resolves(
+    waitUntil({ what: 'the secret is gone', limitSeconds: 300, pauseMilliseconds: 5_000 }, async () =>
+      (await runIn(debian, 'cat /etc/trivet/*.yaml')).includes(secret) ? null : true,
+    ),
     'the secret is removed after it was used',
   );
 });

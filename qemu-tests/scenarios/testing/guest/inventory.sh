@@ -1,4 +1,6 @@
 # Lists everything on this machine that an installation can leave behind, one item a line.
+# An emulated systemd can need more than the usual 25 seconds to list its unit files.
+export SYSTEMD_BUS_TIMEOUT=600
 {
 	# Skip the logs, which change anyway, and the boot partition, which is mounted only while somebody reads it.
 	find / -xdev \( -path /proc -o -path /sys -o -path /efi -o -path /tmp -o -path /var/log/journal -o -path /root \) -prune \
