@@ -56,7 +56,8 @@ export async function openSharedUpdate(
   );
   if (code !== 200) {
     over.abort();
-    throw new FleetError(`${node} does not have the update any more.`);
+    const reason = code === 404 ? 'does not have the update any more' : `has failed with status ${code}`;
+    throw new FleetError(`${node} ${reason}.`);
   }
   if (typeof body !== 'function') return toAsync(body);
   const pieces = new PassThrough();
