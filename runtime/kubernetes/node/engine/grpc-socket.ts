@@ -4,7 +4,7 @@
  */
 import type { Socket } from 'node:net';
 import type * as grpc from '@grpc/grpc-js';
-import { toCriError } from './cri-error.ts';
+import { CriError, toCriError } from './cri-error.ts';
 
 /** A gRPC method with the codecs of its messages. */
 export interface Method<Request, Response> {
@@ -76,6 +76,7 @@ export class GrpcSocket {
     options: CallOptions = {},
   ): Promise<Response> {
     const { client, library } = await this.#opened();
+    this.#throwIfAborted(method, options);
     return new Promise((resolve, reject) => {
       const call = client.makeUnaryRequest(
         method.path,
@@ -101,6 +102,7 @@ export class GrpcSocket {
     options: CallOptions = {},
   ): AsyncGenerator<Response, void, undefined> {
     const { client, library } = await this.#opened();
+    this.#throwIfAborted(method, options);
     const call = client.makeServerStreamRequest(
       method.path,
       method.encode as (request: Request) => Buffer,
@@ -131,6 +133,10 @@ export class GrpcSocket {
       ?.then(({ client }) => client.close())
       .catch(() => {})
       .then(this.#closed.resolve);
+  }
+
+  #throwIfAborted(method: { readonly path: string }, { signal }: CallOptions): void {
+    if (signal?.aborted) throw new CriError('cancelled', `${this.#server}, ${nameOf(method)}: cancelled`);
   }
 
   /** The credentials are the only place where the library shows its sockets. */
@@ -197,8 +203,8 @@ function nameOf(method: { readonly path: string }): string {
 
 function cancelWith(signal: AbortSignal | undefined, call: { cancel(): void } & NodeJS.EventEmitter): void {
   if (signal === undefined) return;
-  const cancel = (): void => call.cancel();
+  // If a call is cancelled within its first microtasks, the library sends it anyway and never ends it.
+  const cancel = (): void => void setImmediate(() => call.cancel());
   signal.addEventListener('abort', cancel, { once: true });
   call.once('status', () => signal.removeEventListener('abort', cancel));
-  if (signal.aborted) cancel();
 }
