@@ -9,6 +9,7 @@ import { CommandError } from './words/command-error.ts';
 interface RestartOrder extends Pick<RestartOptions, 'isUnattended' | 'tell'> {
   readonly version: string;
   readonly force: boolean;
+  readonly pause?: RestartOptions['pause'];
 }
 
 /** Resolves when the machine may restart. Rejects with `CommandError` if it must not. */
@@ -18,19 +19,23 @@ export async function prepareRestart(socket: string, order: RestartOrder): Promi
   const judgeFailure = async (error: unknown): Promise<RestartAnswer | null> => {
     if (force) return null;
     const risk = isUnattended ? null : await checkQuorum(socket);
-    if (risk !== null || !mayRecover || !isAdminError(error) || error.reason !== 'notPossible') return risk;
-    // The agent runs, so this may be only an election, which is no reason to skip the drain.
+    if (risk !== null || !mayRecover || !isTransient(error)) return risk;
     mayRecover = false;
     return { kind: 'wait', text: 'The cluster does not answer yet.' };
   };
   const refusal = await awaitRestart({
-    ...order,
     pause: (seconds) => pause(seconds * 1_000),
+    ...order,
     ask: (waitedSeconds) =>
       askAgent(socket, 'update.restart', { version, retry: false, force, waitedSeconds }).catch(judgeFailure),
   });
   if (refusal !== null)
     throw new CommandError(`Version ${version} is installed, but the machine does not restart. ${refusal}`);
+}
+
+/** An election, or an agent that is starting or stopping, is no reason to skip the drain. */
+function isTransient(error: unknown): boolean {
+  return isAdminError(error) && ['notPossible', 'unavailable', 'closed'].includes(error.reason ?? error.code);
 }
 
 /** Makes the site forget that this version has failed. With `force`, the request begins no turn. */

@@ -222,6 +222,11 @@ export class ApiPort {
   /** Throws `AdminRefusal` until the API has started. */
   #started(): { readonly service: ApiService; readonly components: NodeComponents } {
     if (this.#running && this.#components) return { service: this.#running, components: this.#components };
+    if (!this.#config.api.enabled)
+      throw new AdminRefusal(
+        'disabled',
+        'This machine does not serve the Kubernetes API: set api.enabled to true, or ask another machine.',
+      );
     throw new AdminRefusal(
       'unavailable',
       'This machine does not serve the Kubernetes API at the moment: try again, or ask another machine.',

@@ -3,6 +3,7 @@
  * clients use another node.
  */
 import t from 'tap';
+import { askAgent } from '../../admin/client.ts';
 import { codec } from '../../datastore/etcd/messages.ts';
 import { answerOf, RawClient } from '../../datastore/testing/raw-client.ts';
 import { until } from '../../testing/until.ts';
@@ -65,3 +66,14 @@ t.test(
     await until('a new watch sends events', async () => again.said().out.includes('kube-system'));
   },
 );
+
+t.test('a node whose API is disabled says so, and does not suggest another attempt', async (t) => {
+  const [node] = (await makeNodes(t, { size: 1, expect: 1 })) as [TestNode];
+  node.start();
+  await until('the node leads', async () => (await node.status()).leader !== null);
+  const restart = { version: '2', retry: false, force: false, waitedSeconds: 0 };
+  await t.rejects(askAgent(node.socket, 'update.restart', restart), {
+    reason: 'disabled',
+    message: /api\.enabled/,
+  });
+});
