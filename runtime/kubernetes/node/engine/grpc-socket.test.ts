@@ -34,9 +34,9 @@ async function connect(t: Test) {
   return { socket, received };
 }
 
-const starts = {
-  call: (socket: GrpcSocket, signal: AbortSignal) => socket.call(hang, 'hello', { signal }),
-  stream: (socket: GrpcSocket, signal: AbortSignal) => socket.responses(hang, 'hello', { signal }).next(),
+const starts: Record<string, (socket: GrpcSocket, signal: AbortSignal) => Promise<unknown>> = {
+  call: (socket, signal) => socket.call(hang, 'hello', { signal }),
+  stream: (socket, signal) => socket.responses(hang, 'hello', { signal }).next(),
 };
 
 for (const [kind, start] of Object.entries(starts)) {
