@@ -53,7 +53,14 @@ async function change(
   for (;;) {
     const answer = await readAddons(agent);
     const own = answer.addons.filter((addon) => addon.name === name);
-    if (own.every(hasFollowed) || performance.now() >= endMilliseconds) return { ...answer, addons: own };
+    if (own.every(hasFollowed)) return { ...answer, addons: own };
+    if (performance.now() >= endMilliseconds) {
+      if (seconds > 0)
+        process.stderr.write(
+          `The setting is stored, but not all nodes have followed within ${seconds} s. They keep trying: watch them with trivet addons.\n`,
+        );
+      return { ...answer, addons: own };
+    }
     await sleep(pollMilliseconds);
   }
 }
