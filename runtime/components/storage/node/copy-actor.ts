@@ -1,6 +1,6 @@
 /** Carries out the steps of `plan-copy.ts`. */
 
-import type { Clock } from '../../../base/clock.ts';
+import { type Clock, pause } from '../../../base/clock.ts';
 import type { AskHelper } from '../../../base/helper.ts';
 import type { Log } from '../../../base/logging/log.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
@@ -17,6 +17,9 @@ import type { ObservedCopy, Step } from './observed-copy.ts';
 import { needsForce } from './plan-copy.ts';
 import type { Records } from './records.ts';
 import { type Directories, VolumeMount } from './volume-mount.ts';
+
+const resizeMilliseconds = 5_000;
+const pollMilliseconds = 100;
 
 /** The parts that all copies of a node share. */
 export interface StorageNode {
@@ -87,7 +90,7 @@ export class CopyActor {
       case 'mount':
         return await mount.mount(drbd.minor, record.phase !== 'formatted');
       case 'growFileSystem':
-        await drbd.resize(record.copies.length > 1);
+        await this.#growDevice(seen);
         await ask({ operation: 'growFileSystem', path: mount.point, sizeBytes: wantedBytes });
         await records.store(volume, { ...record, fileSystemBytes: wantedBytes });
         return;
@@ -124,6 +127,18 @@ export class CopyActor {
   async release(): Promise<void> {
     await this.takeDown();
     await this.mount.remove();
+  }
+
+  /** The kernel takes the new size only when the peer has answered with its own. */
+  async #growDevice({ record }: ObservedCopy): Promise<void> {
+    const { clock, signal } = this.#node;
+    await this.drbd.resize(record.copies.length > 1);
+    const end = clock.now() + resizeMilliseconds;
+    while (this.drbd.sizeBytes() < record.wantedBytes) {
+      if (clock.now() >= end || signal.aborted)
+        throw new Error('the other copy has not confirmed the new size');
+      await pause(clock, pollMilliseconds, signal);
+    }
   }
 
   async #replace({ record }: ObservedCopy): Promise<void> {

@@ -66,6 +66,11 @@ export class Drbd {
     return readDevice(readTextIfPresent('/proc/drbd') ?? '', this.minor);
   }
 
+  /** The size that the file system may use. */
+  sizeBytes(): number {
+    return 512 * Number(readTextIfPresent(`/sys/block/drbd${this.minor}/size`));
+  }
+
   /** The link of the last `connect`; null after `disconnect`. */
   link(): Link | null {
     return JSON.parse(readTextIfPresent(this.#linkFile) || 'null') as Link | null;
