@@ -9,6 +9,7 @@ import { inspectSite, operateSite, patiently, type SiteNode } from './testing/op
 import { createTable, PostgresClients, query } from './testing/postgres-clients.ts';
 import { type Roles, readRecord, untilComplete } from './testing/replicated-volume.ts';
 import { backUpSite, restoreSite } from './testing/restore-site.ts';
+import { shutdownFaults } from './testing/shutdown-faults.ts';
 import { stageImage, stageLab } from './testing/stage.ts';
 
 const timeout = 14_400_000;
@@ -124,12 +125,10 @@ await step('its claim grows while it runs', async (t) => {
 
 await step('its machine shuts down cleanly, and returns', async (t) => {
   const { writer, third } = await untilComplete(nodes);
+  const before = writer.machine.console.lines.length;
   await patiently('the machine agrees to shut down', () => writer.trivet('shutdown'));
   await patiently('the machine is off', async () => !writer.machine.isRunning || null);
-  t.notMatch(
-    writer.machine.report(),
-    /could not be stopped|mount\/stop running|Failed unmounting|Unable to finalize|blocked for more than/,
-  );
+  t.strictSame(shutdownFaults(writer.machine.console.lines.slice(before)), []);
   await writer.machine.powerOn();
   await checkRows(t, third);
   await untilComplete(nodes);

@@ -24,6 +24,7 @@ const claim = `data-${pod}`;
 const copies = '/var/lib/trivet/pods/replicas';
 const mounted = '$(echo /var/lib/trivet/pods/replicated/*/data)';
 const drbdsetup = '/usr/lib/drbd/drbdsetup-84';
+const stopReplicas = readFileSync('runtime/components/storage/scripts/stop-replicas', 'utf8');
 const starts = () => writers.historyOf(pod).length;
 /** A machine that never had a copy lacks the folder. So each step first proves that this finds a copy. */
 const countCopies = (machine: LabMachine) =>
@@ -61,6 +62,7 @@ await step('the volume grows, and agents restart, while the pod runs', async (t,
   await lab.kubectl(['patch', 'pvc', claim, '-p', '{"spec":{"resources":{"requests":{"storage":"200Mi"}}}}']);
   await untilText(() => lab.kubectl(['get', 'pvc']), /200Mi/);
   t.ok(Number(await writer.run(`df -m ${mounted} | awk 'END { print $2 }'`)) > 160);
+  t.notMatch(await writer.run('dmesg'), /resize aborted/, 'the file system waits for the new size');
   for (const machine of [writer, copy]) await machine.run('kill -KILL $(cat /run/agent.pid /run/helper.pid)');
   await untilText(volumes, /Healthy/);
   await writers.untilWriting();
@@ -89,13 +91,30 @@ await step(
   },
 );
 
-await step('a shutdown without an agent releases the device', async (t, { writer }) => {
+await step('a shutdown without an agent keeps writes without a sync', async (t, { writer }) => {
   await writer.run('kill -STOP $(cat /run/agent.pid)');
-  await writer.run(readFileSync('runtime/components/storage/scripts/stop-replicas', 'utf8'));
-  await writer.run("umount $(awk '/^.dev.drbd/ { print $2 }' /proc/mounts)");
-  t.match(await writer.run('cat /proc/drbd'), /StandAlone .*Diskless\S+ +r/);
+  await writer.run(`echo cached >${mounted}/unsynced\n${stopReplicas}`);
+  t.notMatch(await writer.run('cat /proc/drbd'), /ds:/);
+  t.notMatch(await writer.run('ls /sys/block/loop1*'), /^loop$/m, 'no file of the copy is in use');
   await writer.cutPower();
   writer.powerOn();
+  await writers.untilWriting();
+  await lab.untilAnswering();
+  const record = (await writers.untilComplete())[0]!;
+  const next = lab.machines.find(({ name }) => name === record.writer)!;
+  t.equal(await next.run(`cat ${mounted}/unsynced`), 'cached');
+});
+
+await step('a shutdown without an agent releases a frozen device', async (t, { writer, copy }) => {
+  await writer.run('kill -STOP $(cat /run/agent.pid)');
+  await copy.cutPower();
+  await untilText(() => writer.run('cat /proc/drbd'), /ds:\S+ . s/);
+  t.match(await writer.run(stopReplicas), /Writes without a sync may be lost/);
+  await writer.run("umount $(awk '/^.dev.drbd/ { print $2 }' /proc/mounts)");
+  t.match(await writer.run('cat /proc/drbd'), /StandAlone .*Diskless\S+ +r/);
+  t.notMatch(await writer.run('ls /sys/block/loop1*'), /^loop$/m, 'no file of the copy is in use');
+  await writer.cutPower();
+  for (const machine of [writer, copy]) machine.powerOn();
 });
 
 await step('the pod starts again when the disk of the writer fails', async (t, { writer, minor }) => {

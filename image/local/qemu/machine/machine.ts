@@ -349,6 +349,13 @@ export class Machine {
     await this.#running?.control.execute('send-key', { keys: [{ type: 'qcode', data: name }] });
   }
 
+  /** Makes the disk as slow to write as a bad card, until the machine is switched off. */
+  async limitWrites(bytesPerSecond: number): Promise<void> {
+    const unlimited = { bps: 0, bps_rd: 0, iops: 0, iops_rd: 0, iops_wr: 0 };
+    const limits = { device: 'disk', bps_wr: bytesPerSecond, ...unlimited };
+    await this.#running?.control.execute('block_set_io_throttle', limits);
+  }
+
   /** Presses the reset button. */
   async reset(): Promise<void> {
     await this.#running?.control.execute('system_reset');

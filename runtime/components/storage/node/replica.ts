@@ -19,7 +19,7 @@ const openMilliseconds = 15_000;
 const pollMilliseconds = 200;
 /** A volume stays wanted for this long after a failed `open`, because its pod will try again. */
 const lingerMilliseconds = 15_000;
-/** At shutdown, a file system gets this long to write its cache. */
+/** At shutdown, the agent waits this long for a file system to write its cache. */
 const unmountMilliseconds = 5_000;
 /** Each repair kills the volume's pods, so a file system that keeps failing is repaired only this often. */
 const repairMilliseconds = 600_000;
@@ -111,9 +111,9 @@ export class Replica {
 
   async shutDown(): Promise<void> {
     const { actor } = this;
-    // If this fails or hangs, the rest has the effect of a power cut, which loses nothing that was synced.
-    if (actor.drbd.state()?.isPrimary) await within(unmountMilliseconds, actor.demote()).catch(() => {});
-    await actor.takeDown();
+    if (actor.drbd.state()?.isPrimary) await within(unmountMilliseconds, actor.demote());
+    // Taking a writer down would drop its cache. The script `stop-replicas` has more time than the agent.
+    if (!actor.drbd.state()?.isPrimary) await actor.takeDown();
   }
 
   #hasErrors(): boolean {

@@ -103,3 +103,24 @@ t.test('a device that hangs or fails does not stop the tidying of other copies',
     'the numbers of both devices stay in use',
   );
 });
+
+t.test('a shutdown does not take a writer down before it has written its cache', async (t) => {
+  const volume = newVolume('volume', {}, sampleRecord({ writer: 'a' }));
+  const volumes = { listen: () => {}, hasSynced: () => true, lister: { all: () => [volume] } };
+  const replicas = new Replicas(nodeWith(t.testdir(), () => volume) as never, volumes as never, {} as never);
+  await replicas.tidy();
+  const { actor } = replicas.all()[0]!;
+  const device = { isPrimary: true };
+  let takeDowns = 0;
+  Object.assign(actor.drbd, { state: () => device });
+  Object.assign(actor, {
+    demote: () => Promise.reject(new Error('Device is held open by someone')),
+    takeDown: async () => (takeDowns += 1),
+  });
+  await replicas.shutDown();
+  t.equal(takeDowns, 0);
+
+  Object.assign(actor, { demote: async () => Object.assign(device, { isPrimary: false }) });
+  await replicas.shutDown();
+  t.equal(takeDowns, 1);
+});

@@ -60,8 +60,9 @@ export class Replicas implements VolumeDriver {
 
   async shutDown(): Promise<void> {
     const { log } = this.#node;
-    const warn = (error: unknown) => log.warn({ error: messageOf(error) }, 'a volume could not be stopped');
-    await Promise.all(this.all().map((replica) => replica.shutDown().catch(warn)));
+    const note = (error: unknown) =>
+      log.info({ error: messageOf(error) }, 'a volume is still in use: the system will release it');
+    await Promise.all(this.all().map((replica) => replica.shutDown().catch(note)));
   }
 
   /** Moves the copies of deleted volumes to the trash, and forgets the copies that have moved away. */

@@ -1,7 +1,8 @@
 /** Asks systemd whether the whole machine is shutting down, and not only this program. */
 import { execFile } from 'node:child_process';
 
-const limitMilliseconds = 3_000;
+/** systemd is busy during a shutdown. Without its answer, pods would be killed without a warning. */
+const limitMilliseconds = 10_000;
 
 export function isShuttingDown(): Promise<boolean> {
   return new Promise((resolve) => {
