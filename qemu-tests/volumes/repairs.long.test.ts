@@ -94,7 +94,7 @@ await step(
 await step('a shutdown without an agent keeps writes without a sync', async (t, { writer }) => {
   await writer.run('kill -STOP $(cat /run/agent.pid)');
   await writer.run(`echo cached >${mounted}/unsynced\n${stopReplicas}`);
-  t.notMatch(await writer.run('cat /proc/drbd'), /ds:/);
+  t.notMatch(await writer.run('cat /proc/drbd; ls /var/lib/trivet/pods/replicated'), /ds:|\.failed/);
   t.notMatch(await writer.run('ls /sys/block/loop1*'), /^loop$/m, 'no file of the copy is in use');
   await writer.cutPower();
   writer.powerOn();
@@ -115,6 +115,15 @@ await step('a shutdown without an agent releases a frozen device', async (t, { w
   t.notMatch(await writer.run('ls /sys/block/loop1*'), /^loop$/m, 'no file of the copy is in use');
   await writer.cutPower();
   for (const machine of [writer, copy]) machine.powerOn();
+});
+
+await step('a shutdown without an agent records a failed disk', async (t, { writer, minor }) => {
+  await writer.run('kill -STOP $(cat /run/agent.pid)');
+  await writer.run(`${drbdsetup} detach ${minor} --force`);
+  await writer.run(stopReplicas);
+  t.match(await writer.run('ls /var/lib/trivet/pods/replicated'), /^pvc-[\da-f-]+\.failed$/m);
+  await writer.cutPower();
+  writer.powerOn();
 });
 
 await step('the pod starts again when the disk of the writer fails', async (t, { writer, minor }) => {

@@ -259,12 +259,14 @@ export function startNode(options: NodeOptions): RunningNode {
     }),
     stop: async () => {
       ending.abort();
+      const endMilliseconds = clock.now() + finishStartsMilliseconds + shutdownMilliseconds;
       await within(finishStartsMilliseconds, engine.finishStarts());
       try {
         if (pods !== null && (await isShuttingDown())) {
           // If this fails, the other nodes notice the shutdown a few seconds later.
           state.connected?.network.leave().catch(() => {});
-          await pods.stopAll(shutdownMilliseconds).finally(() => state.volumeDrivers.shutDown());
+          const leftMilliseconds = Math.min(shutdownMilliseconds, endMilliseconds - clock.now());
+          await pods.stopAll(leftMilliseconds).finally(() => state.volumeDrivers.shutDown());
         }
       } catch (error) {
         log.warn({ error: messageOf(error) }, 'the pods could not be ended before the machine shuts down');

@@ -111,9 +111,9 @@ export class Replica {
 
   async shutDown(): Promise<void> {
     const { actor } = this;
-    if (actor.drbd.state()?.isPrimary) await within(unmountMilliseconds, actor.demote());
+    if (this.#readDevice()?.isPrimary) await within(unmountMilliseconds, actor.demote());
     // Taking a writer down would drop its cache. The script `stop-replicas` has more time than the agent.
-    if (!actor.drbd.state()?.isPrimary) await actor.takeDown();
+    if (!this.#readDevice()?.isPrimary) await actor.takeDown();
   }
 
   #hasErrors(): boolean {

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import t from 'tap';
+import t, { type Test } from 'tap';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { sampleRecord } from '../testing/samples.ts';
 import { newVolume } from '../volume-object.ts';
@@ -104,11 +104,16 @@ t.test('a device that hangs or fails does not stop the tidying of other copies',
   );
 });
 
-t.test('a shutdown does not take a writer down before it has written its cache', async (t) => {
+async function replicasOfWriter(t: Test): Promise<Replicas> {
   const volume = newVolume('volume', {}, sampleRecord({ writer: 'a' }));
   const volumes = { listen: () => {}, hasSynced: () => true, lister: { all: () => [volume] } };
   const replicas = new Replicas(nodeWith(t.testdir(), () => volume) as never, volumes as never, {} as never);
   await replicas.tidy();
+  return replicas;
+}
+
+t.test('a shutdown does not take a writer down before it has written its cache', async (t) => {
+  const replicas = await replicasOfWriter(t);
   const { actor } = replicas.all()[0]!;
   const device = { isPrimary: true };
   let takeDowns = 0;
@@ -123,4 +128,17 @@ t.test('a shutdown does not take a writer down before it has written its cache',
   Object.assign(actor, { demote: async () => Object.assign(device, { isPrimary: false }) });
   await replicas.shutDown();
   t.equal(takeDowns, 1);
+});
+
+t.test('a disk that fails while the pods end at a shutdown counts as failed', async (t) => {
+  const replicas = await replicasOfWriter(t);
+  const { actor } = replicas.all()[0]!;
+  const device = { isPrimary: true, connection: 'Connected', disk: 'UpToDate' };
+  Object.assign(actor.drbd, { state: () => device });
+  Object.assign(actor, {
+    demote: async () => Object.assign(device, { isPrimary: false, disk: 'Diskless' }),
+    takeDown: async () => {},
+  });
+  await replicas.shutDown();
+  t.equal(actor.history.facts().hasFailed, true);
 });
