@@ -2,7 +2,7 @@
 
 const faults = [
   /could not be unmounted/,
-  /mount\/stop running/,
+  /Timed out/,
   /Failed unmounting/,
   /I\/O error/,
   // systemd names file systems and loop devices first. One DM device always remains: the read-only root.
