@@ -14,6 +14,7 @@ import { Drbd } from './drbd.ts';
 import { requireRoom } from './free-space.ts';
 import type { Links } from './links.ts';
 import type { ObservedCopy, Step } from './observed-copy.ts';
+import { PermitGate } from './permit-gate.ts';
 import { needsForce } from './plan-copy.ts';
 import type { Records } from './records.ts';
 import { type Directories, VolumeMount } from './volume-mount.ts';
@@ -45,6 +46,7 @@ export class CopyActor {
   readonly folder: CopyFolder;
   readonly mount: VolumeMount;
   readonly history: DeviceHistory;
+  readonly permits: PermitGate;
   readonly #node: StorageNode;
   readonly #name: string;
   #ownDetaches = 0;
@@ -57,6 +59,7 @@ export class CopyActor {
     this.folder = new CopyFolder(trashOf(node), name);
     this.mount = new VolumeMount(directories, name, ask);
     this.history = new DeviceHistory(`${this.mount.point}.failed`, clock.now);
+    this.permits = new PermitGate(clock, () => this.drbd.state());
   }
 
   async act(step: Step, seen: ObservedCopy, volume: ApiObject): Promise<void> {
@@ -110,7 +113,7 @@ export class CopyActor {
   async abort(): Promise<void> {
     this.#ownDetaches += 1;
     await this.mount.killPods();
-    await this.drbd.abort();
+    await this.permits.whileClosed(() => this.drbd.abort());
   }
 
   async takeDown(): Promise<void> {

@@ -24,7 +24,8 @@ export function serveHandler(node: StorageNode, find: (minor: number) => Replica
       const [, event, minor] = /^(fence-peer|before-resync-source) \w+-(\d+)\n/.exec(String(line)) ?? [];
       const question = event as KernelQuestion;
       const replica = find(Number(minor));
-      const isPermitted = replica !== undefined && (await decide(node, replica, question));
+      const isPermitted =
+        replica !== undefined && (await decide(node, replica, question)) && replica.actor.permits.pass();
       log.info({ volume: replica?.name, question, isPermitted }, 'the arbiter has answered the kernel');
       // Without an answer, the handler asks the next agent.
       socket.end(isPermitted ? permits[question] : signal.aborted ? '' : refusal);
@@ -45,7 +46,7 @@ async function decide(
     try {
       const volume = await records.read(name);
       const record = recordOf(volume);
-      if (volume === null || record === null) return false;
+      if (volume === null || record === null || !actor.permits.isOpen()) return false;
       const origin = originOf(clusterId, volume);
       const next = answerKernel(question, { node: node.name, record, origin, device: actor.drbd.state() });
       if (next === null) return false;
