@@ -126,6 +126,19 @@ await step('a shutdown without an agent records a failed disk', async (t, { writ
   writer.powerOn();
 });
 
+await step('no write succeeds that only a failed disk has', async (t, { writer, copy, minor }) => {
+  const write = `dd if=/dev/urandom of=${mounted}/direct bs=4k count=1 oflag=direct conv=notrunc`;
+  await writer.run(`${write}; sync; ${write}; kill -STOP $(cat /run/agent.pid)`);
+  await copy.cutPower();
+  // The write reaches the local disk, and waits for the other copy.
+  await writer.run(`(${write} && touch /run/acknowledged) </dev/null >/dev/null 2>&1 &
+    sleep 1; ${drbdsetup} detach ${minor} --force`);
+  await untilText(() => writer.run('cat /proc/drbd'), /cs:WFConnection/);
+  t.notMatch(await writer.run('sleep 2; ls /run'), /acknowledged/);
+  await writer.run('kill -CONT $(cat /run/agent.pid)');
+  copy.powerOn();
+});
+
 await step('the pod starts again when the disk of the writer fails', async (t, { writer, minor }) => {
   const before = starts();
   await writer.run(`${drbdsetup} detach ${minor} --force`);

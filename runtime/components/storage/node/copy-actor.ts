@@ -122,7 +122,7 @@ export class CopyActor {
       await this.demote();
     }
     this.#ownDetaches += 1;
-    await this.drbd.remove();
+    await this.permits.whileClosed(() => this.drbd.remove());
     this.folder.forget();
   }
 

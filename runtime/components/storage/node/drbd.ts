@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { rmSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { readTextIfPresent } from '../../../base/files/durable.ts';
 import type { AskHelper } from '../../../base/helper.ts';
 import { type Device, isDetached, readDevice } from '../device.ts';
@@ -9,6 +10,14 @@ import { mebibyte } from '../volume-object.ts';
 
 /** Addresses with ports, and the secret that both ends must know. */
 export type Link = readonly [local: string, remote: string, secret: string];
+
+// Freezes a writer that has lost both disk and peer. It would otherwise report success for the waiting writes
+// that only the failed disk has.
+const resourceOptions = '--on-no-data-accessible=suspend-io';
+
+/** A detached disk gets this long to reach the state `Diskless`. */
+const detachMilliseconds = 5_000;
+const pollMilliseconds = 50;
 
 const diskOptions = [
   // Freezes a writer that loses its peer, and starts the handler.
@@ -101,7 +110,7 @@ export class Drbd {
 
   async attach(directory: string): Promise<void> {
     await this.growFiles(directory, statSync(path.join(directory, 'data')).size);
-    await this.#setUp(`new-resource ${this.#resource}`);
+    await this.#setUp(`new-resource ${this.#resource} ${resourceOptions}`);
     await this.#setUp(`new-minor ${this.#resource} ${this.minor} 0`);
     await this.#changeMetadata('apply-al');
     const loops = `/dev/loop${this.#dataLoop} /dev/loop${this.#metadataLoop}`;
@@ -144,6 +153,9 @@ export class Drbd {
   async abort(): Promise<void> {
     await this.disconnect();
     if (!isDetached(this.state()?.disk ?? 'Diskless')) await this.#setUp(`detach ${this.minor} --force`);
+    // In the state `Failed`, `resume-io` would still write a new generation, which the peer takes for a split brain.
+    for (let left = detachMilliseconds; left > 0 && this.state()?.disk === 'Failed'; left -= pollMilliseconds)
+      await sleep(pollMilliseconds);
     if (this.state()?.isFrozen) await this.#setUp(`resume-io ${this.minor}`);
   }
 
