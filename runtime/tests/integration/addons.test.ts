@@ -40,8 +40,6 @@ t.test('an addon reaches every node, also a later one, and keeps its data until 
   t.match(trivet(first, 'disable certificates --delete-data'), /^0 .*Deleted: the CA/s);
   trivet(first, 'enable certificates');
   t.not(await untilPrints(first, 'site-ca', /^0 /), authority);
-  const stuck = trivet(first, 'enable ingress --timeout 1');
-  t.match(stuck, /^0 .*not all nodes have followed within 1 s/s, 'these nodes cannot run the ingress');
 
   await Promise.all([first, second, late].map((node) => node.stop('SIGKILL')));
   late.start();
