@@ -153,7 +153,8 @@ export class Drbd {
   async abort(): Promise<void> {
     await this.disconnect();
     if (!isDetached(this.state()?.disk ?? 'Diskless')) await this.#setUp(`detach ${this.minor} --force`);
-    // In the state `Failed`, `resume-io` would still write a new generation, which the peer takes for a split brain.
+    // In the state `Failed`, `resume-io` would still write a new generation.
+    // The peer would take that for a split brain.
     for (let left = detachMilliseconds; left > 0 && this.state()?.disk === 'Failed'; left -= pollMilliseconds)
       await sleep(pollMilliseconds);
     if (this.state()?.isFrozen) await this.#setUp(`resume-io ${this.minor}`);
