@@ -2,10 +2,10 @@
 import { type ChildProcess, type StdioOptions, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { Test } from 'tap';
+import { freePorts } from '../../../runtime/testing/free-ports.ts';
 import { until } from '../../../runtime/testing/until.ts';
 
 const program = String(spawnSync('sh', ['-c', 'command -v weed']).stdout).trim();
@@ -64,11 +64,4 @@ export async function startSeaweed(
     120,
   );
   return ports[0]!;
-}
-
-export async function freePorts(count: number): Promise<readonly number[]> {
-  await using stack = new AsyncDisposableStack();
-  const servers = Array.from({ length: count }, () => stack.use(createServer().listen(0, '127.0.0.1')));
-  await Promise.all(servers.map((server) => once(server, 'listening')));
-  return servers.map((server) => (server.address() as AddressInfo).port);
 }

@@ -5,7 +5,6 @@
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
-import { freePorts } from '../../../image/local/qemu/lab/free-ports.ts';
 import { askInfo } from '../../../image/local/qemu/lab/observe.ts';
 import { waitUntil } from '../../../image/local/qemu/lab/wait.ts';
 import type { Machine } from '../../../image/local/qemu/machine/machine.ts';
@@ -13,6 +12,7 @@ import type { ClusterStatus } from '../../../runtime/admin/protocol.ts';
 import { untilLeading } from '../../../runtime/admin/testing/cluster-waits.ts';
 import { provideOperatorKey } from '../../../runtime/cluster/operator/operator-key.ts';
 import type { ConfigReport } from '../../../runtime/config/explain.ts';
+import { freePorts } from '../../../runtime/testing/free-ports.ts';
 import { copyOperatorKey } from '../../kubectl-command.ts';
 import { trivet } from '../../trivet-command.ts';
 import { qemuCluster } from '../testing/qemu-cluster.ts';

@@ -8,8 +8,8 @@ import path from 'node:path';
 import type { Test } from 'tap';
 import { debianFiles } from '../../../image/build/packages/testing/debian-programs.ts';
 import { hostArchitecture } from '../../../image/build/tools/tools.ts';
-import { freePorts } from '../../../image/local/qemu/lab/free-ports.ts';
 import { waitUntil } from '../../../image/local/qemu/lab/wait.ts';
+import { freePorts } from '../../../runtime/testing/free-ports.ts';
 
 export interface NfsServer {
   readonly port: number;

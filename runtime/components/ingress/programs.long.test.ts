@@ -14,7 +14,7 @@ import { promisify } from 'node:util';
 import grpc from '@grpc/grpc-js';
 import t, { type Test } from 'tap';
 import { until } from '../../testing/until.ts';
-import { freePorts, listen } from './testing/http.ts';
+import { freeSchemePorts, listen } from './testing/http.ts';
 import { ingressOf, opaqueSecretOf, pemFor, secretOf, serviceOf } from './testing/objects.ts';
 import { openAddon } from './testing/open-addon.ts';
 
@@ -118,7 +118,7 @@ t.test('MinIO accepts signed requests', needs('minio', 'aws'), async (t) => {
     AWS_DEFAULT_REGION: 'us-east-1',
     AWS_EC2_METADATA_DISABLED: 'true',
   });
-  const port = (await freePorts()).http;
+  const port = (await freeSchemePorts()).http;
   start('minio', `server --address 127.0.0.1:${port} data`);
   await until(
     'MinIO is ready',
@@ -139,7 +139,7 @@ t.test('MinIO accepts signed requests', needs('minio', 'aws'), async (t) => {
 });
 
 t.test('a visitor signs in at oauth2-proxy', needs('oauth2-proxy'), async (t) => {
-  const port = (await freePorts()).http;
+  const port = (await freeSchemePorts()).http;
   const { start } = programsIn(t, folderWith(t, { users: `anna:{SHA}${hash('sha1', 'right', 'base64')}\n` }));
   // The provider is never asked, because the visitor uses the form for the file's users.
   const provider = '--provider=github --client-id=x --client-secret=x --email-domain=*';
@@ -179,7 +179,7 @@ function packetOf(type: number, ...parts: (string | number)[]) {
 }
 
 t.test('Mosquitto delivers messages over a WebSocket', needs('mosquitto', 'mosquitto_pub'), async (t) => {
-  const { http: plain, https: web } = await freePorts();
+  const { http: plain, https: web } = await freeSchemePorts();
   const config = `allow_anonymous true\nlistener ${plain} 127.0.0.1\nlistener ${web} 127.0.0.1\nprotocol websockets\nsocket_domain ipv4\n`;
   const { run, start } = programsIn(t, folderWith(t, { config }));
   start('mosquitto', '-c config');

@@ -1,9 +1,9 @@
 /** Checks that a real etcd can start from the result of `etcdctl snapshot save`. */
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { createServer } from 'node:net';
 import path from 'node:path';
 import t, { type Test } from 'tap';
+import { freePorts } from '../../testing/free-ports.ts';
 import { referenceProgram } from '../../testing/reference-program.ts';
 import { until } from '../../testing/until.ts';
 import { shortDirectory } from '../testing/etcd-face.ts';
@@ -13,20 +13,13 @@ import { startEtcdServer } from './server.ts';
 
 t.setTimeout(180_000);
 
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const { port } = server.address() as { port: number };
-  await new Promise((resolve) => server.close(resolve));
-  return port;
-}
-
 /** Restores the file with etcd's own tool, as an administrator would, and starts an etcd from it. */
 async function startFrom(t: Test, file: string, directory: string): Promise<string> {
   const data = path.join(directory, 'restored');
   const restored = await etcdctl('unused:1', ['snapshot', 'restore', file, '--data-dir', data]);
   t.equal(restored.code, 0, restored.stderr);
-  const client = `http://127.0.0.1:${await freePort()}`;
+  const [clientPort, peerPort] = await freePorts(2);
+  const client = `http://127.0.0.1:${clientPort}`;
   const child = spawn(referenceProgram('etcd'), [
     '--data-dir',
     data,
@@ -35,7 +28,7 @@ async function startFrom(t: Test, file: string, directory: string): Promise<stri
     '--advertise-client-urls',
     client,
     '--listen-peer-urls',
-    `http://127.0.0.1:${await freePort()}`,
+    `http://127.0.0.1:${peerPort}`,
   ]);
   t.teardown(() => child.kill('SIGKILL'));
   await until(

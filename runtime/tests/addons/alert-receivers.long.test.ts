@@ -3,13 +3,13 @@ import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import t, { type Test } from 'tap';
 import { debianPrograms } from '../../../image/build/packages/testing/debian-programs.ts';
-import { freePorts } from '../../../image/local/qemu/lab/free-ports.ts';
 import { problemOf } from '../../base/problems/problem.ts';
 import { type Alert, alertOf } from '../../components/alerts/alert.ts';
 import { webhookMessage } from '../../components/alerts/messages.ts';
 import type { Receiver } from '../../components/alerts/receivers.ts';
 import { send } from '../../components/alerts/send.ts';
 import { openReceiver } from '../../components/alerts/testing/receiver.ts';
+import { freePorts } from '../../testing/free-ports.ts';
 import { until } from '../../testing/until.ts';
 
 t.setTimeout(600_000);

@@ -9,8 +9,8 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { constants as zlib, zstdCompress } from 'node:zlib';
+import { freePorts } from '../../testing/free-ports.ts';
 import { until } from '../../testing/until.ts';
-import { freePorts } from '../integration/testing/free-ports.ts';
 import { TestNode } from '../integration/testing/test-cluster.ts';
 import { median } from './statistics.ts';
 

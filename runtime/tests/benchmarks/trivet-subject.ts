@@ -5,8 +5,8 @@
 import path from 'node:path';
 import type { ClusterStatus } from '../../admin/protocol.ts';
 import { untilWhole } from '../../admin/testing/cluster-waits.ts';
+import { freePorts } from '../../testing/free-ports.ts';
 import { until } from '../../testing/until.ts';
-import { freePorts } from '../integration/testing/free-ports.ts';
 import { loopbackCluster, TestNode } from '../integration/testing/test-cluster.ts';
 import { type Subject, statusOf } from './subject.ts';
 

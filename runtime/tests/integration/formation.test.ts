@@ -5,8 +5,8 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
+import { freePorts } from '../../testing/free-ports.ts';
 import { until } from '../../testing/until.ts';
-import { freePorts } from './testing/free-ports.ts';
 import { makeNodes, TestNode, untilHighlyAvailable } from './testing/test-cluster.ts';
 
 t.setTimeout(300_000);

@@ -7,8 +7,8 @@ import { untilLeading } from '../../admin/testing/cluster-waits.ts';
 import { joinFile } from '../../config/member-file.ts';
 import { parseToken } from '../../peers/token.ts';
 import { runtimeCommand } from '../../testing/commands.ts';
+import { freePorts } from '../../testing/free-ports.ts';
 import { until } from '../../testing/until.ts';
-import { freePorts } from './testing/free-ports.ts';
 import { loopbackCluster, makeNodes, type TestNode } from './testing/test-cluster.ts';
 
 t.setTimeout(600_000);

@@ -6,8 +6,9 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import type { Test } from 'tap';
+import { freePorts } from '../../../../runtime/testing/free-ports.ts';
 import { until } from '../../../../runtime/testing/until.ts';
-import { bucketKey, freePorts } from '../../testing/seaweed.ts';
+import { bucketKey } from '../../testing/seaweed.ts';
 
 const isInstalled = spawnSync('sh', ['-c', 'command -v minio && command -v mc']).status === 0;
 export const withMinio = { skip: !isInstalled && 'needs MinIO (minio and mc) in the PATH' };

@@ -2,10 +2,11 @@
 import { once } from 'node:events';
 import http from 'node:http';
 import https from 'node:https';
-import net from 'node:net';
+import type net from 'node:net';
 import { text } from 'node:stream/consumers';
 import type { TLSSocket } from 'node:tls';
 import type { Test } from 'tap';
+import { freePorts } from '../../../testing/free-ports.ts';
 import type { Scheme } from '../routes/route.ts';
 
 const maxHeaderSize = 65_536;
@@ -15,11 +16,9 @@ export async function listen(server: net.Server, address = '127.0.0.1', port = 0
   return { address, port: (server.address() as net.AddressInfo).port };
 }
 
-export async function freePorts(): Promise<Record<Scheme, number>> {
-  const servers = [net.createServer(), net.createServer()] as const;
-  const ports = { http: (await listen(servers[0])).port, https: (await listen(servers[1])).port };
-  await Promise.all(servers.map((server) => once(server.close(), 'close')));
-  return ports;
+export async function freeSchemePorts(): Promise<Record<Scheme, number>> {
+  const [plain = 0, secure = 0] = await freePorts(2);
+  return { http: plain, https: secure };
 }
 
 /** It never answers `/hang`, and echoes all bytes after an upgrade. */

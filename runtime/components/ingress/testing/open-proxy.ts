@@ -14,7 +14,7 @@ import { ProxyControl } from '../haproxy/control.ts';
 import { Haproxy } from '../haproxy/proxy.ts';
 import type { Endpoint } from '../haproxy/servers.ts';
 import { planRoutes } from '../routes/plan-routes.ts';
-import { freePorts, openApplication, type Visit, visit } from './http.ts';
+import { freeSchemePorts, openApplication, type Visit, visit } from './http.ts';
 import { objectsOf, pemFor } from './objects.ts';
 
 export const settings = { ...addonSettings({ addons: {} }, 'ingress'), maxConnections: 200 };
@@ -23,7 +23,7 @@ export const settings = { ...addonSettings({ addons: {} }, 'ingress'), maxConnec
 export async function openUnit(t: Test) {
   const program = process.env.TRIVET_HAPROXY ?? referenceProgram('haproxy');
   const directory = mkdtempSync(path.join(tmpdir(), 'ingress-'));
-  const ports = await freePorts();
+  const ports = await freeSchemePorts();
   const host = {
     program,
     selfSigned: async () => pemFor('fallback'),

@@ -8,7 +8,7 @@ import path from 'node:path';
 import type { Test } from 'tap';
 import { run } from '../../../../image/base/process/run.ts';
 import { debianPrograms } from '../../../../image/build/packages/testing/debian-programs.ts';
-import { freePorts } from '../../../../image/local/qemu/lab/free-ports.ts';
+import { freePorts } from '../../../testing/free-ports.ts';
 import { until } from '../../../testing/until.ts';
 
 export interface PebbleOptions {

@@ -6,8 +6,8 @@ import path from 'node:path';
 import { parse } from 'yaml';
 import { provideOperatorKey } from '../../../cluster/operator/operator-key.ts';
 import { homeEnvironment, runtimeCommand } from '../../../testing/commands.ts';
+import { freePorts } from '../../../testing/free-ports.ts';
 import { until } from '../../../testing/until.ts';
-import { freePorts } from '../../integration/testing/free-ports.ts';
 import { TestNode } from '../../integration/testing/test-cluster.ts';
 import type { ApiTarget } from './api-client.ts';
 

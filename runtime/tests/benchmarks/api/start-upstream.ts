@@ -4,7 +4,7 @@ import { generateKeyPairSync } from 'node:crypto';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { freePorts } from '../../integration/testing/free-ports.ts';
+import { freePorts } from '../../../testing/free-ports.ts';
 import { startEtcdSubject } from '../etcd-subject.ts';
 import { leaderOf, type Member } from '../subject.ts';
 import type { ApiTarget } from './api-client.ts';

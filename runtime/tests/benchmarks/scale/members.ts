@@ -1,7 +1,7 @@
 /** Agents on loopback, each with its Kubernetes API, without containers. */
 import path from 'node:path';
+import { freePorts } from '../../../testing/free-ports.ts';
 import { until } from '../../../testing/until.ts';
-import { freePorts } from '../../integration/testing/free-ports.ts';
 import { TestNode } from '../../integration/testing/test-cluster.ts';
 import { builtProgram } from '../api/start-agents.ts';
 import type { Site, SiteOptions } from './site.ts';

@@ -6,9 +6,9 @@ import { openCache } from '../../../../image/base/cache/cache.ts';
 import { provideAddonImages } from '../../../../image/local/up/node-programs.ts';
 import { objectOf } from '../../../components/ingress/testing/objects.ts';
 import { homeEnvironment, kubectlCommand, runtimeCommand } from '../../../testing/commands.ts';
+import { freePorts } from '../../../testing/free-ports.ts';
 import { until } from '../../../testing/until.ts';
 import { openCalendar } from './calendar.ts';
-import { freePorts } from './free-ports.ts';
 import { makePerson } from './person.ts';
 import { makeNodes, type TestNode, untilHighlyAvailable } from './test-cluster.ts';
 

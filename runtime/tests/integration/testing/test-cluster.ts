@@ -14,9 +14,9 @@ import type { ClusterStatus, NodeInfo } from '../../../admin/protocol.ts';
 import { untilStatus, untilWhole, type Whole } from '../../../admin/testing/cluster-waits.ts';
 import type { TestCluster } from '../../../admin/testing/test-cluster.ts';
 import { requireNoRefusedAddon } from '../../../testing/addon-rights.ts';
+import { freePorts } from '../../../testing/free-ports.ts';
 import { mainFile } from '../../../testing/program.ts';
 import { until } from '../../../testing/until.ts';
-import { freePorts } from './free-ports.ts';
 
 /** Short Raft times, so that tests are fast. A test can replace them with `more.datastore`. */
 const timing = { heartbeatMilliseconds: 50, electionMilliseconds: 500 };
