@@ -112,7 +112,7 @@ export class CopyActor {
   /** Stops a writer as a power cut would. It also works while another step hangs on the frozen device. */
   async abort(): Promise<void> {
     this.#ownDetaches += 1;
-    await this.mount.killPods();
+    await this.mount.killPods(this.drbd.minor);
     await this.permits.whileClosed(() => this.drbd.abort());
   }
 

@@ -20,13 +20,16 @@ export class VolumeMount {
   readonly #name: string;
   readonly #directories: Directories;
   readonly #ask: AskHelper;
+  readonly #root: string;
   #lastUser: string | undefined;
 
-  constructor(directories: Directories, volumeName: string, ask: AskHelper) {
+  /** @param root has the kernel's `proc` and `sys`. */
+  constructor(directories: Directories, volumeName: string, ask: AskHelper, root = '') {
     this.point = path.join(directories.pods, mountsFolder, volumeName);
     this.#name = volumeName;
     this.#directories = directories;
     this.#ask = ask;
+    this.#root = root;
   }
 
   isMounted(): boolean {
@@ -36,7 +39,7 @@ export class VolumeMount {
 
   /** After an error, ext4 refuses all writes, but may still list the mount as writable. */
   hasErrors(minor: number): boolean {
-    return Number(readTextIfPresent(`/sys/fs/ext4/drbd${minor}/errors_count`)) > 0;
+    return Number(readTextIfPresent(`${this.#root}/sys/fs/ext4/drbd${minor}/errors_count`)) > 0;
   }
 
   isUsed(): boolean {
@@ -67,22 +70,26 @@ export class VolumeMount {
     return directory;
   }
 
-  /** When this resolves, no process of the pods executes another instruction of its own. */
-  async killPods(): Promise<void> {
+  /**
+   * When this resolves, no process of the pods executes another instruction of its own. It finds the pods by
+   * their mounts, because their directories may be on the disk that has just failed.
+   */
+  async killPods(minor: number): Promise<void> {
+    const start = path.join(this.#directories.kubelet, 'pods/');
+    const points = this.#mountPoints(minor).filter((point) => point.startsWith(start));
+    const uids = new Set(points.map((point) => point.slice(start.length).split('/')[0]));
     const parents = ['/kubepods', '/kubepods/burstable', '/kubepods/besteffort'];
-    const groups = this.#users().flatMap((uid) => parents.map((parent) => `${parent}/pod${uid}`));
-    for (const group of groups.filter((one) => existsSync(`/sys/fs/cgroup${one}`)))
+    const groups = [...uids].flatMap((uid) => parents.map((parent) => `${parent}/pod${uid}`));
+    for (const group of groups.filter((one) => existsSync(`${this.#root}/sys/fs/cgroup${one}`)))
       await this.#ask({ operation: 'makeCgroup', path: group, settings: { 'cgroup.kill': '1' } });
   }
 
   /** Also removes the mount points. Only that ends the mounts that other namespaces have copied. */
   async unmount(minor: number): Promise<void> {
     const { pods, kubelet } = this.#directories;
-    const points = readFileSync('/proc/self/mountinfo', 'utf8')
-      .split('\n')
-      .map((line) => line.split(' '))
-      .flatMap(([, , device, , point = '']) => (device === `${drbdMajor}:${minor}` ? point : []))
-      .filter((point) => point.startsWith(`${pods}/`) || point.startsWith(`${kubelet}/`));
+    const points = this.#mountPoints(minor).filter(
+      (point) => point.startsWith(`${pods}/`) || point.startsWith(`${kubelet}/`),
+    );
     for (const point of new Set(points.toReversed()))
       await this.#ask({ operation: 'remove', path: point, unmount: true });
     // containerd creates missing directories. A file here keeps a late container from getting an empty one.
@@ -91,6 +98,13 @@ export class VolumeMount {
 
   async remove(): Promise<void> {
     await this.#ask({ operation: 'remove', path: this.point, unmount: true });
+  }
+
+  #mountPoints(minor: number): readonly string[] {
+    return readFileSync(`${this.#root}/proc/self/mountinfo`, 'utf8')
+      .split('\n')
+      .map((line) => line.split(' '))
+      .flatMap(([, , device, , point = '']) => (device === `${drbdMajor}:${minor}` ? point : []));
   }
 
   #users(): readonly string[] {
