@@ -18,7 +18,10 @@ t.test('the pods of a volume are killed although their directories cannot be rea
     sys: { fs: { cgroup: { kubepods: { poda: {}, podother: {}, besteffort: { podb: {} } } } } },
   });
   const requests: unknown[] = [];
-  const ask = (async (request: unknown) => void requests.push(request)) as AskHelper;
+  const ask: AskHelper = async (request) => {
+    requests.push(request);
+    return {};
+  };
   await new VolumeMount(directories, 'data', ask, root).killPods(7);
   const kill = (path: string) => ({ operation: 'makeCgroup', path, settings: { 'cgroup.kill': '1' } });
   t.strictSame(requests, [kill('/kubepods/poda'), kill('/kubepods/besteffort/podb')]);
