@@ -141,8 +141,15 @@ await step('no write succeeds that only a failed disk has', async (t, { writer, 
 
 await step('the pod starts again when the disk of the writer fails', async (t, { writer, minor }) => {
   const before = starts();
+  // The pod's own program also ends by an I/O error. This process ends only if the agent kills the whole pod.
+  const uid = (await lab.kubectl(['get', 'pod', pod, '--output=jsonpath={.metadata.uid}'])).trim();
+  const idler = await writer.run(`group=$(find /sys/fs/cgroup/kubepods -name pod${uid})/idler; mkdir $group
+    sleep 9999 </dev/null >/dev/null 2>&1 & echo $! >$group/cgroup.procs && echo $!`);
+  const commandOfIdler = () => writer.run(`cat /proc/${idler}/cmdline 2>/dev/null; true`);
+  t.match(await untilText(commandOfIdler, /9999/), 'sleep');
   await writer.run(`${drbdsetup} detach ${minor} --force`);
   await untilText(async () => String(starts() > before), /true/);
+  t.equal(await commandOfIdler(), '', 'the agent has killed the pod');
   await t.resolves(writers.untilWriting());
 });
 
