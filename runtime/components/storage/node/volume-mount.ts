@@ -23,7 +23,7 @@ export class VolumeMount {
   readonly #root: string;
   #lastUser: string | undefined;
 
-  /** @param root has the kernel's `proc` and `sys`. */
+  /** @param root the directory that contains `proc` and `sys`. Only tests set it. */
   constructor(directories: Directories, volumeName: string, ask: AskHelper, root = '') {
     this.point = path.join(directories.pods, mountsFolder, volumeName);
     this.#name = volumeName;
