@@ -1,4 +1,4 @@
-# The image for self-update.long.test.ts. The lab's router forwards requests to the update source on the host.
+# The image for updating-site.ts. The lab's router forwards requests to the update source on the host.
 extends: ../../demo/demo.yaml
 # Machines install only updates with the name of their image, and this is the name of the released one.
 name: cloud-x86_64
