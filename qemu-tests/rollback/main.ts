@@ -90,7 +90,8 @@ async function runSubject(
 ): Promise<readonly CellOutcome[]> {
   say(`${subject.first.name}: installing the new version`);
   const installed = await installUpdate(subject);
-  const tasks: Task[] = options.failures.map((failure) => ({ subject, failure }));
+  // The last failures of the list take longest. They begin first, so that all jobs end together.
+  const tasks: Task[] = options.failures.toReversed().map((failure) => ({ subject, failure }));
   const outcomes: CellOutcome[] = [];
   const work = async (): Promise<void> => {
     for (let task = tasks.shift(); task !== undefined; task = tasks.shift()) {
