@@ -7,6 +7,8 @@ export interface InitChange {
   readonly kind: 'init';
   readonly replace: string;
   readonly by: string;
+  /** Whether only the initrd's watchdog ends a try. */
+  readonly hangs?: boolean;
 }
 
 /** Flips bits in the new version's root file system. */
@@ -57,6 +59,7 @@ export const failures: readonly Failure[] = [
       kind: 'init',
       replace: afterWatchdog,
       by: `${afterWatchdog}while :; do usleep 1000000; done\n`,
+      hangs: true,
     },
   },
   { name: 'root-corrupted', title: 'root corrupted', change: { kind: 'root' } },
@@ -72,6 +75,7 @@ export const failures: readonly Failure[] = [
       kind: 'init',
       replace: handOver,
       by: 'exec switch_root /sysroot /usr/bin/busybox sleep 1000000',
+      hangs: true,
     },
   },
   {

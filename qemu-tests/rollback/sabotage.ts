@@ -21,15 +21,17 @@ import type { InitChange } from './failures.ts';
 import type { Subject } from './subject.ts';
 
 const initScript = path.resolve(import.meta.dirname, '../../image/build/root/initrd/init');
-/** Shortens the watchdog's timeout in the init script of the broken version, only to make the test faster. */
+/**
+ * Shortens the watchdog's timeout in a version that hangs, only to make the test faster. Other versions keep
+ * theirs: on a slow host, the short one would end their tries before the health check does.
+ */
 const watchdogSeconds = { replace: /\b90\b/g, by: '30' };
 
 /** Replaces slot B's kernel image by one whose initrd is changed as `change` says. */
 export async function breakInit(subject: Subject, disk: string, change: InitChange): Promise<void> {
   const script = readFileSync(initScript, 'utf8');
-  const broken = script
-    .replace(change.replace, () => change.by)
-    .replace(watchdogSeconds.replace, watchdogSeconds.by);
+  const changed = script.replace(change.replace, () => change.by);
+  const broken = change.hangs ? changed.replace(watchdogSeconds.replace, watchdogSeconds.by) : changed;
   if (!script.includes(change.replace) || broken === script) {
     throw new Error(
       `image/build/root/initrd/init has changed: it does not contain ${JSON.stringify(change.replace)}`,
