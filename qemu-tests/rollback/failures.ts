@@ -7,7 +7,7 @@ export interface InitChange {
   readonly kind: 'init';
   readonly replace: string;
   readonly by: string;
-  /** Whether only the initrd's watchdog ends a try. */
+  /** Whether the version hangs before systemd starts, so that only the watchdog can restart the machine. */
   readonly hangs?: boolean;
 }
 

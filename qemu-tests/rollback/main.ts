@@ -90,7 +90,7 @@ async function runSubject(
 ): Promise<readonly CellOutcome[]> {
   say(`${subject.first.name}: installing the new version`);
   const installed = await installUpdate(subject);
-  // The last failures of the list take longest. They begin first, so that all jobs end together.
+  // The last failures of the list take longest. They begin first, so that the run ends sooner.
   const tasks: Task[] = options.failures.toReversed().map((failure) => ({ subject, failure }));
   const outcomes: CellOutcome[] = [];
   const work = async (): Promise<void> => {
