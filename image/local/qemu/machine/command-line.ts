@@ -157,7 +157,8 @@ export function qemuArguments(options: QemuOptions): string[] {
     '-mon',
     'chardev=control,mode=control',
     '-device',
-    'virtio-serial-pci',
+    // QEMU polls two descriptors for each possible port whenever it wakes up, and its default is 31 ports.
+    'virtio-serial-pci,max_ports=4',
     '-chardev',
     `socket,id=admin,fd=${adminDescriptor}`,
     '-device',
