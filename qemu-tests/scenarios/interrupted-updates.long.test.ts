@@ -10,9 +10,9 @@ import { openImage } from '../../image/local/qemu/machine/image.ts';
 import type { RolloutAnswer } from '../../runtime/admin/protocol.ts';
 import { seededRandom } from '../../runtime/raft/testing/seeded-random.ts';
 import { startWrites } from './testing/numbered-writes.ts';
-import { losePower } from './testing/power-losses.ts';
+import { losePower, type PowerLoss } from './testing/power-losses.ts';
 import { stageDirectory } from './testing/stage.ts';
-import { openUpdateSource } from './testing/update-source.ts';
+import { openUpdateSource, type PreparedVersion } from './testing/update-source.ts';
 import {
   expectVersion,
   expectWrites,
@@ -25,11 +25,28 @@ import {
 } from './testing/updating-site.ts';
 
 t.setTimeout(21_600_000);
+t.plan(2);
 
 /** With these lines the agent does not start, because it cannot create its socket in /proc. */
 const crashing = 'update: { healthSeconds: 20 }\nagent: { admin: { socket: /proc/trivet.sock } }\n';
 const seed = Number(process.env.TRIVET_SEED ?? Date.now() % 1_000_000);
 const random = seededRandom(seed);
+
+const lossesOfBadVersion: readonly PowerLoss[] = [
+  { step: 'writing', victim: 'updating' },
+  { step: 'installed', victim: 'other' },
+  { step: 'trial', victim: 'updating' },
+];
+/** The first five hit the turn of the first machine. The last two hit those of the second and the third. */
+const lossesOfGoodVersion: readonly PowerLoss[] = [
+  { step: 'checking', victim: 'other' },
+  { step: 'writing', victim: 'site' },
+  { step: 'installed', victim: 'updating' },
+  { step: 'trial', victim: 'other' },
+  { step: 'kept', victim: 'updating' },
+  { step: 'trial', victim: 'site' },
+  { step: 'restarting', victim: 'updating' },
+];
 
 const source = await openUpdateSource(t, stageDirectory(t));
 const one = await source.prepare(recipe, '1');
@@ -38,33 +55,33 @@ const three = await source.prepare(recipe, '3');
 const site = await servePage(await startSite(t, openImage(one.imageFile), source));
 const { machines, first, note } = site;
 
-/** Cuts the power `count` times while the rollout updates `turns` machines, and follows it to its end. */
-async function followWithLosses(
+/** Releases the version, causes the losses, and follows the rollout to its end. */
+async function releaseWithLosses(
   t: Test,
-  { count, turns }: { readonly count: number; readonly turns: number },
+  version: PreparedVersion,
+  losses: readonly PowerLoss[],
   isOver: (answer: RolloutAnswer) => boolean,
 ): Promise<RolloutAnswer> {
-  // A machine's installation and restart take longer than two first starts, on fast and on slow hosts.
-  const withinSeconds = 2 * site.formingSeconds * turns;
-  let losses = 0;
-  const onLoss = (names: readonly string[]): void => {
-    losses += 1;
-    note(t, `power loss of ${names.join(', ')} (seed ${seed})`);
-  };
-  const followed = follow(t, site, isOver).then((answer) => {
-    t.equal(losses, count, 'all power losses came before the end of the rollout');
-    return answer;
+  const ending = new AbortController();
+  const losing = losePower(machines, {
+    losses,
+    // The steps are shorter on a faster host.
+    withinSeconds: site.formingSeconds / 15,
+    random,
+    signal: ending.signal,
+    tell: (sentence) => note(t, `${sentence} (seed ${seed})`),
   });
-  await Promise.all([followed, losePower(machines, { count, withinSeconds, random, onLoss })]);
-  return await followed;
+  const followed = site.releaseNow(version).then(() => follow(t, site, isOver));
+  const [answer, count] = await Promise.all([followed.finally(() => ending.abort()), losing]);
+  t.equal(count, losses.length, 'all power losses came before the end of the rollout');
+  return answer;
 }
 
 await t.test('a version whose agent crashes stops at the first machine, despite power losses', async (t) => {
   const writes = startWrites(machines, 'two');
   t.teardown(() => writes.stop());
-  await site.releaseNow(two);
   const failure = /Version 2 failed on .*, so no other machine installs it/;
-  await followWithLosses(t as Test, { count: 3, turns: 1 }, ({ problems }) =>
+  await releaseWithLosses(t as Test, two, lossesOfBadVersion, ({ problems }) =>
     problems.some((problem) => failure.test(problem)),
   );
   await expectWrites(t as Test, site, 'two', await writes.stop());
@@ -79,8 +96,7 @@ await t.test('a version whose agent crashes stops at the first machine, despite 
 await t.test('the cluster installs the next good version, despite power losses', async (t) => {
   const writes = startWrites(machines, 'three');
   t.teardown(() => writes.stop());
-  await site.releaseNow(three);
-  const { problems } = await followWithLosses(t as Test, { count: 7, turns: 3 }, hasEnded('3'));
+  const { problems } = await releaseWithLosses(t as Test, three, lossesOfGoodVersion, hasEnded('3'));
   t.same(problems, []);
   await expectWrites(t as Test, site, 'three', await writes.stop());
   await expectVersion(t as Test, site, '3');
