@@ -139,6 +139,7 @@ async function install(
       tell: say,
       isAddonEnabled,
       before: (step) => keepImagesBefore(step, socket, say),
+      noteCondition: () => noteCondition(device.paths, socket),
     });
   } catch (error) {
     const message = `The update ${name} was not installed. ${(error as Error).message}`;
@@ -151,7 +152,6 @@ async function install(
   const isNew = outcome.kind !== 'running';
   // Only the rollout sends `roots`. It always sets `retry`, which is then not an operator's word.
   if (isNew && retry && roots === undefined) await announceRetry(socket, outcome.version);
-  if (isNew) await noteCondition(device.paths, socket);
   return isNew ? outcome.version : null;
 }
 

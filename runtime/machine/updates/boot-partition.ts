@@ -40,12 +40,24 @@ export async function withWritableBootPartition<Result>(
 }
 
 /**
+ * Like `withWritableBootPartition`, for work that removes or overwrites files. A power cut may leave a file
+ * whose content is missing. When Linux frees such a file, it makes the file system read-only. The second
+ * attempt makes the file system writable again.
+ */
+export async function withSecondAttempt(device: Device, work: () => Promise<void> | void): Promise<void> {
+  await withWritableBootPartition(device, work).catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== 'EROFS' && error.code !== 'EIO') throw error;
+    return withWritableBootPartition(device, work);
+  });
+}
+
+/**
  * Marks the slot as good, because the machine became healthy with its version. With systemd-boot, the name of
  * the kernel image loses its counter of tries, such as `+2-1` in `trivet-b+2-1.efi`. Otherwise, one sector
  * is written in place, so that a power cut leaves either the old or the new state.
  */
 export async function markGood(device: Device, slot: Slot): Promise<void> {
-  await withWritableBootPartition(device, () => {
+  await withSecondAttempt(device, () => {
     if (device.image.bootChain === 'u-boot') {
       writeSlots(device, { good: slot, trial: '', id: '' });
       return;

@@ -233,3 +233,16 @@ t.test('confirmUpdate requires the addons that worked before, and no others', as
   t.ok(await run(['fleet'], { addons: { fleet: 'waiting' } }), 'it waits for its uplink');
   t.ok(await run(['ingress'], { ...ingress('waiting'), seesLeader: false, votersOnline: 1 }), 'no quorum');
 });
+
+t.test('confirmUpdate makes a second attempt if the boot partition turns read-only', async (t) => {
+  const { device, run, names } = await confirmScenario(t, {
+    looks: [...Array(20).fill(lookOf(null)), lookOf({})],
+  });
+  let attempts = 0;
+  t.capture(device.actions, 'remountBootPartition', (mode) => {
+    if (mode === 'rw' && ++attempts === 1) throw Object.assign(new Error('read-only'), { code: 'EROFS' });
+  });
+  t.equal(await run, true);
+  t.equal(attempts, 2);
+  t.strictSame(names(), ['trivet-b.efi']);
+});

@@ -69,6 +69,14 @@ t.test('installUpdate records the trial in `slots.env` for u-boot', async (t) =>
 });
 
 for (const bootChain of ['systemd-boot', 'u-boot'] as const) {
+  t.test(`installUpdate notes the machine's condition before ${bootChain} can start the slot`, async (t) => {
+    const { device, put } = stage(t, { bootChain });
+    const states: string[] = [];
+    const noteCondition = async (): Promise<void> => void states.push(readBootState(device).other.state);
+    await installUpdate(put(makeUpdate({ version: '2.0' })), device, { ...quiet, noteCondition });
+    t.strictSame(states, ['empty']);
+  });
+
   t.test(`a machine with ${bootChain} can start after every step of installUpdate`, (t) =>
     cutPowerAtEachStep(t, bootChain, makeUpdate({ version: '2.0' })),
   );

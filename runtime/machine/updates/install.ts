@@ -13,6 +13,7 @@ import {
   removeDurably,
   resetBiosTries,
   sizeOfFiles,
+  withSecondAttempt,
   withWritableBootPartition,
   writeBootFile,
   writeKernelImage,
@@ -45,6 +46,11 @@ export interface InstallOptions {
   readonly tell: (sentence: string) => void;
   /** Called before the other slot is overwritten, and when it is ready for the restart. Must not reject. */
   readonly before?: (step: UpdateStep) => Promise<void>;
+  /**
+   * Saves what the trial compares with. It is called before the slot can start, because from then on a power
+   * cut begins the trial. Must not reject.
+   */
+  readonly noteCondition?: () => Promise<void>;
 }
 
 export interface InstallOutcome {
@@ -69,7 +75,14 @@ const tries = 3;
 export async function installUpdate(
   place: string | UpdateSource,
   device: Device,
-  { retry, tell, before, isAddonEnabled, publicKeys = [device.image.publicKey] }: InstallOptions,
+  {
+    retry,
+    tell,
+    before,
+    noteCondition,
+    isAddonEnabled,
+    publicKeys = [device.image.publicKey],
+  }: InstallOptions,
 ): Promise<InstallOutcome> {
   const update = await openUpdate(place, publicKeys, device);
   try {
@@ -85,7 +98,7 @@ export async function installUpdate(
     await before?.('overwrite');
     await using claim = await claimOtherSlot(device);
     tell(`Writing version ${version} to slot ${otherSlot(device.slot)}.`);
-    for (const step of planSteps(device, update)) await step.run();
+    for (const step of planSteps(device, update, noteCondition)) await step.run();
     await claim.close();
     await before?.('restart');
     return { kind: 'installed', version };
@@ -117,7 +130,11 @@ function bootFilesOf(device: Device, slot: Slot): readonly string[] {
 }
 
 /** Returns the steps of the installation, in order. Each step is durable before the next one begins. */
-export function planSteps(device: Device, update: OpenedUpdate): readonly InstallStep[] {
+export function planSteps(
+  device: Device,
+  update: OpenedUpdate,
+  noteCondition = async (): Promise<void> => {},
+): readonly InstallStep[] {
   const slot = otherSlot(device.slot);
   const { manifest } = update;
   const [root, verity, kernel] = (['root', 'verity', 'kernel'] as const).map((kind) =>
@@ -137,7 +154,8 @@ export function planSteps(device: Device, update: OpenedUpdate): readonly Instal
   const steps: InstallStep[] = [
     {
       name: 'remove the kernel image of the slot',
-      run: () => removeSlotFiles(device, [...kernelImagesOf(device, slot), filesDirectory]),
+      run: () =>
+        withSecondAttempt(device, () => removeDurably([...kernelImagesOf(device, slot), filesDirectory])),
     },
     {
       name: 'write the root',
@@ -155,6 +173,7 @@ export function planSteps(device: Device, update: OpenedUpdate): readonly Instal
         await requireWritten(verityFile, verity);
       },
     },
+    { name: 'note the condition of the machine', run: noteCondition },
     {
       name: 'write the device trees',
       run: onBootPartition(async () => {
@@ -240,17 +259,4 @@ function badDisk(file: string): UpdateError {
     'device',
     `Data written to ${file} reads back differently: the disk is failing. The running version is untouched; replace the disk.`,
   );
-}
-
-/**
- * Removes the files, if necessary in two attempts. A power cut may leave a file whose content is missing.
- * When Linux removes such a file, it makes the file system read-only. The second attempt makes the file
- * system writable again and removes the remaining files.
- */
-async function removeSlotFiles(device: Device, files: readonly string[]): Promise<void> {
-  const remove = (): Promise<void> => withWritableBootPartition(device, () => removeDurably(files));
-  await remove().catch((error: NodeJS.ErrnoException) => {
-    if (error.code !== 'EROFS' && error.code !== 'EIO') throw error;
-    return remove();
-  });
 }

@@ -8,7 +8,7 @@ import path from 'node:path';
 import {
   moveKernelImage,
   resetBiosTries,
-  withWritableBootPartition,
+  withSecondAttempt,
   writeEnvironment,
   writeSelection,
   writeSlots,
@@ -24,7 +24,7 @@ export function switchToOtherSlot(device: Device): Promise<void> {
 
 export function markFailed(device: Device, slot: Slot): Promise<void> {
   const good = otherSlot(slot);
-  return withWritableBootPartition(device, () => {
+  return withSecondAttempt(device, () => {
     switch (device.image.bootChain) {
       case 'systemd-boot':
         return moveKernelImage(device, slot, `trivet-${slot}+0-${maxTries}.efi`);
@@ -43,7 +43,7 @@ export function markFailed(device: Device, slot: Slot): Promise<void> {
 /** Gives a slot that counts as failed its tries again. */
 export function markForTrial(device: Device, slot: Slot): Promise<void> {
   if (device.image.bootChain === 'pi-firmware') return beginTrial(device);
-  return withWritableBootPartition(device, async () => {
+  return withSecondAttempt(device, async () => {
     if (device.image.bootChain === 'u-boot')
       return writeSlots(device, { good: otherSlot(slot), trial: slot, id: randomUUID() });
     resetBiosTries(device);
