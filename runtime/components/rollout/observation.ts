@@ -86,7 +86,8 @@ export function findObstacle(
   if (isByHand) return findLoss(observation, node);
   const isOffered = state.offered?.version === version;
   if (state.paused) return 'Updates are paused (trivet update resume).';
-  if (observation.index?.paused && !isOffered) return 'The publisher has paused all updates.';
+  if ((observation.index?.paused ?? state.isIndexPaused) && !isOffered)
+    return 'The publisher has paused all updates.';
   // A failed version may itself be the reason why the cluster or a volume is incomplete.
   const running = machines.find(({ name }) => name === node)?.system?.version;
   if (!state.failures.some((failure) => failure.node === wholeSite && failure.version === running)) {

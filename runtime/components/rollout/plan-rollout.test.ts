@@ -370,3 +370,43 @@ t.test('a witness follows the other machines, with the image for its own board',
   const five = [...site('2', '2', '2'), machine('z', { isOnline: false })];
   t.match(plan({ index, machines: five }).text, /does not restart while the voter z is offline/);
 });
+
+const turnOfB = {
+  node: 'b',
+  version: '2',
+  file: noFile,
+  patch: null,
+  phase: 'install',
+  isFresh: true,
+} as const;
+const withB = (change: Partial<RolloutMachine>): RolloutObservation => ({
+  ...usual,
+  machines: usual.machines.with(1, machine('b', change)),
+});
+
+t.test('a new leader that cannot read the source keeps the pause of the publisher', async (t) => {
+  const installed = withB({ system: facts('1', { other: { version: '2', state: 'trial' } }) });
+  const state = { ...firstState, turn: turnOfB, isIndexPaused: true };
+  t.match(planRollout({ ...installed, state, index: null }).text, /waits .* The publisher has paused/);
+  t.equal(planRollout({ ...installed, state }).drain, 'b', 'a newer index ends the pause');
+});
+
+t.test('the trial of a skipped machine counts when that machine returns', async (t) => {
+  const skip = (isFresh: boolean): RolloutState =>
+    planRollout({
+      ...withB({ isOnline: false }),
+      state: { ...firstState, turn: { ...turnOfB, isFresh } },
+      phaseMilliseconds: installLimitMilliseconds + 1,
+    }).state;
+  const fellBack = withB({ system: facts('1', { other: { version: '2', state: 'failed' } }) });
+  for (const turn of [null, { ...turnOfB, node: 'c' }]) {
+    const { state } = planRollout({ ...fellBack, state: { ...skip(true), turn } });
+    t.match(state, { failures: [{ node: /^b$/ }], skipped: empty });
+    t.equal(planRollout({ ...fellBack, state }).state.turn, null);
+  }
+  const retried = planRollout({ ...fellBack, state: skip(false) });
+  t.equal(retried.text, 'c installs version 2.', 'a failure from before the turn does not count');
+  const { state } = planRollout({ ...withB({ system: facts('2') }), state: skip(true) });
+  t.has(state.turn, { node: 'b', phase: 'settle' });
+  t.strictSame(state.skipped, []);
+});

@@ -6,13 +6,14 @@
 
 import { compareVersions } from '../../base/version-order.ts';
 import type { TrialRequest } from '../manifests/trial/verdicts.ts';
+import { hasFailed } from '../nodes/system-facts.ts';
 import { beginTurn, fromFile } from './next-turn.ts';
 import type { RolloutObservation } from './observation.ts';
 import { beginReturn, planReturn } from './plan-return.ts';
-import { planTurn } from './plan-turn.ts';
+import { fallbackReason, planTurn } from './plan-turn.ts';
 import { isOvertaken, undoRequest, verdictOn, withVerdicts } from './site-failures.ts';
 import { departureOf, type Failure, noFile, type RolloutState, type Turn, wholeSite } from './state.ts';
-import { describeTurn, returnLimitMilliseconds, type Step } from './step.ts';
+import { describeTurn, fail, returnLimitMilliseconds, type Step } from './step.ts';
 import { explainLaggingWitness } from './witness-turn.ts';
 
 export interface RolloutPlan extends Step {
@@ -42,6 +43,8 @@ export function planRollout(seen: RolloutObservation): RolloutPlan {
 function planStep(observation: RolloutObservation): Step {
   const { state, machines } = observation;
   const { turn, returning } = state;
+  const failed = failSkipped(observation);
+  if (failed !== null) return failed;
   if (turn !== null) {
     const step = planTurn(observation, turn);
     return (step.state === state && overtake(observation, turn)) || step;
@@ -55,6 +58,21 @@ function planStep(observation: RolloutObservation): Step {
   const [, waitingReturn, waitingTurn] = steps;
   const idle = waitingTurn ?? rest(observation);
   return { ...idle, text: waitingReturn?.text ?? idle.text };
+}
+
+/**
+ * A skipped machine may have lost power just after its installation, and then tries the version when it
+ * returns. Its failure also ends the turn of the next machine, unless that one has begun to restart.
+ */
+function failSkipped({ state, machines }: RolloutObservation): Step | null {
+  const { turn } = state;
+  const skip = state.skipped.find(({ node, version, isFresh }) =>
+    machines.some(({ name, system }) => isFresh && name === node && hasFailed(system, version)),
+  );
+  if (skip === undefined) return null;
+  if (turn !== null && (turn.version !== skip.version || turn.phase === 'restart' || turn.phase === 'settle'))
+    return null;
+  return fail({ ...state, skipped: state.skipped.filter((one) => one !== skip) }, skip, fallbackReason);
 }
 
 /** Gives a settling machine a newer version, if an operator offers it or if the wait may not end. */
@@ -72,17 +90,18 @@ function overtake(observation: RolloutObservation, turn: Turn): Step | null {
 }
 
 /**
- * Continues the turn of a machine that counted as failed, but now runs the version after all. Such a machine
- * was without power or network for a long time, so the version is not the cause.
+ * Continues the turn of a machine that was skipped or counted as failed, but now runs the version after all.
+ * Such a machine was without power or network for a long time, so the version is not the cause.
  */
 function resume({ state, machines }: RolloutObservation): Step | null {
-  for (const failure of state.failures) {
+  for (const failure of [...state.failures, ...state.skipped]) {
     const { node, version } = failure;
     const { isOnline, system } = machines.find(({ name }) => name === node) ?? {};
     if (!isOnline || system?.version !== version || system.state !== 'good') continue;
     const turn: Turn = { node, version, file: noFile, patch: null, phase: 'settle' };
     const failures = state.failures.filter((one) => one !== failure);
-    return { state: { ...state, turn, failures }, text: describeTurn(turn) };
+    const skipped = state.skipped.filter((one) => one !== failure);
+    return { state: { ...state, turn, failures, skipped }, text: describeTurn(turn) };
   }
   return null;
 }

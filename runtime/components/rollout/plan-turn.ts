@@ -14,6 +14,9 @@ export const installLimitMilliseconds = 2 * 3_600_000;
 /** A turn waits this long for the health of the site, and then goes on without a baseline. */
 const healthLimitMilliseconds = 120_000;
 
+export const fallbackReason =
+  'The new version did not become healthy, and the machine returned to the old one.';
+
 export function planTurn(observation: RolloutObservation, turn: Turn): Step {
   const { state, machines } = observation;
   const machine = machines.find(({ name }) => name === turn.node);
@@ -24,11 +27,7 @@ export function planTurn(observation: RolloutObservation, turn: Turn): Step {
     return enter(state, turn, 'settle');
   // A power cut can start the version before its restart is due.
   if ((turn.phase !== 'install' || turn.isFresh) && hasFailed(system, turn.version))
-    return fail(
-      state,
-      turn,
-      'The new version did not become healthy, and the machine returned to the old one.',
-    );
+    return fail(state, turn, fallbackReason);
   const failure = siteFailureOf(state, turn.version);
   if (failure !== undefined && turn.phase !== 'restart')
     return { state: { ...state, turn: null }, text: explainFailure(failure) };
@@ -91,7 +90,7 @@ function install(observation: RolloutObservation, turn: Turn, { isOnline, system
   const problem = isOnline ? (system?.problem ?? null) : 'The machine is offline.';
   if (phaseMilliseconds > installLimitMilliseconds) {
     const reason = problem ?? 'The installation took more than two hours.';
-    const skipped = [...state.skipped, { version, node, reason }];
+    const skipped = [...state.skipped, { version, node, reason, isFresh: turn.isFresh }];
     return { state: { ...state, turn: null, skipped }, text: `${node} skips version ${version}. ${reason}` };
   }
   return { state, text: problem === null ? describeTurn(turn) : `${describeTurn(turn)} ${problem}` };

@@ -3,6 +3,7 @@ import { isSet } from '../../kubernetes/api/objects/read-path.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { until } from '../../testing/until.ts';
 import { readProblems, serveRollout } from './requests.ts';
+import { readStored } from './stored-state.ts';
 import { openSite } from './testing/open-site.ts';
 
 // The time limit is long, because the simulated machines wait for many minutes on their faster clock.
@@ -78,5 +79,21 @@ t.test('each request of an operator makes the cluster read its source at once', 
   for (const count of [1, 2, 3]) {
     await until('the source is read', () => source.countReads() === count, 10);
     await serveRollout(client, { action: 'now', retry: false });
+  }
+});
+
+t.test('the leader stores the pause of the publisher for its successors', async (t) => {
+  const { client, source, lead } = await openSite(t, () => true);
+  lead();
+  for (const isPaused of [true, false]) {
+    source.setPaused(isPaused);
+    source.publish('1');
+    await serveRollout(client, { action: 'now', retry: false });
+    await t.resolves(
+      until(
+        'the state follows the index',
+        async () => (await readStored(client))?.state.isIndexPaused === isPaused,
+      ),
+    );
   }
 });

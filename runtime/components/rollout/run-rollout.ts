@@ -199,7 +199,11 @@ class Rollout {
       this.#index = index;
       this.#waitMilliseconds = readMilliseconds;
       this.#problem = null;
-      return { ...withIndexNumber(known, index.number, clock.wallNow()), roots: [...roots] };
+      return {
+        ...withIndexNumber(known, index.number, clock.wallNow()),
+        isIndexPaused: index.paused,
+        roots: [...roots],
+      };
     } catch (error) {
       this.#problem = messageOf(error);
       this.#waitMilliseconds = Math.max(retryMilliseconds, requestedPause(error));

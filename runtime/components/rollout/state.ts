@@ -104,13 +104,15 @@ const stateSchema = z.object({
   indexSource: z.string().default(''),
   /** The day on which the cluster first saw this number, such as 2027-03-01. Null if no clock was set. */
   indexDay: z.iso.date().nullable().default(null),
+  /** Whether the last index was paused. A new leader may be unable to read the source. */
+  isIndexPaused: z.boolean().default(false),
   /** The root documents that are newer than the root document in the image. */
   roots: z.array(signedDocumentSchema).default([]),
   turn: turnSchema.nullable().default(null),
   /** Versions that have failed on a machine. No machine of the cluster tries them again. */
   failures: z.array(failureSchema).default([]),
   /** Machines that could not install a version. The rollout skips them until there is another version. */
-  skipped: z.array(failureSchema).default([]),
+  skipped: z.array(failureSchema.extend({ isFresh: turnSchema.shape.isFresh })).default([]),
   /** The machine that returns to its other slot. It is not a turn, which earlier versions would carry out. */
   returning: returnSchema.nullable().default(null),
   /** Machines that cannot return. Each reason is a clause. */

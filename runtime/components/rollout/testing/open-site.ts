@@ -24,12 +24,18 @@ async function openSource(t: Test) {
   let number = 0;
   let reads = 0;
   let index = '';
+  let paused = false;
+  /** Takes effect with the next `publish`. */
+  const setPaused = (value: boolean): void => {
+    paused = value;
+  };
   const publish = (...versions: readonly string[]): void => {
     number += 1;
     const content = {
       format: 'trivet-index-1',
       channel: 'stable',
       number,
+      paused,
       date: '2026-12-24T12:00:00Z',
       versions: versions.map((version) => ({
         name: 'kitchen',
@@ -49,7 +55,7 @@ async function openSource(t: Test) {
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   t.teardown(() => server.close());
   const { port } = server.address() as AddressInfo;
-  return { publish, countReads: () => reads, url: `http://127.0.0.1:${port}/updates/` };
+  return { publish, setPaused, countReads: () => reads, url: `http://127.0.0.1:${port}/updates/` };
 }
 
 /** Opens a cluster of three simulated machines that is led by `n1`. Time passes `factor` times faster. */
