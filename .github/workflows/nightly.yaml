@@ -19,7 +19,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        shard: [1, 2, 3, 4, 5, 6, 7, 8]
+        shard: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16]
     steps:
       - uses: actions/checkout@v5
         with:
@@ -27,7 +27,7 @@ jobs:
           persist-credentials: false
       - uses: ./.github/actions/prepare
       # The runner lacks the charts and servers that some tests need. The record names the skipped ones.
-      - run: sudo --preserve-env env "PATH=$PATH" npm run release:check -- --again --allow-skipped --shard ${{ matrix.shard }}/8
+      - run: sudo --preserve-env env "PATH=$PATH" npm run release:check -- --again --allow-skipped --shard ${{ matrix.shard }}/16
       - if: always()
         uses: actions/upload-artifact@v5
         with:
