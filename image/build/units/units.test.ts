@@ -16,6 +16,11 @@ t.test('an error in the data partition restarts the machine', async (t) => {
   t.match(read('system/var.mount'), /^ReadWriteOnly=yes$/m, 'also if it could be mounted only read-only');
 });
 
+t.test('a slow machine waits five minutes for each partition that it mounts', async (t) => {
+  for (const name of ['data', 'esp'])
+    t.match(read(`system/dev-trivet-${name}.device.d/trivet.conf`), /^JobRunningTimeoutSec=300$/m, name);
+});
+
 t.test('systemd lets the health check use all the time that a recipe can give it', async (t) => {
   const limit = Number(/^TimeoutStartSec=(\d+)$/m.exec(read('system/trivet-health.service'))?.[1]);
   t.ok(limit > maxHealthSeconds + containersSeconds + addonsSeconds);
