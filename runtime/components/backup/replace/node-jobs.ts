@@ -54,7 +54,7 @@ export async function surveyVolume(site: BackupContext, claim: ApiObject) {
   const { pods } = backupPaths(site.config());
   await using stack = new AsyncDisposableStack();
   // This runs beside the node's other jobs, and must not close their volume.
-  const directory = await openVolume(site, claim, stack, randomUUID());
+  const { directory } = await openVolume(site, claim, stack, randomUUID());
   const top = diskTopOf(pods, directory);
   const { freeBytes, reservedBytes } = readDiskSpace(top);
   return {
@@ -89,7 +89,7 @@ export async function copyOldVolume(
   const session = stack.use(await openSession(site, await readAccess(site.client, replacement, ''), signal));
   const isFirst = replacement.step === 'precopy';
   if (isFirst) await provideRepository(session);
-  const directory = await openVolume(site, claim, stack);
+  const { directory, confirm } = await openVolume(site, claim, stack);
   const { restic } = stack.use(
     await startVolumeContainer(
       engine,
@@ -108,6 +108,7 @@ export async function copyOldVolume(
     `/volumes/${facts.directory}`,
   ];
   const { snapshot, bytes } = summaryOf(await restic(words, isFirst ? exitCodes.unreadFiles : 0));
+  confirm();
   const size = await measureFiles(site, directory);
   return {
     ...facts,

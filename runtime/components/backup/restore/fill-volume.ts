@@ -41,7 +41,7 @@ export async function fillVolume(
   const session = stack.use(
     await openSession(site, await readAccess(site.client, filling, source.folder), signal),
   );
-  const directory = await openVolume(site, claim, stack);
+  const { directory, confirm } = await openVolume(site, claim, stack);
   const { restic, sync } = stack.use(
     await startVolumeContainer(
       engine,
@@ -72,7 +72,8 @@ export async function fillVolume(
       // Without a lock, a key that can only read is enough, and a stale lock is no obstacle.
       const options = ['--target=/volumes', '--delete', '--sparse', '--verify', '--no-lock'];
       await restic(['restore', `${source.snapshot}:/volumes`, `--include=/${source.directory}`, ...options]);
-      return void (await sync());
+      await sync();
+      return confirm();
     } catch (error) {
       if (!(error instanceof ResticError && (await enlarge(site, claim, error, signal)))) throw error;
       // This applies the new quota.

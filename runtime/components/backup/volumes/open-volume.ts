@@ -13,6 +13,12 @@ import { backupPaths } from '../paths.ts';
 import type { BackupContext } from '../site.ts';
 import { isVolumeOf } from './plan-volumes.ts';
 
+export interface OpenVolume {
+  readonly directory: string;
+  /** Call it after the last read or sync. It throws if their results cannot be trusted. */
+  readonly confirm: () => void;
+}
+
 const maxAttempts = 4;
 
 export function requireNode({ runningNode, nodeName }: BackupContext): RunningNode {
@@ -27,18 +33,22 @@ export async function openVolume(
   claim: ApiObject,
   stack: AsyncDisposableStack,
   holder = 'backup',
-): Promise<string> {
+): Promise<OpenVolume> {
   const name = stringAt(claim, 'spec', 'volumeName');
   const volume = await site.client.get({ ...resources.persistentVolumes, namespace: '', name });
   // The claim may have been created anew since the job was planned.
   if (!isVolumeOf(claim, volume))
     throw new Error(`${claim.metadata.name} is not bound to its volume: try again.`);
-  if (recordOf(volume) === null) return await openLocal(site, volume);
+  if (recordOf(volume) === null) return { directory: await openLocal(site, volume), confirm: () => {} };
   const { volumeDrivers } = requireNode(site);
   stack.defer(() => volumeDrivers.close(name, holder));
+  const confirm = (): void => {
+    if (!volumeDrivers.hasStayedOpen(name, holder))
+      throw new Error(`The volume of ${claim.metadata.name} stopped during the copy: see "trivet volumes".`);
+  };
   for (let attempt = 1; ; attempt += 1) {
     try {
-      return await volumeDrivers.open(volume, holder);
+      return { directory: await volumeDrivers.open(volume, holder), confirm };
     } catch (error) {
       if (!(error instanceof VolumeNotReady) || attempt === maxAttempts) throw error;
     }

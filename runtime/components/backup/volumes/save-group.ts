@@ -20,7 +20,7 @@ import { startVolumeContainer } from '../restic/volume-container.ts';
 import type { BackupContext } from '../site.ts';
 import { copyConsistently } from './copy-consistently.ts';
 import { describeClaim, directoryOf, measureFiles } from './describe-volume.ts';
-import { openVolume, requireNode } from './open-volume.ts';
+import { type OpenVolume, openVolume, requireNode } from './open-volume.ts';
 import { omit } from './plan-volumes.ts';
 import { hookSecondsOf, withoutHooks } from './pod-rules.ts';
 import type { HookBudget } from './run-hooks.ts';
@@ -49,15 +49,16 @@ async function save(
   const { engine } = localPods();
   await using stack = new AsyncDisposableStack();
   const session = stack.use(await openSession(site, repository, signal));
-  const directories = new Map<string, string>();
+  const opened = new Map<string, OpenVolume>();
   const described = [];
   for (const { metadata } of claims) {
     // A restore or a move may have come while this job waited.
     const claim = await client.get(claimRefOf(metadata));
     if (restoreIdOf(claim) !== '') throw new Error(`${metadata.name} is being restored or moved.`);
-    directories.set(directoryOf(claim), await openVolume(site, claim, stack));
+    opened.set(directoryOf(claim), await openVolume(site, claim, stack));
     described.push(await describeClaim(site, claim));
   }
+  const directories = new Map([...opened].map(([name, { directory }]) => [name, directory]));
   const isPrivileged = described.some((one) => one.isPrivileged);
   const { restic, sync } = stack.use(
     await startVolumeContainer(engine, session, directories, 'read', isPrivileged),
@@ -98,6 +99,7 @@ async function save(
       }),
     )
     .finally(async () => problems.push(...(await runAfterHooks(engine, run, budget))));
+  for (const { confirm } of opened.values()) confirm();
   const volumes: SavedVolume[] = [];
   for (const facts of described) {
     const size = await measureFiles(site, directories.get(facts.directory)!).catch(() => ({ bytes: 0 }));

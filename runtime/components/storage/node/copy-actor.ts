@@ -62,6 +62,11 @@ export class CopyActor {
     this.permits = new PermitGate(clock, () => this.drbd.state());
   }
 
+  /** Rises before each abort and each removal of the device. */
+  get ownDetaches(): number {
+    return this.#ownDetaches;
+  }
+
   async act(step: Step, seen: ObservedCopy, volume: ApiObject): Promise<void> {
     const { drbd, folder, mount } = this;
     const { records, ask } = this.#node;

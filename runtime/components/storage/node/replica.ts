@@ -30,6 +30,8 @@ export class Replica {
   readonly #node: StorageNode;
   readonly #failures: StepFailures;
   readonly #holders = new Set<string>();
+  /** The value of `ownDetaches` when each holder first got the volume. */
+  readonly #detachesAtOpen = new Map<string, number>();
   #wantedSince = 0;
   #wantedUntil = Number.NEGATIVE_INFINITY;
   #work: Promise<void> | null = null;
@@ -66,20 +68,28 @@ export class Replica {
     this.#holders.add(holder);
     try {
       for (const end = clock.now() + openMilliseconds; clock.now() < end && !signal.aborted; ) {
-        if (this.#isReady()) return await this.actor.mount.dataDirectory();
+        if (this.#isReady()) {
+          if (!this.#detachesAtOpen.has(holder)) this.#detachesAtOpen.set(holder, this.actor.ownDetaches);
+          return await this.actor.mount.dataDirectory();
+        }
         this.look();
         await pause(clock, pollMilliseconds, signal);
       }
       throw new VolumeNotReady(this.problem() || explainWait(this.#node, records.known(this.name)));
     } catch (error) {
       this.#wantedUntil = clock.now() + lingerMilliseconds;
-      this.close(holder);
+      this.#holders.delete(holder);
       throw error;
     }
   }
 
   close(holder: string): void {
     this.#holders.delete(holder);
+    this.#detachesAtOpen.delete(holder);
+  }
+
+  hasStayedOpen(holder: string): boolean {
+    return this.#detachesAtOpen.get(holder) === this.actor.ownDetaches;
   }
 
   /** A lasting failure that the record does not show; otherwise ''. */

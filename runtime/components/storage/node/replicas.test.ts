@@ -142,3 +142,29 @@ t.test('a disk that fails while the pods end at a shutdown counts as failed', as
   await replicas.shutDown();
   t.equal(actor.history.facts().hasFailed, true);
 });
+
+t.test('a holder learns that its volume was aborted, even after it has returned', async (t) => {
+  const replicas = await replicasOfWriter(t);
+  const { actor } = replicas.all()[0]!;
+  const hasStayedOpen = () => replicas.hasStayedOpen('volume', 'backup');
+  Object.assign(actor.mount, {
+    isMounted: () => true,
+    dataDirectory: async () => '',
+    killPods: async () => {},
+  });
+  Object.assign(actor.drbd, {
+    state: () => ({ isPrimary: true, connection: 'Connected', disk: 'UpToDate' }),
+    abort: async () => t.notOk(hasStayedOpen(), 'before the waiting writes end'),
+  });
+  await replicas.open('volume', 'backup');
+  t.ok(hasStayedOpen());
+
+  await actor.abort();
+  await replicas.open('volume', 'backup');
+  t.notOk(hasStayedOpen());
+
+  replicas.close('volume', 'backup');
+  await replicas.open('volume', 'backup');
+  t.ok(hasStayedOpen(), 'the next job is not affected');
+  t.notOk(replicas.hasStayedOpen('removed', 'backup'));
+});

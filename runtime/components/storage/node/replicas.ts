@@ -58,6 +58,10 @@ export class Replicas implements VolumeDriver {
     this.#byName.get(name)?.close(holder);
   }
 
+  hasStayedOpen(name: string, holder: string): boolean {
+    return this.#byName.get(name)?.hasStayedOpen(holder) ?? false;
+  }
+
   async shutDown(): Promise<void> {
     const { log } = this.#node;
     const note = (error: unknown) =>

@@ -10,6 +10,11 @@ export interface VolumeDriver {
    */
   readonly open: (volumeName: string, holder: string) => Promise<string>;
   readonly close: (volumeName: string, holder: string) => void;
+  /**
+   * False if the driver has stopped the volume since the holder opened it. Reads and writes may then have
+   * reported a false success. The driver kills pods first, but other holders must ask after their work.
+   */
+  readonly hasStayedOpen: (volumeName: string, holder: string) => boolean;
   /** Called when the machine shuts down, after its pods have ended. */
   readonly shutDown: () => Promise<void>;
 }
@@ -35,6 +40,10 @@ export class VolumeDrivers {
 
   close(volumeName: string, holder: string): void {
     for (const driver of this.#byProvisioner.values()) driver.close(volumeName, holder);
+  }
+
+  hasStayedOpen(volumeName: string, holder: string): boolean {
+    return this.#byProvisioner.values().some((driver) => driver.hasStayedOpen(volumeName, holder));
   }
 
   async shutDown(): Promise<void> {
