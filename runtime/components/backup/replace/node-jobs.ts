@@ -89,12 +89,12 @@ export async function copyOldVolume(
   const session = stack.use(await openSession(site, await readAccess(site.client, replacement, ''), signal));
   const isFirst = replacement.step === 'precopy';
   if (isFirst) await provideRepository(session);
-  const { directory, confirm } = await openVolume(site, claim, stack);
+  const volume = await openVolume(site, claim, stack);
   const { restic } = stack.use(
     await startVolumeContainer(
       engine,
       session,
-      new Map([[facts.directory, directory]]),
+      new Map([[facts.directory, volume]]),
       'read',
       facts.isPrivileged,
     ),
@@ -108,8 +108,7 @@ export async function copyOldVolume(
     `/volumes/${facts.directory}`,
   ];
   const { snapshot, bytes } = summaryOf(await restic(words, isFirst ? exitCodes.unreadFiles : 0));
-  confirm();
-  const size = await measureFiles(site, directory);
+  const size = await measureFiles(site, volume.directory);
   return {
     ...facts,
     ...size,

@@ -16,6 +16,14 @@ const capabilities = {
   write: ['DAC_OVERRIDE', 'CHOWN', 'FOWNER', 'FSETID', 'SETFCAP', 'MKNOD'],
 } as const;
 
+const pollMilliseconds = 1_000;
+
+export interface OpenVolume {
+  readonly directory: string;
+  /** Why reads and writes may have reported a false success; null if they have not. */
+  readonly failure: () => Error | null;
+}
+
 export interface VolumeContainer extends AsyncDisposable {
   /** Returns the output. Throws `ResticError` for an exit code other than 0 and `tolerated`. */
   readonly restic: (words: readonly string[], tolerated?: number) => Promise<string>;
@@ -31,7 +39,7 @@ export interface VolumeContainer extends AsyncDisposable {
 export async function startVolumeContainer(
   engine: CriClient,
   { environment, directories, options, signal }: Session,
-  volumes: ReadonlyMap<string, string>,
+  volumes: ReadonlyMap<string, OpenVolume>,
   access: 'read' | 'write',
   isPrivileged = false,
 ): Promise<VolumeContainer> {
@@ -44,7 +52,7 @@ export async function startVolumeContainer(
     labels,
     linux: { cgroupParent: '/kubepods', securityContext: shared },
   };
-  const mounts = [...volumes].map(([inside, hostPath]) => ({
+  const mounts = [...volumes].map(([inside, { directory: hostPath }]) => ({
     containerPath: `/volumes/${inside}`,
     hostPath,
     readonly: access === 'read',
@@ -76,10 +84,9 @@ export async function startVolumeContainer(
   const { containerId } = await engine.createContainer({ podSandboxId, sandboxConfig, config });
   await engine.startContainer({ containerId });
   const run = async (cmd: readonly string[], tolerated = 0): Promise<string> => {
-    signal.throwIfAborted();
-    const { exitCode, stdout, stderr } = await engine
-      .execSync({ containerId, cmd }, { signal })
-      .finally(() => signal.throwIfAborted());
+    const { exitCode, stdout, stderr } = await whileOpen([...volumes.values()], signal, (ended) =>
+      engine.execSync({ containerId, cmd }, { signal: ended }),
+    );
     if (exitCode === 0 || exitCode === tolerated) return Buffer.from(stdout).toString();
     throw new ResticError(
       exitCode,
@@ -93,6 +100,25 @@ export async function startVolumeContainer(
     sync: () => run(['sync', '--file-system', ...mounts.map(({ containerPath }) => containerPath)]),
     [Symbol.asyncDispose]: () => kept.disposeAsync(),
   };
+}
+
+/** Ends `work` when a volume stops, because the container's mount keeps that volume from its recovery. */
+async function whileOpen<Result>(
+  volumes: readonly OpenVolume[],
+  caller: AbortSignal,
+  work: (signal: AbortSignal) => Promise<Result>,
+): Promise<Result> {
+  const stopped = new AbortController();
+  const signal = AbortSignal.any([caller, stopped.signal]);
+  const look = (): void => {
+    for (const error of volumes.flatMap(({ failure }) => failure() ?? [])) stopped.abort(error);
+  };
+  using _looking = setInterval(look, pollMilliseconds);
+  signal.throwIfAborted();
+  return await work(signal).finally(() => {
+    look();
+    signal.throwIfAborted();
+  });
 }
 
 export async function removeVolumeContainer(engine: CriClient): Promise<void> {

@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import { addonImageName } from '../../../base/addon-images.ts';
@@ -8,7 +9,7 @@ import { newVolume } from '../../storage/volume-object.ts';
 import { fillVolume } from './fill-volume.ts';
 
 /** Every command reports success. The volume stops during the one named `stopsAt`. */
-function fill(t: Test, stopsAt: string | null): Promise<void> {
+function fill(t: Test, stopsAt: string | null, { hangs = false } = {}): Promise<void> {
   const directory = t.testdir({ [addonImageName('backup')]: { rootfs: {} } });
   let isOpen = true;
   const volumeDrivers = new VolumeDrivers();
@@ -23,8 +24,9 @@ function fill(t: Test, stopsAt: string | null): Promise<void> {
     runPodSandbox: async () => ({}),
     createContainer: async () => ({}),
     startContainer: async () => ({}),
-    execSync: async ({ cmd }: { cmd: readonly string[] }) => {
+    execSync: async ({ cmd }: { cmd: readonly string[] }, { signal }: { signal: AbortSignal }) => {
       if (cmd[0] === stopsAt) isOpen = false;
+      if (hangs) await once(signal, 'abort');
       return { exitCode: 0, stdout: '' };
     },
   };
@@ -55,3 +57,7 @@ for (const command of ['restic', 'sync'])
   t.test(`a restore fails if its replicated volume stops during ${command}`, async (t) => {
     await t.rejects(fill(t, command), /volume of data stopped during the copy/);
   });
+
+t.test('a volume that has stopped does not wait for the end of restic', async (t) => {
+  await t.rejects(fill(t, 'restic', { hangs: true }), /stopped during the copy/);
+});

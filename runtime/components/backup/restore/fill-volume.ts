@@ -41,12 +41,13 @@ export async function fillVolume(
   const session = stack.use(
     await openSession(site, await readAccess(site.client, filling, source.folder), signal),
   );
-  const { directory, confirm } = await openVolume(site, claim, stack);
+  const volume = await openVolume(site, claim, stack);
+  const { directory } = volume;
   const { restic, sync } = stack.use(
     await startVolumeContainer(
       engine,
       session,
-      new Map([[source.directory, directory]]),
+      new Map([[source.directory, volume]]),
       'write',
       source.isPrivileged,
     ),
@@ -72,8 +73,7 @@ export async function fillVolume(
       // Without a lock, a key that can only read is enough, and a stale lock is no obstacle.
       const options = ['--target=/volumes', '--delete', '--sparse', '--verify', '--no-lock'];
       await restic(['restore', `${source.snapshot}:/volumes`, `--include=/${source.directory}`, ...options]);
-      await sync();
-      return confirm();
+      return void (await sync());
     } catch (error) {
       if (!(error instanceof ResticError && (await enlarge(site, claim, error, signal)))) throw error;
       // This applies the new quota.

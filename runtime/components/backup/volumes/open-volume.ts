@@ -10,14 +10,9 @@ import type { RunningNode } from '../../../kubernetes/node/start-node.ts';
 import { provideLocalDirectory } from '../../../kubernetes/node/volumes/local-directory.ts';
 import { VolumeNotReady } from '../../../kubernetes/node/volumes/volume-driver.ts';
 import { backupPaths } from '../paths.ts';
+import type { OpenVolume } from '../restic/volume-container.ts';
 import type { BackupContext } from '../site.ts';
 import { isVolumeOf } from './plan-volumes.ts';
-
-export interface OpenVolume {
-  readonly directory: string;
-  /** Call it after the last read or sync. It throws if their results cannot be trusted. */
-  readonly confirm: () => void;
-}
 
 const maxAttempts = 4;
 
@@ -39,16 +34,16 @@ export async function openVolume(
   // The claim may have been created anew since the job was planned.
   if (!isVolumeOf(claim, volume))
     throw new Error(`${claim.metadata.name} is not bound to its volume: try again.`);
-  if (recordOf(volume) === null) return { directory: await openLocal(site, volume), confirm: () => {} };
+  if (recordOf(volume) === null) return { directory: await openLocal(site, volume), failure: () => null };
   const { volumeDrivers } = requireNode(site);
   stack.defer(() => volumeDrivers.close(name, holder));
-  const confirm = (): void => {
-    if (!volumeDrivers.hasStayedOpen(name, holder))
-      throw new Error(`The volume of ${claim.metadata.name} stopped during the copy: see "trivet volumes".`);
-  };
+  const failure = () =>
+    volumeDrivers.hasStayedOpen(name, holder)
+      ? null
+      : new Error(`The volume of ${claim.metadata.name} stopped during the copy: see "trivet volumes".`);
   for (let attempt = 1; ; attempt += 1) {
     try {
-      return { directory: await volumeDrivers.open(volume, holder), confirm };
+      return { directory: await volumeDrivers.open(volume, holder), failure };
     } catch (error) {
       if (!(error instanceof VolumeNotReady) || attempt === maxAttempts) throw error;
     }

@@ -16,11 +16,11 @@ import { claimRefOf } from '../claims.ts';
 import { backupPaths } from '../paths.ts';
 import { despiteRepairs } from '../restic/output.ts';
 import { openSession } from '../restic/session.ts';
-import { startVolumeContainer } from '../restic/volume-container.ts';
+import { type OpenVolume, startVolumeContainer } from '../restic/volume-container.ts';
 import type { BackupContext } from '../site.ts';
 import { copyConsistently } from './copy-consistently.ts';
 import { describeClaim, directoryOf, measureFiles } from './describe-volume.ts';
-import { type OpenVolume, openVolume, requireNode } from './open-volume.ts';
+import { openVolume, requireNode } from './open-volume.ts';
 import { omit } from './plan-volumes.ts';
 import { hookSecondsOf, withoutHooks } from './pod-rules.ts';
 import type { HookBudget } from './run-hooks.ts';
@@ -58,13 +58,12 @@ async function save(
     opened.set(directoryOf(claim), await openVolume(site, claim, stack));
     described.push(await describeClaim(site, claim));
   }
-  const directories = new Map([...opened].map(([name, { directory }]) => [name, directory]));
   const isPrivileged = described.some((one) => one.isPrivileged);
   const { restic, sync } = stack.use(
-    await startVolumeContainer(engine, session, directories, 'read', isPrivileged),
+    await startVolumeContainer(engine, session, opened, 'read', isPrivileged),
   );
   if (repository.folder !== '') await restic(['init']);
-  const paths = [...directories.keys()].map((name) => `/volumes/${name}`);
+  const paths = [...opened.keys()].map((name) => `/volumes/${name}`);
   const words = [
     'backup',
     '--json',
@@ -99,10 +98,9 @@ async function save(
       }),
     )
     .finally(async () => problems.push(...(await runAfterHooks(engine, run, budget))));
-  for (const { confirm } of opened.values()) confirm();
   const volumes: SavedVolume[] = [];
   for (const facts of described) {
-    const size = await measureFiles(site, directories.get(facts.directory)!).catch(() => ({ bytes: 0 }));
+    const size = await measureFiles(site, opened.get(facts.directory)!.directory).catch(() => ({ bytes: 0 }));
     volumes.push({ ...facts, ...copy, ...size, folder: repository.folder });
   }
   const hasHoles = apparentBytes > volumes.reduce((sum, { bytes }) => sum + bytes, 0);
