@@ -19,6 +19,7 @@ import {
   type SystemFacts,
   systemAnnotation,
 } from '../nodes/system-facts.ts';
+import { fallbackReason } from './plan-turn.ts';
 import { uncordon } from './run-drain.ts';
 import { siteFailureOf } from './site-failures.ts';
 import { publishedSource } from './source-credentials.ts';
@@ -97,6 +98,8 @@ class OwnMachine {
   #retry = { version: '', afterMilliseconds: 0, failures: 0 };
   #hasRestarted = false;
   #keptVersion = '';
+  /** The version of this machine's last turn, unless an operator has installed it. */
+  #rolledOut: string | null = null;
   #restartAtMilliseconds: number | null = null;
   #noReturn: SystemFacts['noReturn'];
 
@@ -131,7 +134,17 @@ class OwnMachine {
   async #rest(state: RolloutState): Promise<void> {
     [this.#problem, this.#restartAtMilliseconds] = [null, null];
     const other = this.#system?.other;
-    const failure = other?.state === 'trial' && siteFailureOf(state, other.version ?? '');
+    if (other?.state !== 'trial') {
+      this.#rolledOut = null;
+      return;
+    }
+    // An operator may try a version that has failed only on another machine.
+    const failure =
+      siteFailureOf(state, other.version ?? '') ??
+      state.failures.find(
+        ({ version, reason }) =>
+          version === other.version && version === this.#rolledOut && reason === fallbackReason,
+      );
     if (!failure || this.#keptVersion === failure.version) return;
     // After a refusal, the service is not started again and again.
     if ((await this.#options.goBack('discard', failure.version)) !== null)
@@ -159,6 +172,7 @@ class OwnMachine {
 
   async #takeTurn(turn: Turn, state: RolloutState): Promise<void> {
     const { restart, findLoss, clock, log } = this.#options;
+    this.#rolledOut = turn.isByHand ? null : turn.version;
     if (turn.isFresh && hasFailed(this.#system, turn.version)) return;
     const isInstalled = this.#system?.other?.version === turn.version && this.#system.other.state === 'trial';
     if (turn.phase === 'install' && !isInstalled && !turn.isByHand && this.#system?.version !== turn.version)

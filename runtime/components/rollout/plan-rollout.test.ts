@@ -410,3 +410,26 @@ t.test('the trial of a skipped machine counts when that machine returns', async 
   t.has(state.turn, { node: 'b', phase: 'settle' });
   t.strictSame(state.skipped, []);
 });
+
+t.test('a skipped machine that returns as the first with a version must prove it', async (t) => {
+  const before = { baseline: {}, offline: [] };
+  const { state: skipped } = planRollout({
+    ...withB({ isOnline: false }),
+    state: { ...firstState, turn: { ...turnOfB, before } },
+    phaseMilliseconds: installLimitMilliseconds + 1,
+  });
+  const health = [
+    problemOf('ApplicationDown', 'Deployment d/shop', { title: 'The shop is down.', namespace: 'd' }),
+  ];
+  const returned = { ...withB({ system: facts('2') }), health };
+  const turnOfC = { ...turnOfB, node: 'c' };
+  for (const turn of [null, turnOfC, { ...turnOfC, phase: 'drain' } as const]) {
+    const { state } = planRollout({ ...returned, state: { ...skipped, turn } });
+    t.match(planRollout({ ...returned, state }).text, /^b runs version 2. The shop is down/);
+  }
+  for (const turn of [{ ...turnOfC, phase: 'restart' } as const, { ...turnOfC, isByHand: true }])
+    t.equal(planRollout({ ...returned, state: { ...skipped, turn } }).state.turn?.node, 'c');
+  const machines = returned.machines.with(2, machine('c', { system: facts('2') }));
+  const { turn } = planRollout({ ...returned, machines, state: skipped }).state;
+  t.strictSame([turn?.node, turn?.before], ['b', undefined], 'an old baseline undoes no proven version');
+});

@@ -6,14 +6,14 @@
 
 import { compareVersions } from '../../base/version-order.ts';
 import type { TrialRequest } from '../manifests/trial/verdicts.ts';
-import { hasFailed } from '../nodes/system-facts.ts';
+import { failSkipped, resume } from './late-machines.ts';
 import { beginTurn, fromFile } from './next-turn.ts';
 import type { RolloutObservation } from './observation.ts';
 import { beginReturn, planReturn } from './plan-return.ts';
-import { fallbackReason, planTurn } from './plan-turn.ts';
+import { planTurn } from './plan-turn.ts';
 import { isOvertaken, undoRequest, verdictOn, withVerdicts } from './site-failures.ts';
-import { departureOf, type Failure, noFile, type RolloutState, type Turn, wholeSite } from './state.ts';
-import { describeTurn, fail, returnLimitMilliseconds, type Step } from './step.ts';
+import { departureOf, type Failure, type RolloutState, type Turn, wholeSite } from './state.ts';
+import { returnLimitMilliseconds, type Step } from './step.ts';
 import { explainLaggingWitness } from './witness-turn.ts';
 
 export interface RolloutPlan extends Step {
@@ -46,7 +46,7 @@ function planStep(observation: RolloutObservation): Step {
   const failed = failSkipped(observation);
   if (failed !== null) return failed;
   if (turn !== null) {
-    const step = planTurn(observation, turn);
+    const step = resume(observation) ?? planTurn(observation, turn);
     return (step.state === state && overtake(observation, turn)) || step;
   }
   if (returning !== null) return planReturn(observation, returning);
@@ -58,21 +58,6 @@ function planStep(observation: RolloutObservation): Step {
   const [, waitingReturn, waitingTurn] = steps;
   const idle = waitingTurn ?? rest(observation);
   return { ...idle, text: waitingReturn?.text ?? idle.text };
-}
-
-/**
- * A skipped machine may have lost power just after its installation, and then tries the version when it
- * returns. Its failure also ends the turn of the next machine, unless that one has begun to restart.
- */
-function failSkipped({ state, machines }: RolloutObservation): Step | null {
-  const { turn } = state;
-  const skip = state.skipped.find(({ node, version, isFresh }) =>
-    machines.some(({ name, system }) => isFresh && name === node && hasFailed(system, version)),
-  );
-  if (skip === undefined) return null;
-  if (turn !== null && (turn.version !== skip.version || turn.phase === 'restart' || turn.phase === 'settle'))
-    return null;
-  return fail({ ...state, skipped: state.skipped.filter((one) => one !== skip) }, skip, fallbackReason);
 }
 
 /** Gives a settling machine a newer version, if an operator offers it or if the wait may not end. */
@@ -87,23 +72,6 @@ function overtake(observation: RolloutObservation, turn: Turn): Step | null {
   if (!isStuck && !isOffered && outcome !== 'postponed') return null;
   const step = beginTurn(observation, [own]);
   return step?.state === state ? null : step;
-}
-
-/**
- * Continues the turn of a machine that was skipped or counted as failed, but now runs the version after all.
- * Such a machine was without power or network for a long time, so the version is not the cause.
- */
-function resume({ state, machines }: RolloutObservation): Step | null {
-  for (const failure of [...state.failures, ...state.skipped]) {
-    const { node, version } = failure;
-    const { isOnline, system } = machines.find(({ name }) => name === node) ?? {};
-    if (!isOnline || system?.version !== version || system.state !== 'good') continue;
-    const turn: Turn = { node, version, file: noFile, patch: null, phase: 'settle' };
-    const failures = state.failures.filter((one) => one !== failure);
-    const skipped = state.skipped.filter((one) => one !== failure);
-    return { state: { ...state, turn, failures, skipped }, text: describeTurn(turn) };
-  }
-  return null;
 }
 
 /** Ends the requests of an operator when no machine needs them any more. */

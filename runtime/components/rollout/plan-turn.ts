@@ -90,7 +90,12 @@ function install(observation: RolloutObservation, turn: Turn, { isOnline, system
   const problem = isOnline ? (system?.problem ?? null) : 'The machine is offline.';
   if (phaseMilliseconds > installLimitMilliseconds) {
     const reason = problem ?? 'The installation took more than two hours.';
-    const skipped = [...state.skipped, { version, node, reason, isFresh: turn.isFresh }];
+    // An offline machine may have installed the version, and then returns with it.
+    const before = isOnline ? undefined : turn.before;
+    const skipped = [
+      ...state.skipped,
+      { version, node, reason, isFresh: turn.isFresh, ...(before && { before }) },
+    ];
     return { state: { ...state, turn: null, skipped }, text: `${node} skips version ${version}. ${reason}` };
   }
   return { state, text: problem === null ? describeTurn(turn) : `${describeTurn(turn)} ${problem}` };

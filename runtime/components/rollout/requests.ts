@@ -100,7 +100,10 @@ async function describe(client: ApiClient): Promise<RolloutAnswer> {
     })),
     verdicts,
     hasEarlierVersions: machines.some(({ facts }) => facts !== null && !facts.canReturn),
-    failures: [...(state?.failures ?? []), ...(state?.skipped ?? [])],
+    failures: [
+      ...(state?.failures ?? []),
+      ...(state?.skipped ?? []).map(({ version, node, reason }) => ({ version, node, reason })),
+    ],
     offered: state?.offered?.version ?? null,
   };
 }

@@ -2,8 +2,10 @@ import t from 'tap';
 import { isSet } from '../../kubernetes/api/objects/read-path.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { until } from '../../testing/until.ts';
+import { fallbackReason } from './plan-turn.ts';
 import { readProblems, serveRollout } from './requests.ts';
-import { readStored } from './stored-state.ts';
+import { noFile } from './state.ts';
+import { changeStored, readStored } from './stored-state.ts';
 import { openSite } from './testing/open-site.ts';
 
 // The time limit is long, because the simulated machines wait for many minutes on their faster clock.
@@ -96,4 +98,31 @@ t.test('the leader stores the pause of the publisher for its successors', async 
       ),
     );
   }
+});
+
+t.test('the leader stores the pause again if its write was lost', async (t) => {
+  const { client, source, lead } = await openSite(t, () => true);
+  const isPaused = async () => (await readStored(client))?.state.isIndexPaused === true;
+  source.setPaused(true);
+  source.publish('1');
+  lead();
+  await until('the pause is stored', isPaused);
+  // A later read of the source must not be what repairs the state.
+  await changeStored(client, ({ state }) => ({
+    state: { ...state, isIndexPaused: false, indexNumber: 1e6 },
+  }));
+  await t.resolves(until('the pause is stored again', isPaused));
+});
+
+t.test('a machine discards what the rollout has installed if a skipped machine falls back', async (t) => {
+  const { client, machines } = await openSite(t, () => true);
+  const [ofOperator, ofRollout] = [machines[0]!, machines[1]!];
+  ofOperator.system = { ...ofOperator.system, other: { slot: 'b', state: 'trial', version: '2' } };
+  const turn = { node: 'n2', version: '2', file: noFile, patch: null, phase: 'install' } as const;
+  const failures = [{ node: 'n3', version: '2', reason: fallbackReason }];
+  await changeStored(client, ({ state }) => ({ state: { ...state, turn, failures } }));
+  await until('the version is installed', () => ofRollout.system.other?.state === 'trial');
+  await changeStored(client, ({ state }) => ({ state: { ...state, turn: null } }));
+  await until('the version is discarded', () => ofRollout.system.other?.state === 'failed');
+  t.equal(ofOperator.system.other?.state, 'trial', 'an installation by hand stays');
 });

@@ -101,7 +101,9 @@ class Rollout {
     if (stored === null) return false;
     const source = newestSource(systems);
     const known = source?.hasCredentials ? forSource(stored.state, source) : stored.state;
-    const state = source === null ? known : await this.#refresh(source, known);
+    const read = source === null ? known : await this.#refresh(source, known);
+    // The step that has read the index may have failed before its write.
+    const state = { ...read, isIndexPaused: this.#index?.paused ?? read.isIndexPaused };
     const trial = await client.find(trialRef(imageInventory));
     const idle = await this.#observe(state, source, trial);
     if (idle === null) return true;
@@ -199,11 +201,7 @@ class Rollout {
       this.#index = index;
       this.#waitMilliseconds = readMilliseconds;
       this.#problem = null;
-      return {
-        ...withIndexNumber(known, index.number, clock.wallNow()),
-        isIndexPaused: index.paused,
-        roots: [...roots],
-      };
+      return { ...withIndexNumber(known, index.number, clock.wallNow()), roots: [...roots] };
     } catch (error) {
       this.#problem = messageOf(error);
       this.#waitMilliseconds = Math.max(retryMilliseconds, requestedPause(error));

@@ -72,6 +72,9 @@ const failureSchema = z.object({
 });
 export type Failure = z.infer<typeof failureSchema>;
 
+const skipSchema = failureSchema.extend(turnSchema.pick({ isFresh: true, before: true }).shape);
+export type Skip = z.infer<typeof skipSchema>;
+
 const offeredSchema = z.object({
   name: z.string(),
   architecture: z.string(),
@@ -112,7 +115,7 @@ const stateSchema = z.object({
   /** Versions that have failed on a machine. No machine of the cluster tries them again. */
   failures: z.array(failureSchema).default([]),
   /** Machines that could not install a version. The rollout skips them until there is another version. */
-  skipped: z.array(failureSchema.extend({ isFresh: turnSchema.shape.isFresh })).default([]),
+  skipped: z.array(skipSchema).default([]),
   /** The machine that returns to its other slot. It is not a turn, which earlier versions would carry out. */
   returning: returnSchema.nullable().default(null),
   /** Machines that cannot return. Each reason is a clause. */
