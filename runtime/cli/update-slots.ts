@@ -9,7 +9,7 @@ import { serveSlots, slotRequestSchema } from '../machine/updates/repair/serve-s
 const maxRequestBytes = 2 * 1024 * 1024;
 
 /** Returns the version that the next start tries, if the request has brought a repaired slot back. */
-export async function answerSlotRequest(): Promise<string | undefined> {
+export async function answerSlotRequest(noteCondition: () => Promise<void>): Promise<string | undefined> {
   const socket = new Socket({ fd: 0, readable: true, writable: true, allowHalfOpen: true }).on(
     'error',
     () => {},
@@ -17,7 +17,7 @@ export async function answerSlotRequest(): Promise<string | undefined> {
   try {
     const body = await readBody(socket.iterator({ destroyOnReturn: false }), maxRequestBytes);
     const request = slotRequestSchema.parse(JSON.parse(body?.toString() ?? ''));
-    const answer = await serveSlots(readDevice(), request);
+    const answer = await serveSlots(readDevice(), request, noteCondition);
     await send(socket, answer);
     return request.action === 'return' ? answer.slots?.[0]?.version : undefined;
   } catch (error) {

@@ -77,9 +77,8 @@ export async function updateCommand(
     case 'receive':
       return receive();
     case 'slots': {
-      const version = await answerSlotRequest();
+      const version = await answerSlotRequest(() => noteCondition(readDevice().paths, socket));
       if (version === undefined) return;
-      await noteCondition(readDevice().paths, socket);
       await prepareRestart(socket, { version, force: false, isUnattended: true, tell });
       return restart(tell);
     }

@@ -84,3 +84,15 @@ t.test('a slot that was left is repaired from its update file, and returns at mo
   }
   t.match(keeper.problems, [{ code: 'SlotDamaged', advice: /repaired 2 times/ }]);
 });
+
+t.test('the condition of the machine is noted before a repaired slot can start', async (t) => {
+  const device = openDevice(t);
+  await markFailed(device, 'b');
+  const { rootHash } = findOtherRoot(device)!.verity;
+  overwrite(device, 'verity-b', -512, `trivet-starts ${rootHash} left\n`);
+  const states: string[] = [];
+  const look = async (): Promise<void> => void states.push(readBootState(device).other.state);
+  await serveSlots(device, { action: 'return', rootHash }, look);
+  await look();
+  t.strictSame(states, ['failed', 'trial']);
+});

@@ -76,6 +76,8 @@ export async function moveKernelImage(device: Device, slot: Slot, name: string):
   const target = path.join(entriesDirectory(device), name);
   const present = kernelImagesOf(device, slot).find((file) => file !== target && isStartable(file));
   if (present === undefined) {
+    // An earlier attempt may have failed only at its last sync.
+    if (existsSync(target) && isStartable(target)) return syncDirectory(entriesDirectory(device));
     throw new UpdateError('device', `The boot partition no longer has a kernel image of slot ${slot}.`);
   }
   try {

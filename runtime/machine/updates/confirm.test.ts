@@ -246,3 +246,15 @@ t.test('confirmUpdate makes a second attempt if the boot partition turns read-on
   t.equal(attempts, 2);
   t.strictSame(names(), ['trivet-b.efi']);
 });
+
+t.test('confirmUpdate succeeds if the first attempt fails after its last write', async (t) => {
+  const { device, run, names } = await confirmScenario(t, {
+    looks: [...Array(20).fill(lookOf(null)), lookOf({})],
+  });
+  let attempts = 0;
+  t.capture(device.actions, 'remountBootPartition', (mode) => {
+    if (mode === 'ro' && ++attempts === 1) throw Object.assign(new Error('i/o error'), { code: 'EIO' });
+  });
+  t.equal(await run, true);
+  t.strictSame(names(), ['trivet-b.efi']);
+});

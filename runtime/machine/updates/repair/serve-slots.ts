@@ -54,7 +54,12 @@ export interface SlotAnswer {
 
 type FoundSlot = Pick<CheckedSlot, 'slot' | 'version' | 'use'> & { readonly verity: VeritySlot };
 
-export async function serveSlots(device: Device, request: SlotRequest): Promise<SlotAnswer> {
+/** @param noteCondition runs before a slot can start its trial, which a power cut may begin at once */
+export async function serveSlots(
+  device: Device,
+  request: SlotRequest,
+  noteCondition = async (): Promise<void> => {},
+): Promise<SlotAnswer> {
   if (request.action === 'check')
     return {
       slots: findSlots(device).flatMap((one) =>
@@ -75,7 +80,7 @@ export async function serveSlots(device: Device, request: SlotRequest): Promise<
   // An update may be replacing the other slot.
   await using _claim = found.use === 'running' ? null : await claimOtherSlot(device);
   if (find()?.use !== found.use) return {};
-  if (request.action === 'return') return await returnTo(device, found);
+  if (request.action === 'return') return await returnTo(device, found, noteCondition);
   using slot = new SlotBlocks(found.verity, 'r+');
   slot.write(request.blocks.map((block) => ({ ...block, bytes: Buffer.from(block.base64, 'base64') })));
   device.actions.dropCaches();
@@ -104,7 +109,11 @@ function check({ verity, ...about }: FoundSlot): CheckedSlot {
   return { ...about, rootHash: verity.rootHash, damaged };
 }
 
-async function returnTo(device: Device, found: FoundSlot): Promise<SlotAnswer> {
+async function returnTo(
+  device: Device,
+  found: FoundSlot,
+  noteCondition: () => Promise<void>,
+): Promise<SlotAnswer> {
   const { slot, use, verity } = found;
   const checked = check(found);
   if (use !== 'left' || checked.damaged.length > 0)
@@ -114,6 +123,7 @@ async function returnTo(device: Device, found: FoundSlot): Promise<SlotAnswer> {
     throw new UpdateError('noReturn', `It was repaired ${maxReturns} times before, so the disk is failing.`);
   mkdirSync(device.paths.notes, { recursive: true, mode: 0o700 });
   appendFileSync(note, `${verity.rootHash}\n`, { flush: true });
+  await noteCondition();
   await markForTrial(device, slot);
   clearStarts(verity);
   return { slots: [checked] };
