@@ -43,7 +43,7 @@ export class VolumeDrivers {
   }
 
   hasStayedOpen(volumeName: string, holder: string): boolean {
-    return this.#byProvisioner.values().some((driver) => driver.hasStayedOpen(volumeName, holder));
+    return [...this.#byProvisioner.values()].some((driver) => driver.hasStayedOpen(volumeName, holder));
   }
 
   async shutDown(): Promise<void> {
