@@ -59,7 +59,9 @@ export async function runPowerCuts(
     const count = chooseEnd(recording, random, cut % 2 === 0);
     applyCut(cutAfter(recording.entries.slice(0, count), random), recording.file, disk);
     const where = `cut ${cut} (seed ${seed}), after ${count} of ${recording.entries.length} writes and flushes`;
-    const result = await withMachine(subject, name, { image: imageOf(disk) }, async (machine) => {
+    // The cut may have torn the partition table, which `imageOf` reads.
+    const image = { ...imageOf(recording.disk), file: disk, sizeBytes: diskBytes };
+    const result = await withMachine(subject, name, { image }, async (machine) => {
       const system = await waitForSystem(
         machine,
         `a version runs and is good: ${where}`,

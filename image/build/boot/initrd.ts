@@ -43,6 +43,9 @@ const applets = [
   'cmp',
   'mv',
   'reboot',
+  'gzip',
+  'printf',
+  'tail',
 ];
 const driverApplets = ['grep', 'insmod', 'modprobe'];
 const encryptedApplets = ['chroot'];
@@ -72,7 +75,7 @@ export async function buildInitrd(options: InitrdOptions): Promise<string> {
     'etc/drivers': await readFile(new URL('drivers', sources), 'utf8'),
   };
   if (options.init === undefined) {
-    for (const name of ['boot-disk', 'damaged-slot'])
+    for (const name of ['boot-disk', 'damaged-slot', 'torn-table'])
       Object.assign(scripts, { [`etc/${name}`]: await readFile(new URL(name, sources), 'utf8') });
     Object.assign(scripts, leaveFiles());
   }
