@@ -23,7 +23,7 @@ export function failSkipped({ state, machines }: RolloutObservation): Step | nul
 /**
  * Continues the turn of a machine that was skipped or counted as failed, but now runs the version after all.
  * Such a machine was without power or network for a long time, so the version is not the cause.
- * If it is the first with that version, the next machine waits, and the site must be as well as before.
+ * If it is the first with that version, the next machine waits, and the site must work as well as before.
  */
 export function resume({ state, machines }: RolloutObservation): Step | null {
   const current = state.turn;
