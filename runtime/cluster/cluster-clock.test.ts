@@ -1,4 +1,4 @@
-import t from 'tap';
+import t, { type Test } from 'tap';
 import type { StateView } from '../datastore/state-machine/reading.ts';
 import type { Store } from '../datastore/store.ts';
 import { ClusterClock } from './cluster-clock.ts';
@@ -60,4 +60,68 @@ t.test('hasLiveTokens ignores tokens that were used or have expired', async (t) 
   t.equal(hasLiveTokens(holding(used, token), 500), true);
   t.equal(hasLiveTokens(holding(used, token), 501), false);
   t.equal(hasLiveTokens(holding(used), 1), false);
+});
+
+/** A clock that has read 1000 seconds from the datastore. `pass` moves the monotonic clock by seconds. */
+function openClock(t: Test) {
+  let milliseconds = 0;
+  t.capture(performance, 'now', () => milliseconds);
+  const { held, view, store } = makeStore(1_000);
+  const clock = new ClusterClock({ view: () => view, store, isNeeded: () => true });
+  clock.now();
+  const pass = (seconds: number): void => {
+    milliseconds += seconds * 1000;
+  };
+  return { held, clock, pass };
+}
+
+t.test('ClusterClock counts from the moment when it has heard the time', async (t) => {
+  const { clock, pass } = openClock(t);
+  clock.hear(1_200);
+  pass(500);
+  t.equal(clock.now(), 1_700);
+});
+
+t.test('ClusterClock is only moved forward by the datastore, whose copy can be old', async (t) => {
+  const { held, clock, pass } = openClock(t);
+  pass(500);
+  held.value = encodeClock(1_015);
+  t.equal(clock.now(), 1_500);
+  held.value = encodeClock(1_600);
+  t.equal(clock.now(), 1_600);
+});
+
+t.test('ClusterClock loses no time when it is stored', async (t) => {
+  const { clock, pass } = openClock(t);
+  for (let round = 0; round < 100; round += 1) {
+    pass(15.5);
+    await clock.keep();
+    clock.now();
+  }
+  t.equal(clock.now(), 2_550);
+});
+
+t.test('ClusterClock is not set back by single answers that were delayed', async (t) => {
+  const { clock, pass } = openClock(t);
+  for (const sentSeconds of [1_001, 1_501]) {
+    pass(500);
+    clock.hear(sentSeconds);
+    t.equal(clock.now(), sentSeconds + 499);
+    clock.hear(clock.now());
+  }
+});
+
+t.test('ClusterClock follows the leader again after its own timer has jumped', async (t) => {
+  const { clock, pass } = openClock(t);
+  pass(1_000_000);
+  clock.hear(1_001);
+  pass(2);
+  clock.hear(1_003);
+  t.equal(clock.now(), 1_003);
+});
+
+t.test('ClusterClock ignores a restarted leader that repeats earlier times', async (t) => {
+  const { clock } = openClock(t);
+  for (const seconds of [1_500, 1_001, 1_002, 1_003]) clock.hear(seconds);
+  t.equal(clock.now(), 1_500);
 });

@@ -20,12 +20,17 @@ export interface ClusterClockOptions {
 const neededEverySeconds = 15;
 const otherwiseEverySeconds = 600;
 
+/** Whole numbers keep the sums exact. */
+const monotonicMilliseconds = (): number => Math.floor(performance.now());
+
 export class ClusterClock {
   readonly #options: ClusterClockOptions;
-  #stored = -1;
-  #storedAt = 0;
+  /** The cluster's time minus this node's monotonic time. */
+  #offsetMilliseconds = Number.NEGATIVE_INFINITY;
   #nextLook = 0;
   #heard = 0;
+  /** Whether this clock stayed ahead of the leader's last answer. */
+  #wasAhead = false;
 
   constructor(options: ClusterClockOptions) {
     this.#options = options;
@@ -36,21 +41,24 @@ export class ClusterClock {
    * leader reports the time. If all nodes restart, the seconds since the time was last stored are lost.
    */
   now(): number {
-    const stored = Math.max(readClock(this.#options.view()), this.#heard);
-    const monotonic = performance.now();
-    if (stored !== this.#stored) {
-      this.#stored = stored;
-      this.#storedAt = monotonic;
-    }
-    return stored + Math.floor((monotonic - this.#storedAt) / 1000);
+    const counted = this.#counted();
+    // The stored time can be of any age, so it is only a lower bound.
+    const stored = readClock(this.#options.view());
+    if (stored > counted) this.#set(stored);
+    return Math.max(stored, counted);
   }
 
   /**
    * Adopts the time that the leader reports. Nodes with the role `spare` need this, because they have no
-   * copy of the datastore.
+   * copy of the datastore. One answer may have been delayed, so it takes two in a row to set the clock back.
    */
   hear(seconds: number): void {
-    this.#heard = Math.max(this.#heard, seconds);
+    if (seconds <= this.#heard) return;
+    this.#heard = seconds;
+    const counted = this.#counted();
+    const isAhead = counted > seconds;
+    if (counted < seconds || (isAhead && this.#wasAhead)) this.#set(seconds);
+    this.#wasAhead = isAhead && !this.#wasAhead;
   }
 
   /**
@@ -64,6 +72,14 @@ export class ClusterClock {
     await this.#options.store.transact({
       success: [{ operation: 'put', key: clockKey, value: encodeClock(now) }],
     });
+  }
+
+  #counted(): number {
+    return Math.floor((monotonicMilliseconds() + this.#offsetMilliseconds) / 1000);
+  }
+
+  #set(seconds: number): void {
+    this.#offsetMilliseconds = seconds * 1000 - monotonicMilliseconds();
   }
 
   /**
