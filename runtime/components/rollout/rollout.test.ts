@@ -4,7 +4,7 @@ import { resources } from '../../kubernetes/client/object-ref.ts';
 import { until } from '../../testing/until.ts';
 import { fallbackReason } from './plan-turn.ts';
 import { readProblems, serveRollout } from './requests.ts';
-import { noFile } from './state.ts';
+import { firstState, noFile } from './state.ts';
 import { changeStored, readStored } from './stored-state.ts';
 import { openSite } from './testing/open-site.ts';
 
@@ -112,6 +112,17 @@ t.test('the leader stores the pause again if its write was lost', async (t) => {
     state: { ...state, isIndexPaused: false, indexNumber: 1e6 },
   }));
   await t.resolves(until('the pause is stored again', isPaused));
+});
+
+t.test('the leader stores the number of the index again if its write was lost', async (t) => {
+  const { client, source, lead } = await openSite(t, () => true, 30);
+  const isStored = async () => (await readStored(client))?.state.indexNumber === 1;
+  source.publish('1');
+  lead();
+  await until('the number is stored', isStored);
+  await changeStored(client, () => ({ state: firstState }));
+  await until('the number is stored again', isStored, 20);
+  t.equal(source.countReads(), 1);
 });
 
 t.test('a machine discards what the rollout has installed if a skipped machine falls back', async (t) => {

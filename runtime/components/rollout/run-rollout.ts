@@ -4,6 +4,7 @@
  * (`own-machine.ts`).
  */
 
+import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../base/message-of.ts';
 import { repeat } from '../../base/repeat.ts';
 import { compareVersions } from '../../base/version-order.ts';
@@ -72,6 +73,8 @@ class Rollout {
   readonly #context: ControllerContext;
   readonly #options: RolloutOptions;
   #index: ChannelIndex | null = null;
+  /** The changes that the last read of the source has made to the state. */
+  #lastRead: { readonly before: SourcePart; readonly after: SourcePart } | null = null;
   /** The time from one read of the source to the next. */
   #waitMilliseconds = readMilliseconds;
   /** Why the source could not be read; null if it could. */
@@ -101,8 +104,11 @@ class Rollout {
     if (stored === null) return false;
     const source = newestSource(systems);
     const known = source?.hasCredentials ? forSource(stored.state, source) : stored.state;
-    const read = source === null ? known : await this.#refresh(source, known);
     // The step that has read the index may have failed before its write.
+    const isLost = isDeepStrictEqual(sourcePartOf(known), this.#lastRead?.before);
+    const repaired = isLost ? { ...known, ...this.#lastRead?.after } : known;
+    const read = source === null ? repaired : await this.#refresh(source, repaired);
+    if (read !== repaired) this.#lastRead = { before: sourcePartOf(known), after: sourcePartOf(read) };
     const state = { ...read, isIndexPaused: this.#index?.paused ?? read.isIndexPaused };
     const trial = await client.find(trialRef(imageInventory));
     const idle = await this.#observe(state, source, trial);
@@ -187,7 +193,7 @@ class Rollout {
 
   /**
    * Reads the source if it is due. Returns the state with the source's newest index number and root
-   * documents.
+   * documents, or the same object if nothing was read.
    */
   async #refresh(source: SourceFacts, state: RolloutState): Promise<RolloutState> {
     const { clock } = this.#context;
@@ -208,6 +214,12 @@ class Rollout {
       return state;
     }
   }
+}
+
+type SourcePart = Pick<RolloutState, 'indexSource' | 'indexNumber' | 'indexDay' | 'roots'>;
+
+function sourcePartOf({ indexSource, indexNumber, indexDay, roots }: RolloutState): SourcePart {
+  return { indexSource, indexNumber, indexDay, roots };
 }
 
 /**
