@@ -7,7 +7,7 @@ import type { SystemFacts } from '../nodes/system-facts.ts';
 import type { RolloutMachine, RolloutObservation } from './observation.ts';
 import { planRollout, type RolloutPlan } from './plan-rollout.ts';
 import { installLimitMilliseconds } from './plan-turn.ts';
-import { firstState, noFile, type RolloutState } from './state.ts';
+import { firstState, noFile, type RolloutState, readState } from './state.ts';
 import { returnLimitMilliseconds } from './step.ts';
 
 const hash = 'a'.repeat(64);
@@ -433,3 +433,26 @@ t.test('a skipped machine that returns as the first with a version must prove it
   const { turn } = planRollout({ ...returned, machines, state: skipped }).state;
   t.strictSame([turn?.node, turn?.before], ['b', undefined], 'an old baseline undoes no proven version');
 });
+
+for (const [phase, version] of [
+  ['restart', '1'],
+  ['settle', '2'],
+] as const)
+  t.test(
+    `a machine that was off for an hour in the phase ${phase} must still prove its version`,
+    async (t) => {
+      const { state: failed } = planRollout({
+        ...withB({ isOnline: false, system: facts(version) }),
+        state: { ...firstState, turn: { ...turnOfB, phase, before: { baseline: {}, offline: [] } } },
+        phaseMilliseconds: returnLimitMilliseconds + 1,
+        times: { offline: returnLimitMilliseconds + 1 },
+      });
+      t.has(failed, { turn: null, failures: [{ node: 'b' }] });
+      const health = [
+        problemOf('ApplicationDown', 'Deployment d/shop', { title: 'The shop is down.', namespace: 'd' }),
+      ];
+      const returned = { ...withB({ system: facts('2') }), health };
+      const { state } = planRollout({ ...returned, state: readState(JSON.stringify(failed))! });
+      t.match(planRollout({ ...returned, state }).text, /^b runs version 2. The shop is down/);
+    },
+  );

@@ -22,7 +22,12 @@ export function settle(observation: RolloutObservation, turn: Turn): Step {
   const { healthy = 0, regressed = 0, offline = 0 } = times;
   const { kind, text } = conditionOf(observation, turn);
   if (kind === 'offline' && offline > returnLimitMilliseconds)
-    return fail(state, turn, 'The machine started the new version, but has been offline for an hour since.');
+    return fail(
+      state,
+      turn,
+      'The machine started the new version, but has been offline for an hour since.',
+      turn.before,
+    );
   if (
     kind === 'regressed' &&
     regressed >= Math.max(regressionLimitMilliseconds, observation.trialMilliseconds ?? 0)

@@ -47,7 +47,7 @@ export function planTurn(observation: RolloutObservation, turn: Turn): Step {
       if (isHeldBack(observation, machine) && system?.other?.state === 'trial')
         return enter(state, turn, 'drain');
       return observation.phaseMilliseconds > returnLimitMilliseconds
-        ? fail(state, turn, explainOverdue(machine))
+        ? fail(state, turn, explainOverdue(machine), turn.before)
         : { state, text: describeTurn(turn) };
     case 'settle':
       return settle(observation, turn);

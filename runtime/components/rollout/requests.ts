@@ -101,7 +101,7 @@ async function describe(client: ApiClient): Promise<RolloutAnswer> {
     verdicts,
     hasEarlierVersions: machines.some(({ facts }) => facts !== null && !facts.canReturn),
     failures: [
-      ...(state?.failures ?? []),
+      ...(state?.failures ?? []).map(({ before: _, ...failure }) => failure),
       ...(state?.skipped ?? []).map(({ version, node, reason }) => ({ version, node, reason })),
     ],
     offered: state?.offered?.version ?? null,

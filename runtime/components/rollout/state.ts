@@ -69,10 +69,12 @@ const failureSchema = z.object({
   reason: z.string(),
   /** The id of the rollout's request to undo the version, until the application's trial has answered. */
   undoId: z.string().optional(),
+  /** The baseline of a machine that may still return with the version. */
+  before: beforeSchema.optional(),
 });
 export type Failure = z.infer<typeof failureSchema>;
 
-const skipSchema = failureSchema.extend(turnSchema.pick({ isFresh: true, before: true }).shape);
+const skipSchema = failureSchema.extend(turnSchema.pick({ isFresh: true }).shape);
 export type Skip = z.infer<typeof skipSchema>;
 
 const offeredSchema = z.object({

@@ -1,5 +1,5 @@
 /** One decision of the rollout, and the sentences that describe it. Pure. */
-import type { Failure, RolloutState, Turn } from './state.ts';
+import type { Before, Failure, RolloutState, Turn } from './state.ts';
 
 export interface Step {
   /** The same object as before if nothing changes. */
@@ -11,12 +11,14 @@ export interface Step {
 /** A machine counts as failed if it is not back within this time after its restart. */
 export const returnLimitMilliseconds = 3_600_000;
 
+/** @param before see `Failure` */
 export function fail(
   state: RolloutState,
-  { version, node, undoId }: Omit<Failure, 'reason'>,
+  { version, node, undoId }: Omit<Failure, 'reason' | 'before'>,
   reason: string,
+  before?: Before,
 ): Step {
-  const failure = { version, node, reason, ...(undoId && { undoId }) };
+  const failure = { version, node, reason, ...(undoId && { undoId }), ...(before && { before }) };
   return {
     state: { ...state, turn: null, failures: [...state.failures, failure] },
     text: explainFailure(failure),
