@@ -51,6 +51,12 @@ for (const [part, sector] of Object.entries({ header: 1, entries: 2 }))
     t.ok(after.equals(grown));
   });
 
+t.test('a damaged header is restored although its entries are intact', async (t) => {
+  const { status, after } = repair(t, Buffer.from(grown).fill(0xee, sectorSize + 48, sectorSize + 49));
+  t.equal(status, 0);
+  t.ok(after.equals(grown));
+});
+
 const tornWith = (offset: number): Buffer => withOld(grown, 1).fill(0xee, offset, offset + 1);
 const leftAlone = {
   'an intact table, and the backup of an earlier use': withOld(grown, 0, 34),
