@@ -142,7 +142,16 @@ async function readUpdates(client: ApiClient, channel: string | null): Promise<R
   const stored = await readStored(client);
   if (stored === null) return null;
   const { paused, pin, failures, skipped } = stored.state;
-  return { channel, paused, pin, failures, skipped, text: stored.text };
+  const reported = (all: typeof failures) =>
+    all.map(({ version, node, reason }) => ({ version, node, reason }));
+  return {
+    channel,
+    paused,
+    pin,
+    failures: reported(failures),
+    skipped: reported(skipped),
+    text: stored.text,
+  };
 }
 
 async function readManifests(client: ApiClient) {
