@@ -1,5 +1,5 @@
 import t from 'tap';
-import { agreedTime, clockWarning, correctionOf } from './agreed-time.ts';
+import { agreedTime, clockWarning, correctionOf, timeSince } from './agreed-time.ts';
 
 const now = Date.UTC(2026, 0, 1);
 
@@ -25,4 +25,8 @@ t.test('clockWarning says by how much a clock is wrong, and returns null for a c
     /^n1: its clock is 20454 days behind that of most nodes\..*time server/,
   );
   t.match(clockWarning('n1', now, now + 300_000), /^n1: its clock is 5 minutes ahead of/);
+});
+
+t.test('timeSince keeps correcting a wrong clock while no leader answers', async (t) => {
+  t.equal(timeSince({ agreed: now, own: 0 }, 3_600_000.4, 3_600_000), now + 3_600_000);
 });

@@ -6,6 +6,8 @@
 
 /** Correct clocks differ by less than this. */
 const noticeableMilliseconds = 60_000;
+/** Long enough for an election and the new leader's answer. */
+const recentMilliseconds = 30_000;
 const dayMilliseconds = 86_400_000;
 
 /**
@@ -23,6 +25,22 @@ export function agreedTime(clocks: readonly number[]): number {
  */
 export function correctionOf(agreed: number, own: number): number {
   return Math.abs(agreed - own) > noticeableMilliseconds ? agreed - own : 0;
+}
+
+/** The agreed time and this machine's clock at the leader's last answer. */
+export interface ToldTime {
+  readonly agreed: number;
+  readonly own: number;
+}
+
+/**
+ * Returns the agreed time between two answers of the leader. A time server can set the machine's clock at any
+ * moment, so the difference is calculated anew. Without recent answers, a clock that was right is trusted.
+ * @param elapsedMilliseconds since the answer, on the monotonic clock
+ */
+export function timeSince(told: ToldTime, elapsedMilliseconds: number, own: number): number {
+  if (elapsedMilliseconds > recentMilliseconds && correctionOf(told.agreed, told.own) === 0) return own;
+  return own + correctionOf(Math.round(told.agreed + elapsedMilliseconds), own);
 }
 
 /** A warning for the operator; null if the clock is right. */

@@ -1,6 +1,5 @@
 /** Starts the addon `certificates`. Its work is done on one node. */
 
-import { existsSync } from 'node:fs';
 import { AdminRefusal } from '../../admin/server.ts';
 import { derived } from '../../base/derived.ts';
 import { messageOf } from '../../base/message-of.ts';
@@ -13,6 +12,7 @@ import { keyOf, resources } from '../../kubernetes/client/object-ref.ts';
 import type { ComponentContext, NodeServices, RunningComponent, Server } from '../component.ts';
 import { servingAddresses, standardPorts } from '../ingress-api/serving-nodes.ts';
 import { componentClient } from '../runner/rights.ts';
+import { isClockSet } from './clock-is-set.ts';
 import { expiryMetric } from './expiry-metric.ts';
 import { machineNamesOf } from './machine-names.ts';
 import { authorityRef, onlyTls, readProblems, removeOwnObjects } from './own-objects.ts';
@@ -28,8 +28,6 @@ declare module '../../admin/methods.ts' {
   }
 }
 
-/** systemd-timesyncd creates this file when a time server has answered. */
-const clockIsSetFile = '/run/systemd/timesync/synchronized';
 const onlyDefaults = 'only for Ingresses that name no Secret; for all: trivet enable certificates';
 
 export function start({ config, server, members, startThread }: ComponentContext): RunningComponent {
@@ -53,7 +51,7 @@ export function start({ config, server, members, startThread }: ComponentContext
         // Nothing is signed until the names of the machines are known.
         isTimeAgreed: () => members.isTimeAgreed() && nodes.hasSynced(),
         machineNames: derived(() => [config(), nodes.lister.all().map(keyOf)], machineNamesOf),
-        isClockSet,
+        isClockSet: () => isClockSet(members.nowMilliseconds()),
         listIngresses: async () => {
           const { items } = await clientOf(tracked).list({ ...resources.nodes, namespace: '' });
           return servingAddresses(items).map((host) => ({ host, port: standardPorts.http }));
@@ -79,10 +77,6 @@ export function cleanUp(
   { deleteData }: { readonly deleteData: boolean },
 ): Promise<void> {
   return removeOwnObjects(clientOf(server), deleteData);
-}
-
-export function isClockSet(): boolean {
-  return existsSync(clockIsSetFile);
 }
 
 export async function exportAuthority(client: ApiClient): Promise<{ certificate: string }> {

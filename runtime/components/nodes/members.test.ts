@@ -24,3 +24,30 @@ t.test('followMembers counts a member as lost only if the leader says so', async
   t.has(members.known(), [{ id: 'a', isOnline: false }]);
   t.has(members.cluster(), { id: 'c', members: [{ name: 'one', isLeader: true, isOnline: false }] });
 });
+
+const today = Date.UTC(2027, 0, 1);
+
+for (const [before, after] of [
+  [1970, 2027],
+  [2099, 2027],
+  [2027, 2099],
+] as const)
+  t.test(
+    `followMembers keeps the agreed time when this clock is set from ${before} to ${after}`,
+    async (t) => {
+      let [wall, monotonic] = [Date.UTC(before, 0, 1), 0];
+      t.capture(Date, 'now', () => wall + monotonic);
+      t.capture(performance, 'now', () => monotonic);
+      const view = { nodes: [], time: today, clusterId: 'c', highAvailability: false, leader: 'a' };
+      const members = followMembers(
+        async () => view,
+        () => null,
+      );
+      members.close();
+      await until('the leader has answered', members.isTimeAgreed);
+      [wall, monotonic] = [Date.UTC(after, 0, 1), 1_000];
+      t.equal(members.nowMilliseconds(), today + 1_000);
+      monotonic = 3_600_000;
+      t.equal(members.nowMilliseconds(), wall + monotonic, 'without a leader, the clock counts again');
+    },
+  );

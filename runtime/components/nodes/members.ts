@@ -5,7 +5,7 @@
 import { isIP } from 'node:net';
 import type { ClusterStatus, NodeStatus } from '../../admin/protocol.ts';
 import { addressIn, serviceNumbers } from '../../base/cluster-network.ts';
-import { correctionOf } from '../../cluster/agreed-time.ts';
+import { type ToldTime, timeSince } from '../../cluster/agreed-time.ts';
 import type { KubernetesService } from '../../kubernetes/controllers/bootstrap/kubernetes-service.ts';
 import type { Member } from '../../kubernetes/controllers/nodes/watch-nodes.ts';
 import { parseEndpoint } from '../../peers/address-book.ts';
@@ -88,8 +88,7 @@ export function followMembers(
   let latest: ClusterView | null = null;
   let isFromLeader = false;
   let isTimeAgreed = false;
-  /** Added to this machine's clock to get the time of most members. */
-  let correctionMilliseconds = 0;
+  let told: (ToldTime & { readonly atMilliseconds: number }) | null = null;
   let addresses: readonly string[] = [];
   let features: readonly string[] = [];
   const listeners: (() => void)[] = [];
@@ -111,8 +110,8 @@ export function followMembers(
     // A leader with an older version does not report features. Keep the last known features, because a
     // feature is never switched off.
     features = seen.features ?? features;
-    // Without a leader the time is unknown, so keep the last correction.
-    if (seen.time) correctionMilliseconds = correctionOf(seen.time, Date.now());
+    // Without a leader the time is unknown, so keep the last answer.
+    if (seen.time) told = { agreed: seen.time, own: Date.now(), atMilliseconds: performance.now() };
     const online = nodes.filter((node) => node.online && !node.isWitness).flatMap(addressesOf);
     if (online.length > 0) addresses = online;
   };
@@ -167,7 +166,8 @@ export function followMembers(
     },
     nodeName: async (id) => (await view()).nodes.find((node) => node.id === id)?.name ?? null,
     hasFeature: (name) => features.includes(name),
-    nowMilliseconds: () => Date.now() + correctionMilliseconds,
+    nowMilliseconds: () =>
+      told === null ? Date.now() : timeSince(told, performance.now() - told.atMilliseconds, Date.now()),
     isTimeAgreed: () => isTimeAgreed,
     close: () => clearInterval(timer),
   };

@@ -10,8 +10,8 @@ import type { HttpHandler } from '../../../kubernetes/apiserver/http/exchange.ts
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { CopyFiles } from '../../../kubernetes/node/local-copy/copy-files.ts';
 import { parseEndpoint } from '../../../peers/address-book.ts';
+import { isClockSet } from '../../certificates/clock-is-set.ts';
 import type * as signing from '../../certificates/signing.ts';
-import { isClockSet } from '../../certificates/start.ts';
 import type { ComponentContext, StopReason } from '../../component.ts';
 import { isCopyWanted } from '../../containers/start.ts';
 import { readPublishedAddress } from '../../site-copy/stored-objects.ts';
@@ -65,7 +65,7 @@ function openCertificate(addon: Addon, context: ComponentContext, client: ApiCli
     thread,
     files,
     clock,
-    isClockSet,
+    isClockSet: () => isClockSet(members.nowMilliseconds()),
     clusterName: config().cluster.name,
     hosts: () => hostsOf(context),
     secretName: () => addonSettings(config(), addon).tlsSecret,

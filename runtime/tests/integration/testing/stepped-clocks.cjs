@@ -6,18 +6,22 @@ const RealDate = Date;
 const realNow = performance.now.bind(performance);
 const rereadMilliseconds = 100;
 
-/** Returns a function that gives the file's number in milliseconds, or 0 without a file. */
+/**
+ * Returns a function that gives the file's number in milliseconds, or 0 without a file. It also reads the
+ * file after a step of libfaketime's date. Otherwise, a program could add that step to the new date again.
+ */
 function follow(file) {
   let [readAt, milliseconds] = [Number.NEGATIVE_INFINITY, 0];
   return () => {
-    if (file && realNow() - readAt > rereadMilliseconds)
-      [readAt, milliseconds] = [realNow(), Number(readFileSync(file, 'utf8')) * 1000];
+    if (file && Math.abs(RealDate.now() - readAt) > rereadMilliseconds)
+      [readAt, milliseconds] = [RealDate.now(), Number(readFileSync(file, 'utf8')) * 1000];
     return milliseconds;
   };
 }
 
-const wallShift = follow(process.env.TRIVET_TEST_WALL_FILE);
-const runningShift = follow(process.env.TRIVET_TEST_RUNNING_FILE);
+const { TRIVET_TEST_WALL_FILE: wallFile, TRIVET_TEST_RUNNING_FILE: runningFile } = process.env;
+const runningShift = follow(runningFile);
+const wallShift = wallFile === runningFile ? runningShift : follow(wallFile);
 
 globalThis.Date = class SteppedDate extends RealDate {
   constructor(...parts) {
