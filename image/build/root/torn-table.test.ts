@@ -37,7 +37,7 @@ function withOld(disk: Buffer, first: number, count = 1): Buffer {
 function repair(t: Test, disk: Buffer) {
   const block = { sda: { size: `${sectors}\n` }, sdb: { size: '0\n' } };
   const top = t.testdir({ sys: { block }, dev: { sda: disk }, run: {} });
-  const { status } = spawnSync('sh', ['-c', '. ./boot-disk; . ./torn-table; say() { :; }; repair_tables'], {
+  const { status } = spawnSync('sh', ['-c', '. ./boot-disk; . ./torn-table; alert() { :; }; repair_tables'], {
     cwd: `${import.meta.dirname}/initrd`,
     env: { PATH: process.env.PATH, top },
   });
