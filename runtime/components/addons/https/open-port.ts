@@ -65,7 +65,7 @@ function openCertificate(addon: Addon, context: ComponentContext, client: ApiCli
     thread,
     files,
     clock,
-    isClockSet: () => isClockSet(members.nowMilliseconds()),
+    isClockSet: () => isClockSet(clock.wallNow()),
     clusterName: config().cluster.name,
     hosts: () => hostsOf(context),
     secretName: () => addonSettings(config(), addon).tlsSecret,
