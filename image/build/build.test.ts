@@ -39,7 +39,7 @@ const asOther =
  * the same image only if no path of the checkout ends up in the image.
  */
 function copyCheckout(directory: string): string {
-  const names = ['package.json', 'npm-shrinkwrap.json', 'LICENSE', 'image', 'recipes', 'runtime'];
+  const names = ['package.json', 'package-lock.json', 'LICENSE', 'image', 'recipes', 'runtime'];
   for (const name of names)
     cpSync(path.join(checkout, name), path.join(directory, name), { recursive: true });
   execFileSync('cp', ['-al', path.join(checkout, 'node_modules/.'), path.join(directory, 'node_modules')]);

@@ -23,7 +23,7 @@ say() { echo "prepare: $*"; }
 
 # This copy of the lock file is written after npm has finished. If the copy equals the lock file, the packages
 # are up to date.
-lock=npm-shrinkwrap.json
+lock=package-lock.json
 installed=node_modules/.installed-package-lock.json
 
 npm_packages() {

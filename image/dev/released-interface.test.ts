@@ -8,7 +8,7 @@ import { configSchema } from '../../runtime/config/schema.ts';
 import { recipeFields } from '../build/recipe/schema.ts';
 import { builderCommands } from '../cli/builder-commands.ts';
 
-const lines = ['0.1.0', '0.2.0'].flatMap((version) =>
+const lines = ['0.1.0', '0.2.0', '0.4.0'].flatMap((version) =>
   readFileSync(path.join(import.meta.dirname, `testing/interface-${version}.txt`), 'utf8').split('\n'),
 );
 
@@ -37,7 +37,7 @@ function namesOf({ properties = {}, items, anyOf = [], oneOf = [] }: Field, name
 }
 
 t.test('every released command still has all of its options', async (t) => {
-  t.equal(released('command').length, 29 + 38);
+  t.equal(released('command').length, 29 + 38 + 55);
   for (const [name = '', ...options] of released('command')) {
     const command = [...builderCommands, ...deviceCommands].find((one) => one.name === name);
     t.ok(command, name);

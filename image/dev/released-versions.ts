@@ -8,7 +8,12 @@ import path from 'node:path';
 import { zstdCompressSync } from 'node:zlib';
 import { checkout } from '../base/checkout.ts';
 
-export const releasedCommits = { '0.1.0': '6a6d59a', '0.2.0': 'b9ca5c5', '0.3.0': '4475c1f' } as const;
+export const releasedCommits = {
+  '0.1.0': '6a6d59a',
+  '0.2.0': 'b9ca5c5',
+  '0.3.0': '4475c1f',
+  '0.4.0': 'd86bd6a',
+} as const;
 
 const folder = path.resolve(process.env.TRIVET_RELEASED || path.join(checkout, 'out/released'));
 

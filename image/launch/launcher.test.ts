@@ -6,7 +6,7 @@ import t from 'tap';
 import { checkout } from '../base/checkout.ts';
 
 t.test('no required npm package is limited to one system', async (t) => {
-  const { packages } = JSON.parse(readFileSync(path.join(checkout, 'npm-shrinkwrap.json'), 'utf8'));
+  const { packages } = JSON.parse(readFileSync(path.join(checkout, 'package-lock.json'), 'utf8'));
   const limited = Object.entries<Record<string, unknown>>(packages).filter(
     ([, { os, cpu, optional }]) => (os || cpu) && !optional,
   );

@@ -17,15 +17,7 @@ import type { BuildTimes, ImageSizes } from './results.ts';
  */
 const fetchedStages = ['apt', 'packages'];
 /** The files of the checkout that a build reads. */
-const sources = [
-  'image',
-  'runtime',
-  'qemu-tests',
-  'recipes',
-  'package.json',
-  'npm-shrinkwrap.json',
-  'LICENSE',
-];
+const sources = ['image', 'runtime', 'qemu-tests', 'recipes', 'package.json', 'package-lock.json', 'LICENSE'];
 /**
  * A small change in the agent, such as a developer would make between two builds: the text of a message
  * changes.

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { BuildError } from '../../base/build-error.ts';
 
 /** npm's lock file. An npm package can contain it only under this name, not as package-lock.json. */
-export const lockFile = 'npm-shrinkwrap.json';
+export const lockFile = 'package-lock.json';
 
 export interface LockedPackage {
   readonly version: string;

@@ -19,7 +19,7 @@ t.setTimeout(timeout);
 t.test('buildExecutable makes the same bytes in another directory', { timeout }, async (t) => {
   const directory = t.testdir({});
   const elsewhere = path.join(directory, 'elsewhere');
-  for (const name of ['package.json', 'npm-shrinkwrap.json', 'LICENSE', 'image', 'runtime']) {
+  for (const name of ['package.json', 'package-lock.json', 'LICENSE', 'image', 'runtime']) {
     cpSync(path.join(checkout, name), path.join(elsewhere, name), { recursive: true });
   }
   // The other checkout has hard links to the same npm packages. The packages' paths differ between the

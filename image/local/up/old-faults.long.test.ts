@@ -42,7 +42,7 @@ for (const { name, steps, edits } of faults)
       'image',
       'recipes',
       'package.json',
-      'npm-shrinkwrap.json',
+      'package-lock.json',
       'tsconfig.json',
       'LICENSE',
     ];

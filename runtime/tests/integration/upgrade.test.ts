@@ -16,6 +16,7 @@ import { etcdctl } from '../../datastore/testing/etcdctl.ts';
 import { until } from '../../testing/until.ts';
 import {
   firstRelease,
+  fourthRelease,
   secondRelease,
   thirdRelease,
   unpackReleasedMember,
@@ -128,6 +129,12 @@ const releases: readonly Release[] = [
   {
     commit: thirdRelease,
     version: '0.3.0',
+    features: [leaderLeases, featureOf('1.36')],
+    cluster: { name: 'test', secret: 'a secret for tests, long enough', expect: 1 },
+  },
+  {
+    commit: fourthRelease,
+    version: '0.4.0',
     features: [leaderLeases, featureOf('1.36')],
     cluster: { name: 'test', secret: 'a secret for tests, long enough', expect: 1 },
   },
