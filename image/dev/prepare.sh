@@ -37,16 +37,12 @@ npm_packages() {
 # Pairs PROGRAM=PACKAGE. If this machine lacks the program, the package gets installed.
 test_tools='g++=g++ qemu-aarch64-static=qemu-user-static readelf=binutils file=file fincore=util-linux-extra openssl=openssl bmaptool=bmap-tools mkfs.fat=dosfstools cryptsetup=cryptsetup-bin git=git ssh-keygen=openssh-client nft=nftables'
 machine_tools='qemu-system-x86_64=qemu-system-x86 qemu-img=qemu-utils setpriv=util-linux e2fsck=e2fsprogs mke2fs=e2fsprogs mcopy=mtools debugfs=e2fsprogs swtpm=swtpm'
-firmware=/usr/share/OVMF/OVMF_CODE_4M.fd
-arm_firmware=/usr/share/AAVMF/AAVMF_CODE.fd
 
 missing_packages() {
 	for pair in "$@"; do
 		command -v "${pair%%=*}" >/dev/null 2>&1 || printf '%s ' "${pair#*=}"
 	done
-	[ "$machines" = no ] || [ -r "$firmware" ] || printf 'ovmf '
-	[ "$arm" = no ] || [ -r "$arm_firmware" ] || printf 'qemu-efi-aarch64 '
-	[ "$job" != long ] || [ -d /usr/share/fonts/opentype/inter ] || printf 'fonts-inter '
+	[ "$job" != long ] || [ -n "$(fc-list Inter 2>/dev/null)" ] || printf 'fontconfig fonts-inter '
 }
 
 host_packages() {
@@ -103,3 +99,4 @@ host_packages
 npm_packages
 [ "$schemas" = no ] || node_modules/.bin/node image/build/generate/main.ts --quiet
 [ "$reference" = no ] || node_modules/.bin/node image/dev/reference-tools.ts >/dev/null
+[ "$machines" = no ] || node_modules/.bin/node image/dev/fetch-firmware.ts "${2:-}"

@@ -5,9 +5,7 @@
  */
 import path from 'node:path';
 import type { Cache } from '../../base/cache/cache.ts';
-import { openApt, updateLists } from '../packages/apt.ts';
-import { fetchPackages } from '../packages/fetch.ts';
-import { resolvePackages } from '../packages/resolve.ts';
+import { provideAnyVersion } from '../packages/request.ts';
 import { unpackPackages } from '../packages/unpack.ts';
 import { hostArchitecture } from './tools.ts';
 
@@ -15,10 +13,10 @@ const packageName = 'u-boot-qemu';
 
 /** Returns the path of the file for QEMU's `-bios`. Fetches it if the cache lacks it. */
 export async function provideEmulatedUBoot(cache: Cache): Promise<string> {
-  const apt = await openApt(cache, hostArchitecture.debian);
-  await updateLists(apt, false);
-  const all = await resolvePackages(apt, cache, [packageName]);
-  const packages = all.filter((item) => item.name === packageName);
-  await fetchPackages(cache, packages, { offline: false, apt: async () => apt });
+  const packages = await provideAnyVersion(cache, {
+    architecture: hostArchitecture.debian,
+    names: [packageName],
+    keeps: (name) => name === packageName,
+  });
   return path.join(await unpackPackages(cache, packages), 'usr/lib/u-boot/qemu_arm64/u-boot.bin');
 }

@@ -1,6 +1,8 @@
 /** One disk works with the settings that firmware has from the factory: a BIOS, or Microsoft's keys. */
 import path from 'node:path';
 import t from 'tap';
+import { boardOf } from '../../../image/local/qemu/machine/board.ts';
+import { provideFirmware } from '../../../image/local/qemu/machine/firmware.ts';
 import { runCell, waitForSystem, withMachine } from '../../rollback/cell.ts';
 import { buildSubject, imageOf, installUpdate, secondVersion } from '../../rollback/subject.ts';
 import { trivet } from '../../trivet-command.ts';
@@ -28,7 +30,7 @@ await t.test('with SeaBIOS, a good version stays', { timeout }, async (t) => {
 });
 
 await t.test('with Microsoft’s keys, the same disk starts after one enrolment', { timeout }, async (t) => {
-  const variablesFile = '/usr/share/OVMF/OVMF_VARS_4M.ms.fd';
+  const variablesFile = (await provideFirmware(boardOf('x86_64'))).microsoftVariables!;
   const options = {
     image: imageOf(installed),
     secureBoot: { variablesFile },

@@ -36,7 +36,8 @@ export function withDataPartition<Result>(
     return use({
       copyFile: (name, target) => {
         const request = `dump ${name} ${target}`;
-        execFileSync('/usr/sbin/debugfs', ['-R', request, `${raw}?offset=${from}`], { stdio: 'pipe' });
+        const env = { PATH: `${process.env.PATH}:/usr/sbin:/sbin` };
+        execFileSync('debugfs', ['-R', request, `${raw}?offset=${from}`], { stdio: 'pipe', env });
       },
       find: (wanted) => findBytes(raw, from, from + partition.sectors * sectorSize, wanted),
     });

@@ -7,6 +7,7 @@
 import { spawn } from 'node:child_process';
 import { accessSync, constants } from 'node:fs';
 import { type Board, boardOf } from './board.ts';
+import { provideFirmware } from './firmware.ts';
 
 export type Accelerator = 'kvm' | 'tcg';
 
@@ -45,8 +46,14 @@ function mayUseKvm(): boolean {
   }
 }
 
-function probe(): Promise<Accelerator> {
-  const { program, firmwareCode, machine } = boardOf(process.arch === 'arm64' ? 'arm64' : 'x86_64');
+async function probe(): Promise<Accelerator> {
+  const board = boardOf(process.arch === 'arm64' ? 'arm64' : 'x86_64');
+  const { program, machine } = board;
+  const firmware = await provideFirmware(board).catch(({ message }: Error) => {
+    process.stderr.write(`warning: KVM cannot be tried, so machines are emulated. ${message}\n`);
+    return null;
+  });
+  if (firmware === null) return 'tcg';
   const child = spawn(
     program,
     [
@@ -65,7 +72,7 @@ function probe(): Promise<Accelerator> {
       '-serial',
       'stdio',
       '-drive',
-      `if=pflash,format=raw,readonly=on,file=${firmwareCode}`,
+      `if=pflash,format=raw,readonly=on,file=${firmware.code.replaceAll(',', ',,')}`,
     ],
     { stdio: ['ignore', 'pipe', 'pipe'] },
   );

@@ -10,8 +10,8 @@ t.test(
     for (const name of architectureNames) {
       const board = boardOf(name);
       t.match(board.program, /^qemu-system-/);
-      t.match(board.firmwareCode, /_CODE/);
-      t.match(board.firmwareVariables, /_VARS/);
+      t.match(board.firmwareFiles.code, /_CODE/);
+      t.match(board.firmwareFiles.variables, /_VARS/);
     }
     t.match(boardOf('arm64'), { program: 'qemu-system-aarch64', firmwarePackage: 'qemu-efi-aarch64' });
     t.match(boardOf('arm64').machine, /^virt,/);
@@ -50,9 +50,13 @@ t.test('qemuArguments starts u-boot instead of UEFI on an arm64 board', async (t
 
 t.test('qemuArguments gives an arm64 board UEFI firmware as flash', async (t) => {
   const board = boardOf('arm64');
-  const boot = { kind: 'firmware', codeFile: board.firmwareCode, variablesFile: '/tmp/x/n1.vars' } as const;
+  const boot = {
+    kind: 'firmware',
+    codeFile: board.firmwareFiles.code,
+    variablesFile: '/tmp/x/n1.vars',
+  } as const;
   const line = qemuArguments({ ...arm, boot }).join(' ');
-  t.match(line, `if=pflash,unit=0,format=raw,readonly=on,file=${board.firmwareCode}`);
+  t.match(line, `if=pflash,unit=0,format=raw,readonly=on,file=${board.firmwareFiles.code}`);
   t.notMatch(line, '-bios');
 });
 

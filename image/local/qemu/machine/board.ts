@@ -1,14 +1,24 @@
 /** The boards that QEMU emulates, one for each architecture. */
 import type { ArchitectureName } from '../../../base/architecture.ts';
 
+/** The files of a UEFI firmware. */
+export interface Firmware {
+  readonly code: string;
+  readonly variables: string;
+  /** The firmware that enforces Secure Boot. */
+  readonly secureCode?: string;
+  /** Variables with Microsoft's keys, as in a new PC. */
+  readonly microsoftVariables?: string;
+}
+
 export interface Board {
   readonly program: string;
   /** The Debian package of `program`. */
   readonly debianPackage: string;
   /** The Debian package of the UEFI firmware. */
   readonly firmwarePackage: string;
-  readonly firmwareCode: string;
-  readonly firmwareVariables: string;
+  /** The paths inside that package. */
+  readonly firmwareFiles: Firmware;
   readonly machine: string;
   /** The emulated processor. Under KVM the machine has the host's processor instead. */
   readonly processor: string;
@@ -23,8 +33,12 @@ const boards: Readonly<Record<ArchitectureName, Board>> = {
     program: 'qemu-system-x86_64',
     debianPackage: 'qemu-system-x86',
     firmwarePackage: 'ovmf',
-    firmwareCode: '/usr/share/OVMF/OVMF_CODE_4M.fd',
-    firmwareVariables: '/usr/share/OVMF/OVMF_VARS_4M.fd',
+    firmwareFiles: {
+      code: 'usr/share/OVMF/OVMF_CODE_4M.fd',
+      variables: 'usr/share/OVMF/OVMF_VARS_4M.fd',
+      secureCode: 'usr/share/OVMF/OVMF_CODE_4M.secboot.fd',
+      microsoftVariables: 'usr/share/OVMF/OVMF_VARS_4M.ms.fd',
+    },
     machine: 'q35,hpet=off',
     // Model 28 is an Atom that does not speculate. So the kernel omits its defences against speculative
     // execution, which only slow down an emulator.
@@ -36,8 +50,7 @@ const boards: Readonly<Record<ArchitectureName, Board>> = {
     program: 'qemu-system-aarch64',
     debianPackage: 'qemu-system-arm',
     firmwarePackage: 'qemu-efi-aarch64',
-    firmwareCode: '/usr/share/AAVMF/AAVMF_CODE.fd',
-    firmwareVariables: '/usr/share/AAVMF/AAVMF_VARS.fd',
+    firmwareFiles: { code: 'usr/share/AAVMF/AAVMF_CODE.fd', variables: 'usr/share/AAVMF/AAVMF_VARS.fd' },
     machine: 'virt,gic-version=max',
     // The processor of the Raspberry Pi 4. QEMU's "max" would spend much of its time on pointer
     // authentication.

@@ -4,7 +4,7 @@
  */
 
 import { type ChildProcess, spawn } from 'node:child_process';
-import { constants, copyFileSync, existsSync, writeFileSync } from 'node:fs';
+import { constants, copyFileSync, statSync, writeFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import path from 'node:path';
 import type { Duplex, Readable } from 'node:stream';
@@ -26,6 +26,7 @@ import {
 } from './command-line.ts';
 import { ConsoleLog } from './console-log.ts';
 import { createOverlay } from './disk.ts';
+import { provideFirmware } from './firmware.ts';
 import type { BootImage } from './image.ts';
 import { MachineError } from './machine-error.ts';
 import { OwnTime } from './own-time.ts';
@@ -115,7 +116,6 @@ export interface PowerOnOptions {
   readonly direct?: boolean;
 }
 
-const secureFirmwareCode = '/usr/share/OVMF/OVMF_CODE_4M.secboot.fd';
 const powerOffLimitMilliseconds = 120_000;
 /** The default time limit for an answer of the agent. systemd restarts an agent that hangs for this long. */
 const requestLimitMilliseconds = 60_000;
@@ -135,8 +135,6 @@ export class Machine {
   readonly #options: MachineOptions;
   readonly #relay: AdminRelay;
   readonly #board: Board;
-  /** The path of u-boot, which replaces the firmware on some boards. Null for UEFI. */
-  #uBoot: string | null = null;
   /** The saved memory from which the next power-on continues. */
   #savedMemory: string | null;
   #command = '';
@@ -183,7 +181,7 @@ export class Machine {
         });
       }
       if (options.recordsWrites) writeFileSync(machine.writeLogFile, '');
-      if (!options.direct) await machine.#provideFirmware();
+      await machine.#bootWay(options.direct);
     } catch (error) {
       await machine.close();
       throw error;
@@ -232,8 +230,7 @@ export class Machine {
     if (this.#running) return;
     const savedMemory = this.#savedMemory;
     this.#savedMemory = null;
-    const direct = options.direct ?? this.#options.direct;
-    if (!direct) await this.#provideFirmware();
+    const boot = await this.#bootWay(options.direct ?? this.#options.direct);
     const tpmDirectory = options.tpmDirectory ?? this.#options.tpmDirectory;
     const tpm = tpmDirectory === undefined ? null : await startTpm(tpmDirectory, this.#file('tpm'));
     const qemu = qemuArguments({
@@ -243,7 +240,7 @@ export class Machine {
       hostMemoryBytes: totalmem(),
       accelerator: acceleratorFor(this.#board, await detectAccelerator()),
       diskFile: this.#file('qcow2'),
-      boot: this.#bootWay(direct),
+      boot,
       writeLogFile: this.#options.recordsWrites ? this.writeLogFile : null,
       tpmSocket: tpm?.socket ?? null,
     });
@@ -397,36 +394,26 @@ export class Machine {
     return path.join(this.#options.directory, `${this.name}.${extension}`);
   }
 
-  #bootWay(direct: boolean): BootWay {
-    const { image, secureBoot } = this.#options;
+  /** Also provides the firmware, and creates the file with its variables. */
+  async #bootWay(direct: boolean): Promise<BootWay> {
+    const { image, secureBoot, hasBios, firmwareVariablesFile } = this.#options;
     if (direct && image.direct) return { kind: 'direct', ...image.direct };
-    if (this.#options.hasBios) return { kind: 'bios' };
-    if (this.#uBoot !== null) return { kind: 'u-boot', file: this.#uBoot };
-    return {
-      kind: 'firmware',
-      codeFile: secureBoot ? secureFirmwareCode : this.#board.firmwareCode,
-      variablesFile: this.firmwareVariablesFile,
-      protectsVariables: secureBoot !== undefined,
-    };
-  }
-
-  /** Creates the firmware's files unless they exist already. */
-  async #provideFirmware(): Promise<void> {
-    if (this.#uBoot !== null || existsSync(this.firmwareVariablesFile)) return;
-    if (this.#options.image.bootChain === 'u-boot') {
-      this.#uBoot = await provideEmulatedUBoot(openCache());
-      return;
-    }
-    const { firmwareCode, firmwareVariables, firmwarePackage } = this.#board;
-    const { secureBoot, firmwareVariablesFile } = this.#options;
-    const variables = firmwareVariablesFile ?? secureBoot?.variablesFile ?? firmwareVariables;
-    if (!existsSync(firmwareCode) || !existsSync(variables)) {
+    if (hasBios) return { kind: 'bios' };
+    if (image.bootChain === 'u-boot')
+      return { kind: 'u-boot', file: await provideEmulatedUBoot(openCache()) };
+    const firmware = await provideFirmware(this.#board);
+    const codeFile = secureBoot ? firmware.secureCode : firmware.code;
+    if (codeFile === undefined)
       throw new MachineError(
         'missingProgram',
-        `There is no ${firmwareCode}, or no ${variables}: apt-get install ${firmwarePackage}`,
+        'Secure Boot needs x86_64, and the firmware from a Debian mirror.',
       );
-    }
-    copyFileSync(variables, this.firmwareVariablesFile);
+    const variablesFile = this.firmwareVariablesFile;
+    const template = firmwareVariablesFile ?? secureBoot?.variablesFile ?? firmware.variables;
+    // A kept machine may have run with the host's firmware, whose variables can have another size.
+    if (statSync(variablesFile, { throwIfNoEntry: false })?.size !== statSync(firmware.variables).size)
+      copyFileSync(template, variablesFile);
+    return { kind: 'firmware', codeFile, variablesFile, protectsVariables: secureBoot !== undefined };
   }
 
   #spawn(qemu: readonly string[], tpm: Tpm | null): Running {

@@ -1,0 +1,57 @@
+/**
+ * Provides the UEFI firmware of virtual machines. It is Debian's, from the builder's cache, because each
+ * distribution builds and names its own differently.
+ */
+import { copyFile } from 'node:fs/promises';
+import path from 'node:path';
+import { BuildError } from '../../../base/build-error.ts';
+import { type Cache, cached, cacheKey, openCache } from '../../../base/cache/cache.ts';
+import { temporaryDirectory } from '../../../base/cache/temporary.ts';
+import { extractDeb } from '../../../build/packages/archives/deb.ts';
+import { packageFile } from '../../../build/packages/fetch.ts';
+import { release } from '../../../build/packages/mirrors/release.ts';
+import { provideAnyVersion } from '../../../build/packages/request.ts';
+import { hostArchitecture } from '../../../build/tools/tools.ts';
+import type { Board, Firmware } from './board.ts';
+import { findHostFirmware } from './host-firmware.ts';
+import { MachineError } from './machine-error.ts';
+
+const provided = new Map<Board, Promise<Firmware>>();
+
+/** A computer that reaches no mirror uses its own firmware, if it has one. Rejects with `MachineError`. */
+export function provideFirmware(board: Board): Promise<Firmware> {
+  const firmware =
+    provided.get(board) ??
+    fetchFirmware(openCache(), board).catch((cause: unknown) => {
+      const ofHost = findHostFirmware(board);
+      if (ofHost !== null) return ofHost;
+      if (!(cause instanceof BuildError)) throw cause;
+      throw new MachineError(
+        'missingProgram',
+        `The UEFI firmware (Debian’s package ${board.firmwarePackage}) cannot be fetched. Name a mirror in TRIVET_MIRROR, or install your distribution’s UEFI firmware for QEMU.\n${cause.message}`,
+        { cause },
+      );
+    });
+  provided.set(board, firmware);
+  return firmware;
+}
+
+export async function fetchFirmware(cache: Cache, board: Board): Promise<Firmware> {
+  const { firmwarePackage, firmwareFiles } = board;
+  const files = Object.entries(firmwareFiles);
+  const directory = await cached(cache, 'uefi', cacheKey([release, files]), async (output) => {
+    const packages = await provideAnyVersion(cache, {
+      architecture: hostArchitecture.debian,
+      names: [firmwarePackage],
+      keeps: (name) => name === firmwarePackage,
+    });
+    await using tree = await temporaryDirectory(cache, 'packaging');
+    for (const item of packages) await extractDeb(packageFile(cache, item), tree.directory);
+    for (const [name, file] of files)
+      await copyFile(path.join(tree.directory, file), path.join(output, name));
+  });
+  return {
+    ...firmwareFiles,
+    ...Object.fromEntries(files.map(([name]) => [name, path.join(directory, name)])),
+  };
+}
