@@ -11,6 +11,7 @@ import {
   operatorDirectory,
   readOperatorKey,
 } from '../../runtime/cluster/operator/operator-key.ts';
+import { sudoUser, type User } from '../base/process/sudo-user.ts';
 import { ClusterWatch, type MachineView } from '../local/qemu/lab/cluster-watch.ts';
 import { chooseEntrance } from '../local/qemu/lab/entrance.ts';
 import type { Forward, Gateway } from '../local/qemu/lab/gateway.ts';
@@ -19,13 +20,7 @@ import type { Machine } from '../local/qemu/machine/machine.ts';
 import { Announcement } from '../local/up/announcement.ts';
 import { type PowerRequests, serveControl } from '../local/up/control-socket.ts';
 import { lockClusters } from '../local/up/remove-cluster.ts';
-import {
-  findKubeconfig,
-  forgetContext,
-  sudoUser,
-  type User,
-  useOwnState,
-} from '../local/up/user-kubeconfig.ts';
+import { findKubeconfig, forgetContext, useOwnState } from '../local/up/user-kubeconfig.ts';
 import type { OpenPorts } from './boot-ports.ts';
 
 export interface SiteParts {

@@ -3,6 +3,7 @@
 import path from 'node:path';
 import { isRunning } from '../../runtime/base/process-identity.ts';
 import { BuildError } from '../base/build-error.ts';
+import { sudoUser } from '../base/process/sudo-user.ts';
 import { findRecipe } from '../build/recipe/find-recipe.ts';
 import { isAnnouncedTo, optionFor } from '../local/up/announcement.ts';
 import { addresses, contextName, maxNodes, pathsOf } from '../local/up/cluster-plan.ts';
@@ -17,7 +18,7 @@ import {
   validateTargets,
 } from '../local/up/published-ports.ts';
 import { updateCluster } from '../local/up/update-cluster.ts';
-import { findKubeconfig, sudoUser, useOwnHome } from '../local/up/user-kubeconfig.ts';
+import { findKubeconfig, useOwnHome } from '../local/up/user-kubeconfig.ts';
 
 export interface UpOptions {
   readonly recipe: string | undefined;

@@ -2,7 +2,10 @@
  * Runs npm with the user's whole environment, because environment variables can set npm's registry, proxy and
  * certificates.
  */
+import os from 'node:os';
+import path from 'node:path';
 import { type RunResult, run } from './run.ts';
+import { findSudoUsersFile } from './sudo-user.ts';
 
 /** @throws BuildError `missing-tool`, `command-failed` */
 export function runNpm(
@@ -12,5 +15,10 @@ export function runNpm(
   const environment = Object.fromEntries(
     Object.entries(process.env).filter((entry): entry is [string, string] => entry[1] !== undefined),
   );
-  return run('npm', [...words, '--loglevel=error'], { ...options, env: environment });
+  const settings = findSudoUsersFile(process.env, '.npmrc');
+  const ofUser = settings && {
+    npm_config_userconfig: settings,
+    npm_config_cache: path.join(os.homedir(), '.npm'),
+  };
+  return run('npm', [...words, '--loglevel=error'], { ...options, env: { ...ofUser, ...environment } });
 }

@@ -1,13 +1,14 @@
 /** Finds the credentials that `docker login`, `podman login` or `helm registry login` has saved. */
 
 import { execFile } from 'node:child_process';
-import { readFile } from 'node:fs/promises';
+import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import * as z from 'zod';
 import type { Login } from '../../../runtime/kubernetes/node/registries/authorize.ts';
 import type { ImageName } from '../../../runtime/kubernetes/node/registries/endpoints.ts';
 import { BuildError } from '../../base/build-error.ts';
+import { asUser, type Session, sessionsOf, type User } from '../../base/process/sudo-user.ts';
 
 const text = z.string().nullish();
 const entrySchema = z.object({
@@ -32,16 +33,25 @@ const helperMilliseconds = 120_000;
 
 /** @throws BuildError whose message quotes neither a file nor a helper's output */
 export async function findLogin(image: ImageName, environment: NodeJS.ProcessEnv): Promise<Login | null> {
+  for (const session of sessionsOf(environment)) {
+    const login = await findInSession(image, session);
+    if (login !== null) return login;
+  }
+  return null;
+}
+
+async function findInSession(image: ImageName, session: Session): Promise<Login | null> {
+  const { environment, user } = session;
   const server = image.host === 'docker.io' ? hubServer : image.host;
   for (const file of [configVariable, ...loginFiles(environment)]) {
     const { auths, credsStore, credHelpers } =
-      file === configVariable ? readVariable(environment) : await readConfig(file);
+      file === configVariable ? readVariable(environment) : readConfig(file, user);
     const helper = credHelpers?.[server] ?? credHelpers?.[image.host] ?? credsStore;
     const [saved] = Object.entries(auths ?? {})
       .filter(([key]) => `${image.host}/${image.repository}/`.startsWith(`${scopeOf(key)}/`))
       .sort(([a], [b]) => scopeOf(b).length - scopeOf(a).length)
       .flatMap(([, entry]) => loginOf(entry) ?? []);
-    const login = (helper ? await askHelper(helper, server, file, environment) : null) ?? saved;
+    const login = (helper ? await askHelper(helper, server, file, session) : null) ?? saved;
     if (login !== undefined) return login;
   }
   return null;
@@ -71,12 +81,13 @@ function readVariable(environment: NodeJS.ProcessEnv): z.infer<typeof configSche
   }
 }
 
-async function readConfig(file: string): Promise<z.infer<typeof configSchema>> {
+function readConfig(file: string, user: User | null): z.infer<typeof configSchema> {
   try {
-    return configSchema.parse(JSON.parse((await readFile(file, 'utf8')).trim() || '{}'));
+    return configSchema.parse(JSON.parse(asUser(user, () => readFileSync(file, 'utf8')).trim() || '{}'));
   } catch (error) {
     const { code = 'it is not in Docker’s format' } = error as NodeJS.ErrnoException;
-    if (code === 'ENOENT') return {};
+    // With sudo, a variable can name a file of root, which the next session reads.
+    if (code === 'ENOENT' || (code === 'EACCES' && user !== null)) return {};
     throw new BuildError(
       'registry',
       `the logins in ${file} cannot be read (${code}): repair the file, or delete it and log in again.`,
@@ -104,11 +115,11 @@ async function askHelper(
   name: string,
   server: string,
   file: string,
-  env: NodeJS.ProcessEnv,
+  { environment: env, user }: Session,
 ): Promise<Login | null> {
   const program = `docker-credential-${name}`;
   try {
-    const running = promisify(execFile)(program, ['get'], { env, timeout: helperMilliseconds });
+    const running = promisify(execFile)(program, ['get'], { env, ...user, timeout: helperMilliseconds });
     // A helper that ends without reading is judged by its exit code.
     running.child.stdin?.on('error', () => {}).end(server);
     const { Username: username, Secret: secret } = helperAnswer.parse(JSON.parse((await running).stdout));
@@ -116,10 +127,12 @@ async function askHelper(
   } catch (error) {
     const { code, stdout = '' } = error as { code?: unknown; stdout?: string };
     if (stdout.includes('credentials not found')) return null;
-    const fault =
-      code === 'ENOENT'
+    const missing =
+      user === null
         ? 'is not installed: install it, or take it out of that file'
-        : `has failed: to see why, run "echo ${server} | ${program} get"`;
+        : 'is not on sudo’s PATH: use sudo env "PATH=$PATH" trivet';
+    const fault =
+      code === 'ENOENT' ? missing : `has failed: to see why, run "echo ${server} | ${program} get"`;
     throw new BuildError('registry', `the program ${program}, which ${file} names, ${fault}.`);
   }
 }

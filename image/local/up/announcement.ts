@@ -13,7 +13,7 @@ import {
 import { hasOwnAgent } from '../../../runtime/cli/commands/reach-node.ts';
 import { writePrivate } from '../../../runtime/cluster/operator/merge-kubeconfig.ts';
 import { operatorKeyFile } from '../../../runtime/cluster/operator/operator-key.ts';
-import { asUser, homeOf, type User } from './user-kubeconfig.ts';
+import { asUser, homeOf, type User } from '../../base/process/sudo-user.ts';
 
 export class Announcement implements Disposable {
   readonly name: string;

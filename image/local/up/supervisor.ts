@@ -6,6 +6,7 @@
 import { once } from 'node:events';
 import { messageOf } from '../../../runtime/base/message-of.ts';
 import { readOperatorKey } from '../../../runtime/cluster/operator/operator-key.ts';
+import type { User } from '../../base/process/sudo-user.ts';
 import { Announcement } from './announcement.ts';
 import { startApiOnly } from './api-only.ts';
 import { type ClusterPlan, contextName, pathsOf } from './cluster-plan.ts';
@@ -13,7 +14,6 @@ import { type PowerRequests, serveControl } from './control-socket.ts';
 import { type ControlledCluster, startCluster } from './local-cluster.ts';
 import { applyLive, applyVersion, type NextVersion } from './next-version.ts';
 import { untilReady } from './until-ready.ts';
-import type { User } from './user-kubeconfig.ts';
 
 export interface SupervisorRequest {
   readonly plan: ClusterPlan;

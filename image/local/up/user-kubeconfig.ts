@@ -7,22 +7,13 @@ import {
   usersIn,
   usualKubeconfig,
 } from '../../../runtime/cluster/operator/merge-kubeconfig.ts';
+import { asUser, homeOf, sudoUser, type User } from '../../base/process/sudo-user.ts';
 import { contextName, operatorName } from './cluster-plan.ts';
-
-export interface User {
-  readonly uid: number;
-  readonly gid: number;
-}
 
 export interface UserKubeconfig {
   readonly file: string;
   /** The user who ran sudo; null without sudo. */
   readonly owner: User | null;
-}
-
-export function sudoUser(): User | null {
-  const [uid, gid] = [Number(process.env.SUDO_UID), Number(process.env.SUDO_GID)];
-  return process.geteuid?.() === 0 && uid > 0 && gid >= 0 ? { uid, gid } : null;
 }
 
 /** Undoes `sudo -E` for HOME. Otherwise the user's cache would get files that only root can change. */
@@ -41,10 +32,6 @@ export function findKubeconfig(chosen: string | undefined): UserKubeconfig {
   return { file: path.resolve(chosen ?? usualKubeconfig({ ...process.env, HOME: homeOf(owner) })), owner };
 }
 
-export function homeOf(owner: User | null): string {
-  return owner === null ? os.homedir() : asUser(owner, () => os.userInfo().homedir);
-}
-
 export function addCluster({ file, owner }: UserKubeconfig, text: string): void {
   asUser(owner, () => mergeKubeconfig(file, text));
 }
@@ -61,18 +48,5 @@ export function forgetContext({ file, owner }: UserKubeconfig, context: string):
     });
   } catch {
     // Nothing can have been merged into a file that cannot be read or written.
-  }
-}
-
-export function asUser<T>(user: User | null, work: () => T): T {
-  if (user === null) return work();
-  const gid = process.getegid?.() ?? 0;
-  process.setegid?.(user.gid);
-  process.seteuid?.(user.uid);
-  try {
-    return work();
-  } finally {
-    process.seteuid?.(0);
-    process.setegid?.(gid);
   }
 }

@@ -2,6 +2,7 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { BuildError } from '../../../base/build-error.ts';
+import { findSudoUsersFile } from '../../../base/process/sudo-user.ts';
 import { runRenderer } from './run-renderer.ts';
 
 export interface Helm {
@@ -22,8 +23,13 @@ export async function openHelm(directory: string, environment: NodeJS.ProcessEnv
   const kept = Object.entries(environment).filter(
     ([name]) => !/^(KUBE|HELM_(KUBE|DEBUG|DRIVER|NAMESPACE))/.test(name),
   );
+  const repositories =
+    environment.HELM_CONFIG_HOME || environment.XDG_CONFIG_HOME
+      ? undefined
+      : findSudoUsersFile(environment, '.config/helm/repositories.yaml');
   const run: Helm['run'] = (words, variables) =>
     runRenderer('Helm', ['helm', '--kubeconfig', kubeconfig, ...words], {
+      HELM_REPOSITORY_CONFIG: repositories,
       ...Object.fromEntries(kept),
       TZ: 'UTC',
       KUBECACHEDIR: directory,

@@ -4,6 +4,7 @@ import path from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { personalDirectory } from '../../../../runtime/cluster/operator/operator-key.ts';
 import { BuildError } from '../../../base/build-error.ts';
+import { findSudoUsersFile } from '../../../base/process/sudo-user.ts';
 import type { ArchiveName } from '../package.ts';
 import { parseAddress } from './address.ts';
 import { type Candidate, readHostCandidates } from './host-sources.ts';
@@ -42,7 +43,9 @@ export function readMirrorSettings(environment = process.env, root = '/'): Mirro
     const named = (text: string, origin: string): Candidate[] => [
       { archive, url: parseAddress(text, origin), origin, kind: 'named' },
     ];
-    const [value, file] = [environment[variable], fileOf(archive)];
+    const value = environment[variable];
+    const file =
+      findSudoUsersFile(environment, `.config/trivet/${settingNames[archive].file}`) ?? fileOf(archive);
     if (value) return named(value, `${option} or ${variable}`);
     if (existsSync(file)) return named(readFileSync(file, 'utf8'), file);
     return ofHost.filter((one) => one.archive === archive);
