@@ -7,6 +7,9 @@ import type { Package } from '../packages/package.ts';
 
 const pool = 'pool/main';
 
+/** A time at which Debian had all these packages, for a snapshot archive. */
+export const pinnedAt = '2027-01-01T00:00:00Z';
+
 export const inputs = {
   api: goPackage('golang-k8s-api-dev', '0.32.3-1', 675_788, {
     sha256: 'f7b52c32b3522bf8c6ccc7c9645d01c87cbee31ab22de2a92de56fac3e4dd772',

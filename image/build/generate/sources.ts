@@ -1,12 +1,15 @@
 /** Unpacks the pinned packages into one directory of the cache, where the generator reads their files. */
 
 import path from 'node:path';
-import { BuildError } from '../../base/build-error.ts';
 import { type Cache, cached, cacheKey } from '../../base/cache/cache.ts';
 import { extractDeb } from '../packages/archives/deb.ts';
 import { extractTar, readTarFile } from '../packages/archives/tar.ts';
-import { fetchPackages, packageFile } from '../packages/fetch.ts';
+import { fetchPackages } from '../packages/fetch.ts';
 import { extractNpmPackage } from '../packages/fetch-npm-package.ts';
+import type { Package } from '../packages/package.ts';
+import { resolveRequest } from '../packages/request.ts';
+import { hostArchitecture } from '../tools/tools.ts';
+import { fetchPinned } from './fetch-pinned.ts';
 import { client, inputs } from './inputs.ts';
 
 export interface Sources {
@@ -35,19 +38,22 @@ export async function provideSources(
   const all = Object.values(inputs);
   const key = cacheKey([...all.map(({ sha256 }) => sha256), client.name, client.integrity]);
   const directory = await cached(cache, 'kubernetes-sources', key, async (output) => {
-    await fetchPackages(cache, all, { offline }).catch((cause: unknown) => {
-      if (!(cause instanceof BuildError)) throw cause;
-      throw new BuildError(
-        cause.code,
-        `${cause.message}\nThe schemas of the Kubernetes API are generated from these packages, which image/build/generate/inputs.ts pins.`,
-        { cause },
-      );
-    });
+    // This names all missing packages in one error.
+    if (offline) await fetchPackages(cache, all, { offline });
+    const fetch = (item: Package): Promise<string> =>
+      fetchPinned(cache, item, {
+        offline,
+        findCurrent: async (name) => {
+          const request = { architecture: hostArchitecture.debian, names: [name] };
+          return (await resolveRequest(cache, request, offline)).find((one) => one.name === name);
+        },
+        warn: (text) => process.stderr.write(`warning: ${text}\n`),
+      });
     await extractNpmPackage(client, { cache, offline }, path.join(output, 'package'), [modelsInClient]);
     for (const item of Object.values(goPackages)) {
-      await extractDeb(packageFile(cache, item), output);
+      await extractDeb(await fetch(item), output);
     }
-    const files = await readTarFile(packageFile(cache, pythonKubernetes));
+    const files = await readTarFile(await fetch(pythonKubernetes));
     await extractTar(
       files.filter(({ name }) => name === swaggerInArchive),
       path.join(output, 'python'),
