@@ -29,7 +29,7 @@ jobs:
       # The runner lacks the charts and servers that some tests need. The record names the skipped ones.
       - run: sudo --preserve-env env "PATH=$PATH" npm run release:check -- --again --allow-skipped --shard ${{ matrix.shard }}/16
       - if: always()
-        uses: actions/upload-artifact@v5
+        uses: actions/upload-artifact@v7
         with:
           name: checks-${{ matrix.shard }}
           path: |

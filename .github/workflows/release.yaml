@@ -26,7 +26,7 @@ jobs:
       - name: All checks are recorded as passed
         run: npm run release:check -- --list
       - run: npm run release:build
-      - uses: actions/upload-artifact@v5
+      - uses: actions/upload-artifact@v7
         with:
           name: release
           path: out/release
@@ -39,7 +39,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v6
+      - uses: actions/download-artifact@v8
         with:
           name: release
       - env:

@@ -28,7 +28,7 @@ jobs:
       - name: Install Trivet
         run: npm install --global ./vendor/trivet-*.tgz
       # Other folders of the cache can contain parts of the image, and so secrets.
-      - uses: actions/cache@v4
+      - uses: actions/cache@v5
         with:
           path: |
             ~/.cache/trivet/packages
@@ -44,7 +44,7 @@ jobs:
         run: |
           trivet build kitchen.yaml --keys "$RUNNER_TEMP/keys" --out out/image --export-inputs out/inputs
           trivet verify out/image/*.raw.zst --keys "$RUNNER_TEMP/keys"
-      - uses: actions/upload-artifact@v5
+      - uses: actions/upload-artifact@v7
         with:
           name: kitchen
           path: |

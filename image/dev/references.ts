@@ -1,6 +1,7 @@
 /**
  * Writes the pages of `docs/` that list all fields of recipes and of a machine's configuration. The tables
- * come from the descriptions in the schemas. Editors show the same descriptions.
+ * come from the descriptions in the schemas. Editors show the same descriptions. Also writes the list of
+ * locked npm packages.
  *
  *   node image/dev/references.ts
  */
@@ -10,8 +11,10 @@ import path from 'node:path';
 import * as z from 'zod';
 import { settableFields } from '../../runtime/config/cluster-settings.ts';
 import { configSchema } from '../../runtime/config/schema.ts';
+import { lockFile } from '../build/binary/locked-package.ts';
 import { formatMemoryTable } from '../build/recipe/memory-table.ts';
 import { recipeFields } from '../build/recipe/schema.ts';
+import { formatLockedPackages } from './locked-packages.ts';
 import { formatPortTable } from './port-table.ts';
 import { withProblemCodes } from './problem-codes.ts';
 import { formatTable } from './tables.ts';
@@ -50,6 +53,7 @@ const internalSections = ['containers'];
 
 /** The content of each generated page, by its path in the checkout. */
 export const referencePages: Readonly<Record<string, () => string>> = {
+  [lockFile]: () => formatLockedPackages(readFileSync(path.join(checkout, 'package-lock.json'), 'utf8')),
   // Only two tables of this page are generated.
   'docs/requirements.md': () =>
     readFileSync(path.join(checkout, 'docs/requirements.md'), 'utf8')

@@ -41,6 +41,9 @@ export function unpackSources(commit: string): string {
   const directory = path.join(checkout, 'out', commit);
   mkdirSync(directory, { recursive: true });
   execFileSync('sh', ['-c', 'git archive "$0" | tar -x -C "$1"', commit, directory], { cwd: checkout });
+  // npm 12 no longer reads the lock file under the name that it had up to 0.4.0.
+  const shrinkwrap = path.join(directory, 'npm-shrinkwrap.json');
+  if (existsSync(shrinkwrap)) copyFileSync(shrinkwrap, path.join(directory, 'package-lock.json'));
   execFileSync('sh', ['image/host/prepare.sh', 'build'], { cwd: directory });
   return directory;
 }

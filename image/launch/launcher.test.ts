@@ -1,9 +1,11 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, readFileSync } from 'node:fs';
+import { chmodSync, cpSync, existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
 import { checkout } from '../base/checkout.ts';
+import { listLockedPackages } from '../build/binary/locked-checkout.ts';
+import { lockFile } from '../build/binary/locked-package.ts';
 
 t.test('no required npm package is limited to one system', async (t) => {
   const { packages } = JSON.parse(readFileSync(path.join(checkout, 'package-lock.json'), 'utf8'));
@@ -11,6 +13,15 @@ t.test('no required npm package is limited to one system', async (t) => {
     ([, { os, cpu, optional }]) => (os || cpu) && !optional,
   );
   t.strictSame(limited, []);
+});
+
+t.test('an installation does not depend on the lock files that npm drops', async (t) => {
+  t.notOk(existsSync(path.join(checkout, 'npm-shrinkwrap.json')), 'npm 12 ignores it in a clone');
+  const installed = t.testdir();
+  cpSync(path.join(checkout, lockFile), path.join(installed, lockFile));
+  t.match(lockFile, /^image\//);
+  t.ok((await listLockedPackages(installed)).some(({ name }) => name === '@noble/curves'));
+  await t.rejects(listLockedPackages(`${installed}/image`), { message: /install Trivet again/ });
 });
 
 t.test('the launcher passes on arguments, signals and the exit code, with and without execve', async (t) => {

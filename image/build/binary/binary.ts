@@ -152,8 +152,8 @@ async function buildDynamic(options: BinaryOptions): Promise<string> {
     node: node.integrity,
     architecture: architecture.name,
     version: options.version,
-    // The result also depends on the versions of pkg's own dependencies.
-    packageLock: sha256(await readFile(path.join(checkout, lockFile))),
+    // The result also depends on the versions of pkg's own dependencies, which only a checkout has.
+    packageLock: await readFile(path.join(checkout, 'package-lock.json')).then(sha256, () => null),
     packager: sha256(await readFile(new URL('./package-executable.ts', import.meta.url))),
   });
   const directory = await step(options, 'pkg', () =>

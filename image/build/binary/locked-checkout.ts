@@ -1,10 +1,9 @@
 /**
  * Provides the sources of the executable with exactly the npm packages of the lock file. In a checkout, these
- * packages are installed already. But when npm installs Trivet from a file or from git, it ignores Trivet's
- * lock file. The dependencies of our dependencies then get their newest versions, and an image would depend
- * on the day of the installation.
+ * packages are installed already. But when npm installs Trivet from git, the dependencies of our dependencies
+ * get their newest versions, and an image would depend on the day of the installation.
  */
-import { readFile, symlink } from 'node:fs/promises';
+import { symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { type Cache, cached, cacheKey } from '../../base/cache/cache.ts';
 import { type Temporary, temporaryDirectory } from '../../base/cache/temporary.ts';
@@ -14,10 +13,10 @@ import {
   fetchNpmPackages,
   type NpmPackage,
 } from '../packages/fetch-npm-package.ts';
-import { type LockedPackage, lockFile } from './locked-package.ts';
+import { readLockedPackages } from './locked-package.ts';
 
 /** The files and folders of a checkout that influence the executable, apart from npm packages. */
-const sources = ['image', 'runtime', 'LICENSE', 'package.json', 'tsconfig.json', lockFile];
+const sources = ['image', 'runtime', 'LICENSE', 'package.json', 'tsconfig.json'];
 
 /**
  * Returns `checkout`. If Trivet was installed as an npm package, returns instead a temporary directory that
@@ -46,19 +45,11 @@ async function installLocked(checkout: string, downloads: Downloads): Promise<st
   return path.join(installed, 'node_modules');
 }
 
-interface LockEntry extends LockedPackage {
-  readonly dev?: boolean;
-  readonly optional?: boolean;
-  readonly devOptional?: boolean;
-}
-
 /** The production dependencies. Node is left out, because `provideNode` provides it. */
 export async function listLockedPackages(
   checkout: string,
 ): Promise<readonly (NpmPackage & { readonly folder: string })[]> {
-  const text = await readFile(path.join(checkout, lockFile), 'utf8');
-  return Object.entries((JSON.parse(text) as { packages: Record<string, LockEntry> }).packages)
-    .filter(([folder, { dev, optional, devOptional }]) => folder !== '' && !dev && !optional && !devOptional)
+  return Object.entries(await readLockedPackages(checkout))
     .map(([folder, { version, integrity }]) => ({
       folder,
       name: folder.replace(/^.*node_modules\//, ''),
