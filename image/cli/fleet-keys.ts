@@ -78,7 +78,7 @@ async function rotate(input: Input, [what = '', ...names]: Words): Promise<Words
   const rotation = await readRotation(input, what);
   if ([names.length > 0, input.flag('label'), input.flag('all')].filter(Boolean).length !== 1)
     refuse('Choose the sites in one way: by their names, with --label, or with --all.');
-  return await changeKeys(optionsOf(input, names), rotateSites(rotation));
+  return await changeKeys({ ...optionsOf(input, names), goal: rotation.bucket }, rotateSites(rotation));
 }
 
 async function readRotation(input: Input, what: string): Promise<Rotation> {

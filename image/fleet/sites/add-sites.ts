@@ -64,7 +64,14 @@ export async function addSites(sites: readonly NewSite[], options: AddOptions): 
     values: sites[index]!.values,
     signingKey,
     readerKey: reader.publicKey,
-    ...(fleet.nextBucket && { keys: { origin: signingKey, former: [], move: 'moved' as const } }),
+    ...((fleet.nextBucket || fleet.formerBuckets) && {
+      keys: {
+        origin: signingKey,
+        former: [],
+        bucket: (fleet.nextBucket ?? fleet.bucket).address,
+        ...(fleet.nextBucket && { move: 'moved' as const }),
+      },
+    }),
   }));
   try {
     writeFleet(directory, { ...fleet, sites: [...fleet.sites, ...added] });

@@ -66,6 +66,9 @@ export async function readFleet(directory: string): Promise<Fleet> {
   for (const [name, sites] of Map.groupBy(data.sites, (site) => site.name))
     if (sites.length > 1)
       throw new BuildError('directory', `${file} lists the site ${name} twice: remove one entry.`);
+  // A site that another Git branch has added during an earlier move has not made the present one.
+  for (const { keys } of data.sites)
+    if (keys?.move === 'moved' && keys.bucket && keys.bucket !== data.nextBucket?.address) delete keys.move;
   return data;
 }
 

@@ -11,7 +11,7 @@ import {
   readPreface,
   seal,
 } from '../../../runtime/components/fleet/format/envelope.ts';
-import { handoverSchema } from '../../../runtime/components/fleet/format/handover.ts';
+import { type Handover, handoverSchema } from '../../../runtime/components/fleet/format/handover.ts';
 import { maxFileBytes, pathOf } from '../../../runtime/components/fleet/format/layout.ts';
 import { signersOf } from '../../../runtime/components/fleet/format/report.ts';
 import { lowestRole, mayDo, type Right } from '../../../runtime/components/fleet/format/roles.ts';
@@ -167,10 +167,32 @@ function findNewerDocument(
     const { generation, list } = followTrust({ ...trust, list: null }, preface);
     if (list !== null) return generation > trust.generation ? 'root' : 'people';
   }
-  const hasOtherHandover = preface.handover?.signed !== site.keys?.handover?.signed;
-  const handover = hasOtherHandover ? readSigned(preface.handover, handoverSchema, trust.fleetKey) : null;
-  const isOfSite = handover?.origin === (site.keys?.origin ?? site.signingKey);
-  return isOfSite && handover.number > (handoverOf(fleet, site)?.number ?? 0) ? 'handover' : null;
+  if (preface.handover?.signed === site.keys?.handover?.signed) return null;
+  const published = publishedHandover({ trust }, site, preface);
+  return published && !supersedes(handoverOf(fleet, site), published) ? 'handover' : null;
+}
+
+export function publishedHandover(
+  { trust }: Pick<FleetAccess, 'trust'>,
+  site: SiteEntry,
+  preface: Preface,
+): Handover | null {
+  const handover = readSigned(preface.handover, handoverSchema, trust.fleetKey);
+  return handover?.origin === (site.keys?.origin ?? site.signingKey) ? handover : null;
+}
+
+/** A higher number alone proves nothing, because each checkout takes its numbers from its own clock. */
+function supersedes(own: Handover | null, other: Handover): boolean {
+  if (own === null || own.number <= other.number) return isDeepStrictEqual(own, other);
+  // A key that is delivered by hand replaces all parts.
+  if (!own.seed && !own.access) return true;
+  const covers = (ours?: { number: number }, theirs?: { number: number }) =>
+    !theirs || (ours?.number ?? 0) > theirs.number || isDeepStrictEqual(ours, theirs);
+  return (
+    covers(own.seed, other.seed) &&
+    covers(own.access?.credential, other.access?.credential) &&
+    (!other.access?.bucket || own.access?.bucket !== undefined)
+  );
 }
 
 /** Whether the site takes its readers from the list of people, and its configuration has the current list. */

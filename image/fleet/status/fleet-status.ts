@@ -48,7 +48,11 @@ export function summarizeFleet(
   const sites = readings
     .map((reading) => {
       const site = assessSite(reading, nowMilliseconds);
-      return withPending(site, site.state === 'missing' ? [] : pendingOf(reading.site, site.report));
+      const pending = pendingOf(reading.site, site.report);
+      return withPending(
+        site,
+        pending.filter(({ isCutOff }) => isCutOff || site.state !== 'missing'),
+      );
     })
     .filter((site) => runs.length === 0 || runs.some((name) => isRunning(site, name)))
     .filter((site) => states.length === 0 || states.includes(site.state))

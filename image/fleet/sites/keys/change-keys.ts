@@ -7,6 +7,7 @@ import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { messageOf } from '../../../../runtime/base/message-of.ts';
+import type { BucketLocation } from '../../../../runtime/components/bucket/bucket.ts';
 import { replaceFile } from '../../../../runtime/components/bucket/replace-file.ts';
 import { maxFileBytes, pathOf } from '../../../../runtime/components/fleet/format/layout.ts';
 import { openReport, type Report } from '../../../../runtime/components/fleet/format/report.ts';
@@ -27,6 +28,7 @@ import {
   type KeyDocument,
   openAccess,
   openOrder,
+  publishedHandover,
   refuseOlderKeys,
   requireRight,
   sealOrder,
@@ -35,7 +37,9 @@ import { lockBucket } from '../publish/bucket-lock.ts';
 import { nameSites } from '../publish/guards.ts';
 import { readRollout, writeRollout } from '../waves/stored-rollout.ts';
 import { keysOf } from './fleet-trust.ts';
+import { adoptHandovers, forwardSites, refuseOtherMoves } from './other-checkouts.ts';
 import type { OwnKey } from './own-key.ts';
+import { resumeMove } from './stray-sites.ts';
 
 export interface Survey {
   readonly site: SiteEntry;
@@ -45,6 +49,8 @@ export interface Survey {
   readonly digest: string | null;
   /** The number of the list of people in the bucket. */
   readonly listNumber: number;
+  /** The number of the site's handover in the bucket. */
+  readonly handoverNumber?: number | undefined;
   /** The verified roots in the bucket that `fleet.json` lacks, and the last one’s recovery key. */
   readonly later?: Pick<Fleet, 'roots' | 'recoveryKey'>;
 }
@@ -60,6 +66,8 @@ export interface ChangeOptions {
   readonly discard?: boolean;
   /** Default: all sites. */
   readonly select?: (fleet: Fleet) => readonly SiteEntry[];
+  /** The bucket to which the selected sites move. */
+  readonly goal?: BucketLocation | undefined;
   /** Stands in for the fleet key until the change is made. */
   readonly standIn?: OwnKey;
 }
@@ -73,14 +81,19 @@ const contentSchema = z.looseObject({ revision: z.int() });
 const maxAttempts = 3;
 
 export async function changeKeys(options: ChangeOptions, change: Change): Promise<Lines> {
-  const { directory, force, select, standIn, warn } = options;
+  const { directory, force, select, standIn, goal, warn } = options;
   using locked = await lockFleet(directory);
   const { fleet } = locked;
+  const sites = select?.(fleet) ?? fleet.sites;
+  if (goal) resumeMove(fleet, sites, goal);
+  const { nextBucket: earlierGoal } = fleet;
   const before = await openAccess(directory, fleet, standIn);
   requireRight(before, 'manage');
   // Somebody who holds the lock for ever must not prevent their own withdrawal.
   await using _lock = force ? null : await lockBucket(before.bucket, { holder: 'The owner', warn });
-  const surveys = await inGroups(select?.(fleet) ?? fleet.sites, (site) => survey(before, site, options));
+  if (force && !options.signs) adoptHandovers(before, sites);
+  if (goal && !force) await refuseOtherMoves(before, sites);
+  const surveys = await inGroups(sites, (site) => survey(before, site, options));
   // The rollout of a revision must outlast its signer, but must not hold up a change of keys.
   const rollout = await readRollout(before).catch(() => null);
   const lines = await change(before, surveys);
@@ -92,6 +105,8 @@ export async function changeKeys(options: ChangeOptions, change: Change): Promis
     republish(access, one, options).catch((error: unknown) => void failures.push(messageOf(error))),
   );
   writeFleet(directory, fleet);
+  if (goal && earlierGoal && earlierGoal.address !== goal.address)
+    await forwardSites(access, sites, earlierGoal, warn);
   if (rollout !== null)
     await writeRollout(access, access.bucket, rollout).catch((error) => warn(messageOf(error)));
   const lost = surveys.filter((_, index) => emptied[index]).map(({ site }) => site);
@@ -154,7 +169,15 @@ async function survey(access: FleetAccess, site: SiteEntry, options: ChangeOptio
     roots: preface.roots.slice(trust.generation, generation),
     recoveryKey: recoveryKey ?? undefined,
   };
-  return { site, report, digest: isKept ? hash('sha256', file) : null, listNumber: number, later };
+  const handoverNumber = publishedHandover(access, site, preface)?.number;
+  return {
+    site,
+    report,
+    handoverNumber,
+    digest: isKept ? hash('sha256', file) : null,
+    listNumber: number,
+    later,
+  };
 }
 
 function replacedBy({ force, signs = [] }: ChangeOptions): readonly KeyDocument[] {

@@ -25,9 +25,14 @@ export function trustOf({ fleetKey, recoveryKey, roots = [], people, readers }: 
   return trust;
 }
 
-export function handoverOf({ fleetKey }: Fleet, { name, keys }: SiteEntry): Handover | null {
+export function handoverOf({ fleetKey, roots }: Fleet, { name, keys }: SiteEntry): Handover | null {
   if (keys?.handover === undefined) return null;
   const handover = readSigned(keys.handover, handoverSchema, fleetKey);
+  if (handover === null && roots)
+    throw new BuildError(
+      'directory',
+      `In fleet.json, the handover of ${name} is not what the present fleet.key has signed. If it comes from a Git branch that you trust: trivet fleet keys sync ${name} --force`,
+    );
   if (handover?.origin !== keys.origin) throw edited(`the handover of ${name}`, 'rotate');
   return handover;
 }

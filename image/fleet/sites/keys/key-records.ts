@@ -21,6 +21,8 @@ export const siteKeysSchema = z.strictObject({
     .optional(),
   /** The site's way to `nextBucket`. */
   move: z.enum(['moving', 'moved']).optional(),
+  /** The address of the site's bucket. Missing for the fleet's first bucket. */
+  bucket: z.string().optional(),
   /** The digest of a configuration from before its signer's withdrawal, until it is signed again. */
   vouched: z.string().optional(),
 });
@@ -34,4 +36,6 @@ export const fleetKeyFields = {
   people: signedDocumentSchema.optional(),
   /** It replaces `bucket` when all sites have moved. */
   nextBucket: locationSchema.strict().optional(),
+  /** The buckets from before each move, and abandoned goals. The fleet's first bucket comes first. */
+  formerBuckets: z.array(locationSchema.strict()).optional(),
 };

@@ -3,18 +3,23 @@ import type { Report } from '../../../../runtime/components/fleet/format/report.
 import { serialOf } from '../../../../runtime/components/fleet/format/trust.ts';
 import type { Fleet, SiteEntry } from '../fleet-directory.ts';
 import { handoverOf, trustOf } from './fleet-trust.ts';
+import { explainStray } from './stray-sites.ts';
 
 export interface Pending {
   /** `info` is advice for a site that works as intended. */
   readonly severity: 'warning' | 'info';
   /** It names no site, so that equal texts can be grouped. */
   readonly text: string;
+  /** Whether this explains a missing report. */
+  readonly isCutOff?: true;
 }
 
 /** The result says what a site has not accepted yet. Its `report` is null if none can be read. */
 export function pendingKeysOf(fleet: Fleet): (site: SiteEntry, report: Report | null) => readonly Pending[] {
   const serial = serialOf(trustOf(fleet));
   return (site, report) => {
+    const stray = explainStray(fleet, site);
+    if (stray !== null) return [{ severity: 'warning', text: stray, isCutOff: true }];
     if ((report?.keys?.serial ?? 0) > serial || hasLaterHandover(fleet, site, report))
       return [
         { severity: 'warning', text: 'The site has newer keys or people than your fleet.json: git pull' },

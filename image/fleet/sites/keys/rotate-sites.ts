@@ -14,6 +14,7 @@ import { type Change, describeSites, type Survey } from './change-keys.ts';
 import { handoverOf, keysOf } from './fleet-trust.ts';
 import { writeRotationFiles } from './rotation-files.ts';
 import { describePins, pinFirstMachines } from './settle-keys.ts';
+import { explainStray, rememberBuckets } from './stray-sites.ts';
 
 export interface NewCredentials {
   /** By site. Null for random ones. */
@@ -34,7 +35,11 @@ export function rotateSites(rotation: Rotation): Change {
   return async (access, surveys) => {
     const { bucket, credentials, isByHand = false } = rotation;
     const pinned = isByHand ? [] : pinFirstMachines(surveys);
-    const groups = Map.groupBy(surveys, (survey) => findObstacle(survey, rotation));
+    const groups = Map.groupBy(
+      surveys,
+      (survey) =>
+        (isByHand ? null : explainStray(access.fleet, survey.site)) ?? findObstacle(survey, rotation),
+    );
     const sitesOf = (text: string | null) => (groups.get(text) ?? []).map(({ site }) => site);
     const skipped = [...groups.keys()].flatMap((text) =>
       text ? describeSites(sitesOf(text), `Skipped. ${text}`) : [],
@@ -42,7 +47,7 @@ export function rotateSites(rotation: Rotation): Change {
     const sites = sitesOf(null);
     if (sites.length === 0) throw new BuildError('keys', [...skipped, 'Nothing was changed.'].join('\n'));
     if (bucket) await beginMove(access.fleet, bucket, sites);
-    const keys = sites.map((site) => handOver(access, site, rotation));
+    const keys = (groups.get(null) ?? []).map((survey) => handOver(access, survey, rotation));
     return [
       ...pinned,
       ...describeSites(
@@ -76,7 +81,7 @@ export function revokeSite(
     const { bucket, nextBucket = bucket } = access.fleet;
     // A moving site can be in either bucket.
     const revokedIn = needsVisit ? [] : [bucket, nextBucket];
-    const key = handOver(access, site, { hasSeed: true, credentials, isByHand: needsVisit });
+    const key = handOver(access, survey!, { hasSeed: true, credentials, isByHand: needsVisit });
     keys.former = [];
     keys.rotation = { ...keys.rotation, isRevoked: true };
     return [
@@ -130,15 +135,20 @@ async function beginMove(fleet: Fleet, bucket: BucketLocation, sites: readonly S
   }
   // This fails for a wrong address or credential, before anything is changed.
   await readReport(bucket, sites[0]!);
+  if (nextBucket && nextBucket.address !== bucket.address) rememberBuckets(fleet, fleet.bucket, nextBucket);
   fleet.nextBucket = bucket;
   for (const site of sites) keysOf(site).move ??= 'moving';
 }
 
 /** Changes the site's entry. Returns a key with the new parts. */
-function handOver({ fleet, trust, signer }: FleetAccess, site: SiteEntry, rotation: Rotation): SiteKey {
+function handOver(
+  { fleet, trust, signer }: FleetAccess,
+  { site, handoverNumber }: Survey,
+  rotation: Rotation,
+): SiteKey {
   const { hasSeed, credentials, bucket, isByHand } = rotation;
   const [keys, before] = [keysOf(site), handoverOf(fleet, site)];
-  const [{ origin }, number] = [keys, nextNumber([before?.number])];
+  const [{ origin }, number] = [keys, nextNumber([before?.number, handoverNumber])];
   const credential = credentials?.given?.get(site.name) ?? null;
   if (credentials?.given && credential === null)
     throw new BuildError(
@@ -169,5 +179,6 @@ function handOver({ fleet, trust, signer }: FleetAccess, site: SiteEntry, rotati
   }
   if (!isByHand) return key;
   delete keys.machines;
+  if (fleet.formerBuckets && !keys.move) keys.bucket = key.bucket.address;
   return changeSiteKey(key, { origin, seedNumber: number, credentialNumber: number, accessNumber: number });
 }

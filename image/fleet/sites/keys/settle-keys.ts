@@ -2,17 +2,22 @@
 import { timeOf } from '../../../../runtime/base/clock.ts';
 import { sealSecret } from '../../../../runtime/components/fleet/format/envelope.ts';
 import { idOf } from '../../../../runtime/components/fleet/format/keys.ts';
+import { folders, pathOf } from '../../../../runtime/components/fleet/format/layout.ts';
 import type { Report } from '../../../../runtime/components/fleet/format/report.ts';
 import { BuildError } from '../../../base/build-error.ts';
-import type { SiteEntry } from '../fleet-directory.ts';
+import { listBucket } from '../../reports/list-bucket.ts';
+import { type Fleet, openBucket, type SiteEntry } from '../fleet-directory.ts';
 import { findUnmovedImages } from '../images/check-delivery.ts';
 import { type Change, describeSites, type Survey } from './change-keys.ts';
-import { keysOf } from './fleet-trust.ts';
+import { handoverOf, keysOf } from './fleet-trust.ts';
 import { hasConfirmed } from './pending-keys.ts';
+import { explainStray, rememberBuckets, strayBucketOf } from './stray-sites.ts';
 
 /** `trivet fleet keys sync` */
 export const settleKeys: Change = async (access, surveys) => {
   const { fleet } = access;
+  // A site ignores a handover that the present fleet key has not signed, so fail with the remedy.
+  for (const { site } of surveys) handoverOf(fleet, site);
   const confirmed = surveys
     .filter(({ site, report }) => site.keys?.rotation && hasConfirmed(fleet, site, report))
     .map(({ site }) => site);
@@ -20,23 +25,47 @@ export const settleKeys: Change = async (access, surveys) => {
     ...pinFirstMachines(surveys),
     ...describeSites(confirmed, 'The rotation is finished.'),
     ...confirmed.flatMap(describeObsolete),
+    ...surveys.flatMap(({ site }) => {
+      const text = explainStray(fleet, site);
+      return text === null ? [] : describeSites([site], text);
+    }),
   ];
   for (const keys of confirmed.map(keysOf)) {
     keys.former = [];
     delete keys.rotation;
-    if (keys.move) keys.move = 'moved';
+    if (keys.move) Object.assign(keys, { move: 'moved', bucket: fleet.nextBucket?.address });
   }
-  const { bucket, nextBucket, sites } = fleet;
+  const { bucket, nextBucket } = fleet;
+  const sites = fleet.sites.filter((site) => !strayBucketOf(fleet, site));
   if (nextBucket === undefined || sites.some(({ keys }) => keys?.move !== 'moved')) return lines;
   const unmoved = await findUnmovedImages(access);
   const advice = `Keep ${bucket.address}: copy its folder images to the new bucket, and repeat this command.`;
   if (unmoved.length > 0) return [...lines, advice, ...unmoved];
+  const strangers = await describeStrangers(fleet);
+  rememberBuckets(fleet, bucket);
   fleet.bucket = nextBucket;
   delete fleet.nextBucket;
-  for (const { keys } of sites) delete keys?.move;
-  const old = bucket.address === nextBucket.address ? '' : ` No site uses ${bucket.address} any more.`;
+  for (const keys of sites.map(keysOf)) {
+    keys.bucket = nextBucket.address;
+    delete keys.move;
+  }
+  const old =
+    bucket.address === nextBucket.address
+      ? ''
+      : ` ${strangers ?? `No site uses ${bucket.address} any more.`}`;
   return [...lines, `All sites have moved to ${nextBucket.address}.${old}`];
 };
+
+/** Returns null unless the old bucket has reports of sites that only another checkout may know. */
+async function describeStrangers({ bucket, sites }: Fleet): Promise<string | null> {
+  const known = new Set(sites.map(({ name }) => pathOf('report', name)));
+  const old = openBucket({ bucket });
+  const paths = old.isS3 ? await listBucket(old, folders.report).catch(() => []) : [];
+  const stranger = [...paths].find((path) => !known.has(path));
+  return stranger
+    ? `Keep ${bucket.address} until you know whose file ${stranger} is: run git pull, and trivet fleet keys.`
+    : null;
+}
 
 /** `trivet fleet keys pin` */
 export const pinMachines: Change = (_access, surveys) =>
