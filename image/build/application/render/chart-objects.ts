@@ -1,6 +1,10 @@
 /** Does with rendered objects what Helm does when it installs them, or refuses them. Pure. */
 
-import { withAnnotation } from '../../../../runtime/components/manifests/edit-object.ts';
+import {
+  withAnnotation,
+  withField,
+  withoutStringData,
+} from '../../../../runtime/components/manifests/edit-object.ts';
 import { eventsOf } from '../../../../runtime/components/manifests/hooks/annotations.ts';
 import type {
   Manifest,
@@ -36,6 +40,15 @@ export function keptObjects(
   { omit }: RecipeChart,
 ): readonly ParsedManifest[] {
   return all.filter(({ object }) => !omit.includes(titleOf(object)) && !isLeftOutHook(object));
+}
+
+/** The objects that `lookup` can find, as the API would return them. */
+export function storedObjects(all: readonly ParsedManifest[], namespace: string): readonly Manifest[] {
+  return all
+    .filter(({ object }) => object.apiVersion === 'v1' && ['Secret', 'ConfigMap'].includes(object.kind))
+    .map(({ object }) =>
+      withField(withoutStringData(object), ['metadata', 'namespace'], object.metadata.namespace || namespace),
+    );
 }
 
 export function checkOmitted(all: readonly ParsedManifest[], { omit }: RecipeChart): void {

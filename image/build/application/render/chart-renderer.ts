@@ -33,6 +33,8 @@ export interface ChartRenderer {
     site: readonly Manifest[],
     values?: string,
   ) => Promise<{ readonly objects: Rendering; readonly lookups: readonly Lookup[] }>;
+  /** Renders the installation, while `lookup` finds these objects. */
+  readonly installAt: (site: readonly Manifest[]) => ReturnType<ChartRenderer['upgrade']>;
   readonly isInCrds: (one: ParsedManifest) => boolean;
 }
 
@@ -73,18 +75,29 @@ export async function openRenderer(
     samples[sample] ??= render(sample);
     return samples[sample];
   };
-  const upgrade: ChartRenderer['upgrade'] = async (sample, site, more) => {
-    if (!helm.canLookUp) return { objects: read(await run(sample, more, ['--is-upgrade'])), lookups: [] };
+  const renderAt = async (
+    form: readonly string[],
+    sample: number,
+    site: readonly Manifest[],
+    more?: string,
+  ) => {
+    if (!helm.canLookUp) return { objects: read(await run(sample, more, form)), lookups: [] };
     const kinds = kindsWith(known.map(({ object }) => object));
     // Helm 4 refuses objects of kinds that the server lacks.
     const used = (await install(0)).flatMap(({ object }) =>
       findKind(kinds, object) ? [] : { ...object, namespaced: true },
     );
     using server = await serveLookups([...kinds, ...used], site);
-    const words = ['--is-upgrade', '--dry-run=server', '--disable-openapi-validation'];
+    const words = [...form, '--dry-run=server', '--disable-openapi-validation'];
     return { objects: read(await run(sample, more, words, server.url)), lookups: server.lookups };
   };
-  return { install, installWith: (more) => render(0, more), upgrade, isInCrds };
+  return {
+    install,
+    installWith: (more) => render(0, more),
+    upgrade: (...rest) => renderAt(['--is-upgrade'], ...rest),
+    installAt: (site) => renderAt([], 0, site),
+    isInCrds,
+  };
 }
 
 function templateWords(

@@ -13,22 +13,27 @@ import { checkOmitted } from './chart-objects.ts';
 import { type ChartSource, openRenderer } from './chart-renderer.ts';
 import { findMisspelt, readValues } from './chart-values.ts';
 import { fetchChart } from './fetch-chart.ts';
-import { type ChartInputs, settleChart } from './generated/settle-chart.ts';
+import { settleChart } from './generated/settle-chart.ts';
 import { type Helm, openHelm } from './helm.ts';
+import { type CopyInputs, checkNotCopied, differingFields } from './lookup-copies.ts';
 import { renderUpgrade } from './render-upgrade.ts';
 import { hashOfObjects } from './run-renderer.ts';
 import { releaseOmitted, withHelmsRepeats, withKeptFields } from './site-parts.ts';
 
 export type Release = ChartSource &
-  ChartInputs & {
+  CopyInputs & {
     /** Reads the values that stand in the recipe as Helm would. */
     readonly asHelm: () => ReadDocument;
   };
 
-export async function renderChart(
-  release: Release,
-  context: ApplicationContext,
-): Promise<{ readonly manifests: readonly ParsedManifest[]; readonly pin: ChartLock }> {
+export interface RenderedChart {
+  readonly manifests: readonly ParsedManifest[];
+  readonly pin: ChartLock;
+  /** For `findNeighbours`. */
+  readonly lookedUp: readonly string[];
+}
+
+export async function renderChart(release: Release, context: ApplicationContext): Promise<RenderedChart> {
   const { chart } = release;
   const [name, source] = [`${chart.namespace}/${chart.name}`, describeSource(chart)];
   const locked = context.lock?.charts?.find((one) => one.name === name && one.source === source);
@@ -37,11 +42,11 @@ export async function renderChart(
   const helm = await openHelm(work.directory, context.environment);
   const { file, digest } = await fetchChart(chart, locked?.digest ?? null, helm, context);
   await checkVersion(chart, file, helm);
-  const { manifests, hash, hadHash } = await renderChecked(release, file, helm, context);
+  const { manifests, lookedUp, hash, hadHash } = await renderChecked(release, file, helm, context);
   const pin = { name, source, digest, helm: helm.version, objects: hash };
   if (locked !== undefined && locked.objects !== pin.objects && !hadHash(locked.objects))
     throw explainChange(locked, pin);
-  return { manifests, pin: locked ?? pin };
+  return { manifests, lookedUp, pin: locked ?? pin };
 }
 
 /** Has no path, because the lock file is the same in any folder, and no query, which may be a credential. */
@@ -80,6 +85,10 @@ async function renderChecked(release: Release, file: string, helm: Helm, context
   });
   const upgrade = hasUpgrades(chart) ? await renderUpgrade(renderer, install, release, context) : null;
   checkOmitted([...all, ...(upgrade?.rendered ?? [])], chart);
+  const generated = differingFields(all, await renderer.install(1), release);
+  const lookedUp: string[] = [];
+  for (const probe of [renderer.installAt, ...(upgrade ? [upgrade.probe] : [])])
+    lookedUp.push(...(await checkNotCopied(probe, release, generated, context.warn)));
   warnOfLeftOutHooks(all, chart, context.warn);
   if (install.objects.length === 0)
     context.fault('the chart has no objects: check its values, or take it out of the recipe.');
@@ -94,6 +103,7 @@ async function renderChecked(release: Release, file: string, helm: Helm, context
   const objects = asRelease(merged, chart, renderer.isInCrds);
   const kept = withKeptFields(objects, chart, upgrade?.kept ?? new Map());
   return {
+    lookedUp,
     // Lock files of 0.3.0 stay valid, because the later marks are not part of the hash.
     hash: hashOfObjects(objects),
     // 0.3.0 has taken the first files of crds/ for templates, if they begin with `---`.

@@ -1,10 +1,6 @@
 /** Renders a chart as an upgrade of its own installation, and finds out what it keeps by `lookup`. */
 
-import {
-  isSecret,
-  withField,
-  withoutStringData,
-} from '../../../../runtime/components/manifests/edit-object.ts';
+import { isSecret, withField } from '../../../../runtime/components/manifests/edit-object.ts';
 import { decode } from '../../../../runtime/components/manifests/generated/text.ts';
 import { eventsOf } from '../../../../runtime/components/manifests/hooks/annotations.ts';
 import type { Manifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
@@ -17,14 +13,16 @@ import {
 import { BuildError } from '../../../base/build-error.ts';
 import type { ApplicationContext } from '../context.ts';
 import { rulesOfLine } from '../recipe-secrets.ts';
-import { idOf, keptObjects, titleOf } from './chart-objects.ts';
+import { idOf, storedObjects } from './chart-objects.ts';
 import type { ChartRenderer } from './chart-renderer.ts';
 import { type ChartInputs, type SettledChart, settleChart } from './generated/settle-chart.ts';
 import type { Rendering } from './generated/varying-fields.ts';
+import type { Probe } from './lookup-copies.ts';
 import type { Lookup } from './lookup-server.ts';
 import { hashOfObjects } from './run-renderer.ts';
 
 export interface Upgrade extends SettledChart {
+  readonly probe: Probe;
   /** With the omitted objects. */
   readonly rendered: Rendering;
   /** The fields that Helm would leave as the site has them, by `idOf`. */
@@ -79,11 +77,11 @@ export async function renderUpgrade(
   const asked = [
     ...new Set(first.lookups.flatMap(({ found }) => (found && !foreign.includes(found) ? found : []))),
   ];
-  const probe = async (changed: readonly Manifest[]) =>
-    (await renderer.upgrade(0, [...(await siteOf(0)), ...changed])).objects;
-  await checkNotCopied(first.lookups, probe, inputs);
+  const probe: Probe = async (changed) =>
+    changed.length === 0 ? first : await renderer.upgrade(0, [...(await siteOf(0)), ...changed]);
   return {
     ...settled,
+    probe,
     rendered: first.objects,
     kept: await findKept(asked, probe, namespace),
     isChangedBy: async (values) => settled.differsFrom((await render(0, values)).objects),
@@ -114,14 +112,6 @@ async function settleUpgrade(
   }
 }
 
-function storedObjects(all: Rendering, namespace: string): readonly Manifest[] {
-  return all
-    .filter(({ object }) => object.apiVersion === 'v1' && ['Secret', 'ConfigMap'].includes(object.kind))
-    .map(({ object }) =>
-      withField(withoutStringData(object), ['metadata', 'namespace'], object.metadata.namespace || namespace),
-    );
-}
-
 /**
  * Returns the Secrets that the recipe declares or the pods use, because some charts insist on finding them.
  */
@@ -138,35 +128,6 @@ function secretsOfSite(installed: Rendering, { chart, secrets }: ChartInputs): r
     metadata: { name: same[0]!.name, namespace: same[0]!.namespace },
     data: Object.fromEntries(same.map(({ key }) => [key, btoa(standIn)])),
   }));
-}
-
-/** The copy would have the chart's fallback, such as a default password, instead of the site's value. */
-async function checkNotCopied(
-  lookups: readonly Lookup[],
-  probe: (changed: readonly Manifest[]) => Promise<Rendering>,
-  inputs: ChartInputs,
-): Promise<void> {
-  const { chart } = inputs;
-  const declared = secretsOfSite([], inputs);
-  const missed = declared.filter(({ kind, metadata: { name, namespace } }) =>
-    lookups.some(
-      (one) => !one.found && one.kind === kind && one.name === name && one.namespace === namespace,
-    ),
-  );
-  if (missed.length === 0) return;
-  const copies = keptObjects(await probe(missed).catch(() => []), chart).filter((one) => {
-    const own = declared.find((secret) => idOf(secret, '') === idOf(one.object, chart.namespace));
-    const object = Object.keys(objectAt(own, 'data')).reduce(
-      (rest, key) => withField(rest, ['data', key], undefined),
-      withoutStringData(one.object),
-    );
-    return textsIn([{ ...one, object }]).includes(standIn);
-  });
-  if (copies.length > 0)
-    throw new BuildError(
-      'recipe',
-      `the chart copies a value of ${missed.map(titleOf).join(' or ')} into ${copies.map(({ object }) => titleOf(object)).join(', ')}, but only the site has that value. Let the chart generate it, or declare each copy under "secrets" with a "text".`,
-    );
 }
 
 function keysUsedBy(value: unknown): readonly { readonly name: string; readonly key: string }[] {
@@ -192,7 +153,7 @@ function textsIn(all: Rendering): string {
  */
 async function findKept(
   asked: readonly Manifest[],
-  probe: (changed: readonly Manifest[]) => Promise<Rendering>,
+  probe: Probe,
   namespace: string,
 ): Promise<Upgrade['kept']> {
   const markOf = (index: number, at: number): string => `kept${index}x${at}Value`;
@@ -204,7 +165,13 @@ async function findKept(
     ),
   );
   // A chart that parses the values refuses the marks.
-  const rendered = asked.length === 0 ? null : await probe(changed).catch(() => null);
+  const rendered =
+    asked.length === 0
+      ? null
+      : await probe(changed).then(
+          ({ objects }) => objects,
+          () => null,
+        );
   if (rendered === null) return new Map();
   const [stored, text] = [storedObjects(rendered, namespace), textsIn(rendered)];
   return new Map(

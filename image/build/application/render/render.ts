@@ -1,13 +1,17 @@
 /** Renders the kustomizations of a recipe, and then its charts in their order. */
-import type { ParsedManifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
+import type {
+  Manifest,
+  ParsedManifest,
+} from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
 import { BuildError } from '../../../base/build-error.ts';
-import type { ApplicationLock, ChartLock } from '../../packages/lock.ts';
+import type { ApplicationLock } from '../../packages/lock.ts';
 import type { LocatedRecipe } from '../../recipe/parse.ts';
 import { kindsWith } from '../api-kinds.ts';
 import { type ApplicationContext, atPlace } from '../context.ts';
-import { inNamespace, missingNamespaces } from './chart-objects.ts';
+import { inNamespace, missingNamespaces, storedObjects } from './chart-objects.ts';
 import { openKustomize } from './kustomize.ts';
-import { renderChart } from './render-chart.ts';
+import { findNeighbours } from './lookup-copies.ts';
+import { type RenderedChart, renderChart } from './render-chart.ts';
 import { hashOfObjects, outputReader } from './run-renderer.ts';
 
 export interface Rendered {
@@ -60,24 +64,41 @@ async function renderCharts(
   context: ApplicationContext,
 ): Promise<Rendered> {
   if (charts.length === 0) return { manifests: [], pins: {} };
-  const lists: (readonly ParsedManifest[])[] = [];
-  const pins: ChartLock[] = [];
-  for (const [index, chart] of charts.entries()) {
+  const results: RenderedChart[] = [];
+  const objectsBefore = (index: number) => [
+    ...own,
+    ...results.slice(0, index).flatMap(({ manifests }) => manifests),
+  ];
+  // A chart that is rendered twice gives each warning once.
+  const warned = new Set<string>();
+  const once = (say: (text: string) => void) => (text: string) => {
+    if (!warned.has(text)) say(text);
+    warned.add(text);
+  };
+  const shared = { ...context, warn: once(context.warn), fault: once(context.fault) };
+  const render = (index: number, neighbours: readonly Manifest[]) => {
     const release = {
-      chart,
+      chart: charts[index]!,
       secrets,
+      neighbours,
       place: placeOf('charts', index),
       asHelm: () => helmValuesOf(index),
-      earlier: [...own, ...lists.flat()],
+      earlier: objectsBefore(index),
     };
-    const { manifests, pin } = await atPlace(release.place, context, (inner) => renderChart(release, inner));
-    lists.push(manifests);
-    pins.push(pin);
-  }
-  const all = [...own, ...lists.flat()];
+    return atPlace(release.place, shared, (inner) => renderChart(release, inner));
+  };
+  for (const index of charts.keys()) results.push(await render(index, storedObjects(own, 'default')));
+  const all = objectsBefore(charts.length);
   const kinds = kindsWith(all.map(({ object }) => object));
-  const placed = charts.flatMap(({ namespace }, index) =>
-    lists[index]!.map((one) => inNamespace(one, namespace, kinds)),
+  const placed = charts.map(({ namespace }, index) =>
+    results[index]!.manifests.map((one) => inNamespace(one, namespace, kinds)),
   );
-  return { manifests: [...missingNamespaces(charts, all), ...placed], pins: { charts: pins } };
+  for (const [index, { lookedUp }] of results.entries()) {
+    const neighbours = findNeighbours(lookedUp, placed.toSpliced(index, 1).flat());
+    if (neighbours !== null) await render(index, [...neighbours, ...storedObjects(own, 'default')]);
+  }
+  return {
+    manifests: [...missingNamespaces(charts, all), ...placed.flat()],
+    pins: { charts: results.map(({ pin }) => pin) },
+  };
 }

@@ -144,3 +144,39 @@ await t.test('a random name in the upgrade alone is named as such', options, asy
   const template = `${job('a')}{{ if .Release.IsUpgrade }}\n${job('b{{ randNumeric 9 }}')}{{ end }}`;
   await t.rejects(openChart(t, template)(), /only the hooks.*as-install.*metadata\.name/s);
 });
+
+await t.test('no copy by lookup leaves a chart’s default password', options, async (t) => {
+  const password = '(dig "data" "a" (b64enc "changeme") (lookup "v1" "Secret" "default" "s"))';
+  const copy = secret('copy', `a: {{ ${password} }}`);
+  const line = 'secrets: [{ name: s, key: a, generate: password }]';
+  const [alone, other] = ['{ name: a, chart: c }', '{ name: b, chart: d }'];
+  const { write, resolve } = openProject(t);
+  const build = (template: string, charts: string, more = '') => {
+    write({
+      'c/Chart.yaml': 'apiVersion: v2\nname: c\nversion: 1.0.0\n',
+      'c/templates/all.yaml': template,
+      'd/Chart.yaml': 'apiVersion: v2\nname: d\nversion: 1.0.0\n',
+      'd/templates/all.yaml': secret('s', 'a: {{ randAlpha 20 | b64enc }}'),
+      'own.yaml': secret('s', `a: ${btoa('better')}`),
+      'same.yaml': secret('s', `a: ${btoa('changeme')}`),
+    });
+    return resolve(`charts: [${charts}]\n${more}`);
+  };
+  const refused = /copies a value of Secret\/s into Secret\/copy data\.a/;
+  const hashed = secret('copy', `a: {{ ${password} | sha256sum | b64enc }}`);
+  await t.rejects(build(hashed, alone, line), refused, 'a hash');
+  await t.rejects(build(copy, '{ name: a, chart: c, upgrades: as-install }', line), refused, 'as-install');
+  await t.rejects(build(copy, `${other}, ${alone}`), refused, 'from an earlier chart');
+  await t.rejects(build(copy, `${alone}, ${other}`), refused, 'from a later chart');
+  await t.rejects(build(copy, alone, 'manifests: [own.yaml]'), refused, 'from a manifest');
+  await t.rejects(
+    build(copy + secret('s', `a: {{ ${password} }}`), alone, line),
+    refused,
+    'from its own Secret',
+  );
+  await t.resolves(build(copy, alone, 'manifests: [same.yaml]'), 'a copy with the right value');
+  await t.resolves(build(job('a', `checksum/s: {{ ${password} | sha256sum }}`), alone, line), 'a checksum');
+  const random = `{{ $a := ${password.replace('"changeme"', '(randAlpha 20)')} }}\n`;
+  const both = secret('s', 'a: {{ $a }}') + secret('copy', 'a: {{ $a }}');
+  await t.resolves(build(random + both, alone, line), 'a copy that the site computes');
+});

@@ -11,11 +11,12 @@ import type {
 import { objectAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { BuildError } from '../../../base/build-error.ts';
 import { openCache } from '../../../base/cache/cache.ts';
-import { kindsWith } from '../../../build/application/api-kinds.ts';
+import { isDefinition, kindsWith } from '../../../build/application/api-kinds.ts';
 import { type ApplicationContext, atPlace } from '../../../build/application/context.ts';
 import { inNamespace } from '../../../build/application/render/chart-objects.ts';
 import type { Kustomize } from '../../../build/application/render/kustomize.ts';
-import type { Release } from '../../../build/application/render/render-chart.ts';
+import { findNeighbours } from '../../../build/application/render/lookup-copies.ts';
+import type { Release, RenderedChart } from '../../../build/application/render/render-chart.ts';
 import { outputReader } from '../../../build/application/render/run-renderer.ts';
 import { operatorKind } from '../sops/decrypt-sops.ts';
 import { titleOf } from './references.ts';
@@ -27,6 +28,8 @@ export type RenderContext = Pick<ApplicationContext, 'warn' | 'fault' | 'environ
 /** Further renderings are only in the spool. */
 const maxInMemory = 16;
 
+const keyOf = (inputs: unknown): string => hash('sha256', JSON.stringify(inputs), 'base64');
+
 /** Its methods must not run at the same time. They reject with `BuildError`. */
 export class Renderings implements Disposable {
   readonly #context: ApplicationContext;
@@ -34,6 +37,7 @@ export class Renderings implements Disposable {
   /** The one that was used last comes last. */
   readonly #recent = new Map<string, Rendering>();
   readonly #fetched = new Set<string>();
+  readonly #lookedUp = new Map<string, readonly string[]>();
   #kustomize: Kustomize | undefined;
 
   constructor(context: RenderContext) {
@@ -41,26 +45,52 @@ export class Renderings implements Disposable {
     this.#context = { ...context, ...usual, cache: openCache(context.environment) };
   }
 
-  ofChart(release: Omit<Release, 'asHelm'>): Promise<Rendering> {
-    const { chart, secrets, earlier, place } = release;
+  /** @param own the site's objects that come from no chart */
+  async ofCharts(
+    releases: readonly Omit<Release, 'asHelm' | 'earlier'>[],
+    own: Rendering,
+  ): Promise<Rendering> {
+    const results = [];
+    const lists: Rendering[] = [];
+    for (const one of releases) {
+      const release = {
+        ...one,
+        earlier: [...own, ...lists.flat()].filter(({ object }) => isDefinition(object)),
+      };
+      const { manifests, lookedUp } = await this.#ofChart(release);
+      lists.push(manifests);
+      results.push({ release, lookedUp });
+    }
+    for (const [index, { release, lookedUp }] of results.entries()) {
+      const neighbours = findNeighbours(lookedUp, [...lists.toSpliced(index, 1).flat(), ...own]);
+      if (neighbours !== null) await this.#ofChart({ ...release, neighbours });
+    }
+    return lists.flat();
+  }
+
+  async #ofChart(release: Omit<Release, 'asHelm'>): Promise<Omit<RenderedChart, 'pin'>> {
+    const { chart, secrets, earlier, place, neighbours } = release;
     const kindsOf = (all: Rendering) => kindsWith(all.map(({ object }) => object));
-    return this.#once([chart, secrets, servedRelease(), earlier.length > 0 && kindsOf(earlier)], async () => {
+    const key = keyOf([chart, secrets, servedRelease(), earlier.length > 0 && kindsOf(earlier), neighbours]);
+    const manifests = await this.#once(key, async () => {
       const { renderChart } = await import('../../../build/application/render/render-chart.ts');
       const source = JSON.stringify([chart.repository, chart.chart, chart.version]);
       const asHelm = () => ({ value: chart.values, lineOf: () => 1 });
       // Later renderings take the chart from the cache, so all sites get the same one, with one download.
       const context = { ...this.#context, offline: this.#fetched.has(source) };
-      const { manifests } = await atPlace(place, context, (inner) =>
+      const { manifests, lookedUp } = await atPlace(place, context, (inner) =>
         renderChart({ ...release, asHelm }, inner),
       );
+      this.#lookedUp.set(key, lookedUp);
       this.#fetched.add(source);
       const kinds = kindsOf([...earlier, ...manifests]);
       return manifests.map((one) => inNamespace(one, chart.namespace, kinds));
     });
+    return { manifests, lookedUp: this.#lookedUp.get(key) ?? [] };
   }
 
   ofKustomization(folder: string, place: string): Promise<Rendering> {
-    return this.#once(folder, () =>
+    return this.#once(keyOf(folder), () =>
       atPlace(place, this.#context, async (context) => {
         this.#kustomize ??= await (
           await import('../../../build/application/render/kustomize.ts')
@@ -77,8 +107,7 @@ export class Renderings implements Disposable {
     this.#spool[Symbol.dispose]();
   }
 
-  async #once(inputs: unknown, render: () => Promise<Rendering>): Promise<Rendering> {
-    const key = hash('sha256', JSON.stringify(inputs), 'base64');
+  async #once(key: string, render: () => Promise<Rendering>): Promise<Rendering> {
     const rendering = this.#recent.get(key) ?? (await this.#load(key, render));
     this.#recent.delete(key);
     this.#recent.set(key, rendering);

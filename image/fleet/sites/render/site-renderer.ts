@@ -13,7 +13,6 @@ import type {
 } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
 import { YamlFaultsError } from '../../../../runtime/config/yaml-faults.ts';
 import { BuildError } from '../../../base/build-error.ts';
-import { isDefinition } from '../../../build/application/api-kinds.ts';
 import type { DryApi } from '../../../build/application/dry-api.ts';
 import { withRecipeSecrets } from '../../../build/application/recipe-secrets.ts';
 import { missingNamespaces } from '../../../build/application/render/chart-objects.ts';
@@ -120,11 +119,8 @@ export class SiteRenderer implements Disposable {
     const secrets = lines.map(({ secret }) => secret);
     const listed = applications.flatMap((one) => one?.charts ?? []);
     const charts = new Map(listed.map((one) => [`${one.chart.namespace}/${one.chart.name}`, one]));
-    const ofCharts: ParsedManifest[] = [];
-    for (const release of charts.values()) {
-      const earlier = [...filled, ...ofCharts].filter(({ object }) => isDefinition(object));
-      ofCharts.push(...(await this.#renderings.ofChart({ ...release, secrets, earlier })));
-    }
+    const releases = [...charts.values()].map((one) => ({ ...one, secrets }));
+    const ofCharts = await this.#renderings.ofCharts(releases, filled);
     const all = [
       ...missingNamespaces(
         listed.map(({ chart }) => chart),
