@@ -12,8 +12,9 @@ import { readKeys } from './key-files.ts';
 
 /** A fleet has one move at a time, and only the files of the moving sites show it. @throws BuildError */
 export async function refuseOtherMoves(access: FleetAccess, selected: readonly SiteEntry[]): Promise<void> {
-  const others = new Set(access.fleet.sites).difference(new Set(selected));
-  await inGroups([...others], async (site) => {
+  const surveyed = new Set(selected);
+  const others = access.fleet.sites.filter((site) => !surveyed.has(site));
+  await inGroups(others, async (site) => {
     const { file } = await downloadOrder(access, 'configuration', site);
     if (file !== null) refuseOlderKeys(access, site, file);
   });
