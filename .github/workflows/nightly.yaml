@@ -28,6 +28,8 @@ jobs:
       - uses: ./.github/actions/prepare
       # The runner lacks the charts and servers that some tests need. The record names the skipped ones.
       - run: sudo --preserve-env env "PATH=$PATH" npm run release:check -- --again --allow-skipped --shard ${{ matrix.shard }}/16
+      - if: ${{ !cancelled() }}
+        run: sudo --preserve-env env "PATH=$PATH" npm run release:check -- --rotation --again --allow-skipped --shard ${{ matrix.shard }}/16
       - if: always()
         uses: actions/upload-artifact@v7
         with:

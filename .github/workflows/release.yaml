@@ -23,7 +23,7 @@ jobs:
       - uses: ./.github/actions/prepare
       - name: The tag names the version of package.json
         run: test "$GITHUB_REF_NAME" = "v$(jq -r .version package.json)"
-      - name: All checks are recorded as passed
+      - name: The gate has passed with this code
         run: npm run release:check -- --list
       - run: npm run release:build
       - uses: actions/upload-artifact@v7

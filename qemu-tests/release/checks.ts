@@ -1,10 +1,10 @@
-/** Lists everything that must pass before a release, with the quick kinds first. Pure. */
+/** Lists the checks of the gate and of the rotation, with the quick kinds first. Pure. */
 import type { SourceFile } from '../../image/dev/sources.ts';
 
 export interface Check {
   /** The path of a test file, or the npm command that repeats the check. */
   readonly name: string;
-  /** The arguments for Node. */
+  /** The arguments for Node. `SEED` stands for the seed of the run. */
   readonly words: readonly string[];
   /** The text of a test file. Null for a command. */
   readonly source: string | null;
@@ -20,14 +20,30 @@ export interface CheckInputs {
 }
 
 const simulations = [
-  'simulate --seeds 1000',
+  'simulate --seeds 1000 --seed SEED',
   'simulate --mutations',
-  'simulate --workloads --seeds 200',
+  'simulate --workloads --seeds 200 --seed SEED',
   'simulate --workloads --mutations',
-  'simulate:volumes',
+  'simulate:volumes 10000 SEED',
+  'simulate:volumes 1 22978',
+  'simulate:volumes 1 32472',
   'faults --runs 20',
   'faults:volumes --each',
 ];
+
+const rotation = [
+  // Soak tests, and tests of the simulations themselves
+  /\/(long-lived|at-rest|small-disk|busy-hour|old-faults)\.long|--mutations$/,
+  // The gate keeps one recipe for each architecture and boot loader.
+  /--recipes (?!(cloud-x86_64|raspberry-pi-4)$)/,
+  // Clusters that have members of versions before 0.4.0. `released-site` stays, as the booted update of three.
+  /\/(\w+-released|team-upgrade|scenarios\/self-update)\.long/,
+];
+
+/** Each release needs the checks of the gate. The others run in rotation. */
+export function isInGate({ name }: Check): boolean {
+  return !rotation.some((pattern) => pattern.test(name));
+}
 
 export function listChecks({ longFiles, recipes, scripts }: CheckInputs): Check[] {
   const ofCommand = (line: string): Check => {

@@ -1,5 +1,5 @@
 /**
- * `npm run release:check`: runs the checks that have not passed for this version, and records each result.
+ * `npm run release:check`: runs the checks that have no result for this code, and records each result.
  */
 import { execFileSync } from 'node:child_process';
 import { appendFileSync, mkdirSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
@@ -10,10 +10,14 @@ import { prepareLongRun, prepareRun } from '../../image/dev/runner/prepare-run.t
 import { runNode } from '../../image/dev/runner/run-job.ts';
 import { readSources } from '../../image/dev/sources.ts';
 import { readNumber, readWords, recipeNames, runCommand } from '../long-command.ts';
-import { type Check, listChecks } from './checks.ts';
+import { type Check, isInGate, listChecks } from './checks.ts';
+import { hashOfCode } from './code-hash.ts';
 import { judge } from './judge.ts';
-import { addResult, type Result, readRecord } from './record.ts';
+import { knownFaults } from './known-faults.ts';
+import { requirePackagedQemu } from './packaged-qemu.ts';
+import { addResult, readRecord } from './record.ts';
 import { chooseChecks, runChecks } from './schedule.ts';
+import { decideVerdict, states, type Verdict } from './verdict.ts';
 
 const recordFile = `qemu-tests/release/results/${version}.tsv`;
 const logDirectory = 'out/release-check';
@@ -21,7 +25,8 @@ const help = `npm run release:check -- [options]
 
   --list         print the recorded results, and run nothing
   --only TEXTS   the checks whose name contains one of these texts, separated by commas
-  --again        also run the checks that have passed
+  --rotation     the checks outside the gate, beginning with those that have waited longest
+  --again        also run the checks that have a result; an earlier failure still counts
   --jobs N       the number of small checks that run at a time (default: 1)
   --minutes N    start no check after this time
   --shard K/N    run one of N parts, for several computers
@@ -29,7 +34,7 @@ const help = `npm run release:check -- [options]
                  exit with 0 although tests were skipped; they are still not recorded as passed
 
 Ctrl-C stops the run, and the same command continues it. Results: ${recordFile}
-The exit code is 0 if all chosen checks have passed.
+The exit code is 0 if all chosen checks have passed with this code, or failed by a known fault.
 `;
 
 async function main(): Promise<void> {
@@ -37,6 +42,7 @@ async function main(): Promise<void> {
   const values = readWords(process.argv.slice(2), {
     list: flag,
     again: flag,
+    rotation: flag,
     'allow-skipped': flag,
     help: flag,
     only: { type: 'string' },
@@ -53,44 +59,55 @@ async function main(): Promise<void> {
   const longFiles = readSources(checkout).filter((file) => belongsToRun(file, true));
   const { scripts } = JSON.parse(readFileSync('package.json', 'utf8'));
   const all = listChecks({ longFiles, recipes: recipeNames(), scripts });
-  const chosen = chooseChecks(all, values.only?.split(',') ?? [], values.shard);
-  const results = readRecord(recordFile);
-  if (values.again && !values.list) results.clear();
-  const isOpen = ({ name }: Check): boolean => results.get(name)?.outcome !== 'passed';
-  // New checks come first, so that a slow failure does not use up every continued run.
-  const due = chosen.filter(isOpen).sort((a, b) => Number(results.has(a.name)) - Number(results.has(b.name)));
-  if (values.list) for (const { name } of chosen) console.log(describe(name, results.get(name)));
-  else if (due.length > 0) await runDue(due, limits, results);
-  console.log(summarize(chosen.map(({ name }) => results.get(name))));
-  const isExcused = ({ name }: Check) => values['allow-skipped'] && results.get(name)?.outcome === 'skipped';
-  process.exitCode = chosen.filter(isOpen).every(isExcused) ? 0 : 1;
+  const ofLevel = all.filter((check) => isInGate(check) !== values.rotation);
+  const chosen = chooseChecks(ofLevel, values.only?.split(',') ?? [], values.shard);
+  const code = hashOfCode(checkout);
+  let record = readRecord(recordFile);
+  const verdictOf = ({ name }: Check): Verdict => decideVerdict({ check: name, code }, record, knownFaults);
+  const due = chosen.filter(
+    (check) => values.again || ['not run', 'skipped'].includes(verdictOf(check).state),
+  );
+  const lastRunOf = ({ name }: Check): number => record.findLastIndex(({ check }) => check === name);
+  if (values.rotation) due.sort((a, b) => lastRunOf(a) - lastRunOf(b));
+  if (!values.list && due.length > 0) await runDue(due, limits, code);
+  record = readRecord(recordFile);
+  for (const check of chosen) {
+    const verdict = verdictOf(check);
+    if (values.list || !['passed', 'not run'].includes(verdict.state))
+      console.log(describe(check.name, verdict));
+  }
+  console.log(`code ${code}: ${summarize(chosen.map(verdictOf))}`);
+  const accepted = ['passed', 'known', ...(values['allow-skipped'] ? ['skipped'] : [])];
+  process.exitCode = chosen.every((check) => accepted.includes(verdictOf(check).state)) ? 0 : 1;
 }
 
 async function runDue(
   due: readonly Check[],
   { jobs, minutes }: { readonly jobs: number; readonly minutes: number },
-  results: Map<string, Result>,
+  code: string,
 ): Promise<void> {
-  const commit = git('rev-parse', '--short=8', 'HEAD');
-  requireUnchanged(commit);
   execFileSync('sh', ['image/dev/prepare.sh', 'long'], { stdio: 'inherit' });
+  const qemu = requirePackagedQemu();
   for (const directory of [logDirectory, path.dirname(recordFile)]) mkdirSync(directory, { recursive: true });
   using shared = mkdtempDisposableSync(path.resolve('out/test-run-'));
   const ofTests = {
     ...prepareRun(shared.path),
     ...prepareLongRun(due.flatMap(({ source }) => source ?? [])),
   };
+  const seed = ofTests.TRIVET_SEED!;
   const stop = new AbortController();
   for (const name of ['SIGTERM', 'SIGINT', 'SIGHUP']) process.on(name, () => stop.abort());
   const { signal } = stop;
   const run = async ({ name, words, source }: Check): Promise<void> => {
-    requireUnchanged(commit);
-    const log = path.join(logDirectory, `${name.replace(/[^\w.]+/g, '-')}.log`);
-    const environment = source === null ? {} : ofTests;
-    writeFileSync(log, `# ${name} on ${commit}, TRIVET_SEED=${ofTests.TRIVET_SEED}\n`);
+    requireUnchanged(code);
+    const log = path.join(logDirectory, `${name.replace(/[^\w.]+/g, '-')}-${seed}.log`);
+    // An image that was built earlier would not belong to this code.
+    const environment = { ...(source !== null && ofTests), TRIVET_IMAGE_IS_BUILT: '' };
+    writeFileSync(log, `# ${name} on ${code}, TRIVET_SEED=${seed}\n`);
     console.log(`started ${name}`);
     const onText = (text: string): void => appendFileSync(log, text);
-    const ended = await runNode(words, 0, {
+    const seeded = words.map((word) => (word === 'SEED' ? seed : word));
+    const ended = await runNode(seeded, 0, {
       directory: checkout,
       environment,
       signal,
@@ -99,36 +116,37 @@ async function runDue(
       killsLeftovers: true,
     });
     if (signal.aborted) return;
-    const result = { ...judge(source !== null, ended), seconds: ended.seconds, commit };
-    addResult(recordFile, name, result);
-    results.set(name, result);
-    console.log(describe(name, result) + (result.outcome === 'failed' ? `\n        see ${log}` : ''));
+    requireUnchanged(code);
+    const date = new Date().toISOString();
+    const result = {
+      ...judge(source !== null, ended),
+      check: name,
+      code,
+      seconds: ended.seconds,
+      date,
+      seed,
+      qemu,
+    };
+    addResult(recordFile, result);
+    const verdict = decideVerdict(result, [result], knownFaults);
+    console.log(describe(name, verdict) + (verdict.state === 'failed' ? `\n        see ${log}` : ''));
   };
   await runChecks(due, { jobs, run, mayStart: () => !signal.aborted && process.uptime() < minutes * 60 });
 }
 
-/** A result must belong to the commit that it names. */
-function requireUnchanged(commit: string): void {
-  const [changed] = git('diff', '--name-only', commit, '--', `:!${recordFile}`).split('\n');
-  if (changed)
-    throw new Error(`${changed} differs from commit ${commit}: commit it, and repeat the command.`);
+/** A result must belong to the code that it names. */
+function requireUnchanged(code: string): void {
+  if (hashOfCode(checkout) !== code)
+    throw new Error('The code has changed during the run: see git status, and repeat the command.');
 }
 
-function git(...words: string[]): string {
-  return execFileSync('git', words, { encoding: 'utf8' }).trim();
+function describe(name: string, { state, seconds, remark }: Verdict): string {
+  return `${state.padEnd(8)}${name}  ${state === 'not run' ? '' : `${Math.round(seconds)} s`}  ${remark}`.trimEnd();
 }
 
-function describe(name: string, result: Result | undefined): string {
-  if (result === undefined) return `not run ${name}`;
-  const { outcome, seconds, commit, remark } = result;
-  return `${outcome.padEnd(8)}${name}  ${Math.round(seconds)} s, ${commit}  ${remark}`.trimEnd();
-}
-
-function summarize(results: readonly (Result | undefined)[]): string {
-  const counts = ['passed', 'failed', 'skipped', undefined].map(
-    (outcome) => `${results.filter((one) => one?.outcome === outcome).length} ${outcome ?? 'not run'}`,
-  );
-  const minutes = results.reduce((sum, one) => sum + (one?.seconds ?? 0) / 60, 0);
+function summarize(verdicts: readonly Verdict[]): string {
+  const counts = states.map((state) => `${verdicts.filter((one) => one.state === state).length} ${state}`);
+  const minutes = verdicts.reduce((sum, { seconds }) => sum + seconds / 60, 0);
   return `${counts.join(', ')}; together they took ${Math.round(minutes)} minutes`;
 }
 

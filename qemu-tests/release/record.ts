@@ -1,51 +1,86 @@
 /**
- * The latest result of each check, as a table with tabs. It is committed, so that another computer can
- * continue the run, and its rows are sorted, so that Git can merge two runs.
+ * All results of one version, as a table with tabs that only grows. Each row has a checksum, and names the row
+ * before it. So an edited, added or removed row shows, and Git can still join the rows of two computers.
  */
-import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { hash } from 'node:crypto';
+import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 
-const outcomes = ['passed', 'failed', 'skipped'] as const;
-const head = 'check\toutcome\tseconds\tcommit\tremark';
-const maxRemarkLength = 160;
+const columns = [
+  'code',
+  'check',
+  'outcome',
+  'seconds',
+  'date',
+  'seed',
+  'qemu',
+  'remarks',
+  'previous',
+  'checksum',
+];
+const head = columns.join('\t');
 
 export interface Result {
-  readonly outcome: (typeof outcomes)[number];
+  /** The result of `hashOfCode`. */
+  readonly code: string;
+  readonly check: string;
+  readonly outcome: 'passed' | 'failed' | 'skipped';
   readonly seconds: number;
-  readonly commit: string;
-  /** The first failed assertion, or the reasons for skipping. */
-  readonly remark: string;
+  readonly date: string;
+  readonly seed: string;
+  readonly qemu: string;
+  /** The failed assertions, or the reasons for skipping. */
+  readonly remarks: readonly string[];
 }
 
-/** Returns the results by the names of their checks. */
-export function readRecord(file: string): Map<string, Result> {
-  const record = new Map<string, Result>();
-  const lines = existsSync(file) ? readFileSync(file, 'utf8').split(/\r?\n/) : [];
-  for (const [index, line] of lines.entries()) {
-    if (line === '' || line === head) continue;
-    const [name = '', word, seconds = '', commit = '', remark = ''] = line.split('\t');
-    const outcome = outcomes.find((one) => one === word);
-    if (outcome === undefined || !/^\d+$/.test(seconds) || commit === '' || record.has(name))
-      throw new Error(
-        `${file}, line ${index + 1} is no result, or a second one of its check: delete the line.`,
-      );
-    record.set(name, { outcome, seconds: Number(seconds), commit, remark });
-  }
-  return record;
-}
-
-export function addResult(file: string, name: string, result: Result): void {
-  const rows = [...readRecord(file).set(name, result)].map(
-    ([check, { outcome, seconds, commit, remark }]) => {
-      const cells = [
-        check,
-        outcome,
-        Math.round(seconds),
-        commit,
-        remark.replace(/\s+/g, ' ').slice(0, maxRemarkLength),
-      ];
-      return cells.join('\t').trimEnd();
-    },
+export function readRecord(file: string): Result[] {
+  return readRows(file).map(
+    ([code = '', check = '', outcome, seconds, date = '', seed = '', qemu = '', remarks = '']) => ({
+      code,
+      check,
+      outcome: outcome as Result['outcome'],
+      seconds: Number(seconds),
+      date,
+      seed,
+      qemu,
+      remarks: JSON.parse(remarks),
+    }),
   );
-  writeFileSync(`${file}.new`, `${[head, ...rows.sort()].join('\n')}\n`, { flush: true });
-  renameSync(`${file}.new`, file);
+}
+
+export function addResult(file: string, result: Result): void {
+  const { code, check, outcome, seconds, date, seed, qemu, remarks } = result;
+  const previous = readRows(file).at(-1)?.at(-1) ?? '';
+  const cells = [
+    code,
+    check,
+    outcome,
+    seconds.toFixed(0),
+    date,
+    seed,
+    qemu,
+    JSON.stringify(remarks),
+    previous,
+  ];
+  const row = [...cells, checksumOf(cells)].join('\t');
+  appendFileSync(file, existsSync(file) ? `${row}\n` : `${head}\n${row}\n`, { flush: true });
+}
+
+function readRows(file: string): string[][] {
+  const seen = new Set<string | undefined>(['']);
+  const lines = existsSync(file) ? readFileSync(file, 'utf8').split(/\r?\n/) : [];
+  return lines.flatMap((line, index) => {
+    if (line === '' || line === head) return [];
+    const cells = line.split('\t');
+    const refuse = (fault: string) =>
+      new Error(`${file}, line ${index + 1} ${fault}: restore the file from git.`);
+    if (cells.at(-1) !== checksumOf(cells.slice(0, -1))) throw refuse('was not written by the check');
+    if (!seen.has(cells.at(-2))) throw refuse('follows a row that was removed');
+    if (seen.has(cells.at(-1))) return [];
+    seen.add(cells.at(-1));
+    return [cells];
+  });
+}
+
+function checksumOf(cells: readonly string[]): string {
+  return hash('sha256', cells.join('\t')).slice(0, 12);
 }

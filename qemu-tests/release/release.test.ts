@@ -1,12 +1,17 @@
-import { appendFileSync, existsSync, readFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { appendFileSync, chmodSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import t from 'tap';
 import { checkout } from '../../image/base/checkout.ts';
 import { type Check, listChecks } from './checks.ts';
+import { hashOfCode } from './code-hash.ts';
 import { judge } from './judge.ts';
-import { addResult, readRecord } from './record.ts';
+import type { KnownFault } from './known-faults.ts';
+import { requirePackagedQemu } from './packaged-qemu.ts';
+import { addResult, type Result, readRecord } from './record.ts';
 import { chooseChecks, runChecks } from './schedule.ts';
+import { decideVerdict } from './verdict.ts';
 
 const checks: Check[] = ['a', 'ab', 'c', 'ALONE', 'e'].map((name) => ({
   name,
@@ -36,23 +41,68 @@ t.test('judge passes only what has run completely', async (t) => {
   t.equal(of('ok 1 - a\n', 'ended with SIGKILL'), 'failed: ended with SIGKILL');
   t.equal(of('not ok 1 - no record is lost\n'), 'failed: no record is lost');
   t.equal(of('SKIPPED a.test.ts: needs root\n', null, false), 'skipped: a.test.ts: needs root');
+  t.equal(of('    not ok 1 - a\n    not ok 2 - b\nnot ok 1 - both\n'), 'failed: a,b');
+  t.equal(of('FLAKY   a.test.ts\n', null, false), 'failed: a.test.ts');
   t.equal(of('', null, false), 'passed: ');
 });
 
-t.test('the record keeps the latest result of each check, and refuses a bad merge', async (t) => {
+const passed: Result = {
+  code: 'c',
+  check: 'a',
+  outcome: 'passed',
+  seconds: 3,
+  date: 'd',
+  seed: '1',
+  qemu: '7',
+  remarks: [],
+};
+const failed = (...remarks: string[]): Result => ({ ...passed, outcome: 'failed', remarks });
+
+t.test('the record keeps every result, and shows changes by hand', async (t) => {
   const file = path.join(t.testdir(), 'record.tsv');
-  const passed = { outcome: 'passed', seconds: 3, commit: 'abc', remark: '' } as const;
-  for (const name of ['b', 'a']) addResult(file, name, passed);
-  addResult(file, 'b', { ...passed, outcome: 'failed', remark: 'one\ttwo\nthree' });
-  t.strictSame(
-    [...readRecord(file)],
-    [
-      ['a', passed],
-      ['b', { ...passed, outcome: 'failed', remark: 'one two three' }],
-    ],
-  );
-  appendFileSync(file, 'b\tpassed\t1\tdef\n');
-  t.throws(() => readRecord(file), /line 4 is no result, or a second one/);
+  const results = [failed('one\ttwo\nthree'), passed];
+  for (const result of results) addResult(file, result);
+  t.strictSame(readRecord(file), results);
+  const text = readFileSync(file, 'utf8');
+  addResult(`${file}.other`, passed);
+  appendFileSync(file, readFileSync(`${file}.other`));
+  t.equal(readRecord(file).length, 3, 'the rows of another computer can be appended');
+  writeFileSync(file, text.replace('failed', 'passed'));
+  t.throws(() => readRecord(file), /line 2 was not written by the check/);
+  writeFileSync(file, text.replace(/.*failed.*\n/, ''));
+  t.throws(() => readRecord(file), /line 2 follows a row that was removed/);
+});
+
+t.test('a pass erases no failure, and a known fault hides no other', async (t) => {
+  const fault = { name: 'twice', check: 'a', failure: /ran twice/, isCertain: false };
+  const of = (record: Result[], ...faults: KnownFault[]) => decideVerdict(passed, record, faults).state;
+  t.equal(of([failed('ran twice'), passed]), 'failed');
+  t.equal(of([failed('ran twice'), passed], fault), 'known');
+  t.equal(of([failed('ran twice', 'lost')], fault), 'failed');
+  t.equal(of([failed('ran twice')], { ...fault, check: 'b' }), 'failed');
+  t.equal(of([passed], { ...fault, isCertain: true }), 'failed');
+  t.equal(of([{ ...failed('lost'), code: 'before the fix' }, passed]), 'passed');
+});
+
+t.test('a changed product file needs new results, and a changed document does not', async (t) => {
+  const cwd = t.testdir({ runtime: { 'main.ts': '' }, 'qemu-tests': { release: { results: {} } } });
+  execFileSync('git', ['init', '--quiet'], { cwd });
+  const record = [{ ...passed, code: hashOfCode(cwd) }];
+  const stateAfter = (file: string, text: string) => {
+    writeFileSync(path.join(cwd, file), text);
+    return decideVerdict({ check: 'a', code: hashOfCode(cwd) }, record, []).state;
+  };
+  t.equal(stateAfter('README.md', 'new'), 'passed');
+  t.equal(stateAfter('qemu-tests/release/results/1.tsv', 'new'), 'passed');
+  t.equal(stateAfter('runtime/main.ts', 'throw 1'), 'not run');
+  t.equal(stateAfter('runtime/main.ts', ''), 'passed');
+  t.equal(stateAfter('runtime/new.ts', ''), 'not run');
+});
+
+t.test('requirePackagedQemu refuses a private QEMU', async (t) => {
+  const bin = t.testdir({ 'qemu-system-x86_64': '#!/bin/sh\n' });
+  chmodSync(`${bin}/qemu-system-x86_64`, 0o755);
+  t.throws(() => requirePackagedQemu({ PATH: `${bin}:${process.env.PATH}` }), /is not that of Debian/);
 });
 
 t.test('chooseChecks gives each check to one shard, and prefers a whole name', async (t) => {

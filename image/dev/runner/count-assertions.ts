@@ -8,6 +8,11 @@ export interface Counts {
 
 export function countAssertions(output: string): Counts {
   const counts = { passed: 0, failed: 0, skipped: 0 };
+  for (const { outcome } of listAssertions(output)) counts[outcome] += 1;
+  return counts;
+}
+
+export function* listAssertions(output: string): Generator<{ outcome: keyof Counts; name: string }> {
   const points = withoutDiagnostics(output).matchAll(/^( *)(not )?ok\b(.*)$/gm);
   let lastDepth = 0;
   for (const [, indentation = '', not, description = ''] of points) {
@@ -15,10 +20,10 @@ export function countAssertions(output: string): Counts {
     const isParent = indentation.length < lastDepth;
     lastDepth = indentation.length;
     if (isParent) continue;
-    if (/ # (skip|todo)\b/i.test(description)) counts.skipped += 1;
-    else counts[not === undefined ? 'passed' : 'failed'] += 1;
+    const name = description.replace(/^ \d+ - /, '');
+    if (/ # (skip|todo)\b/i.test(description)) yield { outcome: 'skipped', name };
+    else yield { outcome: not === undefined ? 'passed' : 'failed', name };
   }
-  return counts;
 }
 
 /** Returns each reason once, also that of a file which skips all its tests. */

@@ -21,7 +21,7 @@ export function prepareRun(directory: string): Record<string, string> {
 /** @param texts the sources of the test files */
 export function prepareLongRun(texts: readonly string[]): Record<string, string> {
   provideReleases(texts);
-  const seed = process.env.TRIVET_SEED ?? String(randomInt(1_000_000));
+  const seed = process.env.TRIVET_SEED ?? String(randomInt(1, 1_000_000));
   console.log(`TRIVET_SEED=${seed} repeats the random choices of this run`);
   return { TRIVET_LONG_TESTS: '1', TRIVET_SEED: seed };
 }

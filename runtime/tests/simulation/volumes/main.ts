@@ -10,7 +10,7 @@ if (!Number.isInteger(count + first)) {
 for (let seed = first; seed < first + count && !process.exitCode; seed += 1) {
   const violation = runSeed(seed);
   if (violation === null) continue;
-  report = `Seed ${seed}: ${violation}`;
+  report = `FAILED  Seed ${seed}: ${violation}`;
   process.exitCode = 1;
 }
 process.stdout.write(`${report}\n`);
