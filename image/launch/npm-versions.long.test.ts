@@ -21,6 +21,7 @@ function findUnlocked(directory: string): string[] {
     .map(([folder]) => folder);
 }
 
+const commit = execFileSync('git', ['rev-parse', 'HEAD'], { cwd: checkout, encoding: 'utf8' }).trim();
 const executables = new Set<string>();
 for (const npm of ['npm@12', 'npm@11', 'npm@10'])
   t.test(`the clone, the package and a git address work with ${npm}`, { timeout }, async (t) => {
@@ -33,7 +34,7 @@ for (const npm of ['npm@12', 'npm@11', 'npm@10'])
     type(`npm install -g --prefix npm ${npm}`);
     t.equal(`npm@${Number.parseInt(type('npm --version'), 10)}`, npm);
 
-    type('git clone "$SOURCE" clone; cd clone; npm run pack');
+    type(`git clone "$SOURCE" clone; cd clone; git reset --hard ${commit}; npm run pack`);
     t.strictSame(findUnlocked(`${cwd}/clone`), []);
     t.equal(type('git -C clone status --short'), '');
     type(`npm install -g --prefix package ./clone/trivet-${version}.tgz`);
