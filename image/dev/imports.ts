@@ -58,7 +58,7 @@ export function checkImports(sources: readonly SourceFile[]): string[] {
   return [...problems, ...cycles, ...findComponentCycles(graph)];
 }
 
-function importsOf(file: SourceFile): string[] {
+export function importsOf(file: SourceFile): string[] {
   const found = [...file.text.matchAll(importPattern)].map((match) => match[1] ?? match[2] ?? match[3] ?? '');
   return found.map((target) => path.posix.join(path.posix.dirname(file.path), target));
 }

@@ -6,8 +6,9 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { messageOf } from '../../runtime/base/message-of.ts';
+import { listChangedFiles } from './runner/affected-files.ts';
 import { chooseFiles } from './runner/choose-files.ts';
-import { planLanes, planLongLanes } from './runner/plan-lanes.ts';
+import { type Job, planLanes, planLongLanes } from './runner/plan-lanes.ts';
 import { prepareLongRun, prepareRun } from './runner/prepare-run.ts';
 import { Report } from './runner/report.ts';
 import { runJob } from './runner/run-job.ts';
@@ -16,6 +17,7 @@ import { secondTries } from './runner/second-tries.ts';
 import { readSources, type SourceFile } from './sources.ts';
 
 const checkout = path.resolve(import.meta.dirname, '../..');
+const progressMilliseconds = 30_000;
 
 async function main(files: readonly SourceFile[], isLong: boolean): Promise<void> {
   const lanes = isLong ? planLongLanes(files) : planLanes(files);
@@ -31,7 +33,16 @@ async function main(files: readonly SourceFile[], isLong: boolean): Promise<void
       ...(isLong ? prepareLongRun(files.map(({ text }) => text)) : {}),
     };
     const options = { directory: checkout, environment, signal, isLong };
-    await runLanes(lanes, { run: (job) => runJob(job, options), report, signal, secondTries });
+    const running = new Set<Job>();
+    const run = (job: Job) => {
+      running.add(job);
+      return runJob(job, { ...options, onText: report.follow(job) }).finally(() => running.delete(job));
+    };
+    using _progress = setInterval(
+      () => report.progress(files.length, process.uptime(), [...running]),
+      progressMilliseconds,
+    );
+    await runLanes(lanes, { run, report, signal, secondTries });
   } catch (error) {
     report.fail(`the test runner: ${messageOf(error)}`);
   } finally {
@@ -40,7 +51,9 @@ async function main(files: readonly SourceFile[], isLong: boolean): Promise<void
   process.exitCode = report.end(process.uptime()) ? 0 : 1;
 }
 
-const choice = chooseFiles(readSources(checkout), process.argv.slice(2));
+const choice = chooseFiles(readSources(checkout), process.argv.slice(2), (commit) =>
+  listChangedFiles(checkout, commit),
+);
 if (choice.kind === 'usage') {
   console.error(choice.message);
   process.exitCode = 2;

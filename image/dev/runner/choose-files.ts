@@ -1,19 +1,28 @@
 /** Chooses the test files of a run from the command's arguments. */
 import type { SourceFile } from '../sources.ts';
+import { findAffected } from './affected-files.ts';
 
 type Choice =
   | { readonly kind: 'files'; readonly files: readonly SourceFile[]; readonly isLong: boolean }
   | { readonly kind: 'usage'; readonly message: string };
 
 /** @param words options and filters. A filter chooses the files whose path contains it. */
-export function chooseFiles(sources: readonly SourceFile[], words: readonly string[]): Choice {
+export function chooseFiles(
+  sources: readonly SourceFile[],
+  words: readonly string[],
+  listChanged: (commit: string) => readonly string[] | null,
+): Choice {
   const isLong = words.includes('--long');
   const command = isLong ? 'npm run test:long' : 'npm test';
   const usage = (problem: string): Choice => ({
     kind: 'usage',
-    message: `${problem}\nUsage: ${command} -- [--unit | --vm] [PART-OF-A-PATH …]`,
+    message: `${problem}\nUsage: ${command} -- [--unit | --vm] [--changed[=COMMIT]] [PART-OF-A-PATH …]`,
   });
-  const filters = words.filter((word) => !['--unit', '--vm', '--long'].includes(word));
+  const since = words.find((word) => /^--changed(=.|$)/.test(word));
+  const changed = since === undefined ? undefined : listChanged(since.split('=')[1] ?? 'HEAD');
+  if (changed === null) return usage(`${since}: git does not know this commit.`);
+  const affected = changed && findAffected(sources, changed);
+  const filters = words.filter((word) => !['--unit', '--vm', '--long', since].includes(word));
   const unknown = filters.find((word) => word.startsWith('-'));
   if (unknown !== undefined) return usage(`There is no option ${unknown}.`);
   const [wantsUnits, wantsScenarios] = [words.includes('--unit'), words.includes('--vm')];
@@ -23,7 +32,9 @@ export function chooseFiles(sources: readonly SourceFile[], words: readonly stri
   const unmatched = filters.find((filter) => !tests.some(({ path }) => path.includes(filter)));
   if (unmatched !== undefined)
     return usage(`No file of ${command} has ${JSON.stringify(unmatched)} in its path.`);
-  const files = tests.filter(({ path }) => filters.length === 0 || filters.some((one) => path.includes(one)));
+  const files = tests
+    .filter(({ path }) => affected?.has(path) ?? true)
+    .filter(({ path }) => filters.length === 0 || filters.some((one) => path.includes(one)));
   return { kind: 'files', files, isLong };
 }
 

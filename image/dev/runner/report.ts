@@ -1,6 +1,7 @@
 /** Prints a line for each test file, the whole log of a file that fails, and the totals. */
 import { longOnly } from '../../../runtime/testing/long-run.ts';
 import { type Counts, countAssertions, skipReasons } from './count-assertions.ts';
+import type { Job } from './plan-lanes.ts';
 import type { FileResult } from './run-job.ts';
 
 /** Tests that take longer than this get a line of their own, because they decide how long a run takes. */
@@ -12,9 +13,33 @@ export class Report {
   /** The files with skipped tests, and the flaky and failed ones, for the end of the report. */
   readonly #summary: string[] = [];
   #processorSeconds = 0;
+  #endedFiles = 0;
 
   constructor(say: (text: string) => void) {
     this.#say = say;
+  }
+
+  progress(files: number, seconds: number, running: readonly Job[]): void {
+    const names = running.map((job) => job.files[0]?.split('/').slice(-2).join('/')).join(', ');
+    this.#say(
+      `...     ${this.#endedFiles} of ${files} files after ${Math.round(seconds)} s, failures: ${this.#counts.failed}; running: ${names}`,
+    );
+  }
+
+  /** Returns a listener for a job's output, which prints the first failure of each file before it ends. */
+  follow({ files }: Job): (text: string) => void {
+    let [file, rest] = [files[0], ''];
+    return (text) => {
+      const lines = (rest + text).split('\n');
+      rest = lines.pop()!;
+      for (const line of lines) {
+        if (line.startsWith('# Subtest: ')) file = files.find((one) => line.endsWith(` ${one}`)) ?? file;
+        const failure = /^ *not ok \d+ - (?!.* # TODO)(.*)/.exec(line)?.[1];
+        if (failure === undefined || file === undefined) continue;
+        this.#say(`failing ${file}: ${failure}`);
+        file = undefined;
+      }
+    };
   }
 
   onlyRun(result: FileResult): void {
@@ -62,6 +87,7 @@ export class Report {
   }
 
   #count({ file, output, failure }: FileResult): void {
+    this.#endedFiles += 1;
     for (const reason of skipReasons(output))
       if (reason !== longOnly.skip) this.#summary.unshift(`SKIPPED ${file}: ${reason}`);
     const { passed, failed, skipped } = countAssertions(output);

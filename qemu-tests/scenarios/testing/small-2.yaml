@@ -1,4 +1,4 @@
-# The update of update.test.ts.
+# The update of update.long.test.ts.
 extends: small.yaml
 version: "2"
 images:

@@ -1,4 +1,4 @@
-# The image for update.test.ts. An update is installed only while the machine is otherwise idle, and an emulated machine
+# The image for update.long.test.ts. An update is installed only while the machine is otherwise idle, and an emulated machine
 # with the usual settings hardly ever is.
 extends: ../../../recipes/cloud-x86_64.yaml
 name: small

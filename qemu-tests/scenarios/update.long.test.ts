@@ -1,5 +1,5 @@
 /**
- * The scenario of `npm test`: three machines boot from a built image, form a cluster, and are updated.
+ * Three machines boot from a built image, form a cluster, and are updated.
  * Emulation is slow, so each machine boots only twice, and reads the update from a disk. The new version
  * brings an application.
  * `self-update.long.test.ts` updates one machine after the other, under load.
