@@ -5,6 +5,7 @@ import path from 'node:path';
 import { type ExtraFormat, extraFormats } from '../../runtime/base/formats/names.ts';
 import type { ArchitectureName } from '../base/architecture.ts';
 import { BuildError } from '../base/build-error.ts';
+import { openCache } from '../base/cache/cache.ts';
 import { Progress } from '../base/progress.ts';
 import { buildImage } from '../build/build.ts';
 import { findRecipe } from '../build/recipe/find-recipe.ts';
@@ -24,6 +25,7 @@ export interface BuildCommandOptions {
   readonly keys: string | undefined;
   readonly format: string | undefined;
   readonly quick: boolean;
+  readonly local?: boolean;
   readonly json: boolean;
 }
 
@@ -31,6 +33,7 @@ export async function buildCommand(words: BuildCommandOptions): Promise<void> {
   const options = { ...words, recipe: findRecipe(words.recipe) };
   const name = path.basename(options.recipe).replace(/\.ya?ml$/, '');
   const outputDirectory = options.out ?? path.join('out', name);
+  if (options.local) return await buildLocal(options, path.join(outputDirectory, 'local'));
   // Standard output is reserved for the report, so progress goes to standard error.
   const announce = process.stderr.isTTY ? (line: string) => process.stderr.write(`${line}\r`) : undefined;
   const formats = options.format === undefined ? null : parseFormats(options.format);
@@ -67,6 +70,14 @@ export async function buildCommand(words: BuildCommandOptions): Promise<void> {
     );
     if (!options.json) process.stderr.write(suggestNext(directory, report.files));
   }
+}
+
+async function buildLocal({ recipe, json }: BuildCommandOptions, directory: string): Promise<void> {
+  const { readLocalRecipe } = await import('../local/up/read-local-recipe.ts');
+  const { writeLocalUpdate } = await import('../local/up/slots/pack-version.ts');
+  const update = await writeLocalUpdate(await readLocalRecipe(openCache(), recipe), directory);
+  process.stdout.write(`${json ? JSON.stringify({ update }, null, 2) : update}\n`);
+  if (!json) process.stderr.write(`\nInstall it:  trivet update install ${update} --all\n`);
 }
 
 /**

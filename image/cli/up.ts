@@ -26,6 +26,7 @@ export interface UpOptions {
   readonly name: string | undefined;
   readonly publish: readonly string[];
   readonly witness?: boolean;
+  readonly slots?: boolean;
   readonly offline: boolean;
   readonly apiOnly: boolean;
   readonly kubeconfig: string | undefined;
@@ -85,6 +86,7 @@ export async function upCommand(options: UpOptions): Promise<void> {
   const hasWitness = options.witness === true && !isApiOnly;
   const shared = {
     hasWitness,
+    hasSlots: options.slots === true && !isApiOnly,
     name,
     directory,
     recipeFile,
@@ -122,12 +124,13 @@ export async function upCommand(options: UpOptions): Promise<void> {
 }
 
 /** The given options that have no effect if only the API runs. */
-function optionsForNodes({ nodes = 1, publish, offline, witness }: UpOptions): readonly string[] {
+function optionsForNodes({ nodes = 1, publish, offline, witness, slots }: UpOptions): readonly string[] {
   const given = {
     '--nodes': nodes > 1,
     '--publish': publish.length > 0,
     '--offline': offline,
     '--witness': witness,
+    '--slots': slots,
   };
   return Object.entries(given).flatMap(([option, isGiven]) => (isGiven ? [option] : []));
 }

@@ -11,6 +11,8 @@ export interface ClusterPlan {
   readonly nodes: number;
   /** Whether the last of these nodes is a witness. */
   readonly hasWitness?: boolean;
+  /** Whether the nodes have two slots each, and take updates as machines do (`slots/`). */
+  readonly hasSlots?: boolean;
   /** Whether one agent runs directly on this machine, without containers. This needs no root. */
   readonly isApiOnly: boolean;
   /** Whether the cluster's network has no way out. */
@@ -58,6 +60,9 @@ export function pathsOf(directory: string) {
     hosts: path.join(directory, 'hosts'),
     /** The `/var` of each node. */
     disks: path.join(directory, 'disks'),
+    /** With slots: the parts that a new node gets in slot `a`, and the unpacked versions. */
+    firstVersion: path.join(directory, 'first-version'),
+    versions: path.join(directory, 'versions'),
     logs: path.join(directory, 'logs'),
     keys: path.join(directory, 'keys'),
     /** The directory of the supervisor's socket. */
@@ -73,14 +78,14 @@ export const agentDirectory = 'usr/lib/trivet/agent';
  * The settings of a recipe that `agentSettings` replaces or leaves out. With them, a local node would look
  * for the real cluster, write to its etcd, wait for an approval, or be out of kubectl's reach.
  */
-export const replacedSettings: readonly string[] = [
+export const replacedSettings = (hasSlots = false): readonly string[] => [
   'discovery',
   'peers',
   'admin',
   'api.enabled',
   'api.address',
   'api.port',
-  'updates',
+  ...(hasSlots ? [] : ['updates']),
   'operators',
   'node.name',
   'node.witness',
@@ -92,7 +97,7 @@ export const replacedSettings: readonly string[] = [
 
 /** Returns the configuration of the agent with this index. */
 export function agentSettings(plan: ClusterPlan, index: number): Record<string, object> {
-  const kept = without(plan.settings, replacedSettings) as Record<string, object>;
+  const kept = without(plan.settings, replacedSettings(plan.hasSlots)) as Record<string, object>;
   // A node that is added later expects all earlier ones, so that it never starts a second cluster.
   const expect = Math.max(plan.nodes, index + 1);
   const others = Array.from({ length: expect }, (_, other) => addresses.ofNode(other)).toSpliced(index, 1);
@@ -105,6 +110,8 @@ export function agentSettings(plan: ClusterPlan, index: number): Record<string, 
       ...(plan.isApiOnly ? { containers: 'off' } : {}),
       ...(plan.hasWitness && index === plan.nodes - 1 && { witness: true }),
     },
+    // Nobody wants to wait ten minutes after each node of a rehearsal.
+    ...(plan.hasSlots && { updates: { settleMinutes: 0, ...kept.updates } }),
     discovery: { mdns: false, addresses: others },
     operators: [{ name: operatorName, key: plan.operatorKey }],
   };

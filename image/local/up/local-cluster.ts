@@ -35,8 +35,11 @@ export interface LocalCluster extends ControlledCluster {
   readonly network: LocalNetwork;
 }
 
-/** Resolves when all programs are started. `untilReady` waits for the rest. */
-export async function startCluster(plan: ClusterPlan): Promise<LocalCluster> {
+/**
+ * Resolves when all programs are started. `untilReady` waits for the rest.
+ * @param onPower is called when a node has restarted or shut down by itself
+ */
+export async function startCluster(plan: ClusterPlan, onPower = (): void => {}): Promise<LocalCluster> {
   await using starting = new AsyncDisposableStack();
   const network = await LocalNetwork.start(plan);
   starting.defer(() => network.host.close());
@@ -49,6 +52,14 @@ export async function startCluster(plan: ClusterPlan): Promise<LocalCluster> {
   const { relay, endpoints, follow, ...ports } = await openClusterPorts(plan, network, nodes);
   starting.defer(() => relay.stop());
   const started = starting.move();
+  const watch = (node: LocalNode): void => {
+    node.onPower = () => {
+      if (started.disposed) return;
+      follow();
+      onPower();
+    };
+  };
+  nodes.forEach(watch);
   let { settings } = plan;
   const named = (name: string): LocalNode => {
     const node = nodes.find((one) => one.name === name);
@@ -71,6 +82,7 @@ export async function startCluster(plan: ClusterPlan): Promise<LocalCluster> {
         throw new Error(`A cluster of "trivet up" has at most ${maxNodes} nodes.`);
       const node = new LocalNode({ ...plan, settings }, nodes.length, network);
       nodes.push(node);
+      watch(node);
       await node.start().finally(follow);
       return node.name;
     },

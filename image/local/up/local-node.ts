@@ -2,7 +2,10 @@
 
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import { joinsOnlyFile } from '../../../runtime/agent/data-directory.ts';
+import { localVariables } from '../../../runtime/base/local-node.ts';
+import { messageOf } from '../../../runtime/base/message-of.ts';
 import {
   killInside,
   type PrivateHost,
@@ -25,6 +28,8 @@ import {
 import { holdDnsSockets, withDnsSockets } from './dns-sockets.ts';
 import type { LocalNetwork } from './local-network.ts';
 import { trimPreload } from './malloc-trim.ts';
+import { MachineUnits, type PowerAction, setBootId, slotEnvironment } from './slots/machine-units.ts';
+import { SlotDisk } from './slots/slot-disk.ts';
 import { SupervisedProgram } from './supervised-program.ts';
 
 /**
@@ -47,6 +52,9 @@ export const commands = {
   agent: `umask 077; exec /usr/bin/setpriv --bounding-set=-all --no-new-privs node /${agentDirectory}/trivet.cjs agent --config /var/trivet.json`,
 } as const;
 
+/** The time that the agent gets to end its pods and hand over its work, before a restart. */
+const shutdownMilliseconds = 120_000;
+
 export type ProgramName = keyof typeof commands | AddonName;
 
 export class LocalNode {
@@ -58,7 +66,13 @@ export class LocalNode {
   readonly #index: number;
   readonly #network: LocalNetwork;
   readonly #programs = new Map<ProgramName, SupervisedProgram>();
+  readonly #slots: SlotDisk | null;
+  #units: MachineUnits | null = null;
   #host: PrivateHost | null = null;
+  /** Starts and stops run one after the other, because a node with slots also restarts by itself. */
+  #switching: Promise<unknown> = Promise.resolve();
+  /** Called when the node has restarted or shut down by itself. */
+  onPower = (): void => {};
 
   constructor(plan: ClusterPlan, index: number, network: LocalNetwork) {
     this.name = nodeName(index);
@@ -68,6 +82,7 @@ export class LocalNode {
     this.#network = network;
     this.#index = index;
     mkdirSync(this.disk);
+    this.#slots = plan.hasSlots ? new SlotDisk(plan.directory, this.name) : null;
     this.configure(plan.settings);
   }
 
@@ -92,10 +107,22 @@ export class LocalNode {
   }
 
   /** Switches the node on. Does not wait for its programs. */
-  async start(): Promise<void> {
+  start(): Promise<void> {
+    return this.#inTurn(() => this.#start());
+  }
+
+  #inTurn(work: () => Promise<void>): Promise<void> {
+    const done = this.#switching.then(work);
+    this.#switching = done.catch(() => {});
+    return done;
+  }
+
+  async #start(): Promise<void> {
     if (this.#host !== null) return;
     const { directory, name: cluster, isOffline } = this.#plan;
-    const { system, hosts, logs } = pathsOf(directory);
+    const boot = await this.#slots?.boot();
+    if (boot) this.configure(boot.settings);
+    const { system, hosts, logs } = { ...pathsOf(directory), ...boot };
     const host = await startPrivateHost(
       system,
       mkdtempSync(path.join(hosts, `${cluster}-${this.name}-`)),
@@ -106,11 +133,17 @@ export class LocalNode {
     const wayOut = isOffline ? addresses.switch : `${addresses.gateway} ${addresses.nameServer}`;
     await runScript(host, `sh /usr/lib/trivet/boot-node.sh ${this.name} ${this.address} ${wayOut}`);
     await runScript(host, holdDnsSockets);
+    if (this.#slots && boot) {
+      await setBootId(host, boot);
+      this.#units = new MachineUnits(host, this.#slots, boot, (action) => void this.#goDown(host, action));
+    }
     const proxy = isOffline ? {} : proxyEnvironment(process.env);
     const unit = unitEnvironment();
     const ofAgent = {
       ...proxy,
       ...unit,
+      [localVariables.isNode]: '1',
+      ...(boot && slotEnvironment),
       NODE_OPTIONS: `${unit.NODE_OPTIONS ?? ''} --require=/${trimPreload}`,
       ...(existsSync(path.join(system, recipeAuthorities)) && {
         NODE_EXTRA_CA_CERTS: `/${recipeAuthorities}`,
@@ -148,7 +181,26 @@ export class LocalNode {
   }
 
   /** Kills all programs and pods at once, as a power cut does. But the disk loses no writes. */
-  async stop(): Promise<void> {
+  stop(): Promise<void> {
+    return this.#inTurn(() => this.#stop());
+  }
+
+  async #goDown(host: PrivateHost, action: PowerAction): Promise<void> {
+    if (action !== 'watchdog') {
+      const ended = this.#programs.get('agent')?.stop((helper) => killInside(helper, 'SIGTERM'));
+      await Promise.race([ended?.catch(() => {}), pause(shutdownMilliseconds, null, { ref: false })]);
+    }
+    await this.#inTurn(async () => {
+      // The power may have been cut meanwhile.
+      if (this.#host !== host) return;
+      await this.#stop();
+      if (action !== 'shutdown') await this.#start();
+    }).catch((error: unknown) => this.#slots?.say(`The node cannot start: ${messageOf(error)}`));
+    this.onPower();
+  }
+
+  async #stop(): Promise<void> {
+    this.#units?.[Symbol.dispose]();
     const host = this.#host;
     this.#host = null;
     // The programs end together with the host.

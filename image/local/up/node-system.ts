@@ -5,7 +5,12 @@ import { readFile, rename } from 'node:fs/promises';
 import path from 'node:path';
 import type { Cache } from '../../base/cache/cache.ts';
 import { run } from '../../base/process/run.ts';
-import { extractImage, imagesDirectory, makeImages } from '../../build/containers/make-images.ts';
+import {
+  extractImage,
+  imagesDirectory,
+  type MadeImage,
+  makeImages,
+} from '../../build/containers/make-images.ts';
 import { packageFile } from '../../build/packages/fetch.ts';
 import type { ImagePackages } from '../../build/packages/lock.ts';
 import type { ImagePlan } from '../../build/plan/plan.ts';
@@ -25,10 +30,14 @@ import {
 } from './node-programs.ts';
 import { placeCompiled } from './place-compiled.ts';
 
+/** The part of a node's files that comes from the recipe. */
+export interface NodeContent extends Pick<ImagePlan, 'osRelease' | 'certificates' | 'settings'> {
+  readonly images: readonly MadeImage[];
+}
+
 export interface SystemOptions {
   readonly cache: Cache;
-  readonly image: ImagePlan;
-  readonly recipeDirectory: string;
+  readonly content: NodeContent;
   readonly running?: string | undefined;
 }
 
@@ -36,7 +45,7 @@ const imageFiles = path.join(import.meta.dirname, '../../build/root/files');
 const engineSettings = 'usr/lib/trivet/containerd.toml';
 
 export async function placeNodeSystem(system: string, options: SystemOptions): Promise<void> {
-  const { cache, image } = options;
+  const { cache, content: image } = options;
   const programs = await provideNodePrograms(cache);
   await placeNodePrograms(system, programs);
   await placeCopy(system, 'usr/bin/node', process.execPath, { shared: true });
@@ -60,7 +69,7 @@ export async function placeNodeSystem(system: string, options: SystemOptions): P
   await placeDirectory(system, 'usr/share/factory');
   for (const name of ['etc', 'opt'])
     await rename(path.join(system, name), path.join(system, 'usr/share/factory', name));
-  await placeImages(system, programs.pause, options);
+  await placeImages(system, options);
 }
 
 /** Changes the image's configuration of containerd, so that it works on any machine. */
@@ -76,11 +85,12 @@ function adaptEngine(settings: string): string {
   );
 }
 
-async function placeImages(
-  system: string,
-  pause: string,
-  { cache, image, recipeDirectory, running }: SystemOptions,
-): Promise<void> {
+export async function makeNodeContent(
+  cache: Cache,
+  image: ImagePlan,
+  recipeDirectory: string,
+): Promise<NodeContent> {
+  const { pause } = await provideNodePrograms(cache);
   const packages: ImagePackages[] = [];
   for (const { name, debian } of image.images)
     if (debian !== undefined)
@@ -95,6 +105,13 @@ async function placeImages(
     sourceDateEpoch: image.sourceDateEpoch,
     cache,
   });
+  return { osRelease: image.osRelease, certificates: image.certificates, settings: image.settings, images };
+}
+
+async function placeImages(
+  system: string,
+  { cache, content: { images }, running }: SystemOptions,
+): Promise<void> {
   const directory = path.join(system, imagesDirectory);
   const unpacked = running === undefined ? [] : listImageFolders(running);
   await placeDirectory(system, imagesDirectory);

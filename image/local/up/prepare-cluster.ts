@@ -5,15 +5,10 @@ import path from 'node:path';
 import { parse } from 'yaml';
 import { provideOperatorKey } from '../../../runtime/cluster/operator/operator-key.ts';
 import { openCache } from '../../base/cache/cache.ts';
-import { version } from '../../base/checkout.ts';
-import { resolveApplication } from '../../build/application/resolve-application.ts';
-import { planImage } from '../../build/plan/plan.ts';
-import { parseRecipe, readRecipe } from '../../build/recipe/parse.ts';
-import { hostArchitecture } from '../../build/tools/tools.ts';
-import { provideAgent } from './agent-bundles.ts';
 import { agentDirectory, type ClusterPlan, pathsOf } from './cluster-plan.ts';
 import { placeTree } from './node-programs.ts';
 import { placeNodeSystem } from './node-system.ts';
+import { readLocalRecipe } from './read-local-recipe.ts';
 import { skippedFields } from './skipped-settings.ts';
 
 export interface ClusterOptions
@@ -27,48 +22,35 @@ export interface PreparedCluster {
   readonly skipped: readonly string[];
 }
 
-const emptyRecipe = `{ name: local, architecture: ${hostArchitecture.name}, target: cloud }`;
-
 /** @param running the read-only files of the running version, whose unchanged images are used again */
 export async function prepareCluster(
   { recipeFile, ...options }: ClusterOptions,
   running?: string,
 ): Promise<PreparedCluster> {
   const cache = openCache();
-  const agent = await provideAgent(cache);
-  const parsed =
-    recipeFile === null
-      ? parseRecipe(emptyRecipe, 'the empty recipe')
-      : await resolveApplication(await readRecipe(recipeFile), recipeFile, {
-          cache,
-          architecture: options.isApiOnly ? null : hostArchitecture,
-          lock: null,
-          codeKey: path.basename(agent),
-          offline: false,
-          environment: process.env,
-          warn: (text) => process.stderr.write(`warning: ${text}\n`),
-        });
-  // Plan for the recipe's own architecture, because its target may exist for no other.
-  const image = planImage(parsed, version);
+  const recipe = await readLocalRecipe(cache, recipeFile, options.isApiOnly);
+  const { agent, image, written } = recipe;
   const paths = pathsOf(options.directory);
   for (const directory of [paths.system, paths.hosts, paths.disks, paths.logs])
     mkdirSync(directory, { recursive: true });
   await placeTree(path.join(paths.system, agentDirectory), agent);
   if (!options.isApiOnly)
-    await placeNodeSystem(paths.system, {
-      cache,
-      image,
-      running,
-      recipeDirectory: path.dirname(recipeFile ?? '.'),
-    });
+    await placeNodeSystem(paths.system, { cache, content: await recipe.makeContent(), running });
+  if (options.hasSlots)
+    await (await import('./slots/pack-version.ts')).packVersion(recipe, paths.firstVersion);
+  const settings = parse(image.configuration) as ClusterPlan['settings'];
+  const hasOneCopy = !options.isApiOnly && image.enabledAddons.includes('storage');
   return {
     plan: {
       ...options,
       recipeName: recipeFile === null ? null : image.name,
-      settings: parse(image.configuration) as ClusterPlan['settings'],
+      settings,
       secret: randomBytes(16).toString('hex'),
       operatorKey: provideOperatorKey(paths.keys).publicKey,
     },
-    skipped: skippedFields(parsed.written, options.isApiOnly),
+    skipped: [
+      ...skippedFields(written, options.isApiOnly, options.hasSlots),
+      ...(hasOneCopy ? ['the second copy of replicated volumes'] : []),
+    ],
   };
 }

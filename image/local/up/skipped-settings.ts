@@ -22,12 +22,15 @@ const ofNodes = ['images', 'manifests', 'registries', 'certificates'];
  * Any field that is not known to apply counts as skipped, so a new field is never ignored silently.
  * @param written the recipe's fields, without defaults
  */
-export function skippedFields(written: Fields, isApiOnly: boolean): readonly string[] {
+export function skippedFields(written: Fields, isApiOnly: boolean, hasSlots = false): readonly string[] {
   const applied = [...ofBuild, ...ofAgent, ...(isApiOnly ? [] : ofNodes)];
-  const inner = replacedSettings.flatMap((name) => [name, `agent.${name}`]);
-  const others = Object.keys(written).filter((name) => name !== 'kernel' && !applied.includes(name));
-  const ofKernel = Object.keys(written.kernel ?? {}).map((name) => `kernel.${name}`);
-  const candidates = new Set([...others, ...ofKernel, ...inner]);
+  const inner = replacedSettings(hasSlots).flatMap((name) => [name, `agent.${name}`]);
+  const sections = hasSlots ? ['kernel', 'update'] : ['kernel'];
+  const others = Object.keys(written).filter((name) => !sections.includes(name) && !applied.includes(name));
+  const ofSections = sections
+    .flatMap((section) => Object.keys(written[section] ?? {}).map((name) => `${section}.${name}`))
+    .filter((name) => name !== 'update.healthSeconds');
+  const candidates = new Set([...others, ...ofSections, ...inner]);
   return [...candidates].filter((name) => isSet(written, name)).sort();
 }
 

@@ -40,7 +40,8 @@ const answer = (message: SupervisorAnswer) => new Promise((resolve) => process.s
 const giveUp = (): never => process.exit(1);
 
 async function supervise({ plan, limitSeconds, owner }: SupervisorRequest): Promise<void> {
-  const withNodes = plan.isApiOnly ? null : await startCluster(plan);
+  let announce = (): void => {};
+  const withNodes = plan.isApiOnly ? null : await startCluster(plan, () => announce());
   await using cluster = withNodes ?? (await startApiOnly(plan));
   await untilReady(plan, cluster, limitSeconds, cluster.apiPort);
   const network = withNodes === null ? null : `/proc/${withNodes.network.host.pid}/ns/net`;
@@ -52,7 +53,7 @@ async function supervise({ plan, limitSeconds, owner }: SupervisorRequest): Prom
   });
   const { keys, control } = pathsOf(plan.directory);
   using announcement = new Announcement(contextName(plan.name), readOperatorKey(keys).privateKey, owner);
-  const announce = (): void => {
+  announce = () => {
     const machines = cluster.endpoints.map(({ name, ...ports }) => ({
       name,
       node: name,

@@ -29,6 +29,7 @@ export async function updateCluster({
       nodes !== undefined && !plan.isApiOnly && ![plan.nodes, ready.endpoints.length].includes(nodes),
     '--publish': options.ports.some((port) => !plan.ports.some((own) => isDeepStrictEqual(own, port))),
     '--witness': options.hasWitness && !plan.hasWitness,
+    '--slots': options.hasSlots && !plan.hasSlots,
     '--offline': options.isOffline && !plan.isOffline,
     '--api-only': options.isApiOnly && !plan.isApiOnly,
   };
@@ -38,6 +39,11 @@ export async function updateCluster({
         'usage',
         `The cluster ${name} is running already, so ${option} cannot change. Leave it out, ${startAnew}`,
       );
+  if (plan.hasSlots)
+    throw new BuildError(
+      'usage',
+      `The nodes of ${name} have slots, so they take updates as machines do. Raise the recipe’s version, and run: trivet build ${recipeFile} --local`,
+    );
   const next = mkdtempSync(path.join(directory, 'next-'));
   try {
     onStep('Preparing the next version.');

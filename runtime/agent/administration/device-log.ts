@@ -7,6 +7,7 @@ import path from 'node:path';
 import * as z from 'zod';
 import type { LogsAnswer } from '../../admin/protocol.ts';
 import { AdminRefusal } from '../../admin/server.ts';
+import { fileSlots } from '../../base/local-node.ts';
 import type { Log } from '../../base/logging/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { installPaths } from '../../machine/install/paths.ts';
@@ -34,6 +35,11 @@ const logsParams = z.object({
 /** The answer is a single message, so it is limited to this size. Only the end of a longer log is sent. */
 const maxBytes = 2 * 1024 * 1024;
 
+const readOwnLog: ReadJournal = async (options) =>
+  fileSlots === null
+    ? await readJournal(options)
+    : await (await import('../../machine/journal/read-log-files.ts')).readLogFiles(fileSlots, options);
+
 export interface DeviceLogOptions {
   /** The agent's data directory. */
   readonly dataDirectory: string;
@@ -50,13 +56,13 @@ export interface DeviceLogOptions {
 
 /** Whether the machine runs an appliance image, or has a Trivet installation. */
 export function hasDeviceJournal(): boolean {
-  return [devicePaths.imageFacts, installPaths.record].some((file) => existsSync(file));
+  return fileSlots === null && [devicePaths.imageFacts, installPaths.record].some((file) => existsSync(file));
 }
 
 /** The messages that are kept on the data partition. */
 function openSavedLog({
   dataDirectory,
-  read = readJournal,
+  read = readOwnLog,
   boot = presentBoot(),
 }: DeviceLogOptions): SavedLog {
   return new SavedLog({ directory: path.join(dataDirectory, 'log'), read, boot });
@@ -89,7 +95,7 @@ export async function answerLogs(
     const problems = checked.error.issues.map((issue) => `${issue.path.join('.')}: ${issue.message}`);
     throw new AdminRefusal('invalid', problems.join('; '));
   }
-  if (!(options.isDevice ?? hasDeviceJournal())) {
+  if (!(options.isDevice ?? (hasDeviceJournal() || fileSlots !== null))) {
     const instead =
       'its log is where it was started: in the terminal, or for a service in "journalctl --unit=NAME"';
     throw new AdminRefusal('notPossible', `This agent does not run in an image of Trivet, so ${instead}.`);
@@ -97,7 +103,7 @@ export async function answerLogs(
   const { unit, lines, after, previous } = checked.data;
   try {
     if (previous) return { text: lastLines(openSavedLog(options).readEarlier(), lines), cursor: null };
-    const { read = readJournal } = options;
+    const { read = readOwnLog } = options;
     return await read({ choice: logUnits[unit], after, lines, maxBytes });
   } catch (error) {
     throw new AdminRefusal('unreadable', `The log cannot be read: ${messageOf(error)}.`);

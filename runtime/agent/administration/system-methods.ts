@@ -10,6 +10,7 @@ import type { AdminResult } from '../../admin/methods.ts';
 import type { ClusterStatus, ResetAnswer } from '../../admin/protocol.ts';
 import { type AdminHandlers, AdminRefusal } from '../../admin/server.ts';
 import { writeFileDurably } from '../../base/files/durable.ts';
+import { isLocalNode } from '../../base/local-node.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { problemIf, reportedBy, sentencesOf } from '../../base/problems/problem.ts';
 import { problemsOfStatus, withoutLogs } from '../../base/problems/sentences.ts';
@@ -65,7 +66,11 @@ export class SystemMethods {
   problems(): readonly Problem[] {
     const system = readSystemStatus(this.#paths);
     return [
-      ...problemIf('DevelopmentKeys', 'System', system?.keys === 'development' && developmentKeys),
+      ...problemIf(
+        'DevelopmentKeys',
+        'System',
+        system?.keys === 'development' && !isLocalNode && developmentKeys,
+      ),
       ...this.#config.problems(),
     ];
   }
@@ -97,7 +102,7 @@ export class SystemMethods {
 
   #requireImage(what: string, instead = ''): void {
     if (readSystemStatus(this.#paths) !== null) return;
-    const message = `${what} is possible only on a machine with an image of Trivet.${instead}`;
+    const message = `${what} is possible only on a machine with an image of Trivet.${isLocalNode ? ' Local nodes need: trivet up --slots' : instead}`;
     throw new AdminRefusal('notPossible', message);
   }
 

@@ -113,14 +113,14 @@ export async function runScript(host: PrivateHost, lines: string): Promise<strin
   return out.trim();
 }
 
-/** Kills the program that `spawn` started, as if it had crashed. */
-export async function killInside(helper: ChildProcess): Promise<void> {
+/** Kills the program that `spawn` started, by default as if it had crashed. */
+export async function killInside(helper: ChildProcess, signal = 'SIGKILL'): Promise<void> {
   const ended = once(helper, 'close');
   // Just after `spawn`, the helper has not started the program yet.
   while (helper.exitCode === null && helper.signalCode === null) {
     const children = readFileSync(`/proc/${helper.pid}/task/${helper.pid}/children`, 'utf8');
     if (children !== '') {
-      process.kill(Number.parseInt(children, 10), 'SIGKILL');
+      process.kill(Number.parseInt(children, 10), signal);
       break;
     }
     await new Promise((resolve) => setTimeout(resolve, 5));

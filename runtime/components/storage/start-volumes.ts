@@ -3,6 +3,7 @@
  * copies, because a writer without its arbiter would freeze at the next broken link.
  */
 
+import { isLocalNode } from '../../base/local-node.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { problemIf, problemOf } from '../../base/problems/problem.ts';
 import { addonSettings } from '../../config/addons/list.ts';
@@ -40,7 +41,7 @@ export async function start(context: ComponentContext): Promise<RunningComponent
     lead: (term, tracked) =>
       runVolumes(term, { client: clientOf(tracked), clusterId, members: known, settings }),
     waitsFor: () => {
-      if (node === null || replicas !== null) return null;
+      if (node === null || isLocalNode || replicas !== null) return null;
       return hasPrograms() ? (whyKernelWaits() ?? 'The network of pods is starting.') : lacksDrbd;
     },
     problems: () =>

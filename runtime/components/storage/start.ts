@@ -1,5 +1,6 @@
 /** Starts the addon `storage`. It serves the operator, and `start-volumes.ts` serves the volumes. */
 
+import { isLocalNode } from '../../base/local-node.ts';
 import { problemIf } from '../../base/problems/problem.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { perform } from '../../kubernetes/client/writes.ts';
@@ -7,6 +8,7 @@ import { replicatedProvisioner } from '../../kubernetes/controllers/volumes/repl
 import type { ComponentContext, NodeServices, RunningComponent } from '../component.ts';
 import { acceptCopy } from './accept.ts';
 import { offerOf, writeOffer } from './offer.ts';
+import { ownClass } from './own-class.ts';
 import { clientOf, readVolumeProblems } from './start-volumes.ts';
 
 export { rights } from './rights.ts';
@@ -19,7 +21,7 @@ export async function start(context: ComponentContext): Promise<RunningComponent
   const client = clientOf(server);
   return {
     waitsFor,
-    details: () => ['StorageClass: replicated'],
+    details: () => [`StorageClass: replicated${isLocalNode ? ', with one copy on local nodes' : ''}`],
     methods: {
       'volumes.accept': (params) => {
         const cluster = { id: credentials().clusterId, name: config().cluster.name };
@@ -30,10 +32,10 @@ export async function start(context: ComponentContext): Promise<RunningComponent
       },
     },
     clusterProblems: async () => {
-      const { provisioner = replicatedProvisioner } = (await client.find(classRef)) ?? {};
+      const { provisioner = ownClass.provisioner } = (await client.find(classRef)) ?? {};
       const foreign = `The StorageClass replicated belongs to ${provisioner}: delete it, or create another class with the provisioner ${replicatedProvisioner}.`;
       return [
-        ...problemIf('AddonMisconfigured', 'Addon storage', provisioner !== replicatedProvisioner && foreign),
+        ...problemIf('AddonMisconfigured', 'Addon storage', provisioner !== ownClass.provisioner && foreign),
         ...(await readVolumeProblems(client)),
       ];
     },
@@ -43,7 +45,7 @@ export async function start(context: ComponentContext): Promise<RunningComponent
 /** Existing volumes keep working. They end with their claims. */
 export async function cleanUp({ server }: NodeServices): Promise<void> {
   const client = clientOf(server);
-  if ((await client.find(classRef))?.provisioner === replicatedProvisioner)
+  if ((await client.find(classRef))?.provisioner === ownClass.provisioner)
     await perform(client, { kind: 'remove', ref: classRef });
   for (const node of (await client.list({ ...resources.nodes, namespace: '' })).items)
     if (offerOf(node) !== null) await writeOffer(client, node.metadata.name ?? '', null);

@@ -31,7 +31,7 @@ export interface BootState {
 }
 
 export const maxTries = 3;
-const entryPattern = /^trivet-([ab])(?:\+(\d+)(?:-\d+)?)?\.efi$/;
+export const entryPattern = /^trivet-([ab])(?:\+(\d+)(?:-\d+)?)?\.efi$/;
 
 interface Entry {
   readonly file: string;

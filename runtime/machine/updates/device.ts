@@ -6,6 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
+import { fileSlots } from '../../base/local-node.ts';
 import { signedDocumentSchema } from './source/signed-document.ts';
 import { UpdateError } from './update-error.ts';
 
@@ -74,7 +75,19 @@ export const devicePaths: DevicePaths = {
   lastOutcome: '/run/trivet-update.json',
   bootLoader: '/usr/lib/trivet/boot-loader',
   bootLoaderOutcome: '/run/trivet-boot-loader.json',
+  ...(fileSlots !== null && pathsOfFileSlots(fileSlots)),
 };
+
+/** Slots in files have the names and the content of a machine's partitions. */
+export function pathsOfFileSlots(directory: string) {
+  return {
+    partitions: directory,
+    bootPartition: path.join(directory, 'boot'),
+    slot: path.join(directory, 'running'),
+    kernelCommandLine: path.join(directory, 'command-line'),
+    efiVariables: path.join(directory, 'efivars'),
+  } satisfies Partial<DevicePaths>;
+}
 
 /** Actions that need a real machine. Tests replace them. */
 export interface DeviceActions {
@@ -147,7 +160,7 @@ function readSlot(paths: DevicePaths): Slot {
 }
 
 /** The partition's path, such as `/dev/trivet/root-b`. */
-export function partitionFile(device: Device, name: string): string {
+export function partitionFile(device: Pick<Device, 'paths'>, name: string): string {
   return path.join(device.paths.partitions, name);
 }
 
@@ -156,6 +169,8 @@ export function otherSlot(slot: Slot): Slot {
 }
 
 function realActions(paths: DevicePaths): DeviceActions {
+  // The folder is always writable, and the caches belong to the whole computer.
+  if (fileSlots !== null) return { remountBootPartition: () => {}, dropCaches: () => {} };
   return {
     remountBootPartition: (mode) => {
       const run = spawnSync('mount', ['-o', `remount,${mode}`, paths.bootPartition], { encoding: 'utf8' });

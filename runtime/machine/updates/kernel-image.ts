@@ -9,8 +9,8 @@ import { closeSync, openSync, readSync } from 'node:fs';
  * of an entry in the table of sections.
  */
 export const headerPointerOffset = 0x3c;
-const coffBytes = 24;
-const sectionBytes = 40;
+export const coffBytes = 24;
+export const sectionBytes = 40;
 /** At most this many bytes of a section are read. */
 const maxSectionBytes = 64 * 1024;
 

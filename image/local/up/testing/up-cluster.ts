@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { Test } from 'tap';
 import { canStartPrivateHosts } from '../../../../runtime/base/private-host/private-host.ts';
-import { requireNoRefusedAddon } from '../../../../runtime/testing/addon-rights.ts';
+import { requireCleanLogs } from '../../../../runtime/testing/agent-logs.ts';
 import { kubectlCommand } from '../../../../runtime/testing/commands.ts';
 import { type ClusterPlan, pathsOf } from '../cluster-plan.ts';
 import { type LocalCluster, startCluster } from '../local-cluster.ts';
@@ -42,7 +42,7 @@ export async function upCluster(
   nodes: number,
   name = 'test',
   recipeFile = busyboxRecipe,
-  { hasWitness = false } = {},
+  { hasWitness = false, hasSlots = false } = {},
 ): Promise<UpCluster> {
   const directory = mkdtempSync(path.join(tmpdir(), 'trivet-up-'));
   const { kubeconfig, logs } = pathsOf(directory);
@@ -51,7 +51,7 @@ export async function upCluster(
     await running.disposeAsync();
     await endCluster(directory);
     if (existsSync(logs))
-      requireNoRefusedAddon(readdirSync(logs).map((file) => readFileSync(path.join(logs, file), 'utf8')));
+      requireCleanLogs(readdirSync(logs).map((file) => readFileSync(path.join(logs, file), 'utf8')));
     if (t.passing()) rmSync(directory, { recursive: true });
     else t.comment(`The logs are in ${logs}`);
   });
@@ -60,6 +60,7 @@ export async function upCluster(
     directory,
     nodes,
     hasWitness,
+    hasSlots,
     recipeFile,
     isApiOnly: false,
     isOffline: true,

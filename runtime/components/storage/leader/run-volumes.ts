@@ -12,10 +12,10 @@ import type { Member } from '../../../kubernetes/controllers/nodes/watch-nodes.t
 import {
   healthAnnotation,
   recordOf,
-  replicatedClass,
   replicatedProvisioner,
   type VolumeRecord,
 } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
+import { ownClass } from '../own-class.ts';
 import { repeatTask } from '../repeat-task.ts';
 import { originOf, titleOf, withRecord } from '../volume-object.ts';
 import { healthOf } from './health.ts';
@@ -102,7 +102,7 @@ export class VolumeKeeper {
   async #makeClass(): Promise<null> {
     const { client, settings } = this.#options;
     if (settings().enabled && this.#informers.classes.lister.byKey('replicated') === null)
-      await perform(client, { kind: 'create', of: resources.storageClasses, object: replicatedClass });
+      await perform(client, { kind: 'create', of: resources.storageClasses, object: ownClass });
     return null;
   }
 

@@ -23,7 +23,7 @@ export function findOtherRoot(device: Device): OtherRoot | null {
   };
 }
 
-export function verityIn(device: Device, slot: Slot, commandLine: string): VeritySlot {
+export function verityIn(device: Pick<Device, 'paths'>, slot: Slot, commandLine: string): VeritySlot {
   const words = commandLine.split(/\s+/);
   const option = (name: string) => words.findLast((word) => word.startsWith(name))?.slice(name.length);
   const [rootHash, [blocks, salt] = []] = [option('roothash='), option('trivet.verity=')?.split(',')];

@@ -13,13 +13,11 @@ import type { AdminMethod, AdminParams } from '../../../admin/methods.ts';
 import type { ClusterStatus, NodeInfo } from '../../../admin/protocol.ts';
 import { untilStatus, untilWhole, type Whole } from '../../../admin/testing/cluster-waits.ts';
 import type { TestCluster } from '../../../admin/testing/test-cluster.ts';
-import { requireNoRefusedAddon } from '../../../testing/addon-rights.ts';
+import { requireCleanLogs } from '../../../testing/agent-logs.ts';
 import { freePorts } from '../../../testing/free-ports.ts';
 import { mainFile } from '../../../testing/program.ts';
 import { until } from '../../../testing/until.ts';
 
-/** Short Raft times, so that tests are fast. A test can replace them with `more.datastore`. */
-const timing = { heartbeatMilliseconds: 50, electionMilliseconds: 500 };
 const requestMilliseconds = 20_000;
 
 export interface TestNodeOptions {
@@ -207,7 +205,7 @@ export class TestNode {
       ...more,
       ...this.#sections,
       datastore: {
-        ...((more?.datastore as object | undefined) ?? timing),
+        ...(more?.datastore as object | undefined),
         etcdApi: { socket: this.etcdSocket },
       },
     };
@@ -261,7 +259,7 @@ export async function makeNodes(
     await Promise.all(nodes.map((node) => node.stop('SIGKILL')));
     if (t.passing()) rmSync(directory, { recursive: true, force: true });
     else for (const node of nodes) t.comment(`${node.directory}:\n${node.output}`);
-    requireNoRefusedAddon(nodes.map(({ output }) => output));
+    requireCleanLogs(nodes.map(({ output }) => output));
   });
   return nodes;
 }

@@ -1,0 +1,43 @@
+/** Reads a recipe for local nodes, and provides the agent that they run. */
+import path from 'node:path';
+import type { Cache } from '../../base/cache/cache.ts';
+import { version } from '../../base/checkout.ts';
+import { resolveApplication } from '../../build/application/resolve-application.ts';
+import { type ImagePlan, planImage } from '../../build/plan/plan.ts';
+import { type ParsedRecipe, parseRecipe, readRecipe } from '../../build/recipe/parse.ts';
+import { hostArchitecture } from '../../build/tools/tools.ts';
+import { provideAgent } from './agent-bundles.ts';
+import { makeNodeContent, type NodeContent } from './node-system.ts';
+
+export interface LocalRecipe extends Pick<ParsedRecipe, 'written'> {
+  readonly image: ImagePlan;
+  /** A directory with the agent's bundles. */
+  readonly agent: string;
+  readonly makeContent: () => Promise<NodeContent>;
+}
+
+const emptyRecipe = `{ name: local, architecture: ${hostArchitecture.name}, target: cloud }`;
+
+export async function readLocalRecipe(
+  cache: Cache,
+  recipeFile: string | null,
+  isApiOnly = false,
+): Promise<LocalRecipe> {
+  const agent = await provideAgent(cache);
+  const parsed =
+    recipeFile === null
+      ? parseRecipe(emptyRecipe, 'the empty recipe')
+      : await resolveApplication(await readRecipe(recipeFile), recipeFile, {
+          cache,
+          architecture: isApiOnly ? null : hostArchitecture,
+          lock: null,
+          codeKey: path.basename(agent),
+          offline: false,
+          environment: process.env,
+          warn: (text) => process.stderr.write(`warning: ${text}\n`),
+        });
+  // Plan for the recipe's own architecture, because its target may exist for no other.
+  const image = planImage(parsed, version);
+  const makeContent = () => makeNodeContent(cache, image, path.dirname(recipeFile ?? '.'));
+  return { written: parsed.written, image, agent, makeContent };
+}

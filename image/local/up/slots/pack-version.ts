@@ -1,0 +1,98 @@
+/**
+ * Makes the three parts of a version for local nodes. The root is a tar archive with the agent and the
+ * recipe's content. Its hash tree is a real one. The kernel image has only the sections that describe it.
+ */
+
+import { createReadStream } from 'node:fs';
+import { mkdir, stat, symlink, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { localTarget } from '../../../../runtime/base/local-node.ts';
+import type { ImageFacts } from '../../../../runtime/machine/updates/device.ts';
+import { buildTree, hashBlockBytes, hashBlocks } from '../../../../runtime/machine/updates/hash-tree.ts';
+import { inBlocks } from '../../../../runtime/machine/updates/slot-writer.ts';
+import { openCache } from '../../../base/cache/cache.ts';
+import { temporaryDirectory } from '../../../base/cache/temporary.ts';
+import { run } from '../../../base/process/run.ts';
+import { developmentKeys } from '../../../build/signing/development-keys.ts';
+import { signerOf } from '../../../build/signing/signer.ts';
+import { hostArchitecture } from '../../../build/tools/tools.ts';
+import { writeUpdate } from '../../../build/updates/write-update.ts';
+import type { LocalRecipe } from '../read-local-recipe.ts';
+import { encodeSections } from './encode-sections.ts';
+import { type PackedVersion, packedFiles } from './unpack-version.ts';
+
+const partNames = ['root', 'verity', 'kernel'] as const;
+/** Applies unless the recipe has `update.healthSeconds`, whose default allows for slow cards. */
+const defaultHealthSeconds = 60;
+const salt = Buffer.from('trivet');
+
+/** Writes the update file of the recipe's version into a directory, and returns its path. */
+export async function writeLocalUpdate(recipe: LocalRecipe, directory: string): Promise<string> {
+  const cache = openCache();
+  await using work = await temporaryDirectory(cache, 'building');
+  const manifest = await packVersion(recipe, work.directory);
+  const output = path.join(directory, `${recipe.image.fileName}.update`);
+  await mkdir(directory, { recursive: true });
+  await writeUpdate({
+    cache,
+    isQuick: true,
+    output,
+    workDirectory: work.directory,
+    manifest,
+    sources: partNames.map((kind) => ({ kind, file: path.join(work.directory, kind) })),
+    sign: signerOf(await developmentKeys()).signFile,
+  });
+  return output;
+}
+
+/** Writes the files `root`, `verity` and `kernel`. Returns what the manifest of an update says about them. */
+export async function packVersion(recipe: LocalRecipe, directory: string) {
+  const { name, version, osRelease, configuration } = recipe.image;
+  const identity = { name, version, architecture: hostArchitecture.name, target: localTarget };
+  const { healthSeconds = defaultHealthSeconds } = (recipe.written.update ?? {}) as {
+    healthSeconds?: number;
+  };
+  const facts: ImageFacts = {
+    ...identity,
+    bootChain: 'systemd-boot',
+    keys: 'development',
+    publicKey: (await developmentKeys()).publicKeyPem,
+    health: { seconds: healthSeconds },
+  };
+  await mkdir(directory, { recursive: true });
+  const root = path.join(directory, 'root');
+  await writeRoot(root, { ...(await recipe.makeContent()), facts, configuration }, recipe.agent);
+  const leaves: Buffer[] = [];
+  for await (const block of inBlocks(createReadStream(root), 256 * hashBlockBytes))
+    leaves.push(hashBlocks(block, salt));
+  const tree = buildTree(Buffer.concat(leaves), salt);
+  const rootHash = hashBlocks(tree.subarray(0, hashBlockBytes), salt).toString('hex');
+  // The tree begins after the block that dm-verity's superblock would have.
+  await writeFile(path.join(directory, 'verity'), [Buffer.alloc(hashBlockBytes), tree]);
+  const verity = `${(await stat(root)).size / hashBlockBytes},${salt.toString('hex')}`;
+  const sections = { '.osrel': osRelease, '.cmdline': `roothash=${rootHash} trivet.verity=${verity}` };
+  await writeFile(path.join(directory, 'kernel'), encodeSections(sections));
+  return { ...identity, rootHash };
+}
+
+async function writeRoot(file: string, version: PackedVersion, agent: string): Promise<void> {
+  await using links = await temporaryDirectory(openCache(), 'building');
+  const at = (name: string): string => path.join(links.directory, name);
+  await symlink(agent, at(packedFiles.agent));
+  const images = [];
+  for (const image of version.images) {
+    const directory = `image-${image.name}`;
+    await symlink(image.directory, at(directory));
+    images.push({ ...image, directory });
+  }
+  await writeFile(at(packedFiles.description), JSON.stringify({ ...version, images }));
+  const format = [
+    `--record-size=${hashBlockBytes}`,
+    '--sort=name',
+    '--mtime=@0',
+    '--owner=0',
+    '--group=0',
+    '--dereference',
+  ];
+  await run('tar', ['--create', ...format, '--file', file, '--directory', links.directory, '.']);
+}

@@ -1,0 +1,12 @@
+/** What `trivet up` tells the programs of its nodes, through their environment. */
+
+export const localVariables = { isNode: 'TRIVET_LOCAL_NODE', slots: 'TRIVET_FILE_SLOTS' } as const;
+
+/** Such a node shares its kernel with the other nodes, so it cannot have DRBD. */
+export const isLocalNode = process.env[localVariables.isNode] === '1';
+
+/** The directory whose files take the place of a machine's partitions and journal; null without one. */
+export const fileSlots = process.env[localVariables.slots] || null;
+
+/** The `target` of versions for local nodes. No machine installs them. */
+export const localTarget = 'local';
