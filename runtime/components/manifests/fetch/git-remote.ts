@@ -29,7 +29,9 @@ export async function openRemote(server: Server): Promise<GitRemote> {
   const { url, bytes } = await download(server, address);
   const { refs, capabilities } = parseAdvertisement(bytes, server.url);
   const fetch = async (id: string, options: readonly string[], haves: readonly string[]) => {
-    const used = ['side-band-64k', 'ofs-delta', 'no-progress', 'shallow', 'filter'];
+    // Azure DevOps refuses clients without `multi_ack`. It only adds ACK lines, which `packIn` skips.
+    const acks = capabilities.includes('multi_ack_detailed') ? 'multi_ack_detailed' : 'multi_ack';
+    const used = [acks, 'side-band-64k', 'ofs-delta', 'no-progress', 'shallow', 'filter'];
     const want = ['want', id, ...used.filter((name) => capabilities.includes(name))].join(' ');
     const body = [...[want, ...options].map(packet), flush, ...[...haves, 'done'].map(packet)].join('');
     const headers = {

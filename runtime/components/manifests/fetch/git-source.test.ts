@@ -1,6 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { symlinkSync } from 'node:fs';
 import path from 'node:path';
+import { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
 import t from 'tap';
 import { openRemote } from './git-remote.ts';
 import { openFetcher } from './testing/fetching.ts';
@@ -114,3 +116,26 @@ t.test('the history comes without folders, unless the server refuses that filter
   git('config', 'uploadpackfilter.tree.allow', 'false');
   t.same(await types(), ['commit', 'tree']);
 });
+
+t.test(
+  'a server that demands multi_ack, as Azure DevOps does, gives commits and their history',
+  async (t) => {
+    const { url: git, commit } = makeRepository('azure');
+    state.instead = async (request, response) => {
+      const { url, method, headers } = request;
+      const body = await text(request);
+      if (method === 'POST' && !/ multi_ack(_detailed)?\s/.test(body)) return response.writeHead(400).end();
+      return serve(
+        Object.assign(Readable.from([body]), { url, method, headers }) as typeof request,
+        response,
+      );
+    };
+    const fetch = openFetcher();
+    for (const value of ['1', '2']) {
+      commit({}, key);
+      commit({ 'a.yaml': mapOf('a', value) }, key);
+      t.equal(await fetch({ git, branch: 'main', signers }), `a=${value}`);
+    }
+    state.instead = null;
+  },
+);
