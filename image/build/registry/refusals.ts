@@ -8,6 +8,13 @@ export function isPlainHttp(error: unknown): boolean {
   return /^(EPROTO|ERR_SSL_(WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG))$/.test(codeOf(error));
 }
 
+export function refusedAfterRedirect(asked: URL, { host }: URL): BuildError {
+  return new BuildError(
+    'registry',
+    `${asked.host} redirects to ${host}, which needs a login, or has no such repository: use the image’s name at ${host}, and run "docker login ${host}".`,
+  );
+}
+
 export interface Attempt {
   readonly host: string;
   readonly hasLogin: boolean;

@@ -11,7 +11,8 @@ import { Repository } from './repository.ts';
 async function open(t: Test, handler: RequestListener) {
   const { cache } = openProject(t);
   const { host } = await serve(t, handler);
-  const access = { cache, offline: false, registries: [], certificates: [], environment: {} };
+  const environment = { DOCKER_AUTH_CONFIG: JSON.stringify({ auths: { [host]: { auth: 'YTpi' } } }) };
+  const access = { cache, offline: false, registries: [], certificates: [], environment };
   return { cache, repository: new Repository({ host, repository: 'a' }, access) };
 }
 
@@ -45,4 +46,31 @@ t.test('findLogin reads DOCKER_AUTH_CONFIG', async (t) => {
     basic: 'Basic YTpi',
   });
   await t.rejects(find('SECRET'), /^DOCKER_AUTH_CONFIG must hold(?!.*SECRET)/);
+});
+
+t.test('the target of a redirect gets its own token, and never the login of the first host', async (t) => {
+  const index = '{"schemaVersion":2,"manifests":[]}';
+  const seen = new Set<string | undefined>();
+  const scopes: (string | null)[] = [];
+  const target: URL = await serve(t, ({ url = '', headers: { authorization } }, answer) => {
+    seen.add(authorization);
+    if (url.startsWith('/token')) {
+      scopes.push(new URL(url, target).searchParams.get('scope'));
+      answer.end('{"token":"guest"}');
+    } else if (authorization === 'Bearer guest' && !url.endsWith('private'))
+      answer.end(url.includes('/blobs/') ? 'abc' : index);
+    else answer.writeHead(401, { 'www-authenticate': `Bearer realm="${target}token"` }).end();
+  });
+  const { repository } = await open(t, ({ url = '', headers }, answer) => {
+    if (headers.authorization !== 'Basic YTpi') answer.writeHead(401, { 'www-authenticate': 'Basic' }).end();
+    else answer.writeHead(307, { location: url.replace('/v2/', `${target}v2/team/`) }).end();
+  });
+  t.equal(await repository.resolveTag('1'), digestOf(index));
+  await repository.fetchBlob({ digest: digestOf('abc'), size: 3 });
+  t.strictSame(scopes, ['repository:team/a:pull']);
+  await t.rejects(
+    repository.resolveTag('private'),
+    new RegExp(`redirects to ${target.host}, which needs a login`),
+  );
+  t.strictSame([...seen], [undefined, 'Bearer guest']);
 });

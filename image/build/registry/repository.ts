@@ -2,20 +2,19 @@
 
 import type { IncomingMessage } from 'node:http';
 import { resume } from '../../../runtime/base/http/download.ts';
-import type { Answer } from '../../../runtime/base/http/follow.ts';
 import { StatusError } from '../../../runtime/base/http/http-error.ts';
 import { isLoopback } from '../../../runtime/base/http/proxy.ts';
 import { withRetries } from '../../../runtime/base/http/retry.ts';
 import type { Registry } from '../../../runtime/config/registries-schema.ts';
-import { authorize, type Login } from '../../../runtime/kubernetes/node/registries/authorize.ts';
+import { type Login, RegistrySession } from '../../../runtime/kubernetes/node/registries/authorize.ts';
 import { endpointsOf, type ImageName } from '../../../runtime/kubernetes/node/registries/endpoints.ts';
-import { type Connection, get, readAnswer } from '../../../runtime/kubernetes/node/registries/send.ts';
+import { type Connection, readAnswer } from '../../../runtime/kubernetes/node/registries/send.ts';
 import type { Cache } from '../../base/cache/cache.ts';
 import { digestOf } from '../containers/write-image.ts';
 import { hasBlob, notCached, type Part, recallTag, rememberTag, storeBlob } from './blob-store.ts';
 import { findLogin } from './logins.ts';
 import { manifestTypes, parseManifest } from './manifest.ts';
-import { explainFailure, isPlainHttp } from './refusals.ts';
+import { explainFailure, isPlainHttp, refusedAfterRedirect } from './refusals.ts';
 
 export interface RegistryAccess extends Connection {
   readonly cache: Cache;
@@ -34,16 +33,17 @@ interface Request {
 export class Repository {
   readonly #name: ImageName;
   readonly #access: RegistryAccess;
+  readonly #session: RegistrySession;
   #origin: string;
   #login: Promise<Login | null> | undefined;
   #hasLogin = false;
-  #authorization: string | undefined;
 
   constructor(name: ImageName, access: RegistryAccess) {
     const { host } = name;
     const { ca, plainHttp } = access.registries.find((one) => one.host === host) ?? {};
     this.#name = name;
     this.#access = { ...access, certificates: [...access.certificates, ...(ca === undefined ? [] : [ca])] };
+    this.#session = new RegistrySession(this.#access, () => this.#findLogin());
     this.#origin = endpointsOf([{ host, plainHttp }], host)[0]!.origin;
   }
 
@@ -81,7 +81,7 @@ export class Repository {
     const { cache } = this.#access;
     if (hasBlob(cache, part.digest)) return;
     const missing = `lacks the part ${part.digest}: push the image again`;
-    const pieces = resume((headers) => this.#getWithLogin({ path: `blobs/${part.digest}`, headers }));
+    const pieces = resume((headers) => this.#get({ path: `blobs/${part.digest}`, headers }));
     await this.#explained(missing, () => storeBlob(cache, part, pieces));
   }
 
@@ -96,7 +96,7 @@ export class Repository {
 
   /** Docker Hub counts GET against its limit, but not HEAD. After a refusal, GET finds out the reason. */
   async #findCached(path: string): Promise<string | null> {
-    const response = await withRetries(() => this.#getWithLogin({ path, method: 'HEAD' }));
+    const response = await withRetries(() => this.#get({ path, method: 'HEAD' }));
     const digest = String(response.resume().headers['docker-content-digest']);
     const isNamed = response.statusCode === 200 && /^sha256:[0-9a-f]{64}$/.test(digest);
     return isNamed && hasBlob(this.#access.cache, digest) ? digest : null;
@@ -104,39 +104,29 @@ export class Repository {
 
   #readDocument(path: string): Promise<Buffer> {
     return withRetries(async () => {
-      const response = await this.#getWithLogin({ path });
+      const response = await this.#get({ path });
       if (response.statusCode !== 200) throw new StatusError(response.destroy());
       return readAnswer(response);
     });
   }
 
-  /** Any request can be challenged, because tokens expire during long downloads. */
-  async #getWithLogin(request: Request): Promise<IncomingMessage> {
-    const first = await this.#get(request);
-    if (first.response.statusCode !== 401 || first.url.origin !== new URL(this.#origin).origin)
-      return first.response;
-    first.response.destroy();
+  async #findLogin(): Promise<Login | null> {
     this.#login ??= findLogin(this.#name, this.#access.environment);
     const login = await this.#login;
     this.#hasLogin = login !== null;
-    this.#authorization = await authorize(this.#access, first, this.#name.repository, login);
-    return (await this.#get(request)).response;
+    return login;
   }
 
-  async #get(request: Request): Promise<Answer> {
+  async #get(request: Request): Promise<IncomingMessage> {
     const url = new URL(`/v2/${this.#name.repository}/${request.path}`, this.#origin);
-    const authorization = this.#authorization;
+    const headers = { accept: [...manifestTypes, '*/*'].join(', '), ...request.headers };
     try {
-      return await get(
-        this.#access,
-        url,
-        {
-          accept: [...manifestTypes, '*/*'].join(', '),
-          ...(authorization && { authorization }),
-          ...request.headers,
-        },
-        request.method,
-      );
+      const { url: last, response } = await this.#session.get(url, headers, request.method);
+      // The target of a redirect may accept only GET.
+      if (response.statusCode !== 401 || last.origin === url.origin || request.method === 'HEAD')
+        return response;
+      response.destroy();
+      throw refusedAfterRedirect(url, last);
     } catch (error) {
       // As for Docker, a registry on this machine needs no TLS.
       if (url.protocol === 'http:' || !isPlainHttp(error) || !isLoopback(url)) throw error;

@@ -7,6 +7,8 @@ import { loginHeader } from './url-parts.ts';
 export interface FollowOptions extends SendOptions {
   /** Allows redirects from `https:` to `http:`. Only for content that a signature protects. */
   readonly mayLeaveTls?: boolean;
+  /** The header `authorization` for each origin that has a credential of its own. */
+  readonly authorizations?: ReadonlyMap<string, string> | undefined;
   /** Lets a message name the server that has failed. */
   readonly onRedirect?: (next: URL) => void;
 }
@@ -25,9 +27,13 @@ export async function follow(first: URL, options: FollowOptions = {}): Promise<A
   const { authorization: _, ...harmless } = headers;
   let url = first;
   for (let count = 0; count <= maxRedirects; count += 1) {
+    const authorization = options.authorizations?.get(url.origin);
     const response = await send(url, {
       ...options,
-      headers: url.origin === first.origin ? headers : harmless,
+      headers: {
+        ...(url.origin === first.origin ? headers : harmless),
+        ...(authorization && { authorization }),
+      },
     });
     const {
       statusCode = 0,

@@ -5,10 +5,10 @@ import { isLoopback } from '../../../base/http/proxy.ts';
 import { basicLogin } from '../../../base/http/url-parts.ts';
 import type { Registry } from '../../../config/registries-schema.ts';
 import type { Credential } from '../../../kubernetes/node/images/credentials.ts';
-import { authorize, type Login } from '../../../kubernetes/node/registries/authorize.ts';
+import { type Login, RegistrySession } from '../../../kubernetes/node/registries/authorize.ts';
 import { type Endpoint, endpointsOf } from '../../../kubernetes/node/registries/endpoints.ts';
 import { parseReference } from '../../../kubernetes/node/registries/reference.ts';
-import { get, readAnswer } from '../../../kubernetes/node/registries/send.ts';
+import { readAnswer } from '../../../kubernetes/node/registries/send.ts';
 import { blobOf, chooseManifest, digestSchema, mediaTypes, type ReadDocument } from '../manifest.ts';
 
 export interface RemoteImage {
@@ -62,26 +62,17 @@ async function readFrom({ image, readLocal, signal }: RemoteImage, endpoint: End
     new URL(
       `${endpoint.origin}/v2${path}/manifests/${reference}${endpoint.host === host ? '' : `?ns=${host}`}`,
     );
-  const headers: Record<string, string> = { accept: Object.values(mediaTypes).join(', ') };
+  const headers = { accept: Object.values(mediaTypes).join(', ') };
   const url = urlOf(digest ?? tag!);
-  const head = async () => {
-    const answer = await get(connection, url, headers, 'HEAD');
-    answer.response.resume();
-    return answer;
-  };
-  let answer = await head();
-  if (answer.response.statusCode === 401 && answer.url.origin === url.origin) {
-    headers.authorization = await authorize(connection, answer, path.slice(1), login);
-    answer = await head();
-  }
-  const { response } = answer;
+  const session = new RegistrySession(connection, async () => login);
+  const answer = await session.get(url, headers, 'HEAD');
+  const response = answer.response.resume();
   // The target of a redirect may accept only GET.
   if (response.statusCode! >= 400 && answer.url === url) throw new StatusError(response);
   const download = async (from: URL): Promise<Buffer> => {
-    const answer = (await get(connection, from, headers)).response;
-    const bytes = await readAnswer(answer);
-    if (answer.statusCode !== 200) throw new StatusError(answer);
-    return bytes;
+    const answer = (await session.get(from, headers)).response;
+    if (answer.statusCode !== 200) throw new StatusError(answer.destroy());
+    return await readAnswer(answer);
   };
   const read: ReadDocument = async (wanted) => {
     const bytes = (await readLocal(wanted)) ?? (await download(urlOf(wanted)));

@@ -11,10 +11,52 @@ export type Login =
   /** An `identity` token is exchanged for an `access` token. */
   | { readonly kind: 'identity' | 'access'; readonly token: string };
 
+/** One request answers the challenges of this many servers. A further challenge counts as a refusal. */
+const maxChallenges = 3;
 const tokenSchema = z.object({ token: z.string().nullish(), access_token: z.string().nullish() });
 
+/** Sends the requests for one repository, and keeps the token of each server that they reach. */
+export class RegistrySession {
+  readonly #connection: Connection;
+  readonly #findLogin: () => Promise<Login | null>;
+  readonly #authorizations = new Map<string, string>();
+
+  constructor(connection: Connection, findLogin: () => Promise<Login | null>) {
+    this.#connection = connection;
+    this.#findLogin = findLogin;
+  }
+
+  /**
+   * Any request can be challenged, because tokens expire during long downloads. The target of a redirect is
+   * asked for an anonymous token, because the login belongs to the first server.
+   */
+  async get(url: URL, headers: Readonly<Record<string, string>>, method?: 'HEAD'): Promise<Answer> {
+    for (const answered = new Set<string>(); ; ) {
+      const answer = await get(this.#connection, url, headers, method, this.#authorizations);
+      const { origin } = answer.url;
+      if (answer.response.statusCode !== 401 || answered.has(origin) || answered.size === maxChallenges)
+        return answer;
+      answered.add(origin);
+      answer.response.destroy();
+      const login = origin === url.origin ? await this.#findLogin() : null;
+      try {
+        const repository = repositoryIn(answer.url) ?? repositoryIn(url) ?? '';
+        this.#authorizations.set(origin, await authorize(this.#connection, answer, repository, login));
+      } catch (error) {
+        if (origin !== url.origin && error instanceof StatusError && [401, 403].includes(error.status))
+          return answer;
+        throw error;
+      }
+    }
+  }
+}
+
+function repositoryIn({ pathname }: URL): string | undefined {
+  return /^\/v2\/(.+)\/(manifests|blobs)\/[^/]+$/.exec(pathname)?.[1];
+}
+
 /** Returns the header `authorization` with which to repeat the refused request. */
-export async function authorize(
+async function authorize(
   connection: Connection,
   refused: Answer,
   repository: string,

@@ -24,8 +24,9 @@ export function get(
   url: URL,
   headers: Headers,
   method: 'GET' | 'HEAD' = 'GET',
+  authorizations?: ReadonlyMap<string, string>,
 ): Promise<Answer> {
-  return follow(url, { ...optionsOf(connection), headers, method });
+  return follow(url, { ...optionsOf(connection), headers, method, authorizations });
 }
 
 /** Follows no redirect, because the body has a credential. */
