@@ -14,6 +14,8 @@ export interface Notification {
 
 /** ntfy takes 4,096 bytes, and Slack shows about as much. */
 const maxChatBytes = 3_500;
+/** Teams takes about 28 kB. Further lines share one element of the card, because each element needs space. */
+const maxCardLines = 60;
 
 /** Version 4 of Alertmanager's webhook message. */
 export function webhookMessage(notification: Notification): object {
@@ -68,6 +70,34 @@ export function slackMessage(notification: Notification): object {
   // Without this, a text from a pod could mention a whole channel, or hide a link.
   const escaped = text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
   return { text: escaped, mrkdwn: false, unfurl_links: false };
+}
+
+/** An Adaptive Card. Unlike a `TextBlock`, a `TextRun` is not Markdown, so a pod's text cannot hide a link. */
+export function teamsMessage(notification: Notification): object {
+  const lines = `${notification.site}\n\n${textOf(notification, maxChatBytes)}`
+    .split('\n\n')
+    .flatMap((paragraph) =>
+      paragraph.split(/[\r\n]+/).map((text, index) => ({ text, isHeading: index === 0 })),
+    )
+    .filter(({ text }) => text !== '');
+  const rest = lines.splice(maxCardLines).map(({ text }) => text);
+  if (rest.length > 0) lines.push({ text: rest.join(' '), isHeading: false });
+  const body = lines.map(({ text, isHeading }) => ({
+    type: 'RichTextBlock',
+    spacing: isHeading ? 'Medium' : 'None',
+    inlines: [{ type: 'TextRun', text, ...(isHeading && { weight: 'Bolder' }) }],
+  }));
+  const content = {
+    $schema: 'http://adaptivecards.io/schemas/adaptive-card.json',
+    type: 'AdaptiveCard',
+    version: '1.2',
+    msteams: { width: 'Full' },
+    body,
+  };
+  return {
+    type: 'message',
+    attachments: [{ contentType: 'application/vnd.microsoft.card.adaptive', contentUrl: null, content }],
+  };
 }
 
 export function ntfyMessage(notification: Notification, topic: string): object {

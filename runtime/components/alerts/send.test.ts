@@ -116,3 +116,42 @@ t.test('a site of a fleet keeps the label by which routes match', async (t) => {
   const { labels } = postedAlert({ site: 'oslo', cluster: 'shop', clusterId: 'c1', alerts: [] }, alert);
   t.has(labels, { cluster: 'shop', site: 'oslo' });
 });
+
+t.test('a workflow of Teams gets a card with plain text', async (t) => {
+  const { host, requests, answer } = await openReceiver(t);
+  answer.code = 202;
+  const path = '/workflows/1/triggers/manual/paths/invoke?sp=%2Ftriggers%2Fmanual%2Frun&sig=hidden';
+  const body = ['edge', '<!channel> & "é"'].map((text) => ({
+    type: 'RichTextBlock',
+    inlines: [{ type: 'TextRun', text }],
+  }));
+  const attachments = [
+    { contentType: 'application/vnd.microsoft.card.adaptive', content: { type: 'AdaptiveCard', body } },
+  ];
+  t.equal(await sendTo('teams', `http://${host}${path}`, 150), null);
+  t.ok(JSON.stringify(requests.at(-1)).length < 28_000);
+  t.has(requests.pop(), { url: path, body: { type: 'message', attachments } });
+  await sendTo('webhook', `http://${host}${path}`);
+  t.has(requests.pop(), { body: { version: '4', attachments } }, 'also as a webhook');
+  answer.code = 401;
+  t.match(await sendTo('teams', `http://${host}${path}`), /^(?!.*hidden).*anyone may trigger/);
+  t.match(alerts.settings.teams.validate(`https://host${path}`), /^must be secret:teams/);
+});
+
+t.test('a mail server that takes no passwords is not reported as a wrong password', async (t) => {
+  const host = await listen(
+    net.createServer((socket) => {
+      socket.on('error', () => {}).write('220 ready\r\n');
+      socket.on('data', (line) =>
+        socket.write(
+          String(line).startsWith('EHLO')
+            ? '250 ok\r\n'
+            : '550 5.7.30 Basic authentication is not supported\r\n',
+        ),
+      );
+    }),
+  );
+  const receiver = { kind: 'smtp', id: '', url: new URL(`smtp://${host}`) } as const;
+  const mail = { ...settings, emailTo: ['desk@example.net'] };
+  t.match(await send(receiver, { site: 'edge', clusterId: 'c1', alerts: [alert] }, mail), /Exchange Online/);
+});

@@ -14,6 +14,7 @@ import {
   postedAlert,
   slackMessage,
   subjectOf,
+  teamsMessage,
   textOf,
   webhookMessage,
 } from './messages.ts';
@@ -33,7 +34,8 @@ export async function send(
   const sending = receiver.kind === 'smtp' ? sendMail : sendRequest;
   const reason = await sending(receiver, notification, settings).catch(reasonOf);
   return (
-    reason && `${unreachable(receiver)} (${reason}). Check ${remedyFor(reason)}, then: trivet alerts test`
+    reason &&
+    `${unreachable(receiver)} (${reason}). Check ${remedyFor(receiver, reason)}, then: trivet alerts test`
   );
 }
 
@@ -79,16 +81,20 @@ function requestFor(
   { kind, url: { pathname } }: Receiver,
   notification: Notification,
 ): [path: string, body?: object] {
+  // Microsoft's workflows accept any JSON, but those of Teams then fail unless it has a card.
+  const card = pathname.endsWith('/triggers/manual/paths/invoke') ? teamsMessage(notification) : {};
   switch (kind) {
     case 'webhook':
-      return [pathname, webhookMessage(notification)];
+      return [pathname, { ...webhookMessage(notification), ...card }];
     case 'alertmanager':
       return [
         pathname.replace(/(\/api\/v2\/alerts)?\/?$/, '/api/v2/alerts'),
         notification.alerts.map((alert) => postedAlert(notification, alert)),
       ];
     case 'slack':
-      return [pathname, slackMessage(notification)];
+      return [pathname, { ...slackMessage(notification), ...card }];
+    case 'teams':
+      return [pathname, teamsMessage(notification)];
     case 'ntfy': {
       const start = pathname.lastIndexOf('/') + 1;
       return [pathname.slice(0, start), ntfyMessage(notification, pathname.slice(start))];
@@ -142,14 +148,20 @@ function reasonOf(error: Error & { code?: string; responseCode?: number }): stri
   const cause = /certificate/.test(message)
     ? 'CERT_NOT_ACCEPTED'
     : /\bE(CONN|HOST|NET)[A-Z]+/.exec(message)?.[0];
-  return [(code === 'ESOCKET' ? cause : null) ?? code ?? 'invalid answer', responseCode ?? []]
+  // The enhanced status code of a mail server (RFC 3463).
+  const status = /\b[45]\d\d[ -]([45]\.\d\.\d{1,3})\b/.exec(message)?.[1];
+  return [(code === 'ESOCKET' ? cause : null) ?? code ?? 'invalid answer', responseCode ?? [], status ?? []]
     .flat()
     .join(' ');
 }
 
-function remedyFor(reason: string): string {
+function remedyFor({ kind }: Receiver, reason: string): string {
   if (/^(the |https?_)proxy/i.test(reason)) return 'the machine’s proxy';
   if (/CERT|VERIFY/.test(reason)) return 'the clock, and the setting ca';
+  if (/ 5\.7\.(30|139)$/.test(reason))
+    return 'that Exchange Online takes a password for this account (docs/alerts.md has other ways)';
+  if (kind === 'teams' && /status 40[13]/.test(reason))
+    return 'that the URL is complete, and that anyone may trigger the workflow';
   if (/EAUTH|status 40[13]/.test(reason)) return 'the user and the password';
   if (/status 30/.test(reason)) return 'that the URL is the final one, because redirects are not followed';
   if (/ETLS/.test(reason)) return 'that the server offers TLS';

@@ -32,6 +32,8 @@ declare module '../../admin/methods.ts' {
 }
 
 const limitMilliseconds = 5_000;
+/** A workflow answers before it runs. */
+const teamsNote = ' (if no card appears, see the workflow’s run history)';
 
 export async function start(context: ComponentContext): Promise<RunningComponent> {
   const { config, clock, credentials } = context;
@@ -124,7 +126,7 @@ async function sendTest({ usable, faults }: Receivers, options: NotifierOptions)
   return {
     sent: usable
       .filter((_, index) => results[index] === null)
-      .map(({ kind, url }) => `${kind} at ${url.host}`),
+      .map(({ kind, url }) => `${kind} at ${url.host}${kind === 'teams' ? teamsNote : ''}`),
     failures: [...faults, ...results.filter((failure) => failure !== null)],
   };
 }

@@ -3,13 +3,21 @@ import type { AddonDescription } from './description.ts';
 import { validateCa } from './validate-ca.ts';
 
 /** The settings that hold a URL, or `secret:NAME`. */
-export const urlSettings = ['webhook', 'alertmanager', 'slack', 'ntfy', 'smtp', 'heartbeat'] as const;
+export const urlSettings = [
+  'webhook',
+  'alertmanager',
+  'slack',
+  'teams',
+  'ntfy',
+  'smtp',
+  'heartbeat',
+] as const;
 export type UrlSetting = (typeof urlSettings)[number];
 
 const isAddress = (text: string): boolean => /^[^\s@,<>]+@[^\s@,<>]+$/.test(text);
 
 export const alerts = {
-  summary: 'Send the problems of the site to a webhook, Slack, ntfy or e-mail',
+  summary: 'Send the problems of the site to a webhook, Slack, Teams, ntfy or e-mail',
   data: 'the list of alerts that it has sent or still has to send',
   example: 'trivet enable alerts --set ntfy=https://ntfy.example.net/shop',
   settings: {
@@ -19,6 +27,7 @@ export const alerts = {
     ),
     alertmanager: urlSetting('alertmanager', 'The URL of an Alertmanager.'),
     slack: urlSetting('slack', 'An incoming webhook of Slack, as `secret:NAME`.'),
+    teams: urlSetting('teams', 'The URL of a workflow of Microsoft Teams, as `secret:NAME`.'),
     ntfy: urlSetting('ntfy', 'The URL of an ntfy topic.'),
     smtp: urlSetting('smtp', 'The mail server, as `smtp://HOST:PORT` or `smtps://HOST:PORT`.'),
     emailTo: {
@@ -71,15 +80,15 @@ export function validateUrl(setting: UrlSetting, text: string): string | null {
       : 'must be a URL such as smtp://mail.example.net:587';
   if (!/^https?:$/.test(protocol)) return 'must be an http or https URL';
   const lacksTopic = setting === 'ntfy' && !/\/[\w-]+$/.test(pathname);
-  return lacksTopic ? 'must end with a topic, as in https://ntfy.example.net/shop' : null;
+  return lacksTopic ? 'must end with a topic, as in https://HOST/TOPIC' : null;
 }
 
 function urlSetting(name: UrlSetting, meaning: string) {
   const validate = (text: string): string | null => {
     if (text === '' || secretNameIn(text) !== null) return null;
     const { username, password } = URL.parse(text) ?? {};
-    // Settings are stored and shown in clear text. The URL of Slack is itself a credential.
-    if (username || password || name === 'slack')
+    // Settings are stored and shown in clear text. The URL of Slack or Teams is itself a credential.
+    if (username || password || name === 'slack' || name === 'teams')
       return `must be secret:${name}, because the URL is a credential; store it with: kubectl -n kube-system create secret generic ${name} --from-literal=${name}=URL`;
     const problem = validateUrl(name, text);
     return problem && `${problem}, or secret:NAME`;
