@@ -3,19 +3,7 @@ import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
 import type { AdminClient } from './client.ts';
-import { collectParts, packBundle, withoutSecretValues } from './support-bundle.ts';
-
-t.test('withoutSecretValues removes all credentials of machines and people', async (t) => {
-  const hex = '0123456789abcdef0123456789abcdef';
-  const secrets = [
-    `t1-01234567-${hex}-${hex}`,
-    `v1.${'a'.repeat(40)}.${'b'.repeat(86)}.${'c'.repeat(43)}`,
-    'eyJhbGciOiJFUzI1NiJ9.eyJpc3MiOiJ4In0.c2lnbmF0dXJl',
-    '-----BEGIN PRIVATE KEY-----\nMIG\n-----END PRIVATE KEY-----',
-  ];
-  for (const secret of secrets) t.equal(withoutSecretValues(`a ${secret} b`), 'a (removed) b');
-  t.equal(withoutSecretValues('version 1.2.3, node b76f0fda'), 'version 1.2.3, node b76f0fda');
-});
+import { collectParts, packBundle } from './support-bundle.ts';
 
 t.test('tar reads a support bundle', async (t) => {
   const file = path.join(t.testdir({}), 'b.tar.gz');
@@ -46,4 +34,11 @@ t.test('collectParts keeps only the hosts of the URLs in the configuration', asy
     'http://proxy.test:3128',
     'smtp://mail.test',
   ]);
+});
+
+t.test('collectParts removes tokens that an earlier version has logged', async (t) => {
+  const text = 'changed settings="{\\"archive\\":\\"https://files.test/a.tar.gz?token=hidden\\"}"';
+  const parts = await collectParts({ request: async () => ({ text }) } as unknown as AdminClient);
+  t.notMatch(JSON.stringify(parts), 'hidden');
+  t.match(JSON.parse(parts[0]!.text).text, 'files.test');
 });

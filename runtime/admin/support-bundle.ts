@@ -4,6 +4,7 @@
 import { gzipSync } from 'node:zlib';
 import { encodeEntry } from '../base/formats/tar/entry.ts';
 import { paddingBytes } from '../base/formats/tar/tar.ts';
+import { redact } from '../base/logging/redact.ts';
 import { messageOf } from '../base/message-of.ts';
 import type { AdminClient } from './client.ts';
 
@@ -43,10 +44,7 @@ export async function collectParts(client: AdminClient): Promise<readonly Part[]
   const parts: Part[] = [];
   const add = async (name: string, ask: () => Promise<string>): Promise<void> => {
     const text = await ask().catch((error: unknown) => `not available: ${messageOf(error)}\n`);
-    parts.push({
-      name,
-      text: withoutSecretValues(name === 'configuration.json' ? withoutUrlDetails(text) : text),
-    });
+    parts.push({ name, text: redact(text) });
   };
   for (const [name, method] of Object.entries(requests))
     await add(name, async () => `${JSON.stringify(await client.request(method), null, 2)}\n`);
@@ -59,21 +57,6 @@ export async function collectParts(client: AdminClient): Promise<readonly Part[]
     ),
   );
   return parts;
-}
-
-/** Tokens, vouchers, site keys, private keys and tokens of service accounts. */
-const secretValues =
-  /\bt1-[0-9a-f]{8}-[0-9a-f]{32}-[0-9a-f]{32}\b|\bv1\.[\w-]+\.[\w-]{86}\.[\w-]{43}|\bs1\.eyJ[\w-]+|\beyJ[\w-]+\.[\w-]+\.[\w-]+|-----BEGIN [A-Z ]*PRIVATE KEY-----[\s\S]*?-----END [A-Z ]*PRIVATE KEY-----/g;
-
-/** The login, path or query of a URL can be a credential, as for webhooks and ntfy. */
-const urlDetails = /(?<=(?:https?|smtps?):\/\/)(?:[^"\s/?#]*@)?([^"\s/?#]*)([/?#](?:[^"\\\s]|\\.)+)?/gi;
-
-export function withoutUrlDetails(text: string): string {
-  return text.replace(urlDetails, (_, host, rest) => (rest ? `${host}/(removed)` : host));
-}
-
-export function withoutSecretValues(text: string): string {
-  return text.replaceAll(secretValues, '(removed)');
 }
 
 /** @param madeAt in seconds since 1970 */

@@ -2,7 +2,7 @@
 
 import type { AdminMethod, UncheckedParams } from '../../admin/methods.ts';
 import { type AdminCall, AdminRefusal } from '../../admin/server.ts';
-import { withoutSecretValues, withoutUrlDetails } from '../../admin/support-bundle.ts';
+import { redact } from '../../base/logging/redact.ts';
 import { type OperatorRole, operatorRoles } from '../../config/team.ts';
 
 type Rules = { readonly [Method in AdminMethod]?: (params: UncheckedParams) => boolean };
@@ -55,7 +55,16 @@ const saving: Rules = {
 };
 
 /** These answers contain settings or messages, in which a URL can be a credential. */
-const redacted: readonly string[] = ['settings', 'config.show', 'addons', 'logs', 'support.report'];
+const redacted: readonly string[] = [
+  'settings',
+  'config.show',
+  'addons',
+  'logs',
+  'support.report',
+  'alerts.list',
+  'update.rollout',
+  'update.release',
+];
 
 export function roleNeededFor({ method, params }: Pick<AdminCall, 'method' | 'params'>): OperatorRole {
   const allows = (rules: Rules) => Object.hasOwn(rules, method) && rules[method as AdminMethod]?.(params);
@@ -74,9 +83,9 @@ export async function withinRole(call: AdminCall, answer: () => Promise<unknown>
       `This request needs the role ${needed}, but the operator ${operator} has the role ${role}. Ask a full operator: trivet operators lists them.`,
     );
   const result = await answer();
-  return redacted.includes(method) ? JSON.parse(JSON.stringify(result, redact)) : result;
+  return redacted.includes(method) ? JSON.parse(JSON.stringify(result, redactText)) : result;
 }
 
-function redact(_name: string, value: unknown): unknown {
-  return typeof value === 'string' ? withoutSecretValues(withoutUrlDetails(value)) : value;
+function redactText(_name: string, value: unknown): unknown {
+  return typeof value === 'string' ? redact(value) : value;
 }

@@ -3,12 +3,18 @@
  * the journal and on the console.
  */
 import pino from 'pino';
+import { cut, redactAndCut } from './redact.ts';
 
 export type Log = pino.Logger;
 
 const levelNames: Record<number, string> = { 30: '', 40: 'warning: ', 50: 'error: ', 60: 'fatal: ' };
+/** The message and each field are cut after this many characters, so that one cannot displace the others. */
+const maxFieldCharacters = 3_000;
 
-/** Returns a logger that prints `trivet: [level:] message key=value …`. Never pass secrets to it. */
+/**
+ * Returns a logger that prints `trivet: [level:] message key=value …`. It removes the credentials that
+ * `redact` recognises. Never pass other secrets to it.
+ */
 export function createLog(
   write: (line: string) => void,
   level = process.env.TRIVET_LOG_LEVEL ?? 'info',
@@ -30,7 +36,7 @@ function describeError(error: unknown): unknown {
 }
 
 function formatRecord(record: string): string {
-  const { level, msg, ...fields } = JSON.parse(record) as {
+  const { level, msg, ...fields } = JSON.parse(record, redactText) as {
     level: number;
     msg?: string;
     [key: string]: unknown;
@@ -39,10 +45,16 @@ function formatRecord(record: string): string {
     .filter(([, value]) => value !== null)
     .map(([key, value]) => ` ${key}=${formatValue(value)}`)
     .join('');
-  return `trivet: ${levelNames[level] ?? 'debug: '}${msg ?? ''}${details}\n`;
+  // Further lines are indented, so that a quoted text cannot pass for a record.
+  const text = `${msg ?? ''}${details}`.replace(/\p{Cc}/gu, (control) => (control === '\n' ? '\n  ' : ' '));
+  return `trivet: ${levelNames[level] ?? 'debug: '}${text}\n`;
+}
+
+function redactText(_name: string, value: unknown): unknown {
+  return typeof value === 'string' ? redactAndCut(value, maxFieldCharacters) : value;
 }
 
 function formatValue(value: unknown): string {
-  const text = typeof value === 'string' ? value : JSON.stringify(value);
-  return /[\s"=]/.test(text) ? JSON.stringify(text) : text;
+  const text = typeof value === 'string' ? value : cut(JSON.stringify(value), maxFieldCharacters);
+  return /[\s"=\p{Cc}]/u.test(text) ? JSON.stringify(text) : text;
 }

@@ -1,4 +1,5 @@
 /** A problem of the site. Status, alerts, dashboard, trials and fleet reports all use this one form. */
+import { redactAndCut } from '../logging/redact.ts';
 import { entryOf, type ProblemCode } from './catalogue.ts';
 import type { ProblemKind, Severity } from './entry.ts';
 
@@ -44,6 +45,8 @@ type Fields = Partial<Omit<Problem, 'code' | 'kind' | 'subject'>>;
 export const thisNode = 'Node';
 
 const ranks = { critical: 0, warning: 1, info: 2 } as const;
+/** Title and advice are each cut after this many characters. */
+const maxTextCharacters = 4_000;
 
 /** @param content the fields that differ from the code's entry, or just sentences for `headed` */
 export function problemOf(
@@ -54,7 +57,13 @@ export function problemOf(
   const { kind = 'StatusWarning', severity = 'warning', isHealth = false, command = '' } = entryOf(code);
   const defaults = { kind, severity, isHealth, command, advice: '', nodes: [], namespace: '' };
   const fields = typeof content === 'string' ? headed(content) : content;
-  return { key: `${code}/${subject}`, code, subject, ...defaults, ...fields };
+  return withSafeTexts({ key: `${code}/${subject}`, code, subject, ...defaults, ...fields });
+}
+
+/** Removes credentials, and limits the length. Members of earlier versions do neither for their problems. */
+export function withSafeTexts(problem: Problem): Problem {
+  const clean = (text: string): string => redactAndCut(text, maxTextCharacters);
+  return { ...problem, title: clean(problem.title), advice: clean(problem.advice) };
 }
 
 /** Returns no problem if there is no text. */
@@ -80,7 +89,7 @@ export function withoutLog({ log: _, ...problem }: Problem): Problem {
 
 /** Returns the problem as it may leave the site. */
 export function redactProblem(problem: Problem): Problem {
-  const { redactedTitle: title, ...rest } = withoutLog(problem);
+  const { redactedTitle: title, ...rest } = withSafeTexts(withoutLog(problem));
   return title === undefined ? rest : { ...rest, title, advice: 'A support bundle has the reason.' };
 }
 

@@ -1,7 +1,8 @@
 /** Makes problems of plain sentences: those of earlier versions, and lists whose items have no names. */
 
+import { redact } from '../logging/redact.ts';
 import type { ProblemCode } from './catalogue.ts';
-import { headed, type Problem, problemOf, sentencesOf, withoutLog } from './problem.ts';
+import { headed, type Problem, problemOf, sentencesOf, withoutLog, withSafeTexts } from './problem.ts';
 
 export interface Warned {
   readonly warnings: readonly string[];
@@ -10,7 +11,7 @@ export interface Warned {
 
 /** Returns both fields of a status. Members, commands and scripts of earlier versions read `warnings`. */
 export function warnedOf(problems: readonly Problem[]): Required<Warned> {
-  const unique = new Map(problems.map((one) => [sentencesOf(one), one]));
+  const unique = new Map(problems.map(withSafeTexts).map((one) => [sentencesOf(one), one]));
   return { warnings: [...unique.keys()], problems: [...unique.values()] };
 }
 
@@ -45,7 +46,7 @@ export function listedProblems(
 
 /** Removes times, amounts and errors in brackets, which change while a problem lasts. Keeps names. */
 function withoutDetails(sentence: string): string {
-  return sentence
+  return redact(sentence)
     .slice(0, 400)
     .replace(/\([^()]*\)/g, '')
     .replace(/\d{4}-\d\d-\d\d([T ][\d:.]+Z?)?/g, '#')

@@ -3,6 +3,7 @@
  * `trivet status` from all inventories.
  */
 
+import { redact } from '../../base/logging/redact.ts';
 import { headed, type Problem, problemOf } from '../../base/problems/problem.ts';
 import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
@@ -29,7 +30,8 @@ const maxWarnings = 5;
  * @param problem null if the source is up to date
  */
 export async function reportSource(client: ApiClient, name: string, problem: string | null): Promise<void> {
-  await write(client, name, { label: name, text: problem ?? upToDate });
+  // Viewers can read the inventory, but not the source's URL.
+  await write(client, name, { label: name, text: redact(problem ?? upToDate) });
 }
 
 /** Marks the inventories of sources that are not in `names`, so that their problems are no longer shown. */

@@ -1,6 +1,6 @@
 /** Decides whether a machine reports, and keeps the report small and free of secrets. Pure. */
 
-import { withoutSecretValues } from '../../../admin/support-bundle.ts';
+import { redactAndCut } from '../../../base/logging/redact.ts';
 import type { Outcome, Report } from '../format/report.ts';
 import { recentRequests } from '../requests/recent-requests.ts';
 
@@ -109,6 +109,6 @@ function redact({
   // The API's reason for refusing a Secret can quote its values, and version 0.3.0 sends only this sentence.
   const secret = /^Not applied from [^:]+: Secret\b[^:]*(?=:)/.exec(title)?.[0];
   if (secret) return { ...facts, title: `${secret}.`, advice: 'A support bundle has the reason.' };
-  const clean = (text: string) => withoutSecretValues(text).slice(0, maxCharacters);
+  const clean = (text: string) => redactAndCut(text, maxCharacters);
   return { ...facts, title: clean(title), advice: clean(advice) };
 }

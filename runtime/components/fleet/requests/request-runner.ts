@@ -1,7 +1,8 @@
 /** Checks and records the requests for this machine, runs each at most once, and sends their answers. */
-import { withoutSecretValues, withoutUrlDetails } from '../../../admin/support-bundle.ts';
+
 import { type Clock, pause, timeOf } from '../../../base/clock.ts';
 import type { Log } from '../../../base/logging/log.ts';
+import { redact } from '../../../base/logging/redact.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { FleetError } from '../../../machine/updates/source/fleet-error.ts';
 import { seal } from '../format/envelope.ts';
@@ -123,7 +124,7 @@ export class RequestRunner {
         ...facts,
         ...(!mayDo(signer, rightFor(action)) && { isForbidden: true }),
         state,
-        text: withoutSecretValues(withoutUrlDetails(text)).slice(0, maxCharacters),
+        text: redact(text).slice(0, maxCharacters),
       });
     const run = async (): Promise<Result> => {
       const refusal = this.#refusalOf(site, request, signer);
