@@ -32,6 +32,7 @@ import { ApiCertificate } from './certificate.ts';
 import { LatestWarnings } from './latest-warnings.ts';
 import { MetricsPort } from './metrics-port.ts';
 import type { NodeComponents } from './node-components.ts';
+import { ProviderChecks } from './provider-checks.ts';
 import { endingServing } from './release/ending-serving.ts';
 import { followRelease } from './release/follow-release.ts';
 import { findRevoked, type TrustState } from './revocations.ts';
@@ -66,6 +67,7 @@ export class ApiPort {
   #credentials: Credentials | null = null;
   #trust: TrustState | null = null;
   readonly #auditSyslog = new AuditSyslog();
+  readonly #providerChecks = new ProviderChecks();
   /** Resolves with the first keys. The service cannot start without them. */
   readonly #keys = Promise.withResolvers<ApiKeys>();
   #latestKeys: ApiKeys | null = null;
@@ -97,6 +99,7 @@ export class ApiPort {
     this.#cluster = cluster;
     this.#config = liveConfig(config);
     this.#auditSyslog.use(config);
+    this.#providerChecks.use(config);
     this.#store = store;
     this.#log = log;
     this.#certificate = new ApiCertificate({
@@ -172,6 +175,7 @@ export class ApiPort {
     this.#config = config;
     this.#endRevoked();
     this.#auditSyslog.use(config);
+    this.#providerChecks.use(config);
     this.#components?.runner.update();
   }
 
@@ -262,6 +266,7 @@ export class ApiPort {
       ...(runner?.problems() ?? []),
       ...this.#metricsPort.warnings().map((text) => problemOf('MetricsPortClosed', thisNode, text)),
       ...this.#auditSyslog.warnings().map((text) => problemOf('LogNotForwarded', 'Log audit', text)),
+      ...this.#providerChecks.problems(),
     ];
     return showProblems(status, found, due);
   }
@@ -283,6 +288,7 @@ export class ApiPort {
     this.#isClosed = true;
     this.#closed.abort();
     this.#auditSyslog.close();
+    this.#providerChecks.close();
     clearTimeout(this.#timer);
     clearInterval(this.#sendingAway);
     this.#certificate.close();

@@ -99,4 +99,15 @@ t.test('an agent accepts users who were authenticated by a provider or an allowe
   const fresh = { agent: false };
   t.match(await whoami(node, fresh, bearer({})), { code: 401 }, 'a setting replaces the provider at once');
   t.match(await whoami(node, fresh, bearer({ aud: 'others' })), { code: 201 });
+
+  for (const [change, expected] of [
+    [{ issuer: `${issuer}/` }, /remove the final slash/],
+    [{ ca: ofProxies.pem }, /set "ca"/],
+    [{}, /^$/],
+  ] as const) {
+    await node.request('settings', { action: 'set', key: 'api.oidc', value: [{ ...value[0], ...change }] });
+    await until(`the status shows ${expected} before anybody signs in`, async () =>
+      expected.test((await node.status()).warnings.filter((text) => text.includes('OpenID')).join()),
+    );
+  }
 });

@@ -37,7 +37,12 @@ export const machineCodes = {
   LogNotForwarded: {
     help: 'The log or the audit log does not reach its syslog server. Check the address and the certificates.',
   },
-  AuditLogIncomplete: { help: 'Events could not be written to the audit log. Check its file and the disk.' },
+  AuditLogIncomplete: {
+    help: 'Events could not be written to the audit log, or requests without a credential have used up their share of it. Check the disk, or the client that the message names.',
+  },
+  OidcProviderFailed: {
+    help: 'A node cannot get the keys of an [OpenID Connect provider](teams.md#openid-connect). Check `issuer` and `ca` in `api.oidc`, and the uplink.',
+  },
   MetricsPortClosed: {
     help: 'Nobody can read the metrics of a node. Free its port, or change `api.metricsPort`.',
   },

@@ -92,7 +92,7 @@ t.test('providerKeys ignores invalid keys', async (t) => {
   t.equal((await providerKeys('https://id', fetch)('', 0)).length, 1);
 });
 
-t.test('fetchFrom refuses untrusted servers, redirects, large documents and invalid JSON', async (t) => {
+t.test('fetchFrom refuses untrusted servers, plain HTTP, large documents and invalid JSON', async (t) => {
   const authority = await makeAuthority('CN=id');
   const { pem, privateKey } = await authority.issue('CN=server', {
     address: '127.0.0.1',
@@ -102,6 +102,8 @@ t.test('fetchFrom refuses untrusted servers, redirects, large documents and inva
     if (request.url === '/large') response.end('x'.repeat(2 * 1024 * 1024));
     else if (request.url === '/text') response.end('not JSON');
     else if (request.url === '/moved') response.writeHead(302, { location: '/' }).end();
+    else if (request.url === '/plain')
+      response.writeHead(302, { location: `http://${request.headers.host}/` }).end();
     else response.end('{"a":1}');
   });
   server.listen(0, '127.0.0.1');
@@ -112,7 +114,8 @@ t.test('fetchFrom refuses untrusted servers, redirects, large documents and inva
   t.same(await fetch(`${issuer}/`), { a: 1 });
   await t.rejects(fetch(`${issuer}/large`), { message: /too large/ });
   await t.rejects(fetch(`${issuer}/text`), { name: 'SyntaxError' });
-  await t.rejects(fetch(`${issuer}/moved`), { message: /answered 302/ });
+  t.same(await fetch(`${issuer}/moved`), { a: 1 });
+  await t.rejects(fetch(`${issuer}/plain`), { message: /without TLS/ });
   await t.rejects(fetchFrom({ issuer, ca: null })(`${issuer}/`), { code: /SELF_SIGNED|UNABLE_TO/ });
 });
 

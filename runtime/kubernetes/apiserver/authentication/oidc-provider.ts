@@ -3,10 +3,12 @@
  * with an unknown key, the keys are fetched again, but at most every ten seconds.
  */
 import { createPublicKey, type JsonWebKey, type KeyObject } from 'node:crypto';
-import { send } from '../../../base/http/send.ts';
+import { follow } from '../../../base/http/follow.ts';
+import { codeOf, reasonOf, remedyOf } from '../../../base/http/http-error.ts';
+import { messageOf } from '../../../base/message-of.ts';
 import { listAt, stringAt } from '../../api/objects/read-path.ts';
 import { readAnswer } from '../outgoing/read-answer.ts';
-import type { ProviderKeys } from './oidc.ts';
+import { type ProviderKeys, slashAdvice } from './oidc.ts';
 
 export interface ProviderOptions {
   readonly issuer: string;
@@ -72,15 +74,34 @@ export function providerKeys(issuer: string, fetchDocument: FetchDocument): Prov
   };
 }
 
-/** Fetches over HTTPS only, without redirects, and with limits on size and time. */
-export function fetchFrom({ issuer, ca }: ProviderOptions): FetchDocument {
+/** Fetches the keys once. Resolves with null, or with the fault and its correction, to follow a colon. */
+export async function tryProvider(issuer: string, fetchDocument: FetchDocument): Promise<string | null> {
+  const otherwise = 'check "issuer" in api.oidc, and the network';
+  try {
+    const keys = await fetchKeys(issuer, fetchDocument);
+    return keys.length > 0 ? null : 'it publishes no key for signatures; give it an RSA or ECDSA key';
+  } catch (error) {
+    if (error instanceof IssuerError) return error.message;
+    if (error instanceof SyntaxError) return `its answer is not JSON; ${otherwise}`;
+    const authority = 'set "ca" in api.oidc to the CA of its certificate';
+    const reason = codeOf(error) === '' ? messageOf(error) : `the connection fails (${reasonOf(error)})`;
+    return `${reason}; ${remedyOf(error, { authority, otherwise })}`;
+  }
+}
+
+/** The message contains the correction. */
+class IssuerError extends Error {}
+
+/** Fetches over HTTPS only, also after redirects, and with limits on size and time. */
+export function fetchFrom({ issuer, ca }: ProviderOptions, signal?: AbortSignal): FetchDocument {
   if (new URL(issuer).protocol !== 'https:')
     throw new Error('The URL of an OIDC provider must begin with https');
   return async (url) => {
     if (!/^https:/i.test(url)) throw new Error(`${url} does not begin with https`);
-    const response = await send(new URL(url), {
+    const { response } = await follow(new URL(url), {
       headers: { accept: 'application/json' },
       trust: { only: ca ?? '' },
+      signal,
       limitMilliseconds: requestTimeoutMilliseconds,
     });
     const bytes = await readAnswer(response, maxDocumentBytes);
@@ -99,9 +120,9 @@ async function fetchKeys(issuer: string, fetchDocument: FetchDocument): Promise<
   const configuration = await fetchDocument(address);
   const named = stringAt(configuration, 'issuer');
   if (named !== issuer) {
-    throw new Error(
-      `oidc: issuer did not match the issuer returned by provider, expected ${issuer} got ${named}`,
-    );
+    const advice =
+      slashAdvice(issuer, named) ?? 'copy "issuer" from its /.well-known/openid-configuration to api.oidc';
+    throw new IssuerError(`the issuer did not match the one that the provider names; ${advice}`);
   }
   const jwksUri = stringAt(configuration, 'jwks_uri');
   if (!jwksUri.startsWith('https://'))

@@ -87,3 +87,8 @@ t.test('oidcTokens fetches keys only for unexpired tokens of its issuer', async 
   t.equal(asked, 0);
   t.match(await authenticate(token({}), ['api'], nowMilliseconds), { why: /fetching keys no route to host/ });
 });
+
+t.test('oidcTokens takes null for no groups, and explains an issuer that differs by a slash', async (t) => {
+  t.has(await decide({ groups: null }, { groupsClaim: 'groups' }), { kind: 'user' });
+  t.match(await decide({ iss: 'https://id/' }), { kind: 'refused', why: /final slash/ });
+});

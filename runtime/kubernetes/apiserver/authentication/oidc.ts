@@ -45,7 +45,11 @@ export function oidcTokens(options: OidcOptions, keys: ProviderKeys): TokenAuthe
   const algorithms: readonly string[] = options.algorithms ?? ['RS256'];
   return async (text, audiences, nowMilliseconds) => {
     const token = readToken(text);
-    if (token === null || issuerOf(token.claims) !== options.issuer) return unknownToken;
+    if (token === null) return unknownToken;
+    if (issuerOf(token.claims) !== options.issuer) {
+      const advice = slashAdvice(options.issuer, token.claims.iss);
+      return advice === null ? unknownToken : refusedToken(`oidc: the token has another issuer: ${advice}`);
+    }
     const goodFor = options.ownAudiences.filter((one) => audiences.includes(one));
     if (goodFor.length === 0) return unknownToken;
     // Check the claims before the signature, so that a useless token causes no request to the provider.
@@ -76,6 +80,13 @@ async function askProvider(
   } catch (error) {
     return `oidc: verify token: failed to verify signature: fetching keys ${(error as Error).message}`;
   }
+}
+
+/** Returns the correction if only a final slash tells the configured issuer from the provider's. */
+export function slashAdvice(configured: string, named: unknown): string | null {
+  if (named === `${configured}/`) return 'add a final slash to "issuer" in api.oidc';
+  const hasExtra = configured.endsWith('/') && named === configured.slice(0, -1);
+  return hasExtra ? 'remove the final slash from "issuer" in api.oidc' : null;
 }
 
 /** Google uses two spellings of its issuer. */
@@ -135,9 +146,9 @@ function usernamePrefixOf({ issuer, usernameClaim = 'sub', usernamePrefix = '' }
   return usernameClaim === 'email' ? '' : `${issuer}#`;
 }
 
-/** The claim can be a list or a single string. Returns null for anything else. */
+/** The claim can be a list, a single string or null. Returns null for anything else. */
 function readGroups(claims: Claims, claim: string): readonly string[] | null {
-  const value = claim !== '' && Object.hasOwn(claims, claim) ? claims[claim] : [];
+  const value = claim !== '' && Object.hasOwn(claims, claim) ? (claims[claim] ?? []) : [];
   const list: readonly unknown[] = Array.isArray(value) ? value : [value];
   return list.every((group) => typeof group === 'string') ? list : null;
 }
