@@ -175,12 +175,9 @@ class Running {
   };
 
   async answer(call: AdminCall): Promise<unknown> {
-    recordOperator(call, this.#logging.log);
-    return withinRole(
-      call,
-      () =>
-        dispatch(this.#handlers, call) ?? dispatch(this.#system.handlers, call) ?? this.#work.answer(call),
-    );
+    const answer = () =>
+      dispatch(this.#handlers, call) ?? dispatch(this.#system.handlers, call) ?? this.#work.answer(call);
+    return recordOperator(call, this.#logging.log, () => withinRole(call, answer));
   }
 
   async ping(): Promise<void> {

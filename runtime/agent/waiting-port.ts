@@ -5,13 +5,13 @@
 
 import { createPublicKey, generateKeyPairSync } from 'node:crypto';
 import type { ClusterStatus } from '../admin/protocol.ts';
+import { plainAddress } from '../base/ip-address.ts';
 import type { Log } from '../base/logging/log.ts';
 import { messageOf } from '../base/message-of.ts';
 import { certificateThread } from '../cluster/certificates/thread.ts';
 import { readSavedTeam } from '../cluster/team/saved-team.ts';
 import type { OpenConfig } from '../config/layers.ts';
 import { teamOf, unexpired } from '../config/team.ts';
-import { plainAddress } from '../peers/address-book.ts';
 import { openPeerPort } from '../peers/listener.ts';
 import { RpcError } from '../peers/rpc.ts';
 import { fingerprintOf } from '../peers/trust.ts';

@@ -33,6 +33,11 @@ export function readRange(text: string): (Address & { readonly length: number })
   return { ...address, length };
 }
 
+/** Converts ::ffff:a.b.c.d, which a dual-stack socket shows for an IPv4 address, to a.b.c.d. */
+export function plainAddress(address: string): string {
+  return address.replace(/^::ffff:(?=\d+\.)/i, '');
+}
+
 export function isLoopback(address: string): boolean {
   return address === '::1' || address.startsWith('127.');
 }

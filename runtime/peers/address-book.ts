@@ -4,6 +4,7 @@
  * address comes from the cluster's state, or from a peer that has proved its identity at that address.
  * Addresses never come from unauthenticated messages, such as those in `cluster/discovery/`.
  */
+import { plainAddress } from '../base/ip-address.ts';
 import type { NodeId } from '../raft/types.ts';
 import type { Endpoint } from './endpoint.ts';
 
@@ -100,11 +101,6 @@ export function parseEndpoint(text: string, defaultPort: number): Endpoint | nul
   const host = match?.[1] ?? match?.[2];
   const port = match?.[3] === undefined ? defaultPort : Number(match[3]);
   return host !== undefined && port <= 65535 ? { host, port } : null;
-}
-
-/** Converts ::ffff:a.b.c.d, which a dual-stack socket shows for an IPv4 address, to a.b.c.d. */
-export function plainAddress(address: string): string {
-  return address.startsWith('::ffff:') ? address.slice('::ffff:'.length) : address;
 }
 
 /**

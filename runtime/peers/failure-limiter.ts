@@ -5,7 +5,6 @@
  * together. Members are not affected, because they show certificates. The number of remembered sources is
  * limited.
  */
-import { plainAddress } from './address-book.ts';
 
 export interface Allowance {
   /** Failures before the source is slowed down. */

@@ -3,6 +3,7 @@
  * only gets the status 401, so this log is the only place with the reason.
  */
 
+import { plainAddress } from '../../base/ip-address.ts';
 import type { Log } from '../../base/logging/log.ts';
 import type { Access } from '../../kubernetes/apiserver/http/api-server.ts';
 
@@ -36,7 +37,10 @@ export function logRefusedCredentials(
     const key = reason.replace(/\d+/g, '0');
     if (logged.has(key) || logged.size >= maxReasons) return identity;
     logged.set(key, now());
-    log.warn({ address: request.remoteAddress ?? null, reason }, 'the Kubernetes API refused a credential');
+    log.warn(
+      { address: plainAddress(request.remoteAddress ?? '') || null, reason },
+      'the Kubernetes API refused a credential',
+    );
     return identity;
   };
 }

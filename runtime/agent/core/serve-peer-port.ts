@@ -1,6 +1,7 @@
 /** Opens the peer port, and passes each connection to the member, to formation or to the operators. */
+import { plainAddress } from '../../base/ip-address.ts';
 import type { Forming } from '../../cluster/forming/forming.ts';
-import { addressForOthers, plainAddress } from '../../peers/address-book.ts';
+import { addressForOthers } from '../../peers/address-book.ts';
 import { strangerFrameLimitBytes } from '../../peers/frames.ts';
 import { openPeerPort, type PeerPort } from '../../peers/listener.ts';
 import { RpcError, serveRpc } from '../../peers/rpc.ts';

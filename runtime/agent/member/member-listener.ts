@@ -2,12 +2,14 @@
  * Accepts connections from other members. A member with an expired certificate may only renew the
  * certificate. A removed node, or a machine with a copied identity, is told why it is refused.
  */
+
 import type { TLSSocket } from 'node:tls';
+import { plainAddress } from '../../base/ip-address.ts';
 import type { MemberContext } from '../../cluster/member-context.ts';
 import { copyMessage, removedMessage } from '../../cluster/members/removal.ts';
 import { tellClock } from '../../cluster/members/tell-clock.ts';
 import { AcceptedConnections } from '../../peers/accepted-connections.ts';
-import { addressForOthers, plainAddress } from '../../peers/address-book.ts';
+import { addressForOthers } from '../../peers/address-book.ts';
 import { memberFrameLimitBytes, strangerFrameLimitBytes } from '../../peers/frames.ts';
 import type { PeerGate } from '../../peers/gate.ts';
 import { receiveMessages } from '../../peers/raft-links.ts';

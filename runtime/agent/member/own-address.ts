@@ -3,7 +3,8 @@
  * long as the machine has that address.
  */
 
-import { addressForOthers, isLinkLocal, plainAddress } from '../../peers/address-book.ts';
+import { plainAddress } from '../../base/ip-address.ts';
+import { addressForOthers, isLinkLocal } from '../../peers/address-book.ts';
 import { formatEndpoint } from '../../peers/endpoint.ts';
 import { ownHosts } from '../../peers/own-hosts.ts';
 

@@ -4,8 +4,9 @@
  * identity with its certificate. So a wrong or hostile endpoint costs only an attempt.
  */
 
+import { plainAddress } from '../../base/ip-address.ts';
 import type { Log } from '../../base/logging/log.ts';
-import { type AddressBook, plainAddress } from '../../peers/address-book.ts';
+import type { AddressBook } from '../../peers/address-book.ts';
 import { alpn } from '../../peers/alpn.ts';
 import { dialMember } from '../../peers/dial.ts';
 import { formatEndpoint } from '../../peers/endpoint.ts';

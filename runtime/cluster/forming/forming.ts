@@ -5,11 +5,11 @@
  * name.
  */
 
+import { plainAddress } from '../../base/ip-address.ts';
 import type { Log } from '../../base/logging/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { problemOf } from '../../base/problems/problem.ts';
-import { plainAddress } from '../../peers/address-book.ts';
 import { DialError } from '../../peers/dial.ts';
 import { type Endpoint, formatEndpoint } from '../../peers/endpoint.ts';
 import { RpcError } from '../../peers/rpc.ts';

@@ -19,7 +19,11 @@ export interface ForwarderOptions {
   readonly field?: string;
   /** Keeps the cursor while the agent restarts. It must not outlive the log that it points into. */
   readonly cursorFile: string;
-  readonly follow?: typeof followJournal;
+  readonly follow?: (
+    after: string | null,
+    signal: AbortSignal,
+    maxMessageBytes: number,
+  ) => AsyncIterable<JournalEntry>;
   /**
    * Syslog has no acknowledgements. A message counts as delivered if its connection still works after this
    * time. This is also the first pause after a failure.
@@ -80,7 +84,7 @@ export class SyslogForwarder {
       settling = sent;
     }, this.#options.settleMilliseconds);
     try {
-      for await (const entry of this.#options.follow(sent, signal)) {
+      for await (const entry of this.#options.follow(sent, signal, maxMessageBytes)) {
         for (const one of [...lossNotices(sent, entry), entry]) {
           signal.throwIfAborted();
           await send(formatSyslog(one, hostname(), maxMessageBytes));

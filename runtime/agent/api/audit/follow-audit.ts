@@ -21,25 +21,34 @@ export function followAudit(
   options: Options,
   onEvent: () => void,
 ): Audit & { warnings: () => readonly string[] } {
-  let fault = { sentence: '', untilMilliseconds: 0 };
-  const onFault = (sentence: string): void => {
-    if (performance.now() >= fault.untilMilliseconds) options.log.error(sentence);
-    fault = { sentence, untilMilliseconds: performance.now() + reportedMilliseconds };
+  const gaps = new Map<'disk' | 'share', { readonly text: string; readonly untilMilliseconds: number }>();
+  const report = (cause: 'disk' | 'share', text: string): void => {
+    if (performance.now() >= (gaps.get(cause)?.untilMilliseconds ?? 0)) options.log.error(text);
+    gaps.set(cause, { text, untilMilliseconds: performance.now() + reportedMilliseconds });
   };
+  const onFault = (sentence: string): void =>
+    report('disk', `The audit log has gaps: ${sentence}. Check api.audit.file, and this machine’s disk.`);
+  const onDropped = (address: string): void =>
+    report(
+      'share',
+      `The audit log leaves out requests without a valid credential, because they have used up their share. The last came from ${address}: correct or block that client, or raise api.audit.maxFiles.`,
+    );
   let latest: Audit | null = null;
   const current = derived(
     () => [options.config().api.audit],
     (_settings) => {
-      latest = openConfigured(options, { onEvent, onFault });
-      fault.untilMilliseconds = 0;
+      latest = openConfigured(options, { onEvent, onFault, onDropped });
+      gaps.clear();
       return latest;
     },
   );
   return {
     around: (asked, run) => current()?.around(asked, run) ?? run(asked.request),
     warnings: () =>
-      current() && performance.now() < fault.untilMilliseconds
-        ? [`The audit log has gaps: ${fault.sentence}. Check api.audit.file, and this machine’s disk.`]
+      current()
+        ? [...gaps.values()]
+            .filter((gap) => performance.now() < gap.untilMilliseconds)
+            .map(({ text }) => text)
         : [],
     close: async () => await latest?.close(),
   };
@@ -47,7 +56,7 @@ export function followAudit(
 
 function openConfigured(
   { config, registry, nowMilliseconds }: Options,
-  listeners: Required<Pick<AuditOptions, 'onEvent' | 'onFault'>>,
+  listeners: Required<Pick<AuditOptions, 'onEvent' | 'onFault' | 'onDropped'>>,
 ): Audit | null {
   const {
     api: { audit },

@@ -1,9 +1,16 @@
 /** Builds an audit event (`audit.k8s.io/v1` Event). (k8s.io/apiserver/pkg/apis/audit) Pure. */
 
+import { cut } from '../../../base/logging/redact.ts';
 import { objectAt, stringAt } from '../../api/objects/read-path.ts';
 import type { UserInfo } from '../../api/user.ts';
 import type { RequestInfo } from '../request/request-info.ts';
 import type { AuditPlan, Stage } from './policy.ts';
+import { shortenEvent } from './shorten-event.ts';
+
+/** An event is shortened to this size, which fits a syslog message. The objects that a policy asks for are extra. */
+const maxMetadataBytes = 7_500;
+/** kube-apiserver cuts the header at the same length. */
+const maxUserAgentCharacters = 1_024;
 
 export interface AuditedRequest {
   readonly plan: AuditPlan;
@@ -36,7 +43,7 @@ export function auditEvent(request: AuditedRequest, stated: Stated): object {
   const isShown = plan.level === 'Request' || plan.level === 'RequestResponse';
   const shows = (object: unknown, name: string): object =>
     object === undefined ? {} : { [name]: plan.omitManagedFields ? withoutManagedFields(object) : object };
-  return {
+  const metadata = {
     kind: 'Event',
     apiVersion: 'audit.k8s.io/v1',
     level: plan.level,
@@ -47,14 +54,17 @@ export function auditEvent(request: AuditedRequest, stated: Stated): object {
     user: userOf(asker),
     ...(user === asker ? {} : { impersonatedUser: userOf(user) }),
     sourceIPs: sourceIps,
-    ...(userAgent === '' ? {} : { userAgent }),
+    ...(userAgent === '' ? {} : { userAgent: cut(userAgent, maxUserAgentCharacters) }),
     ...(info.kind === 'resource' ? { objectRef: referenceOf(info, requestObject) } : {}),
     ...(code === null ? {} : { responseStatus: statusOf(code, responseObject) }),
-    ...(isShown ? shows(requestObject, 'requestObject') : {}),
-    ...(plan.level === 'RequestResponse' ? shows(responseObject, 'responseObject') : {}),
     requestReceivedTimestamp: microTime(receivedMilliseconds),
     stageTimestamp: microTime(nowMilliseconds),
     ...(Object.keys(annotations).length === 0 ? {} : { annotations }),
+  };
+  return {
+    ...shortenEvent(metadata, maxMetadataBytes),
+    ...(isShown ? shows(requestObject, 'requestObject') : {}),
+    ...(plan.level === 'RequestResponse' ? shows(responseObject, 'responseObject') : {}),
   };
 }
 

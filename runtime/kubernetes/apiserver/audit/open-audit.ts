@@ -3,13 +3,15 @@
  * (k8s.io/apiserver/pkg/endpoints/filters/audit.go)
  */
 
+import { plainAddress, readAddress } from '../../../base/ip-address.ts';
 import { stringifyJson } from '../../api/schemas/json-text.ts';
 import { decodeObject } from '../../api/schemas/protobuf/codec.ts';
 import type { Registry } from '../../api/schemas/registry.ts';
 import { fromHeaderText } from '../authentication/headers.ts';
 import type { Around, Surrounded } from '../http/around.ts';
 import type { HttpAnswer, HttpRequest } from '../http/exchange.ts';
-import { type AuditFile, type AuditFileOptions, openAuditFile } from './audit-file.ts';
+import { AnonymousShare, countsAsAnonymous } from './anonymous-share.ts';
+import { type AuditFileOptions, openAuditFile } from './audit-file.ts';
 import { type AuditedRequest, auditEvent, type Stated } from './event.ts';
 import { type AuditPolicy, planAudit, type Stage } from './policy.ts';
 
@@ -19,7 +21,12 @@ export interface AuditOptions extends AuditFileOptions {
   readonly nowMilliseconds: () => number;
   /** Called for every event. */
   readonly onEvent?: () => void;
+  /** Called with the client's address for each event that exceeds the share of anonymous requests. */
+  readonly onDropped?: (address: string) => void;
 }
+
+/** Only this many entries of `X-Forwarded-For` are read, from its end. */
+const maxForwarded = 8;
 
 export interface Audit {
   readonly around: Around;
@@ -29,12 +36,25 @@ export interface Audit {
 
 export function openAudit(options: AuditOptions): Audit {
   const file = openAuditFile(options);
-  return { around: (asked, run) => audited(options, file, asked, run), close: file.close };
+  const share = new AnonymousShare(options.maxBytes * (options.maxFiles + 1));
+  const write = (request: AuditedRequest, stated: Stated): void => {
+    const line = stringifyJson(auditEvent(request, stated));
+    if (
+      countsAsAnonymous(request, stated.code) &&
+      !share.take(Buffer.byteLength(line), stated.nowMilliseconds)
+    ) {
+      options.onDropped?.(request.sourceIps.at(-1) ?? '');
+      return;
+    }
+    options.onEvent?.();
+    file.write(line);
+  };
+  return { around: (asked, run) => audited(options, write, asked, run), close: file.close };
 }
 
 async function audited(
   options: AuditOptions,
-  file: AuditFile,
+  write: (request: AuditedRequest, stated: Stated) => void,
   asked: Surrounded,
   run: Parameters<Around>[1],
 ): Promise<HttpAnswer> {
@@ -57,8 +77,7 @@ async function audited(
       annotations: { ...annotations },
       ...more,
     };
-    options.onEvent?.();
-    file.write(stringifyJson(auditEvent(request, stated)));
+    write(request, stated);
   };
   say('RequestReceived');
   const answer = await run({
@@ -96,11 +115,20 @@ function describe(
 ): AuditedRequest {
   const query = request.query.toString();
   const uri = query === '' ? request.path : `${request.path}?${query}`;
-  const forwarded = String(request.headers['x-forwarded-for'] ?? '').split(',');
-  const named = [...forwarded.map((one) => one.trim()), request.remoteAddress ?? ''];
-  const sourceIps = [...new Set(named.filter((one) => one !== ''))];
+  const sourceIps = sourceIpsOf(request);
   const userAgent = fromHeaderText(request.headers['user-agent'] ?? '');
   return { plan, auditId, uri, info, asker, user, sourceIps, userAgent, receivedMilliseconds };
+}
+
+/** The last address is that of the connection. The client can invent the others. */
+function sourceIpsOf({ headers, remoteAddress }: HttpRequest): readonly string[] {
+  const forwarded = String(headers['x-forwarded-for'] ?? '')
+    .split(',')
+    .slice(-maxForwarded)
+    .map((one) => plainAddress(one.trim()))
+    .filter((one) => readAddress(one) !== null);
+  const own = plainAddress(remoteAddress ?? '');
+  return own === '' || own === forwarded.at(-1) ? forwarded : [...forwarded, own];
 }
 
 /** Returns undefined for a body that cannot be parsed. Such a body is not logged. */
