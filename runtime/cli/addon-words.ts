@@ -39,7 +39,8 @@ export function readChanges(
     const [, key = word, text] = /^([^=]*)=(.*)$/s.exec(word) ?? [];
     const setting = settingOf(name, key);
     if (text === undefined) throw usageError(`--set ${key} has no value: write --set ${key}=VALUE.`);
-    return [key, readValue(setting, text.startsWith('@') ? readFile(key, text.slice(1)) : text)] as const;
+    const value = readValue(setting, text.startsWith('@') ? readFile(key, text.slice(1)) : text);
+    return [key, setting.normalise?.(value) ?? value] as const;
   });
   for (const key of unset) settingOf(name, key);
   const keys = [...values.map(([key]) => key), ...unset];

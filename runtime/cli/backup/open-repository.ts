@@ -8,7 +8,7 @@ import { messageOf } from '../../base/message-of.ts';
 import { openAsOperator } from '../../cluster/backup/operator-copies.ts';
 import { type Repository, repositorySchema } from '../../cluster/backup/repository.ts';
 import { operatorDirectory, readOperatorKey } from '../../cluster/operator/operator-key.ts';
-import { parseDisk, validateRepository } from '../../config/addons/backup.ts';
+import { normaliseRepository, parseDisk, validateRepository } from '../../config/addons/backup.ts';
 import { readAwsProfile } from '../aws-profile.ts';
 import { localClusterOf } from '../commands/reach-node.ts';
 import type { Input } from '../words/command.ts';
@@ -26,7 +26,8 @@ export function repositoryOf(input: Input, environment = process.env): Repositor
   }
   const disk = parseDisk(from.startsWith('/') ? `here:${from}` : from);
   if (disk !== null) return repositorySchema.parse({ address: `:${disk.directory}`, password });
-  const problem = validateRepository(from);
+  const address = normaliseRepository(from);
+  const problem = validateRepository(address);
   if (problem !== null) throw usageError(`--from ${problem}.`);
   // The key goes to the node, so the default profile is not used unasked.
   const profile =
@@ -40,7 +41,7 @@ export function repositoryOf(input: Input, environment = process.env): Repositor
   } = environment;
   if (!accessKeyId || !secretAccessKey)
     throw usageError('Set the variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to the bucket’s key.');
-  return repositorySchema.parse({ address: from, password, ca, accessKeyId, secretAccessKey, region });
+  return repositorySchema.parse({ address, password, ca, accessKeyId, secretAccessKey, region });
 }
 
 export async function withPassword(

@@ -6,9 +6,9 @@ import { type Clock, realClock } from '../../base/clock.ts';
 import type { TlsSession } from '../../base/http/connect.ts';
 import { send } from '../../base/http/send.ts';
 import { basicLogin } from '../../base/http/url-parts.ts';
+import { recogniseHost } from '../../config/buckets/providers.ts';
 import { readBody } from '../downloads/client.ts';
 import { connectionError, DownloadError, retryMillisecondsOf, showUrl } from '../downloads/download-error.ts';
-import { recogniseHost } from './providers.ts';
 import { type Credential, encodeQuery, signRequest } from './sign-request.ts';
 
 export const locationSchema = z.object({
@@ -207,9 +207,16 @@ export function contentOf(answer: BucketAnswer): Buffer {
   );
 }
 
-function regionNote({ status, headers, body }: BucketAnswer): string {
+function regionNote(answer: BucketAnswer): string {
+  const region = wantedRegion(answer);
+  return region === null ? '' : ` The server’s region is ${region}.`;
+}
+
+/** The region that a redirect or a refused signature names; null for other answers. */
+export function wantedRegion({ status, headers, body }: BucketAnswer): string | null {
+  if (status < 300 || status > 400) return null;
   const region = /<Region>([^<]*)</.exec(String(body))?.[1] ?? String(headers['x-amz-bucket-region'] ?? '');
-  return status <= 400 && /^[\w-]{1,63}$/.test(region) ? ` The server’s region is ${region}.` : '';
+  return /^[\w-]{1,63}$/.test(region) ? region : null;
 }
 
 /** The code in an error of S3, such as `AccessDenied`. */

@@ -1,5 +1,6 @@
 /** The description of the addon `backup`. */
 import { checkSchedule } from '../../base/formats/cron-schedule.ts';
+import { parseBucket } from '../buckets/parse-bucket.ts';
 import type { AddonDescription } from './description.ts';
 import { validateCa } from './validate-ca.ts';
 
@@ -11,7 +12,8 @@ export const backup = {
     repository: {
       default: '',
       meaning:
-        'Where the backups go: `s3:https://HOST/BUCKET/PATH`, or `NODE:/DIRECTORY` for a disk. Each site needs its own.',
+        'Where the backups go: `s3:https://HOST/BUCKET/PATH`, a bucket’s address as its provider shows it, or `NODE:/DIRECTORY` for a disk. Each site needs its own.',
+      normalise: normaliseRepository,
       validate: (text: string) => (text === '' ? null : validateRepository(text)),
     },
     credentials: {
@@ -61,7 +63,17 @@ export function parseDisk(text: string): { readonly node: string; readonly direc
   return node === undefined || directory === undefined ? null : { node, directory };
 }
 
-/** Returns what is wrong with the address of a repository, without quoting it; otherwise null. */
+/**
+ * Returns the address in a form that members of released versions accept. One that already has such a form
+ * stays, because it may have backups (`components/backup/stores/locate-bucket.ts`).
+ */
+export function normaliseRepository(text: string): string {
+  // For restic, `s3://` is followed by a host, and for Amazon's tools by a bucket.
+  const isAmbiguous = /^s3:\/\/[^/]*[.:]/.test(text);
+  return isAmbiguous || validateRepository(text) === null ? text : parseBucket(text).address;
+}
+
+/** Returns what is wrong with a normalised address, without quoting it; otherwise null. */
 export function validateRepository(text: string): string | null {
   if (parseDisk(text) !== null) return null;
   const url = /^s3:https?:\/\/[^\s?#]+$/.test(text) ? URL.parse(text.slice('s3:'.length)) : null;

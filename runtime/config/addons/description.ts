@@ -17,6 +17,8 @@ export interface AddonSetting {
    * Returns what is wrong with a value of the right type, as a clause such as "must be …"; otherwise null.
    */
   validate?(value: SettingValue): string | null;
+  /** Returns the form in which a value of the right type is validated and stored. */
+  normalise?(value: SettingValue): SettingValue;
 }
 
 export interface AddonDescription {

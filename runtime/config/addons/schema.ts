@@ -52,7 +52,8 @@ function addonSchema({ summary, settings }: AddonDescription) {
 }
 
 function settingSchema(setting: AddonSetting) {
-  return typeOf(setting)
+  const { normalise } = setting;
+  return (normalise ? typeOf(setting).overwrite(normalise) : typeOf(setting))
     .check(({ value, issues }) => {
       const message = issues.length === 0 && setting.validate?.(value);
       if (message) issues.push({ code: 'custom', input: value, message });

@@ -13,8 +13,8 @@ import { bucketKey } from '../../testing/seaweed.ts';
 const isInstalled = spawnSync('sh', ['-c', 'command -v minio && command -v mc']).status === 0;
 export const withMinio = { skip: !isInstalled && 'needs MinIO (minio and mc) in the PATH' };
 
-/** The server has the bucket `shops`, and the alias `s3` for `mc`. */
-export async function startMinio(t: Pick<Test, 'teardown'>, region = '') {
+/** The server has the bucket `shops`, and the alias `s3` for `mc`. A host below `domain` names a bucket. */
+export async function startMinio(t: Pick<Test, 'teardown'>, region = '', domain = '') {
   const directory = mkdtempSync(path.join(tmpdir(), 'minio-'));
   const host = `127.0.0.1:${(await freePorts(1))[0]}`;
   const { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: secret } = bucketKey;
@@ -24,6 +24,7 @@ export async function startMinio(t: Pick<Test, 'teardown'>, region = '') {
     MINIO_ROOT_USER: id,
     MINIO_ROOT_PASSWORD: secret,
     MINIO_SITE_REGION: region,
+    MINIO_DOMAIN: domain,
     MINIO_UPDATE: 'off',
     MINIO_BROWSER: 'off',
     MC_HOST_s3: `http://${id}:${secret}@${host}`,

@@ -40,7 +40,7 @@ export const addonCodes = {
   BackupFailed: {
     followsOffline: true,
     command: 'trivet backups',
-    help: 'The last backup has failed, or none was complete for too long. Correct the cause, then `trivet backups run`.',
+    help: 'The bucket cannot be used, the last backup has failed, or none was complete for too long. Correct the cause, then `trivet backups run`.',
   },
   BackupUnverified: {
     command: 'trivet backups',

@@ -8,6 +8,7 @@ import { backupPaths } from '../paths.ts';
 import { reclaimSpace } from '../repository/reclaim-space.ts';
 import { noSpace } from '../restic/output.ts';
 import { type BackupContext, oneAtATime } from '../site.ts';
+import { BucketCheck } from './bucket-check.ts';
 import { makeBackup, openForUpkeep, removeBackups } from './make-backup.ts';
 import { readRecord, writeRecord } from './own-objects.ts';
 import { currentRecord, type RunRecord, verificationOf, whyDue } from './plan-schedule.ts';
@@ -61,12 +62,16 @@ export class BackupLeader {
 
   async followSchedule(): Promise<void> {
     const { clock, members, log } = this.#site;
+    const check = new BucketCheck(this.#site);
     for (;;) {
       await pause(clock, lookMilliseconds, this.signal);
       if (this.signal.aborted) return;
       if (!members.isTimeAgreed()) continue;
       await this.inTurn(async () => {
         const record = await this.#read();
+        const bucketProblem = await check.runIfDue(this.signal);
+        if (bucketProblem !== null && bucketProblem !== (record.bucketProblem ?? ''))
+          await this.#change({ bucketProblem });
         const why = record.address === '' ? null : whyDue(record, scheduleOf(this.#site), clock.wallNow());
         if (why !== null) await this.backUp(why);
       }).catch((error: unknown) => log.warn({ error: messageOf(error) }, 'a backup has failed'));
@@ -100,7 +105,7 @@ export class BackupLeader {
       const problem = await this.#tidy();
       await this.#change(
         faults.length === 0
-          ? { completeAt: begun.triedAt, failures: 0, problem }
+          ? { completeAt: begun.triedAt, failures: 0, problem, bucketProblem: '' }
           : {
               problem: `The last backup is incomplete: ${faults.slice(0, maxShownFaults).join('; ')}. See "trivet backups show".`,
             },

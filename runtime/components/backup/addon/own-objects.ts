@@ -7,6 +7,7 @@ import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts'
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
 import { type BackupContext, requireQuorum } from '../site.ts';
+import { locateBucket } from '../stores/locate-bucket.ts';
 import { type RunRecord, recordSchema } from './plan-schedule.ts';
 
 const namespace = 'kube-system';
@@ -38,10 +39,12 @@ export async function readRepository(
   const password = fieldOf(key, 'password');
   if (password === '') throw new Error(`The Secret ${namespace}/${keyName.name} needs the key "password".`);
   const keyId = `${key.metadata.uid}/${key.metadata.resourceVersion}`;
-  return { repository: repositorySchema.parse({ address, region, ca, password, ...access }), keyId };
+  const repository = repositorySchema.parse({ address, region, ca, password, ...access });
+  // Members of earlier versions get this address too, and give it to restic unchanged.
+  return { repository: await locateBucket(repository, site.signal), keyId };
 }
 
-async function readBucketKey({ client }: BackupContext, name: string) {
+export async function readBucketKey({ client }: BackupContext, name: string) {
   const secret = await client.find(refIn(resources.secrets, { namespace, name }));
   const [accessKeyId, secretAccessKey] = [
     fieldOf(secret, 'AWS_ACCESS_KEY_ID'),

@@ -35,7 +35,8 @@ t.test('a repository is a bucket or a directory of a node', async (t) => {
   for (const text of ['s3:https://a.test/b', 's3:http://[::1]:9000/b/c/', 'n1:/mnt/usb'])
     t.equal(validateRepository(text), null);
   for (const text of [
-    's3://bucket',
+    's3://minio.test/bucket',
+    'https://a.test/b',
     's3:https://a.test',
     '/mnt',
     'n1:/a/../b',

@@ -16,6 +16,8 @@ export const recordSchema = z.object({
   failures: z.int(),
   /** Why the last run has failed, in full sentences; otherwise ''. */
   problem: z.string(),
+  /** Why the last attempt of `BucketCheck` has failed; otherwise ''. Versions up to 0.4.0 drop it. */
+  bucketProblem: z.string().optional(),
   /** Version 0.3.0 drops it. */
   verification: verificationSchema.optional(),
 });
@@ -56,11 +58,12 @@ export function whyDue(
 
 /** A backup is too old when two scheduled times have passed since. */
 export function warningsOf(
-  { completeAt, since, problem }: RunRecord,
+  { completeAt, since, problem, bucketProblem }: RunRecord,
   schedule: Schedule,
   now: number,
 ): readonly string[] {
-  const warnings = problem === '' ? [] : [problem];
+  // An unusable bucket also explains a failed backup.
+  const warnings = [bucketProblem || problem].filter((text) => text !== '');
   if (schedule.nextAfter(now) === null)
     return [...warnings, 'The schedule of the addon backup names no date that exists: correct it.'];
   const limit = schedule.nextAfter(schedule.nextAfter(completeAt ?? since) ?? now) ?? now;

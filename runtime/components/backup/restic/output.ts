@@ -11,6 +11,10 @@ const advice: readonly (readonly [RegExp, string])[] = [
     /signature|access key|access denied|forbidden/i,
     'The bucket refuses the key: check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and the key’s rights',
   ],
+  [
+    /BucketExists: The specified key/,
+    'The address seems to have the bucket in its host: write s3:https://HOST/BUCKET/PATH',
+  ],
   [/x509:/, 'The bucket’s certificate is not trusted: give its CA, or correct the address'],
   [/dial tcp|HTTP response to HTTPS/, 'The bucket cannot be reached: check its address and the network'],
   [noSpace, 'There is no space left: free some, or enlarge the claim or bucket'],
@@ -24,7 +28,7 @@ const adviceByCode: Readonly<Record<number, string>> = {
   [exitCodes.noRepository]: 'There are no backups at this address: check it.',
   [exitCodes.locked]: 'Another program has locked the repository: try again later.',
   [exitCodes.wrongPassword]:
-    'The repository has another key, so it belongs to another cluster: restore that cluster with "trivet restore --from", or choose another address.',
+    'The repository has another key, so it belongs to another cluster: restore that cluster with "trivet restore --from", or choose another address. If the host begins with the bucket’s name, move that name into the path.',
   137: 'restic was killed, probably for lack of memory: leave more memory free on the machine.',
 };
 

@@ -8,6 +8,7 @@ import type { FileRequest, Repository, RepositoryFiles } from '../../../cluster/
 import type { Config } from '../../../config/schema.ts';
 import { explainMissingPrograms } from '../../addons/missing-programs.ts';
 import { backupPaths } from '../paths.ts';
+import { locateBucket } from '../stores/locate-bucket.ts';
 import { filesInBucket, filesOnDisk, type SmallFiles } from '../stores/small-files.ts';
 import { temporaryIn } from '../temporary.ts';
 import { serveRest } from './rest-server.ts';
@@ -40,10 +41,11 @@ const smallDiskBytes = 256e6;
 /** @param purpose `upkeep` may use the space that a disk keeps free for pruning and repairs */
 export async function openSession(
   machine: Machine,
-  repository: Repository,
+  given: Repository,
   signal: AbortSignal,
   purpose?: 'upkeep',
 ): Promise<Session> {
+  const repository = await locateBucket(given, signal);
   const { address, folder, password } = repository;
   const { images } = machine.config().containers;
   const program = findRestic(images);

@@ -1,6 +1,15 @@
 /** Reaches single small files of a repository without restic, which cannot remove a damaged snapshot. */
 import { maxPieceBytes, type Repository, type RepositoryFiles } from '../../../cluster/backup/repository.ts';
-import { Bucket, type BucketRequest, contentOf } from '../../bucket/bucket.ts';
+import { parseBucket } from '../../../config/buckets/parse-bucket.ts';
+import {
+  Bucket,
+  type BucketAnswer,
+  type BucketRequest,
+  contentOf,
+  wantedRegion,
+} from '../../bucket/bucket.ts';
+
+type SmallRequest = Omit<BucketRequest, 'maxBytes'>;
 
 export interface SmallFiles {
   /** Rejects unless the whole file has arrived. */
@@ -30,22 +39,30 @@ export function filesOnDisk(files: RepositoryFiles, folder: string): SmallFiles 
 }
 
 export function filesInBucket(repository: Repository, signal: AbortSignal): SmallFiles {
-  const { folder, ca, accessKeyId: id, secretAccessKey: secret } = repository;
-  const address = `${repository.address.replace(/\/+$/, '')}/${folder}`;
-  const send = async (request: Omit<BucketRequest, 'maxBytes'>) => {
-    const sendTo = (region: string) =>
-      new Bucket({ address, region, ca }, { id, secret }, { signal }).send({
-        ...request,
-        maxBytes: maxPieceBytes,
-      });
-    const answer = await sendTo(repository.region || 'us-east-1');
-    // restic finds the region by itself, so the setting may be empty.
-    const named = answer.status === 400 && /<Region>([\w-]+)</.exec(String(answer.body))?.[1];
-    return contentOf(named ? await sendTo(named) : answer);
-  };
+  const send = (request: SmallRequest) => askBucket(repository, request, signal).then(contentOf);
   return {
     read: (path) => send({ method: 'GET', path }),
     write: (path, body) => send({ method: 'PUT', path, body }),
     remove: (path) => send({ method: 'DELETE', path }),
   };
+}
+
+/** Resolves with an answer of any status. Rejects with `DownloadError`. */
+export async function askBucket(
+  repository: Repository,
+  request: SmallRequest,
+  signal: AbortSignal,
+): Promise<BucketAnswer> {
+  const { folder, ca, accessKeyId: id, secretAccessKey: secret } = repository;
+  const written = `${repository.address.replace(/\/+$/, '')}/${folder}`;
+  const sendTo = (given?: string) => {
+    const { address, region = 'us-east-1', host } = parseBucket(written, given);
+    // Only `locateBucket` decides whether a host names the bucket.
+    const location = { address: host?.bucket ? written : address, region, ca };
+    return new Bucket(location, { id, secret }, { signal }).send({ ...request, maxBytes: maxPieceBytes });
+  };
+  const answer = await sendTo(repository.region || undefined);
+  // restic finds the region by itself, so the setting may be empty.
+  const wanted = wantedRegion(answer);
+  return wanted === null ? answer : await sendTo(wanted);
 }
