@@ -5,6 +5,7 @@
  * together. Members are not affected, because they show certificates. The number of remembered sources is
  * limited.
  */
+import { plainAddress } from '../base/ip-address.ts';
 
 export interface Allowance {
   /** Failures before the source is slowed down. */

@@ -25,6 +25,7 @@ const shownParams = [
   'id',
   'uuid',
   'unit',
+  'part',
   'force',
   'prefix',
   'name',

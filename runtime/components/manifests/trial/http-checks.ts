@@ -27,9 +27,9 @@ export async function runChecks(server: Server, checks: readonly HttpCheck[]): P
     );
     // The query is left out, because it may have a token.
     const name = url.origin + url.pathname;
-    return advice
-      ? problemOf('CheckFailed', `Check ${name}`, { title: `The check of ${name} fails.`, advice })
-      : [];
+    // The path tells the checks of one host apart, and `problemOf` would remove it from a whole URL.
+    const title = `The check of ${url.pathname} at ${url.origin} fails.`;
+    return advice ? problemOf('CheckFailed', `Check ${name}`, { title, advice }) : [];
   });
   return (await Promise.all(results)).flat();
 }
