@@ -1,8 +1,8 @@
 /** Removes credentials from the texts of logs, problems and support bundles. Pure. */
 
-/** Tokens, vouchers, site keys, private keys and tokens of service accounts. */
+/** Tokens, vouchers, site keys, private keys and JWTs. The lookahead keeps the search for a JWT linear. */
 const secretValues =
-  /\bt1-[0-9a-f]{8}-[0-9a-f]{32}-[0-9a-f]{32}\b|\bv1\.[\w-]+\.[\w-]{86}\.[\w-]{43}|\bs1\.eyJ[\w-]+|\beyJ[\w-]+\.[\w-]+\.[\w-]+|-----BEGIN [A-Z ]*PRIVATE KEY-----[\s\S]*?-----END [A-Z ]*PRIVATE KEY-----/g;
+  /\bt1-[0-9a-f]{8}-[0-9a-f]{32}-[0-9a-f]{32}\b|\bv1\.[\w-]+\.[\w-]{86}\.[\w-]{43}|\bs1\.eyJ[\w-]+|\beyJ(?:\w|-(?!eyJ)){1,8192}\.[\w-]+\.[\w-]+|-----BEGIN [A-Z ]*PRIVATE KEY-----[\s\S]*?-----END [A-Z ]*PRIVATE KEY-----/g;
 
 /** A text may be JSON, so a match never splits an escape sequence. */
 const login = /(?<=:\/\/)[^"\\\s/?#]*@/g;

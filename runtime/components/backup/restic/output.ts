@@ -12,7 +12,7 @@ const advice: readonly (readonly [RegExp, string])[] = [
     'The bucket refuses the key: check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and the key’s rights',
   ],
   [
-    /BucketExists: The specified key/,
+    /(BucketExists|List\(key\) failed): The specified key/,
     'The address seems to have the bucket in its host: write s3:https://HOST/BUCKET/PATH',
   ],
   [/x509:/, 'The bucket’s certificate is not trusted: give its CA, or correct the address'],
