@@ -28,7 +28,10 @@ export function redact(text: string): string {
     .replace(query, `?${mark}`);
 }
 
-/** Redacts before the last cut, because half of a credential is not recognised. The first cut limits the work. */
+/**
+ * Redacts before the last cut, because half of a credential is not recognised. The first cut limits the
+ * work.
+ */
 export function redactAndCut(text: string, maxCharacters: number): string {
   return cut(redact(cut(text, maxCharacters + 8_192)), maxCharacters);
 }

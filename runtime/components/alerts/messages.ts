@@ -72,7 +72,9 @@ export function slackMessage(notification: Notification): object {
   return { text: escaped, mrkdwn: false, unfurl_links: false };
 }
 
-/** An Adaptive Card. Unlike a `TextBlock`, a `TextRun` is not Markdown, so a pod's text cannot hide a link. */
+/**
+ * An Adaptive Card. Unlike a `TextBlock`, a `TextRun` is not Markdown, so a pod's text cannot hide a link.
+ */
 export function teamsMessage(notification: Notification): object {
   const lines = `${notification.site}\n\n${textOf(notification, maxChatBytes)}`
     .split('\n\n')

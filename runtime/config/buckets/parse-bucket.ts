@@ -2,7 +2,10 @@
 import { type ProviderHost, recogniseHost } from './providers.ts';
 
 export interface ParsedBucket {
-  /** `s3:https://HOST/BUCKET/PATH`. A text that names no bucket stays as it is, so the caller must validate it. */
+  /**
+   * `s3:https://HOST/BUCKET/PATH`. A text that names no bucket stays as it is, so the caller must validate
+   * it.
+   */
   readonly address: string;
   /** The given region, or else the one in the host. */
   readonly region: string | undefined;

@@ -7,7 +7,10 @@ import type { RequestInfo } from '../request/request-info.ts';
 import type { AuditPlan, Stage } from './policy.ts';
 import { shortenEvent } from './shorten-event.ts';
 
-/** An event is shortened to this size, which fits a syslog message. The objects that a policy asks for are extra. */
+/**
+ * An event is shortened to this size, which fits a syslog message. The objects that a policy asks for are
+ * extra.
+ */
 const maxMetadataBytes = 7_500;
 /** kube-apiserver cuts the header at the same length. */
 const maxUserAgentCharacters = 1_024;
