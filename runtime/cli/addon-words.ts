@@ -1,6 +1,6 @@
 /** Reads the name and the settings of an addon from the command line. Throws usage errors. */
 import { readFileSync, statSync } from 'node:fs';
-import type { AddonSetting } from '../config/addons/description.ts';
+import type { AddonSetting, SettingValue } from '../config/addons/description.ts';
 import { type AddonName, addonNames, addons, isAddonName } from '../config/addons/list.ts';
 import { splitList } from '../config/addons/schema.ts';
 import { requireText } from '../config/checked-yaml.ts';
@@ -67,7 +67,7 @@ function settingOf(name: AddonName, key: string): AddonSetting {
 }
 
 /** A text of the wrong type stays a text, so that the schema explains the fault. */
-function readValue({ default: usual }: AddonSetting, text: string): unknown {
+function readValue({ default: usual }: AddonSetting, text: string): SettingValue {
   if (typeof usual === 'number') return /^\s*-?\d+\s*$/.test(text) ? Number(text) : text;
   if (typeof usual === 'boolean') return truth.get(text.trim().toLowerCase()) ?? text;
   return typeof usual === 'string'

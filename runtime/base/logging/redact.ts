@@ -36,7 +36,7 @@ export function redactAndCut(text: string, maxCharacters: number): string {
   return cut(redact(cut(text, maxCharacters + 8_192)), maxCharacters);
 }
 
-/** A text that was cut ends with an ellipsis. */
+/** A text that was cut ends with an ellipsis, and not with half of a surrogate pair. */
 export function cut(text: string, maxCharacters: number): string {
-  return text.length <= maxCharacters ? text : `${text.slice(0, maxCharacters - 1).toWellFormed()}…`;
+  return text.length <= maxCharacters ? text : `${text.slice(0, maxCharacters - 1).replace(/\p{Cs}$/u, '')}…`;
 }

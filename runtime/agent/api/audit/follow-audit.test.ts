@@ -33,7 +33,7 @@ function open(t: Test, settings: object = {}) {
       user,
       annotations: {},
     };
-    await audit.around(asked as Surrounded, async () => ({ code, headers: {}, body: [] }));
+    await audit.around(asked as unknown as Surrounded, async () => ({ code, headers: {}, body: [] }));
     await audit.close();
   };
   const lines = () => readFileSync(path.join(dataDirectory, 'audit/audit.log'), 'utf8').trim().split('\n');
