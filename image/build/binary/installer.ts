@@ -59,7 +59,7 @@ export function installerTexts(checkout: string): readonly (readonly [name: stri
     ...installedAddonUnits.map(
       ({ addon, name }) => [name, path.join(checkout, 'runtime/components', addon, 'units', name)] as const,
     ),
-    ...['containerd.toml', 'containers.sysctl', 'run-engine'].map(
+    ...['containerd.toml', 'containers.sysctl', 'run-engine', 'size-conntrack'].map(
       (name) => [name, path.join(checkout, 'image/build/root/files/usr/lib/trivet', name)] as const,
     ),
   ];

@@ -44,4 +44,7 @@ ip link add trivet0 type wireguard 2>/dev/null || wireguard-go trivet0 >/dev/nul
 cd /proc/sys/net
 echo 1 >ipv4/ip_forward
 echo 2 >ipv4/conf/all/rp_filter
-[ ! -e netfilter/nf_conntrack_tcp_be_liberal ] || echo 1 >netfilter/nf_conntrack_tcp_be_liberal
+# The limit of tracked connections belongs to the whole machine, so only the image's settings for TCP are applied.
+sed -n 's/^net\.netfilter\.\(nf_conntrack_tcp_.*\) =/\1/p' /usr/lib/trivet/containers.sysctl | while read -r setting value; do
+	[ ! -e "netfilter/$setting" ] || echo "$value" >"netfilter/$setting"
+done

@@ -50,7 +50,13 @@ export async function placeNodeSystem(system: string, options: SystemOptions): P
     adaptEngine(await readFile(path.join(imageFiles, engineSettings), 'utf8')),
   );
   await placeExpectedFiles(system);
-  for (const file of ['etc/passwd', 'etc/group', 'etc/hosts', 'usr/lib/trivet/run-engine'])
+  for (const file of [
+    'etc/passwd',
+    'etc/group',
+    'etc/hosts',
+    'usr/lib/trivet/run-engine',
+    'usr/lib/trivet/containers.sysctl',
+  ])
     await placeCopy(system, file, path.join(imageFiles, file));
   await placeText(system, 'etc/os-release', image.osRelease);
   await addCertificates(system, image.certificates);

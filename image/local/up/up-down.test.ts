@@ -25,6 +25,8 @@ function machineSettings(): string {
     'vm/swappiness',
     'vm/max_map_count',
     'net/ipv4/ip_forward',
+    'net/netfilter/nf_conntrack_max',
+    'net/netfilter/nf_conntrack_tcp_timeout_close_wait',
     'fs/inotify/max_user_instances',
   ];
   const files = ['/proc/net/route', ...sysctls.map((name) => `/proc/sys/${name}`)];

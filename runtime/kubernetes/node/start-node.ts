@@ -21,6 +21,7 @@ import type { Registry } from '../../config/registries-schema.ts';
 import type { Pod } from '../api/schemas/generated/types/api-core-v1.ts';
 import type { ApiServer } from '../apiserver/http/api-server.ts';
 import type { CountedResources } from '../controllers/nodes/node-object.ts';
+import { conntrackProblems } from '../network/conntrack-problems.ts';
 import { inheritedSockets } from '../network/dns/inherited-sockets.ts';
 import type { Members } from '../network/members.ts';
 import { Policies } from '../network/policies/run-policies.ts';
@@ -44,6 +45,7 @@ import { policyGate } from './network/policy-gate.ts';
 import { nodeClients } from './node-clients.ts';
 import { isShuttingDown } from './pods/is-shutting-down.ts';
 import { PodFreezer } from './pods/pod-freezer.ts';
+import { readKernelFile } from './pressure/kernel-files.ts';
 import { EngineGuard } from './repair/engine-guard.ts';
 import { type RunningPods, runPods } from './run-pods.ts';
 import { keepLocalVolumes } from './volumes/keep-local-volumes.ts';
@@ -237,6 +239,7 @@ export function startNode(options: NodeOptions): RunningNode {
           ...listedProblems('EngineFault', thisNode, state.guard.warnings()),
           ...kept.warnings().map((text) => problemOf('LocalCopyFault', thisNode, text)),
           ...(pods?.problems() ?? []),
+          ...conntrackProblems(readKernelFile),
           ...listedProblems('PodsNotIsolated', thisNode, state.connected?.network.blocking.warnings() ?? []),
           ...listedProblems('PodsNotIsolated', thisNode, state.connected?.policies.warnings() ?? []),
         ];

@@ -44,7 +44,7 @@ const changesOfAll: readonly Change[] = [
   ['PrivateTmp=disconnected', 'PrivateTmp=yes'],
 ];
 
-const emulation: readonly Change[] = [['/usr/bin/busybox sh', '/bin/sh']];
+const shell: Change = ['/usr/bin/busybox sh', '/bin/sh'];
 const agent: readonly Change[] = [
   [/^After=.*$/m, 'After=network.target trivet-emulation.service'],
   [
@@ -63,7 +63,7 @@ export function ownUnit(name: UnitName, text: string, engine: Engine | null): Ow
     case 'trivet.service':
       return make(name, text, agent, 'multi-user.target');
     case 'trivet-emulation.service':
-      return make(name, text, emulation, 'multi-user.target');
+      return make(name, text, [shell], 'multi-user.target');
     case 'trivet-containers.path':
       return make(name, text, [['containerd.service', engineUnit]], 'multi-user.target');
     case 'containerd.service':
@@ -88,6 +88,7 @@ function changesOfEngine(engine: Engine | null): readonly Change[] {
     [/^RequiresMountsFor=.*$/m, `RequiresMountsFor=${installPaths.data}`],
     // The distribution applies its own sysctls. Applying them again could switch forwarding off.
     [/^#.*\nExecStartPre=-\S+systemd-sysctl\n/m, ''],
+    shell,
     ['/usr/sbin/modprobe', '/sbin/modprobe'],
     [
       /^ExecStart=(\S+) \/usr\/bin\/containerd /m,

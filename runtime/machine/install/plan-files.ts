@@ -71,6 +71,7 @@ export function planFiles(
       },
       { path: inLibrary('containers.sysctl'), content: text('containers.sysctl'), mode: 0o644 },
       { path: inLibrary('run-engine'), content: text('run-engine'), mode: 0o644 },
+      { path: inLibrary('size-conntrack'), content: text('size-conntrack'), mode: 0o644 },
       ...images.map((name) => ({
         path: inLibrary(name),
         content: packedFile(packed, name),

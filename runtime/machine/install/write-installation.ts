@@ -55,7 +55,7 @@ export function writeInstallation(machine: Machine, installation: Installation):
       ...missingDirectories(machine, [installPaths.record, ...all]),
     ]),
     units: plan.units.map((unit) => unit.name),
-    kernelSettings: before?.kernelSettings ?? readKernelSettings(machine),
+    kernelSettings: { ...readKernelSettings(machine), ...before?.kernelSettings },
   };
   makeDirectory(machine, installPaths.library);
   writeRecord(machine, { ...record, files: unique([...record.files, ...ownBefore]) });
@@ -127,13 +127,18 @@ function control(machine: Machine, words: readonly string[]): void {
   if (status !== 0) throw new InstallError(`systemctl ${words.join(' ')} failed: ${output.trim()}`);
 }
 
-/** Settings that change on a node with containers, as paths below `/proc/sys`. */
+/**
+ * Settings that change on a node with containers, as paths below `/proc/sys`. A removal restores them. The
+ * limit of tracked connections is left out, because lowering it could drop the host's own connections.
+ */
 const kernelSettings = [
   // The kernel changes this setting when the first WireGuard interface is created.
   'net/ipv4/conf/all/send_redirects',
   'net/ipv4/ip_forward',
   'net/ipv6/conf/all/forwarding',
   'net/netfilter/nf_conntrack_tcp_be_liberal',
+  'net/netfilter/nf_conntrack_tcp_timeout_close_wait',
+  'net/netfilter/nf_conntrack_tcp_timeout_established',
   'fs/inotify/max_user_instances',
 ];
 

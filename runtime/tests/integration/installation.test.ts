@@ -191,6 +191,25 @@ t.test('a removal deletes the addresses and tables of the node, and restores set
   t.notOk(machine.commands.some((command) => command.includes('/mnt')));
 });
 
+t.test('a removal restores the settings that only an upgrade has changed, and lowers no limit', async (t) => {
+  const machine = fakeMachine(t);
+  const settings = '/proc/sys/net/netfilter/nf_conntrack';
+  const set = (seconds: number, entries: number): void => {
+    machine.write(`${settings}_tcp_timeout_close_wait`, String(seconds));
+    machine.write(`${settings}_max`, String(entries));
+  };
+  install(t, machine, null);
+  set(60, 4096);
+  install(t, machine, null);
+  set(3600, 60_000);
+  install(t, machine, null);
+  remove(machine, true);
+  t.strictSame(
+    machine.list().filter((line) => line.startsWith(settings)),
+    [`${settings}_max: 60000`, `${settings}_tcp_timeout_close_wait: 60`],
+  );
+});
+
 t.test('a removal also deletes the container engine and the directories made for it', async (t) => {
   const machine = fakeMachine(t, { answers: { tar: { output: '{"architecture":"arm64"}' } } });
   const before = machine.list();

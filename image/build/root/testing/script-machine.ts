@@ -20,6 +20,6 @@ export function runScript(script: string, root: string, files: Readonly<Record<s
     writeFileSync(path.join(root, name), `${text}\n`, { mode: 0o755 });
   }
   const text = readFileSync(path.join(import.meta.dirname, '..', script), 'utf8');
-  const relative = text.replaceAll(/\/(usr\/|sys\/|run\/|proc\/mounts)/g, '.$&');
+  const relative = text.replaceAll(/\/(usr\/|sys\/|run\/|proc\/(mounts|meminfo|sys\/))/g, '.$&');
   return execFileSync(busybox, ['sh', '-c', relative], { cwd: root, stdio: 'pipe' }).toString();
 }

@@ -60,6 +60,9 @@ export const machineCodes = {
     command: 'trivet volumes',
     help: 'A further disk is missing, full, locked or unused, or quotas are missing. Follow the message.',
   },
+  ConntrackTableFilling: {
+    help: 'The kernel is near its limit of [tracked connections](nodes.md#tracked-connections), where it drops new ones.',
+  },
   PodStuck: { help: 'A node keeps failing to start or stop a pod. `kubectl describe pod` has the events.' },
   CsiFailing: {
     help: "A node cannot report a CSI driver, or renew, grow or release its volume. See the log of the driver's pod.",
