@@ -17,6 +17,7 @@ import {
   withMetadata,
 } from './testing/objects.ts';
 import { openProxy } from './testing/open-proxy.ts';
+import { routeRequest } from './testing/route-model.ts';
 
 const middlewares = 'traefik.ingress.kubernetes.io/router.middlewares';
 const planOf = (annotations: object, ...others: ApiObject[]) =>
@@ -47,6 +48,31 @@ t.test('an Ingress with the protection of another controller answers 503', async
     );
   }
   t.notOk(isServed({ [`${nginxPrefix}allowlist-source-range`]: '' }));
+});
+
+t.test('an exemption from a rate limit is no protection', async (t) => {
+  for (const name of [
+    `${nginxPrefix}limit-whitelist`,
+    `${nginxPrefix}limit-allowlist`,
+    `${nginxPrefix}global-rate-limit-ignored-cidrs`,
+    'haproxy.org/rate-limit-whitelist',
+  ]) {
+    t.ok(isServed({ [name]: '192.0.2.0/24' }), name);
+    t.has(planOf({ [name]: '192.0.2.0/24' }).problems, [{ reason: 'UnknownAnnotation' }]);
+  }
+  t.ok(isServed({ 'haproxy.org/cors-allow-methods': 'GET' }));
+});
+
+t.test('a wildcard does not answer for a host that a server-snippet has closed', async (t) => {
+  const nginx = { 'server-snippet': 'deny all;' };
+  const { routes } = planRoutes(
+    objectsOf([
+      ingressOf('shop', { nginx, paths: [['Prefix', '/api', 'b']] }),
+      ingressOf('all', { host: '*.test' }),
+    ]),
+  );
+  t.notOk(routeRequest(routes, { host: 'shop.test', path: '/' })?.target.upstream);
+  t.ok(routeRequest(routes, { host: 'other.test', path: '/' })?.target.upstream);
 });
 
 t.test('invalid tuning only warns, but does not publish what 0.3.0 refused', async (t) => {

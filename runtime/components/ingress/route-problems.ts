@@ -14,6 +14,7 @@ const remarks = [
   'UnknownClass',
   'CertificatePending',
   'SharedAddress',
+  'ProtectedOverlap',
 ];
 const ofCertificates = ['InvalidCertificateRef', 'WrongCertificate', 'CertificateConflict'];
 const maxCauseCharacters = 400;

@@ -76,6 +76,14 @@ t.test('a host with a CA admits only its clients', async (t) => {
     }),
     ingressOf('other', { nginx: { 'auth-tls-secret': 'other', 'auth-tls-verify-client': 'optional' } }),
     ingressOf('open'),
+    ingressOf('part', { host: 'a.w.test', paths: [['Prefix', '/api', 'a']], nginx }),
+    ingressOf('wildcard', {
+      host: '*.w.test',
+      paths: [
+        ['Prefix', '/', 'b'],
+        ['Prefix', '/api/v1', 'b'],
+      ],
+    }),
   ]);
   const by = (pem: string, options = {}) => ({ agent: new https.Agent({ cert: pem, key: pem, ...options }) });
   const { sent } = await get('https://shop.test/', by(till));
@@ -93,6 +101,17 @@ t.test('a host with a CA admits only its clients', async (t) => {
     t.has(await get(url), { status: 403 }, url);
   for (const servername of ['other.test', 'open.test', ''])
     t.has(await get('https://shop.test/', by(stranger, { servername })), { status: 421 }, servername);
+  for (const url of ['https://a.w.test/other', 'https://a.w.test/API', 'a.w.test/other'])
+    t.has(await get(url), { status: 403 }, url);
+  t.has(await get('https://a.w.test/other', by(till)), { name: 'b' });
+  t.has(await get('https://a.w.test/api/v1', by(till)), { name: 'a' });
+  const forged = await get('https://b.w.test/', {
+    headers: { 'SSL-Client-Verify': 'SUCCESS', ssl_client_cert: 'a' },
+  });
+  t.strictSame(
+    Object.keys(forged.sent!).filter((name) => name.startsWith('ssl')),
+    [],
+  );
   const anonymous = await get('https://other.test/', {
     headers: { 'ssl-client-verify': 'SUCCESS', 'ssl-client-subject-dn': 'CN=till' },
   });

@@ -120,7 +120,6 @@ function certificateLines(filter: ClientCertificateFilter): readonly string[] {
           `${answer(403, 'Your certificate has no access.')} unless subject`,
         ]
       : []),
-    'http-request del-header ^ssl.client. -m reg',
     'http-request set-header ssl-client-verify %[ssl_c_used,iif(SUCCESS,NONE)] if { ssl_fc }',
     set('subject-dn', '%[ssl_c_s_dn(,0,rfc2253)]'),
     set('issuer-dn', '%[ssl_c_i_dn(,0,rfc2253)]'),

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { promisify } from 'node:util';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import type { RoutingTable } from '../routes/route.ts';
+import { type Route, type RoutingTable, withFilters } from '../routes/route.ts';
 
 const run = (program: string, words: readonly string[]) =>
   promisify(execFile)(program, words, { env: {}, timeout: 120_000 });
@@ -37,9 +37,10 @@ export async function findRefused(
   check: (part: RoutingTable) => Promise<string | null>,
 ): Promise<ReadonlyMap<ApiObject, string>> {
   const refused = new Map<ApiObject, string>();
+  const routes = table.routes.map(ownPart);
   const checkOnly = (owners: readonly ApiObject[]) =>
     check({
-      routes: table.routes.filter(({ owner }) => owners.includes(owner)),
+      routes: routes.filter(({ owner }) => owners.includes(owner)),
       certificates: table.certificates.filter(({ owner }) => owners.includes(owner)),
       challenges: [],
     });
@@ -52,6 +53,20 @@ export async function findRefused(
   };
   // If even the empty table is refused, no object is to blame.
   if ((await checkOnly([])) === null)
-    await search([...new Set([...table.routes, ...table.certificates].map(({ owner }) => owner))]);
+    await search([...new Set([...routes, ...table.certificates].map(({ owner }) => owner))]);
   return refused;
+}
+
+/** Leaves only the texts of one object in a route, so that no object is blamed for those of another. */
+function ownPart(route: Route): Route {
+  const {
+    copiedFor: owner,
+    match: { scheme, host },
+    targets,
+  } = route;
+  if (owner === undefined) return { ...route, yieldsTo: [], refuses: [] };
+  return withFilters(
+    { owner, match: { scheme, host, path: { kind: 'prefix', value: '' } }, targets },
+    (filters) => filters.filter(({ kind }) => kind === 'clientCertificate'),
+  );
 }

@@ -42,7 +42,7 @@ export function forwardingLines(scheme: Scheme, trustedProxies: readonly string[
     'http-request del-header proxy',
     'http-request del-header forwarded',
     // CGI programs also read `x_forwarded_for` as `x-forwarded-for`.
-    `http-request del-header ${regex('^x[-_](forwarded[-_]|real[-_]ip$)')} -m reg`,
+    `http-request del-header ${regex('^(x[-_](forwarded[-_]|real[-_]ip$)|ssl.client.)')} -m reg`,
     'http-request set-header x-real-ip %[src]',
     'http-request add-header x-forwarded-for %[src]',
     `http-request add-header x-forwarded-host ${orOwn('host', '%[req.fhdr(host)]')}`,

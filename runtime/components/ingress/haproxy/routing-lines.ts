@@ -2,7 +2,15 @@
  * Writes the lines of a frontend that choose the backend. Most hosts have only plain paths, and are found by
  * one search in a tree. The routes of the other hosts are tried in their order. Pure.
  */
-import type { Entrance, Match, PathMatch, Route, ValueMatch } from '../routes/route.ts';
+import { isPattern } from '../routes/compare-paths.ts';
+import {
+  type Entrance,
+  failing,
+  type Match,
+  type PathMatch,
+  type Route,
+  type ValueMatch,
+} from '../routes/route.ts';
 import { escapeRegex } from '../routes/values.ts';
 import { type Definitions, hostSample, regex, word } from './words.ts';
 
@@ -53,30 +61,63 @@ function sharedLines(routes: readonly Route[], define: Definitions) {
   };
 }
 
-function fitsTree({ match: { host, path, method, headers, query }, targets }: Route): boolean {
+function fitsTree({
+  match: { host, path, method, headers, query },
+  targets,
+  yieldsTo,
+  copiedFor,
+}: Route): boolean {
+  if (yieldsTo || copiedFor) return false;
   if (method || headers || query || targets.length > 1 || !(path.kind in keyEndings)) return false;
   // The key of `/a` also begins with `/a/`.
   if (path.kind === 'start' && path.value.endsWith('/')) return false;
   return /^\w[\w.-]*$/.test(host) && /^[\w./~%-]*$/.test(path.value);
 }
 
-function listedLines(name: string, { match, targets }: Route, define: Definitions): readonly string[] {
+function listedLines(name: string, route: Route, define: Definitions): readonly string[] {
+  const { match, targets, yieldsTo = [], refuses = [] } = route;
   const tests = testsOf(match);
   const condition = tests.map((_, index) => `${name}.${index}`).join(' ');
+  const refuse = (when: string) => `use_backend ${define.backend(failing(503))} if ${when}`;
+  const inline = (all: readonly string[]) => all.map((test) => `{ ${test} }`).join(' ');
+  const unlessYielded = yieldsTo.length > 0 ? ` !${name}.yields` : '';
   return [
     ...tests.map((test, index) => `acl ${name}.${index} ${test}`),
+    ...(route.isProtected && isPattern(match.path)
+      ? [refuse(`${inline(placeTests(match))} ${isUndecided(match.path)}`)]
+      : []),
+    ...[...yieldsTo, ...refuses.map(({ path }) => path)]
+      .filter(isPattern)
+      .map((path) => refuse(`${condition} ${isUndecided(path)}`)),
+    ...refuses.map((other) => refuse(`${condition} ${inline(testsOf(other))}`)),
+    ...yieldsTo.map((path) => `acl ${name}.yields ${pathTest(path)}`),
     ...targets.map((target, index) => {
       const remaining = targets.slice(index).reduce((sum, { weight }) => sum + weight, 0);
       const chance = remaining === target.weight ? '' : ` { rand(${remaining}) lt ${target.weight} }`;
-      return `use_backend ${define.backend(target)} if ${condition}${chance}`;
+      return `use_backend ${define.backend(target)} if ${condition}${unlessYielded}${chance}`;
     }),
   ];
 }
 
-function testsOf({ address, host, path, method, headers = [], query = [] }: Match): readonly string[] {
+/**
+ * HAProxy takes a search that reaches its limit for no match, so a long path could pass a protected pattern.
+ * With an empty alternative, the limit is the only way to fail.
+ */
+function isUndecided({ kind, value }: PathMatch): string {
+  return `!{ path -m reg -- ${regex(kind === 'regex' ? `^(?:${value})$|^` : `(?i)^(?:${value})|^`)} }`;
+}
+
+function placeTests({ address, host }: Match): readonly string[] {
   return [
     ...(address ? [`dst ${address}`] : []),
     ...(host === '' ? [] : [`var(req.host) ${hostTest(host)}`]),
+  ];
+}
+
+function testsOf(match: Match): readonly string[] {
+  const { path, method, headers = [], query = [] } = match;
+  return [
+    ...placeTests(match),
     pathTest(path),
     ...(method ? [`method -- ${word(method)}`] : []),
     ...headers.map((one) => `req.fhdr(${word(one.name)}) ${valueTest(one)}`),

@@ -1,13 +1,14 @@
 /** Orders the routes of all objects, and settles their conflicts. Pure. */
 
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { protectionOf } from './guard-hosts.ts';
+import { type ClientDemand, protectionOf } from './guard-hosts.ts';
 import { oldestFirst } from './objects.ts';
-import { failing, type Problem, type Route, titleOf } from './route.ts';
+import { failing, filtersOf, type Problem, type Route, titleOf } from './route.ts';
 import { type IsKept, unprotected } from './served-before.ts';
 
 export function chooseRoutes(
   routesOf: ReadonlyMap<ApiObject, readonly Route[]>,
+  demandsOf: ReadonlyMap<ApiObject, readonly ClientDemand[]>,
   isKept: IsKept,
   problems: Problem[],
 ): readonly Route[] {
@@ -44,10 +45,7 @@ export function chooseRoutes(
       continue;
     const rival = titleOf(winner.owner);
     const cause = `${rival} already serves ${match.host.replace('**', '*')}${match.path.value || '/'}; change the host or the path in one of them`;
-    const isExposed =
-      route.isProtected &&
-      !isFallback &&
-      !(winner.isProtected && protectionOf(winner) === protectionOf(route));
+    const isExposed = route.isProtected && !isFallback && !hasProtectionOf(winner, route, demandsOf);
     const closes = isExposed && !isKept(owner);
     if (closes)
       chosen.set(key, { ...winner, isProtected: true, targets: barrier ? route.targets : [failing(503)] });
@@ -56,6 +54,22 @@ export function chooseRoutes(
     problems.push({ about: owner, reason: 'RouteConflict', rival, message });
   }
   return [...chosen.values()];
+}
+
+function hasProtectionOf(
+  winner: Route,
+  loser: Route,
+  demandsOf: ReadonlyMap<ApiObject, readonly ClientDemand[]>,
+): boolean {
+  // The filters of a route that fails do not show which protection it needs.
+  const fails = (route: Route) => filtersOf([route]).some(({ kind }) => kind === 'fail');
+  if (!winner.isProtected || (fails(loser) && !fails(winner))) return false;
+  // Client certificates become filters later.
+  const [offered, needed] = [winner, loser].map(({ owner }) => {
+    const check = demandsOf.get(owner)?.[0]?.check;
+    return check && JSON.stringify([check.authorities, check.revoked, check.isOptional, check.subject]);
+  });
+  return protectionOf(winner) === protectionOf(loser) && (!needed || offered === needed);
 }
 
 /** Equal for the barrier of a canary and the route that the canary copies. */

@@ -59,16 +59,23 @@ export function demandClientCertificates(
 }
 
 /** In nginx, a `server-snippet` also restricts the paths of the host's other Ingresses. */
-export function closeHosts(routes: readonly Route[], isKept: IsKept, problems: Problem[]): readonly Route[] {
+export function closedHosts(problems: readonly Problem[]): readonly ClientDemand[] {
   const hasSnippet = ({ metadata }: ApiObject): boolean =>
     Object.entries(controllerAnnotations(metadata.annotations as Annotations)).some(
       (one) => /\/server-snippets?$/.test(one[0]) && mayRestrict(one),
     );
-  const closers = new Map(
-    problems
-      .filter(({ about, reason }) => reason === 'UnsupportedProtection' && hasSnippet(about))
-      .flatMap(({ about }) => hostsOf(about as Ingress).map((host) => [host, about] as const)),
-  );
+  return problems
+    .filter(({ about, reason }) => reason === 'UnsupportedProtection' && hasSnippet(about))
+    .flatMap(({ about }) => hostsOf(about as Ingress).map((host) => ({ owner: about, host, check: null })));
+}
+
+export function closeHosts(
+  routes: readonly Route[],
+  closed: readonly ClientDemand[],
+  isKept: IsKept,
+  problems: Problem[],
+): readonly Route[] {
+  const closers = new Map(closed.map(({ host, owner }) => [host, owner]));
   return routes.map((route) => {
     const { owner, match } = route;
     const closer = closers.get(match.host);
@@ -113,14 +120,20 @@ export function guardPaths(routes: readonly Route[]): readonly Route[] {
 
 /** Equal for routes that admit the same visitors. A host has only one CA. */
 export function protectionOf(route: Route): string {
-  const filters = filtersOf([route]).filter(({ kind }) => accessKinds.includes(kind));
-  return JSON.stringify(
-    filters.map((one) => (one.kind === 'clientCertificate' ? [one.host, one.isOptional, one.subject] : one)),
-  );
+  return checksOf(route).join();
+}
+
+/** Returns a text for each check that a visitor must pass. */
+export function checksOf(route: Route): readonly string[] {
+  return filtersOf([route])
+    .filter(({ kind }) => accessKinds.includes(kind))
+    .map((one) =>
+      JSON.stringify(one.kind === 'clientCertificate' ? [one.host, one.isOptional, one.subject] : one),
+    );
 }
 
 /** Normalization keeps `/a:b`, `/a%3Ab` and `/a%3ab` apart, but applications do not. */
-function otherSpellings(route: Route): readonly Route[] {
+export function otherSpellings(route: Route): readonly Route[] {
   const { kind, value } = route.match.path;
   if (kind === 'regex' || kind === 'regexStart' || /^[\w./~-]*$/.test(value)) return [];
   const pattern = value.replace(/%([\da-f]{2})|[^\w/]/gi, (text, encoded?: string) => {

@@ -8,7 +8,15 @@ import { connectAuthServices } from './auth-services.ts';
 import { chooseRoutes } from './choose-routes.ts';
 import { haveSameIssuer } from './default-secrets.ts';
 import { addressProblems, planEntrances } from './entrances.ts';
-import { type ClientDemand, closeHosts, demandClientCertificates, guardPaths } from './guard-hosts.ts';
+import {
+  type ClientDemand,
+  closedHosts,
+  closeHosts,
+  demandClientCertificates,
+  guardPaths,
+} from './guard-hosts.ts';
+import { guardOverlaps } from './guard-overlaps.ts';
+import { guardWildcards } from './guard-wildcards.ts';
 import { securedHostsOf } from './ingress-paths.ts';
 import { covers, findKeyPair, type Objects, oldestFirst } from './objects.ts';
 import { type GatewayState, readGateway } from './read-gateway.ts';
@@ -76,10 +84,17 @@ export function planRoutes(objects: Objects): RoutePlan {
     return state;
   });
   const demands = oldestFirst(ingresses).flatMap((one) => demandsOf.get(one) ?? []);
-  const connected = connectAuthServices(chooseRoutes(routesOf, isKept, problems), objects, problems);
-  const guarded = guardPaths(demandClientCertificates(connected, demands, isKept, problems));
+  const connected = connectAuthServices(
+    chooseRoutes(routesOf, demandsOf, isKept, problems),
+    objects,
+    problems,
+  );
+  const closed = closedHosts(problems);
+  const checked = demandClientCertificates(connected, demands, isKept, problems);
+  const guarded = closeHosts(guardPaths(guardOverlaps(checked, isKept, problems)), closed, isKept, problems);
+  const secured = redirectToHttps(guarded, ingresses, isKept, problems);
   return {
-    routes: redirectToHttps(closeHosts(guarded, isKept, problems), ingresses, isKept, problems),
+    routes: guardWildcards(secured, [...closed, ...demands], isKept, problems),
     certificates: chooseCertificates(certificatesOf, objects, problems),
     entrances: planEntrances(objects),
     challenges: textEntriesAt(objects.challenges, 'data').filter((entry) =>

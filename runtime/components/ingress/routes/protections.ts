@@ -22,6 +22,9 @@ const restricting = [
 const adjusting =
   /^(auth-(realm|secret-type|method|signin.*|response-headers|request-redirect|always-set-cookie|cache-.*|keepalive.*|tls-(verify-depth|error-page|pass-certificate-to-upstream))|basic-auth-realm)$/;
 
+/** These look like a list of visitors or methods, but only lift a rate limit or inform browsers. */
+const permitting = /(^|-)limit-((white|allow)-?list|ignored-cidrs)$|^cors-allow-methods$/;
+
 const harmlessValue = /^(false|off|none|internet-facing|((web|websecure|https?)(, *|$)){0,4})$/i;
 
 /** The directives of nginx that admit and refuse nobody. */
@@ -38,7 +41,7 @@ export function controllerAnnotations(all: Annotations = {}): Annotations {
 
 export function mayRestrict([fullName, value]: readonly [string, string]): boolean {
   const name = fullName.slice(fullName.indexOf('/') + 1).toLowerCase();
-  if (adjusting.test(name) || harmlessValue.test(value.trim())) return false;
+  if (adjusting.test(name) || permitting.test(name) || harmlessValue.test(value.trim())) return false;
   if (/snippets?$/.test(name)) return !directivesOf(value).every((one) => harmlessDirective.test(one));
   return restricting.some((pattern) => pattern.test(name));
 }

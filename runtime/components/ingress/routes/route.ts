@@ -37,6 +37,12 @@ export interface Route {
   readonly isProtected?: boolean;
   /** Set if it only refuses (`barriers.ts`). It ranks like the path that it stands for. */
   readonly barrier?: { readonly path: string };
+  /** Requests with one of these paths go on to later routes (`guard-overlaps.ts`). */
+  readonly yieldsTo?: readonly PathMatch[];
+  /** Requests that also have one of these hosts and paths answer 503. This comes before `yieldsTo`. */
+  readonly refuses?: readonly Match[];
+  /** Set on a wildcard's route that was copied for a host of this Ingress (`guard-wildcards.ts`). */
+  readonly copiedFor?: ApiObject;
   /** Whether visitors with plain HTTP are redirected: always, or if any Ingress has `tls` for the host. */
   readonly redirectsToHttps?: 'always' | 'withTls' | 'never';
 }
