@@ -27,6 +27,7 @@ t.test('settableFields contains only fields of the configuration', async (t) => 
     'api.version',
     'api.audit',
     'api.podSecurity',
+    'api.denyServiceExternalIPs',
     'cluster.address',
     'cluster.localCopy',
     'cluster.imageSharing',

@@ -46,6 +46,7 @@ export const settableFields: Readonly<Record<string, 'now' | 'nextStart'>> = {
   'api.audit': 'now',
   'api.oidc': 'now',
   'api.podSecurity': 'now',
+  'api.denyServiceExternalIPs': 'now',
   'manifests.sources': 'now',
   registries: 'now',
   'updates.automatic': 'now',

@@ -301,6 +301,12 @@ const apiSchema = z.strictObject({
       'Further names and addresses at which clients reach this node’s API, such as those of a load balancer or a public address in a cloud. They are added to the node’s certificate.',
     ),
   audit: auditSchema.optional().describe('The audit log of requests. Without it, there is none.'),
+  denyServiceExternalIPs: z
+    .boolean()
+    .optional()
+    .describe(
+      'Refuses new addresses in the `externalIPs` of Services, as the admission plugin of this name does.',
+    ),
   podSecurity: podSecuritySchema
     .optional()
     .describe('The Pod Security levels of namespaces that have no label for them, except `kube-system`.'),

@@ -74,6 +74,8 @@ export interface ApiAccessOptions {
   readonly evictAfterSeconds: () => number;
   /** Whether the addon `load-balancer` is enabled. Default: false. */
   readonly hasLoadBalancer?: (() => boolean) | undefined;
+  /** The addresses of the addon `load-balancer`. Default: none. */
+  readonly addressPool?: (() => readonly string[]) | undefined;
   readonly config: () => Config['api'];
   /** Milliseconds since 1970. */
   readonly nowMilliseconds: () => number;
@@ -138,6 +140,8 @@ export function openApiAccess(options: ApiAccessOptions): ApiAccess {
     authorizer,
     hasLoadBalancer: options.hasLoadBalancer,
     evictAfterSeconds: options.evictAfterSeconds,
+    addressPool: options.addressPool,
+    deniesExternalIPs: () => options.config().denyServiceExternalIPs === true,
     podSecurity: () => options.config().podSecurity,
     more: [
       { validate: (asked) => refuseEscalation({ authorizer, reader: rules.reader }, asked.user)(asked) },

@@ -24,6 +24,7 @@ import {
 import type { Access } from '../../kubernetes/apiserver/http/api-server.ts';
 import { shapeOf } from '../../kubernetes/apiserver/managed-fields/shape.ts';
 import type { Resource } from '../../kubernetes/apiserver/resources/resource.ts';
+import { admitAddresses } from '../../kubernetes/network/services/admit-addresses.ts';
 import { readStored } from '../core/stored-reads.ts';
 import { resolveServices } from './service-addresses.ts';
 
@@ -37,6 +38,9 @@ export interface ApiAdmissionOptions {
   readonly evictAfterSeconds: () => number;
   /** Whether the addon `load-balancer` is enabled. Default: false. */
   readonly hasLoadBalancer?: (() => boolean) | undefined;
+  /** The addresses of the addon `load-balancer`. Default: none. */
+  readonly addressPool?: (() => readonly string[]) | undefined;
+  readonly deniesExternalIPs?: (() => boolean) | undefined;
   readonly podSecurity?: DefaultLevels | undefined;
   /** Admission plugins that run before the webhooks. */
   readonly more: readonly Plugin[];
@@ -55,8 +59,13 @@ export function openApiAdmission(options: ApiAdmissionOptions): {
     authorizer,
     evictAfterSeconds,
     hasLoadBalancer: options.hasLoadBalancer,
+    deniesExternalIPs: options.deniesExternalIPs,
     podSecurity: options.podSecurity,
-    more: [...more, paramAccess({ reads, kinds, authorizer })],
+    more: [
+      ...more,
+      paramAccess({ reads, kinds, authorizer }),
+      admitAddresses(reads, options.addressPool ?? (() => [])),
+    ],
     quotas: quotaStore(kinds),
     findParams: findParams(kinds),
     shapeOf: (resource, { apiVersion, kind }) => {

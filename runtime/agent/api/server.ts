@@ -1,6 +1,7 @@
 /** Assembles the API server of this node: storage, access, aggregation and connections. */
 
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
+import { floatingAddresses } from '../../config/addons/address-pool.ts';
 import { askStore, type Serving } from '../../datastore/etcd/serving-condition.ts';
 import { type ApiServerOptions, apiServer } from '../../kubernetes/apiserver/http/api-server.ts';
 import { nested } from '../../kubernetes/apiserver/http/around.ts';
@@ -47,6 +48,7 @@ export function openServer(components: NodeComponents, keys: () => ApiKeys, serv
     keys,
     team: () => services.config().team,
     hasLoadBalancer: () => services.config().addons['load-balancer']?.enabled === true,
+    addressPool: () => floatingAddresses(services.config()).pool,
     evictAfterSeconds: () => services.config().cluster.evictAfterSeconds,
     config: () => services.config().api,
     nodeName: members.nodeName,

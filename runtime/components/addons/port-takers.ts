@@ -3,10 +3,12 @@
  * sees it. They keep the port, because they may have had it before the addon was enabled.
  */
 
+import { floatingAddresses } from '../../config/addons/address-pool.ts';
 import type { Pod, Service } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { keyOf } from '../../kubernetes/client/object-ref.ts';
+import { statusAddresses } from '../../kubernetes/network/services/address-owners.ts';
 import { hostPortsOf } from '../../kubernetes/network/services/host-ports.ts';
-import { loadBalancerAddresses } from '../../kubernetes/network/services/service-elements.ts';
+import { isServedByHost, loadBalancerAddresses } from '../../kubernetes/network/services/service-elements.ts';
 import type { NodeNetwork } from '../../kubernetes/node/network/node-network.ts';
 import { ownHosts } from '../../peers/own-hosts.ts';
 import type { NodeServices } from '../component.ts';
@@ -19,8 +21,15 @@ export function followPortTakers({ runningNode, config }: Pick<NodeServices, 'ru
       network = started;
     });
     const { services, pods } = network ?? {};
-    const hosts = [...ownHosts(), config().cluster.address ?? ''];
     const keys = [...(services?.keys() ?? [])];
+    // Other addons answer at the addresses of the ingress too. Its own ports cannot be taken there.
+    const { pool } = floatingAddresses(config());
+    const ofIngress = keys
+      .flatMap((key) => services?.service(key) ?? [])
+      .filter((one) => isServedByHost(one) && !one.spec?.ports?.some((own) => own.port === port))
+      .flatMap(statusAddresses)
+      .filter((address) => pool.includes(address));
+    const hosts = [...ownHosts(), ...ofIngress, config().cluster.address ?? ''];
     return {
       services: keys
         .filter((key) => takesPort(services?.service(key) ?? {}, hosts, port))

@@ -8,7 +8,7 @@ import { messageOf } from '../../base/message-of.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { problemOf, thisNode } from '../../base/problems/problem.ts';
 import { listedProblems } from '../../base/problems/sentences.ts';
-import { poolOf } from '../../config/addons/address-pool.ts';
+import { floatingAddresses } from '../../config/addons/address-pool.ts';
 import { type Destination, readDestinations } from '../../config/blocked-destinations.ts';
 import type { LiveConfig } from '../../config/live-config.ts';
 import type { Config } from '../../config/schema.ts';
@@ -91,6 +91,7 @@ function nodeOptionsOf(context: ComponentContext): NodeOptions {
     observe: () => nodeOf(context.observeNode()),
     registries: () => config().registries,
     blocked: () => blockedOf(config()),
+    floating: () => floatingAddresses(config()),
     managementPorts: [config().api.port, config().peers.port],
     localCopy: {
       files: copyFilesOf(context),
@@ -113,8 +114,7 @@ function nodeOptionsOf(context: ComponentContext): NodeOptions {
 }
 
 function blockedOf({ blockedForPods, peers, cluster, addons }: LiveConfig): readonly Destination[] | null {
-  const balancer = addons['load-balancer'];
-  const floating = poolOf(balancer?.enabled ? balancer.addresses : []).concat(cluster.address ?? []);
+  const floating = floatingAddresses({ cluster, addons }).pool.concat(cluster.address ?? []);
   const all = blockedForPods?.flatMap((entry) => readDestinations(entry, peers.port) ?? []);
   return all?.map((one) => (one.hosts === 'nodes' ? { ...one, floating } : one)) ?? null;
 }

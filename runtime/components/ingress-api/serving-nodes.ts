@@ -1,13 +1,10 @@
 /** Tells on which nodes and ports the ingress listens. Pure. */
 import type { Node } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { servingAnnotation } from '../../kubernetes/network/node-network.ts';
 
 export const standardPorts: Readonly<Record<'http' | 'https', number>> = { http: 80, https: 443 };
 
-/**
- * A node that serves both ports sets this annotation to its boot ID. So the mark ends by itself when the
- * machine rolls back to a version without the addon.
- */
-export const servingAnnotation = 'trivet/ingress-boot';
+export { servingAnnotation };
 
 export function isMarked({ metadata, status }: Node): boolean {
   const mark = metadata?.annotations?.[servingAnnotation];

@@ -6,6 +6,26 @@ import { type AddressRange, addressText, overlap, readAddressRange } from '../..
 const maxAddresses = 1024;
 const special = ['0.0.0.0/8', '127.0.0.0/8', '224.0.0.0/3'].flatMap((text) => readAddressRange(text) ?? []);
 
+/** The addresses that move between the machines. */
+export interface FloatingAddresses {
+  /** Empty while the addon is disabled. */
+  readonly pool: readonly string[];
+  /** The setting `cluster.address`. */
+  readonly cluster?: string | undefined;
+}
+
+export function floatingAddresses(config: {
+  readonly cluster: { readonly address?: string | undefined };
+  readonly addons: {
+    readonly 'load-balancer'?:
+      | { readonly enabled: boolean; readonly addresses: readonly string[] }
+      | undefined;
+  };
+}): FloatingAddresses {
+  const balancer = config.addons['load-balancer'];
+  return { pool: poolOf(balancer?.enabled ? balancer.addresses : []), cluster: config.cluster.address };
+}
+
 /** Returns all addresses of valid entries, the lowest first. */
 export function poolOf(entries: readonly string[]): readonly string[] {
   return entries

@@ -4,6 +4,7 @@ import type { networkInterfaces } from 'node:os';
 import type { Clock } from '../../base/clock.ts';
 import type { AskHelper } from '../../base/helper.ts';
 import type { Log } from '../../base/logging/log.ts';
+import type { FloatingAddresses } from '../../config/addons/address-pool.ts';
 import type { Pod } from '../api/schemas/generated/types/api-core-v1.ts';
 import type { Informer } from '../client/machinery/informer.ts';
 import type { Informers } from '../client/machinery/informers.ts';
@@ -25,6 +26,8 @@ export interface NetworkContext {
   readonly sharesServiceRange?: () => boolean;
   /** The TCP ports of the API and of the peers. Default: none. */
   readonly managementPorts?: readonly number[];
+  /** Default: none. */
+  readonly floating?: (() => FloatingAddresses) | undefined;
   readonly informers: Informers;
   readonly services: ServiceIndex;
   /** The pods of this node, for their host ports. Default: none. */

@@ -5,6 +5,7 @@
  */
 
 import { readTunnelName, saveTunnelName, tunnelKeyFile } from '../../base/files/tunnel-files.ts';
+import type { Problem } from '../../base/problems/problem.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { eventRecorder } from '../client/machinery/record-events.ts';
 import { type Blocking, type BlockingOptions, runBlocking } from './blocking/run-blocking.ts';
@@ -56,6 +57,7 @@ export interface SharedNetwork {
 export interface RunningNetwork extends Pick<Machines, 'isRunning'> {
   readonly shared: SharedNetwork;
   readonly blocking: Blocking;
+  readonly problems: () => readonly Problem[];
   /** Makes the other nodes drop the endpoints of this machine, because it shuts down. */
   readonly leave: () => Promise<void>;
 }
@@ -71,7 +73,7 @@ export function runNetwork(options: NetworkOptions): RunningNetwork {
   runTunnel({ ...context, keyFile: tunnelKeyFile(dataDirectory) });
   const blocking = runBlocking(context);
   let isListening = false;
-  runServices({
+  const { problems } = runServices({
     ...context,
     tell: eventRecorder({ ...options, client: options.api, component: 'trivet-network' }),
     probed: members.probed,
@@ -87,6 +89,7 @@ export function runNetwork(options: NetworkOptions): RunningNetwork {
   return {
     shared: { ranges, ingressSources, siteNames, services: context.services, machines: members },
     blocking,
+    problems,
     isRunning: members.isRunning,
     leave: async () => {
       await ask({ operation: 'nft', input: ranges.map((range) => silence(range, probePort)).join('') });

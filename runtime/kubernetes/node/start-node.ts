@@ -85,6 +85,7 @@ export interface NodeOptions {
   /** The setting in force. */
   readonly registries: () => readonly Registry[];
   readonly blocked: NetworkOptions['blocked'];
+  readonly floating?: NetworkOptions['floating'];
   readonly managementPorts: readonly number[];
   /** The sysctls that pods may set besides the safe ones. */
   readonly allowedSysctls: readonly string[];
@@ -239,6 +240,7 @@ export function startNode(options: NodeOptions): RunningNode {
           ...listedProblems('EngineFault', thisNode, state.guard.warnings()),
           ...kept.warnings().map((text) => problemOf('LocalCopyFault', thisNode, text)),
           ...(pods?.problems() ?? []),
+          ...(state.connected?.network.problems() ?? []),
           ...conntrackProblems(readKernelFile),
           ...listedProblems('PodsNotIsolated', thisNode, state.connected?.network.blocking.warnings() ?? []),
           ...listedProblems('PodsNotIsolated', thisNode, state.connected?.policies.warnings() ?? []),
@@ -405,6 +407,7 @@ async function connect(
     members,
     ask,
     blocked: options.blocked,
+    floating: options.floating,
     managementPorts: options.managementPorts,
     dataDirectory: path.dirname(paths.pods),
     dns: { sockets: inheritedSockets(process.env, process.pid) },

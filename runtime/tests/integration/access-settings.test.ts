@@ -42,6 +42,14 @@ t.test('a running cluster changes who and what it accepts', async (t) => {
     t.same([await create('default'), await create('drivers'), await create('kube-system')], [403, 201, 201]);
   });
 
+  await t.test('external addresses of Services can be denied', async (t) => {
+    const service = { metadata: { name: 's' }, spec: { externalIPs: ['192.0.2.9'], ports: [{ port: 80 }] } };
+    const create = () => ada.code(node, '/api/v1/namespaces/default/services?dryRun=All', service);
+    t.equal(await create(), 201);
+    t.match(await run('config', 'set', 'api.denyServiceExternalIPs', 'true'), { code: 0 });
+    t.equal(await create(), 403);
+  });
+
   await t.test('the audit log is switched on, read, and sent to syslog', async (t) => {
     await t.rejects(node.request('logs', { unit: 'audit' }), /config set api.audit/);
     let received = '';

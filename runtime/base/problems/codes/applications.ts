@@ -62,6 +62,9 @@ export const applicationCodes = {
   ServiceAddressDiffers: {
     help: 'A Service works, but lacks an address from its annotation for kube-vip or MetalLB. Correct the annotation.',
   },
+  ServiceAddressTaken: {
+    help: 'A Service names a port of an address that [another one owns](applications.md#one-owner-for-each-address). Change the address or the port.',
+  },
   ServiceLeftToRival: {
     help: 'Another load balancer is installed, but has given the Service no address. Set its `loadBalancerClass`.',
   },

@@ -9,6 +9,7 @@ import type { Authorizer } from '../authorization/authorizer.ts';
 import type { Access } from '../http/api-server.ts';
 import { certificateApproval, certificateSigning, certificateSubjectRestriction } from './certificates.ts';
 import { defaultIngressClass, defaultStorageClass } from './default-classes.ts';
+import { denyServiceExternalIPs } from './deny-external-ips.ts';
 import { deviceAdminAccess } from './device-access.ts';
 import { celConditions } from './expressions/evaluate-condition.ts';
 import { limitRanger } from './limit-ranger.ts';
@@ -43,6 +44,7 @@ export interface AdmissionOptions {
   readonly evictAfterSeconds: () => number;
   /** Whether the addon `load-balancer` is enabled. Default: false. */
   readonly hasLoadBalancer?: (() => boolean) | undefined;
+  readonly deniesExternalIPs?: (() => boolean) | undefined;
   readonly podSecurity?: DefaultLevels | undefined;
   readonly quotas: QuotaStore;
   readonly webhooks: Omit<WebhookOptions, 'reads' | 'evaluate'>;
@@ -84,7 +86,7 @@ async function mutateAll(plugins: readonly Plugin[], asked: Asked): Promise<ApiO
 }
 
 function pluginsOf(options: AdmissionOptions): readonly Plugin[] {
-  const { reads, authorizer, quotas, more } = options;
+  const { reads, authorizer, quotas, more, deniesExternalIPs = () => false } = options;
   const evaluate = celConditions(authorizer);
   const { mutating, validating } = webhookPlugins({ ...options.webhooks, reads, evaluate });
   const { equivalents } = options.webhooks;
@@ -105,6 +107,7 @@ function pluginsOf(options: AdmissionOptions): readonly Plugin[] {
     certificateSigning(authorizer),
     certificateSubjectRestriction,
     defaultIngressClass(reads),
+    denyServiceExternalIPs(deniesExternalIPs),
     ...(since(33) ? [nodeAudiences(reads, authorizer)] : []),
     ...(since(34) ? [deviceAdminAccess(reads)] : []),
     ...(since(35) ? [podTopologyLabels(reads)] : []),

@@ -5,7 +5,7 @@
 import { podLinkElements } from '../../../base/cluster-network.ts';
 import type { Destination } from '../../../config/blocked-destinations.ts';
 import { normalAddress, normalRange } from '../addresses.ts';
-import { dnsListener, dnsPort } from '../node-network.ts';
+import { dnsListener, dnsPort, toIngressMark } from '../node-network.ts';
 
 /** The table serves both families, because a pod without an IPv6 address still has a link-local one. */
 const table = 'inet trivet-blocked';
@@ -55,8 +55,13 @@ ${rules(destinations.filter(({ port }) => port !== null))}
     ct status dnat meta l4proto udp ct original proto-dst 53 udp dport ${dnsPort} return
 ${rules(destinations.filter(({ port }) => port === null))}
   }
+  chain to-ingress {
+    type filter hook prerouting priority -105;
+    iifname { ${podLinkElements} } ct mark ${toIngressMark} jump from-pod
+  }
   chain incoming {
     type filter hook prerouting priority -98;
+    ct mark ${toIngressMark} return
     iifname { ${podLinkElements} } jump from-pod
   }
 }

@@ -3,7 +3,7 @@
  * its own, so a packet that the sender's policies accept still meets those of the receiver. Pure.
  */
 import type { Address } from '../addresses.ts';
-import { dnsListener, dnsPort } from '../node-network.ts';
+import { dnsListener, dnsPort, toIngressMark } from '../node-network.ts';
 import type { Chain } from './ruleset.ts';
 
 export interface NodeFacts {
@@ -15,6 +15,7 @@ export interface NodeFacts {
 
 const known = 'ct state established,related accept';
 const hairpin = 'iifname . oifname @hairpins accept';
+const toIngress = `ct mark ${toIngressMark}`;
 const egress = 'iifname vmap @egress';
 const ingress = 'oifname vmap @ingress';
 
@@ -28,8 +29,13 @@ export function baseChains({ dnsAddress, ingressSources }: NodeFacts): Readonly<
       hook: 'prerouting priority -310',
       rules: ifDns(`ip daddr ${dnsAddress} th dport 53 ${egress}`),
     },
-    'to-node': { hook: 'input priority 0', rules: [known, ...toServer, egress] },
-    'from-pod': { hook: 'forward priority 0', rules: [known, hairpin, ...toBackup, egress] },
+    // The same holds for connections to the addresses of the ingress.
+    'to-ingress': { hook: 'prerouting priority -105', rules: [known, `${toIngress} ${egress}`] },
+    'to-node': { hook: 'input priority 0', rules: [known, ...toServer, `${toIngress} accept`, egress] },
+    'from-pod': {
+      hook: 'forward priority 0',
+      rules: [known, hairpin, ...toBackup, `${toIngress} accept`, egress],
+    },
     'to-pod': { hook: 'forward priority 1', rules: [known, hairpin, ingress] },
     // The node's other connections, such as probes, always pass. The hook `output` would not know the link of
     // a connection through a Service.

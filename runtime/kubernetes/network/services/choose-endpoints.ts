@@ -30,10 +30,14 @@ export interface Viewpoint {
   readonly isLost: (nodeName: string, address: string) => boolean;
   /** The ranges in which `externalIPs` would take the traffic of others. Default: none. */
   readonly clusterRanges?: readonly string[];
+  /** The same for the addresses in a Service's status. Default: none. */
+  readonly podRanges?: readonly string[];
   /** The addresses by which network policies know this node's ingress. Default: none. */
   readonly ingressAddresses?: readonly string[];
   /** The addresses and ports that no Service gets (`management-ports.ts`). Default: none. */
   readonly managementKeys?: ReadonlySet<string>;
+  /** Whether another Service owns this port of the address (`address-owners.ts`). Default: false. */
+  readonly isTaken?: (address: string, port: string) => boolean;
 }
 
 /**

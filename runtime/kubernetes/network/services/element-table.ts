@@ -1,6 +1,6 @@
 /**
  * Holds the elements that the kernel's nftables sets and maps must have. Several owners may want the same
- * element, for example two Services with the same external address. In that case, the owner whose name sorts
+ * element, for example a Service and a pod with the same node port. In that case, the owner whose name sorts
  * first decides the value. `takeChanges` returns only the differences, so a changed endpoint updates only a
  * few elements. Pure.
  */

@@ -37,3 +37,12 @@ t.test('a host port takes neither a node port nor an address of the cluster', as
   t.equal(all.get('node-endpoints tcp . 30080 . 0'), 'marker');
   t.notMatch([...all.keys()].join(), /10\.96/);
 });
+
+t.test('hostPortElements leaves out a hostIP whose port has an owner', async (t) => {
+  const pod = {
+    spec: { containers: [{ name: 'a', ports: [{ containerPort: 80, hostPort: 80, hostIP: '192.0.2.1' }] }] },
+    status: { podIPs: [{ ip: '10.42.1.2' }] },
+  };
+  t.equal(hostPortElements('ip', [pod], [], (_, port) => port === 'tcp . 80').size, 0);
+  t.not(hostPortElements('ip', [pod], [], (_, port) => port === 'tcp . 81').size, 0);
+});

@@ -8,6 +8,7 @@ import { type Family, isInRanges, normalAddress } from '../addresses.ts';
 import type { Elements } from './service-elements.ts';
 
 type Entry = readonly [element: string, value: string];
+type IsTaken = (address: string, port: string) => boolean;
 
 export function hasHostPorts(pod: Pod): boolean {
   return hostPortsOf(pod).length > 0;
@@ -19,16 +20,23 @@ export const hostPortsOwner = '~host ports';
 /**
  * @param pods the pods of this node
  * @param clusterRanges a `hostIP` in these ranges would take the traffic of other pods, and is left out
+ * @param isTaken whether a Service or a machine needs this port of the address
  */
 export function hostPortElements(
   family: Family,
   pods: readonly Pod[],
   clusterRanges: readonly string[] = [],
+  isTaken: IsTaken = () => false,
 ): Elements {
-  return new Map(pods.flatMap((pod) => elementsOfPod(family, pod, clusterRanges)));
+  return new Map(pods.flatMap((pod) => elementsOfPod(family, pod, clusterRanges, isTaken)));
 }
 
-function elementsOfPod(family: Family, pod: Pod, clusterRanges: readonly string[]): readonly Entry[] {
+function elementsOfPod(
+  family: Family,
+  pod: Pod,
+  clusterRanges: readonly string[],
+  isTaken: IsTaken,
+): readonly Entry[] {
   const { phase = '', podIPs = [] } = pod.status ?? {};
   const own = podIPs.map(({ ip }) => normalAddress(ip)).find((address) => address?.family === family)?.text;
   // Leave out a pod that has ended, because another pod may already have its address.
@@ -41,7 +49,7 @@ function elementsOfPod(family: Family, pod: Pod, clusterRanges: readonly string[
       return [[`node-services ${key}`, 'goto any-1'], [`node-endpoints ${key} . 0`, target], loop];
     const host = normalAddress(hostIP);
     if (host?.family !== family) return [];
-    if (isInRanges(host.text, clusterRanges)) return [];
+    if (isInRanges(host.text, clusterRanges) || isTaken(host.text, key)) return [];
     return [
       [`services ${host.text} . ${key}`, 'goto any-1'],
       [`endpoints ${host.text} . ${key} . 0`, target],

@@ -11,9 +11,8 @@ import { isInRanges, normalAddress } from '../addresses.ts';
 import { hostPortsOf } from './host-ports.ts';
 import { loadBalancerAddresses } from './service-elements.ts';
 
-/** Returns the keys of nftables for these TCP ports at all addresses of the nodes. */
-export function managementKeys(nodes: readonly ApiObject[], ports: readonly number[]): ReadonlySet<string> {
-  const addresses = addressesOfNodes(nodes);
+/** Returns the keys of nftables for these TCP ports at all of the addresses. */
+export function managementKeys(addresses: readonly string[], ports: readonly number[]): ReadonlySet<string> {
   return new Set(addresses.flatMap((address) => ports.flatMap((port) => keyOf(address, port) ?? [])));
 }
 

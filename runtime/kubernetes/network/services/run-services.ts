@@ -6,7 +6,9 @@
 import { networkInterfaces } from 'node:os';
 import type { TunnelName } from '../../../base/cluster-network.ts';
 import { messageOf } from '../../../base/message-of.ts';
+import { type Problem, problemOf } from '../../../base/problems/problem.ts';
 import { repeat } from '../../../base/repeat.ts';
+import type { FloatingAddresses } from '../../../config/addons/address-pool.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { stringsAt } from '../../api/objects/read-path.ts';
 import type { Pod, Service } from '../../api/schemas/generated/types/api-core-v1.ts';
@@ -19,10 +21,12 @@ import type { BackupServer } from '../dns/backup-server.ts';
 import { lostMachines } from '../lost-machines.ts';
 import { dnsAddressesOf, dnsListener, ingressSourceOf, type NodeRange } from '../node-network.ts';
 import { serviceNetworks } from '../service-networks.ts';
+import { AddressOwners } from './address-owners.ts';
 import type { Viewpoint } from './choose-endpoints.ts';
 import { dnsBackupElements } from './dns-rules.ts';
 import { serveHealthChecks } from './health-checks.ts';
 import { hasHostPorts, hostPortElements, hostPortsOwner } from './host-ports.ts';
+import { ingressElements } from './ingress-elements.ts';
 import { addressesOfNodes, conflictOfPod, conflictOfService, managementKeys } from './management-ports.ts';
 import {
   linkElements,
@@ -31,7 +35,7 @@ import {
   serviceRangeElements,
 } from './node-elements.ts';
 import { proxyMetrics } from './proxy-metrics.ts';
-import { isForwarded, whyTooLarge } from './service-elements.ts';
+import { isForwarded, isOfGateway, whyTooLarge } from './service-elements.ts';
 import { openServiceTable } from './service-table.ts';
 import { nodePortAddresses } from './udp-routes.ts';
 
@@ -41,6 +45,8 @@ const interfacesMilliseconds = 5_000;
 /** If the rules could not be written for this long, load balancers are told to avoid this node. */
 const outdatedMilliseconds = 60_000;
 const rules = 'rules';
+/** The status names at most this many Services that have lost a port. */
+const maxProblems = 20;
 
 export interface ServicesOptions extends NetworkContext {
   readonly tunnel: TunnelName;
@@ -50,7 +56,7 @@ export interface ServicesOptions extends NetworkContext {
   readonly probed: Promise<void>;
 }
 
-export function runServices(options: ServicesOptions): void {
+export function runServices(options: ServicesOptions): { readonly problems: () => readonly Problem[] } {
   const { informers, services, pods, members, clock, log, signal, ask } = options;
   const nodes = informers.of(resources.nodes);
   const tables = options.ranges.map((range) => openTable(options, range));
@@ -58,6 +64,8 @@ export function runServices(options: ServicesOptions): void {
   /** When each Service with outdated rules has changed. */
   const changedAt = new Map<string, number>();
   let view = viewOf(options, nodes.lister.all());
+  const owners = new AddressOwners((address) => view.floating.pool.includes(address));
+  const isGateway = (key: string) => isOfGateway(services.service(key) ?? {});
   let writtenAtMilliseconds = Number.NEGATIVE_INFINITY;
   serveHealthChecks({
     ...options,
@@ -78,10 +86,10 @@ export function runServices(options: ServicesOptions): void {
     const next = viewOf(options, all);
     if (next.key !== view.key) for (const key of services.keys()) changed.add(key);
     view = next;
-    const podRanges = all.flatMap((node) => stringsAt(node, 'spec', 'podCIDRs'));
+    const { podRanges } = view;
     const interfaces = (options.interfaces ?? networkInterfaces)();
     const localPods = pods?.lister.all() ?? [];
-    const keys = [...changed];
+    const keys = [...owners.update([...changed].map((key) => [key, services.service(key)]))];
     changed.clear();
     tellConflicts(
       options,
@@ -93,16 +101,23 @@ export function runServices(options: ServicesOptions): void {
       table.put('(node addresses)', nodeAddressElements(table.family, addressesOfNodes(all)));
       table.put('(service ranges)', serviceRangeElements(table.family, serviceNetworks(options)));
       table.put('(links)', linkElements(table.family, interfaces));
+      table.put('(ingress)', ingressElements(table.family, { ...view, nodes: all, owners, isGateway }));
       table.put('(dns)', dnsBackupElements(table.dns, options.dnsBackup.address()));
       table.put(
         hostPortsOwner,
-        hostPortElements(table.family, localPods, [
-          ...podRanges,
-          ...serviceNetworks(options),
-          `${dnsListener}/32`,
-        ]),
+        hostPortElements(
+          table.family,
+          localPods,
+          [...podRanges, ...serviceNetworks(options), `${dnsListener}/32`],
+          (address, port) =>
+            owners.ownerOf(address, port) !== undefined || view.managementKeys.has(`${address} . ${port}`),
+        ),
       );
-      for (const key of keys) table.putService(key, services.service(key), services.slices(key), view);
+      for (const key of keys)
+        table.putService(key, services.service(key), services.slices(key), {
+          ...view,
+          isTaken: (address, port) => owners.ownerOf(address, port)?.key !== key,
+        });
     }
     for (const table of tables) {
       await table.write(async (input) => {
@@ -148,6 +163,12 @@ export function runServices(options: ServicesOptions): void {
     if (next && !old) tellConflict(options, next, conflictOfPod(next, options.managementPorts ?? []));
   });
   void repeat({ clock, signal, everyMilliseconds: interfacesMilliseconds }, () => queue.add(rules));
+  return {
+    problems: () =>
+      [...owners.losses]
+        .slice(0, maxProblems)
+        .map(([key, text]) => problemOf('ServiceAddressTaken', `Service ${key}`, text)),
+  };
 }
 
 /** Each node reports only the conflicts with its own addresses. */
@@ -157,8 +178,7 @@ function tellConflicts(
   services: readonly Service[],
 ): void {
   const own = nodes.filter((node) => keyOf(node) === options.nodeName);
-  const { clusterRanges = [] } = viewOf(options, own);
-  const keys = managementKeys(own, options.managementPorts ?? []);
+  const { clusterRanges, managementKeys: keys } = viewOf(options, own);
   for (const service of services) {
     const message = whyTooLarge(service, options.services.slices(keyOf(service as ApiObject)));
     if (message === null) tellConflict(options, service, conflictOfService(service, keys, clusterRanges));
@@ -182,31 +202,40 @@ function openTable(
   return { family, dns, ...openServiceTable({ family, nodeAddress, dns, tunnel, managementPorts }) };
 }
 
-interface View extends Viewpoint {
-  /** A text that changes whenever the zone, the lost machines or the nodes' addresses change. */
+interface View extends Required<Omit<Viewpoint, 'isTaken'>> {
+  readonly floating: FloatingAddresses;
+  /** A text that changes whenever the zone, the lost machines or the machines' addresses change. */
   readonly key: string;
 }
 
 function viewOf(
-  { nodeName, members, managementPorts = [], serviceRanges, sharesServiceRange }: NetworkContext,
+  {
+    nodeName,
+    members,
+    managementPorts = [],
+    serviceRanges,
+    sharesServiceRange,
+    floating: readFloating,
+  }: NetworkContext,
   nodes: readonly ApiObject[],
 ): View {
   const { isLost, key } = lostMachines(nodes, nodeName, members);
   const own = nodes.find((node) => keyOf(node) === nodeName);
   const zone = own?.metadata.labels?.[zoneLabel] ?? '';
-  const keys = managementKeys(nodes, managementPorts);
+  const floating = readFloating?.() ?? { pool: [] };
+  const keys = managementKeys(addressesOfNodes(nodes).concat(floating.cluster ?? []), managementPorts);
+  const podRanges = nodes.flatMap((node) => stringsAt(node, 'spec', 'podCIDRs'));
   // In a shared range, an external address may really be one of the site's network.
-  const clusterRanges = [
-    ...(sharesServiceRange?.() ? [] : serviceRanges),
-    ...nodes.flatMap((node) => stringsAt(node, 'spec', 'podCIDRs')),
-  ].sort();
+  const clusterRanges = [...(sharesServiceRange?.() ? [] : serviceRanges), ...podRanges].sort();
   return {
     nodeName,
     zone,
     isLost,
     clusterRanges,
+    podRanges,
+    floating,
     ingressAddresses: stringsAt(own, 'spec', 'podCIDRs').flatMap((range) => ingressSourceOf(range) ?? []),
     managementKeys: keys,
-    key: `${zone} ${key} ${[...keys].sort()} ${clusterRanges}`,
+    key: `${zone} ${key} ${[...keys].sort()} ${clusterRanges} ${floating.pool}`,
   };
 }

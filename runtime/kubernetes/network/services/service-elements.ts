@@ -152,14 +152,17 @@ function elementsOfPort(
   const end = `${protocol.toLowerCase()} . ${port}`;
   const keysOf = (addresses: readonly string[]) =>
     addressesIn(family, addresses)
+      .filter((address) => !view.isTaken?.(address, end))
       .map((address) => `${address} . ${end}`)
       .filter((key) => !view.managementKeys?.has(key));
-  const balanced = loadBalancerAddresses(service);
+  const balanced = loadBalancerAddresses(service).filter(
+    (address) => !isInRanges(address, view.podRanges ?? []),
+  );
   const named = (spec.externalIPs ?? []).filter((address) => !isInRanges(address, view.clusterRanges ?? []));
   const external = keysOf([...named, ...balanced]);
   return [
-    ...addressesIn(family, spec.clusterIPs ?? [spec.clusterIP ?? '']).flatMap((address) =>
-      elementsOfKey('', `${address} . ${end}`, { ...shared, inside, outside: null }),
+    ...keysOf(spec.clusterIPs ?? [spec.clusterIP ?? '']).flatMap((key) =>
+      elementsOfKey('', key, { ...shared, inside, outside: null }),
     ),
     ...external.flatMap((key) => elementsOfKey('', key, { ...shared, inside: anywhere, outside })),
     ...keysOf(balanced).flatMap((key) => allowedSources(service, family, key)),

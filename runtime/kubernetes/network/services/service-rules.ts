@@ -9,6 +9,7 @@
 
 import { podLinkElements, tunnelPort } from '../../../base/cluster-network.ts';
 import type { Family } from '../addresses.ts';
+import { toIngressMark } from '../node-network.ts';
 import { type DnsAddresses, dnsRules } from './dns-rules.ts';
 import { firstOutsidePosition, maxSinglePositions, sharedPositions } from './service-elements.ts';
 
@@ -38,9 +39,11 @@ const sets = [
   'restricted',
   'allowed-sources',
   'dns-with-backup',
+  'ingress-ports',
 ];
 const maps = [
   'links',
+  'ingress-nodes',
   'dns-backups',
   'services',
   'services-outside',
@@ -119,6 +122,8 @@ function declarations(family: Family): string {
   set node-refused { type ${nodePort}; }
   set restricted { type ${service}; }
   set allowed-sources { type ${service} . ${address}; flags interval; }
+  set ingress-ports { type ${service}; }
+  map ingress-nodes { type ${address} : ${address}; }
   set dns-alive { type ${address}; flags dynamic, timeout; size 64; }
   set dns-with-backup { type ${address}; }
   map dns-backups { type ${address} : ${address} . inet_service; }
@@ -154,6 +159,7 @@ function rules(facts: ServiceFacts): string {
   }
 ${positions().join('\n')}
   chain incoming {
+    ct mark ${toIngressMark} dnat to ${family} daddr map @ingress-nodes
     ${spareOwnPorts}
 ${dns.translated}
     meta mark set ${family} saddr . ${service} map @clients jump translate
@@ -173,6 +179,7 @@ ${dns.translated}
     iifname != { "lo", ${podLinkElements}, "${tunnel}" } ${family} saddr @pod-ranges drop
     ${spareOwnPorts}
     ct state new ${service} @restricted ${service} . ${family} saddr != @allowed-sources drop
+    ct state new ${service} @ingress-ports iifname { ${podLinkElements} } fib daddr type != local ct mark set ${toIngressMark}
   }
   chain translated {
     meta mark set 0

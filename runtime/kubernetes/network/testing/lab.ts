@@ -13,7 +13,7 @@ import { openInformers } from '../../client/machinery/informers.ts';
 import { resources } from '../../client/object-ref.ts';
 import { openCluster } from '../../controllers/testing/open-cluster.ts';
 import { dnsListener, rangesOfNode } from '../node-network.ts';
-import { type RunningNetwork, runNetwork } from '../run-network.ts';
+import { type NetworkOptions, type RunningNetwork, runNetwork } from '../run-network.ts';
 import { readLinks } from '../tunnel/mtu.ts';
 import { type Machine, startMachines } from './machines.ts';
 
@@ -32,7 +32,7 @@ export interface Lab {
   readonly warnings: readonly string[];
 }
 
-export interface LabOptions {
+export interface LabOptions extends Pick<NetworkOptions, 'floating'> {
   /** The machine's addresses on the switch. Default: one of each family. */
   readonly addressesOf?: (number: number) => readonly string[];
   /** The setting `cluster.blockedForPods`. Default: none. */
@@ -110,6 +110,7 @@ export async function startLab(t: Test, options: LabOptions = {}): Promise<Lab> 
       nodeName: name,
       podRanges,
       serviceRanges: [usualRanges.services],
+      floating: options.floating,
       managementPorts: [6443, 7443],
       sharesServiceRange: () => isShared,
       api: isReadOnly ? { ...client, patch: () => new Promise(() => {}) } : client,
