@@ -1,12 +1,16 @@
 /** Sends 20,000 short connections through a Service of a machine with 512 MiB. They stay inside of it. */
-import { writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { gzipSync } from 'node:zlib';
 import t from 'tap';
+import { architectureOf } from '../../../image/base/architecture.ts';
+import { findToolchain } from '../../../image/build/binary/static/toolchain.ts';
 import { readStatus, waitForCluster } from '../../../image/local/qemu/lab/observe.ts';
 import { waitUntil } from '../../../image/local/qemu/lab/wait.ts';
 import { configCredential } from '../../../image/local/qemu/machine/config-credential.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../../kubectl-command.ts';
-import { greedyPod, webPage } from '../testing/greedy-pods.ts';
+import { greedyPod } from '../testing/greedy-pods.ts';
 import { aloneRecipe, formingLimitSeconds, stageImage, stageLab } from '../testing/stage.ts';
 
 t.setTimeout(3_600_000);
@@ -34,26 +38,53 @@ function untilMatch(read: () => Promise<string>, pattern: RegExp): Promise<RegEx
 function apply(...items: readonly object[]): Promise<string> {
   const file = path.join(lab.directory, 'objects.json');
   writeFileSync(file, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
-  return run('apply', '--validate=false', '-f', file);
+  return run('apply', '--server-side', '--validate=false', '-f', file);
 }
 
-/** One wget makes 500 connections, because an emulated processor starts programs slowly. */
-const visits = `url=http://$WEB_SERVICE_HOST:8080/
-  until wget -qO /dev/null $url; do sleep 1; done
-  urls=$(yes $url | head -n 500) began=$(date +%s)
-  answers=$(for i in $(seq ${connections / 500}); do wget -qO- $urls; done | grep -c hello)
-  echo $answers answers in $(($(date +%s) - began)) seconds`;
+async function compileProgram(): Promise<object> {
+  const [source, file] = [
+    path.join(import.meta.dirname, '../testing/guest/connections.c'),
+    path.join(lab.directory, 'connections'),
+  ];
+  execFileSync((await findToolchain(architectureOf('x86_64'))).c, [
+    '-Os',
+    '-Wall',
+    '-static',
+    '-s',
+    source,
+    '-o',
+    file,
+  ]);
+  const binaryData = { connections: gzipSync(readFileSync(file)).toString('base64') };
+  return { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'program' }, binaryData };
+}
 
+function programPod(name: string, words = '') {
+  const pod = greedyPod(name, `zcat </v/connections >/program; chmod +x /program; exec /program ${words}`, {
+    configMap: { name: 'program' },
+  });
+  return { ...pod, metadata: { name, labels: { app: name } } };
+}
+
+const clusterIP = '10.96.0.80';
+const visits = `${clusterIP} ${connections}`;
+const server = [
+  await compileProgram(),
+  programPod('server'),
+  {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name: 'server' },
+    spec: { clusterIP, selector: { app: 'server' }, ports: [{ port: 8080 }] },
+  },
+];
 const { spec, ...meter } = greedyPod('meter', `while :; do cat ${settings}_count; sleep 5; done`);
 const containers = spec.containers.map((one) => ({ ...one, securityContext: { privileged: true } }));
 
 await machine.powerOn();
 await waitForCluster([machine], formingLimitSeconds);
 await untilMatch(() => writeKubeconfig(forward, kubeconfig, keys), /kubeconfig/);
-await untilMatch(
-  () => apply(...webPage, { ...meter, spec: { ...spec, containers, hostNetwork: true } }),
-  /./,
-);
+await untilMatch(() => apply(...server, { ...meter, spec: { ...spec, containers, hostNetwork: true } }), /./);
 await untilMatch(() => run('logs', 'meter'), /\d/);
 
 await t.test('the machine has the timeouts of kube-proxy', async (t) => {
@@ -65,7 +96,7 @@ await t.test('the machine has the timeouts of kube-proxy', async (t) => {
 });
 
 await t.test('the kernel drops none of the connections', async (t) => {
-  await apply(greedyPod('client', visits));
+  await apply(programPod('client', visits));
   const [summary, answers] = await untilMatch(() => run('logs', 'client'), /(\d+) answers.*/);
   t.equal(Number(answers), connections, summary);
   const peak = Math.max(...(await run('logs', 'meter')).split('\n').map(Number));
@@ -76,8 +107,11 @@ await t.test('the kernel drops none of the connections', async (t) => {
 });
 
 await t.test("with the kernel's own limit, the same load is dropped, and the status says so", async (t) => {
-  await apply(greedyPod('second-client', visits));
-  await onMachine(`echo ${kernelLimit} >${settings}_max`);
+  await apply(programPod('second-client', visits));
+  // A full table drops the test's own connections too, so the machine restores the limit by itself.
+  const lower = `own=$(cat ${settings}_max); echo ${kernelLimit} >${settings}_max`;
+  const restore = `until dmesg | grep -q 'table full'; do sleep 5; done; sleep 90; echo $own >${settings}_max`;
+  await onMachine(`(sleep 5; ${lower}; ${restore}) >/dev/null 2>&1 &`);
   t.comment((await untilMatch(readWarnings, /.*can track 4096 connections.*/))[0]);
   await untilMatch(async () => String(await countDropMessages()), /[1-9]/);
   t.pass('the kernel has logged drops');
