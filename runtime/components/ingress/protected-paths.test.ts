@@ -44,7 +44,7 @@ const ingressPaths = [
   ...ofKind('start', '/op /ops /ops/'),
   ...ofKind(
     'regexStart',
-    '/?(.*) /(.*)(.*)(.*) /ops(/|$)(.*) /(ops|api) /.*/key /ops/public/(.*) /OPS /(?!api)(.*)',
+    '/?(.*) /(.*)(.*)(.*) /ops(/|$)(.*) /(ops|api) /.*/key /ops/public/(.*) /OPS /(ops/public/.*) /(?!api)(.*)',
   ),
 ];
 const rulesOf = (hosts: string[], paths: PathMatch[], names: Rule['protection'][]) =>

@@ -3,11 +3,10 @@ import * as re2 from 're2js';
 import { patternSize } from '../../../kubernetes/apiserver/cel/functions/pattern-size.ts';
 import { literalStart } from './barriers.ts';
 import type { Match, PathMatch } from './route.ts';
+import { anyText, guessPaths } from './sample-paths.ts';
 
 /** A pattern is not run if it is longer than this, with its repetitions written out. */
 const maxPatternSize = 1_000;
-/** Stands for any segment that no pattern names. */
-const anySegment = '~';
 
 export function isPattern({ kind }: PathMatch): boolean {
   return kind === 'regex' || kind === 'regexStart';
@@ -22,17 +21,26 @@ export function startOf(path: PathMatch): string {
 export class PathComparer {
   readonly #compiled = new Map<string, re2.RE2JS | null>();
 
-  /** Whether `inner` begins inside of `outer`, and leaves a part of it. False in case of doubt. */
+  /** Whether `inner` lies inside of `outer`, and leaves a part of it, judged by samples of both. */
   isException(inner: Match, outer: Match): boolean {
-    const [start, outerStart] = [startOf(inner.path), startOf(outer.path)];
-    const first = isPattern(inner.path) && start.endsWith('/') ? start + anySegment : start;
-    if (!this.#matches(outer.path, first)) return false;
+    const samples = this.#samplesOf(inner.path);
+    if (!samples.every((sample) => this.#matches(outer.path, sample))) return false;
     if (inner.method || inner.headers || inner.query) return true;
-    if (outer.path.kind === 'exact') return false;
-    // A pattern may ignore case, so both are compared in the spelling of the inner path.
-    const common = start.slice(0, outerStart.length);
-    const takesAll = this.#matches(inner.path, `${common.replace(/\/$/, '')}/${anySegment}`);
-    return takesAll === null ? start.length > outerStart.length + 1 : !takesAll;
+    return this.#samplesOf(outer.path).some((sample) => {
+      // A pattern may ignore case, so both are compared in the spelling of the inner path.
+      const own = samples[0]!.slice(0, sample.length);
+      const path = own.toLowerCase() === sample.toLowerCase() ? own : sample;
+      const below = `${path.replace(/\/$/, '')}/${anyText}`;
+      const isTaken = this.#matches(inner.path, this.#matches(outer.path, below) ? below : path);
+      return !(isTaken ?? below.toLowerCase().startsWith(startOf(inner.path).toLowerCase()));
+    });
+  }
+
+  /** Returns at least one path: the fixed beginning, if no guess fits. */
+  #samplesOf(path: PathMatch): readonly string[] {
+    const guesses = isPattern(path) && this.#matches(path, '') !== null ? guessPaths(path.value) : [];
+    const samples = guesses.filter((one) => one.startsWith('/') && this.#matches(path, one));
+    return samples.length > 0 ? samples : [startOf(path)];
   }
 
   /** Null for a pattern that cannot be run, such as one with a lookahead. */

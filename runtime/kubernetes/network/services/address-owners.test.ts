@@ -87,6 +87,7 @@ t.test('admitAddresses refuses new claims to the addresses of others', async (t)
   );
   t.match(await answer(naming(floating), updating(naming(floating, 81))), /belongs/);
 
+  t.equal(await answer(naming(floating, 81), { user: masterUser }), '', 'a recipe may do it');
   t.equal(await answer(naming(ofNode)), '');
   t.match(await answer(naming(ofNode, 1883)), /1883\/TCP of 192\.0\.2\.1 belongs to the Service shop\/mqtt/);
   t.match(await answer(given(ofNode, 1883), updating(given(ofNode))), /spec\.ports/);

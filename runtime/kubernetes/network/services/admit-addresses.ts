@@ -10,11 +10,10 @@ import { AddressOwners, claimsOf, describePort, statusAddresses } from './addres
 export function admitAddresses(reads: Reads, pool: () => readonly string[]): Plugin {
   return {
     validate: async (asked) => {
-      if (asked.object === null) return;
+      // The addons and a recipe's manifests write as this user. A released recipe must still be applied.
+      if (asked.object === null || asked.user.name === masterUser.name) return;
       if (isOf(asked, 'services')) await validateSpec(asked, reads, new Set(pool()));
-      // The addon writes as this user, and settles its conflicts itself.
-      if (isOf(asked, 'services/status') && asked.user.name !== masterUser.name)
-        await validateStatus(asked, reads, new Set(pool()));
+      if (isOf(asked, 'services/status')) await validateStatus(asked, reads, new Set(pool()));
     },
   };
 }
