@@ -99,7 +99,7 @@ function guardRoute(entry: Entry, candidates: readonly (readonly Entry[])[], con
     : { ...route, yieldsTo: yielded.map(({ path }) => path), refuses };
 }
 
-/** Returns the routes with a protection that this one lacks, and maybe a request in common. Null above a limit. */
+/** Returns the routes that may overlap this one, and have a protection that it lacks. Null above a limit. */
 function findOverlaps(
   { route: { owner }, start, checks }: Entry,
   candidates: readonly (readonly Entry[])[],

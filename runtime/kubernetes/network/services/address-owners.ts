@@ -90,7 +90,7 @@ export class AddressOwners {
     const rivals = new Set<string>();
     for (const address of new Set([...(before?.addresses.keys() ?? []), ...(next?.addresses.keys() ?? [])])) {
       const all = this.at(address).filter((one) => one !== before);
-      for (const one of all) if (!one.ports.isDisjointFrom(ports)) rivals.add(one.key);
+      for (const one of all) if ([...one.ports].some((port) => ports.has(port))) rivals.add(one.key);
       if (next?.addresses.has(address)) {
         const rankOf = (one: Claimant) =>
           `${sources.indexOf(one.addresses.get(address)!)} ${one.created} ${one.key}`;

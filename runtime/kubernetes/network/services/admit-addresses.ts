@@ -21,7 +21,7 @@ export function admitAddresses(reads: Reads, pool: () => readonly string[]): Plu
 async function validateSpec(asked: Asked, reads: Reads, pool: ReadonlySet<string>): Promise<void> {
   const service = objectOf<Service>(asked);
   const [before, next] = [claimsOf(oldOf<Service | null>(asked) ?? {}), claimsOf(service)];
-  const newPorts = next.ports.difference(before.ports);
+  const newPorts = new Set([...next.ports].filter((port) => !before.ports.has(port)));
   const added = [...next.addresses]
     .map(([address, source]) => ({
       address,
@@ -54,7 +54,7 @@ async function validateSpec(asked: Asked, reads: Reads, pool: ReadonlySet<string
   }
 }
 
-/** The addon gives way to the status of another load balancer, so such a status could displace its Services. */
+/** The addon gives way to the status of another load balancer, so one could displace its Services. */
 async function validateStatus(asked: Asked, reads: Reads, pool: ReadonlySet<string>): Promise<void> {
   const before = new Set(statusAddresses(oldOf(asked)));
   const added = statusAddresses(objectOf(asked)).filter(

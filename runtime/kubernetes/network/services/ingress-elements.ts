@@ -4,7 +4,7 @@
  */
 import type { FloatingAddresses } from '../../../config/addons/address-pool.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { listAt, stringAt, stringsAt } from '../../api/objects/read-path.ts';
+import { listAt, objectAt, stringAt, stringsAt } from '../../api/objects/read-path.ts';
 import { keyOf } from '../../client/object-ref.ts';
 import { type Family, normalAddress } from '../addresses.ts';
 import { rangesOfNode, servingAnnotation } from '../node-network.ts';
@@ -41,7 +41,7 @@ export function ingressElements(family: Family, view: IngressView): Elements {
 /** Returns each address at which an ingress answers, with the node that must get the pods' connections. */
 function destinations({ nodes, nodeName, isLost, floating, owners, isGateway }: IngressView) {
   // The mark of an earlier boot counts too, because the ingress starts before a node can renew it.
-  const serving = nodes.filter(({ metadata }) => metadata.annotations?.[servingAnnotation] !== undefined);
+  const serving = nodes.filter(({ metadata }) => servingAnnotation in objectAt(metadata, 'annotations'));
   const own = serving.find((node) => keyOf(node) === nodeName);
   const nearest = own ?? serving.find((node) => !isLost(keyOf(node), ''));
   // The ingress listens on all addresses of a machine, also on those of other Services.
