@@ -7,7 +7,7 @@ import { copyFileSync, mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { messageOf } from '../../runtime/base/message-of.ts';
-import { askAccess } from '../../runtime/cli/kubeconfig.ts';
+import { askAccess, type OperatorAccess, operatorKeyWarning } from '../../runtime/cli/operator-access.ts';
 import { openSession } from '../../runtime/cli/remote-session.ts';
 import { type ApiAccess, ask, requireSuccess } from '../../runtime/cluster/operator/api-request.ts';
 import { publishDashboardPorts } from '../../runtime/cluster/operator/dashboard-addresses.ts';
@@ -39,6 +39,8 @@ export class BootAccess {
   #isOpen = false;
   /** The ports of all machines that have been members, by the names of their nodes. */
   #members = new Map<string, Forward>();
+  /** The credentials in the kubeconfig. */
+  #stored: OperatorAccess['own'] | undefined;
   readonly #lab: Lab;
   readonly #gateway: Gateway;
   /**
@@ -79,6 +81,7 @@ export class BootAccess {
             ? []
             : [`  trivet status${optionFor(name)}`, `  trivet kubeconfig --merge${optionFor(name)}`]),
           `For kubectl in one terminal only: export KUBECONFIG=${this.kubeconfig}`,
+          ...(this.#stored?.kubeconfig ? [] : [operatorKeyWarning]),
           `The key for --server: --keys ${this.#keys}`,
           `Addresses for --server: ${servers.map(({ name, address }) => `${name} ${address}`).join(', ')}`,
           '',
@@ -122,9 +125,10 @@ export class BootAccess {
         cluster: undefined,
         fingerprint: undefined,
       });
-      accesses.push(await askAccess({ ...session, say: () => {} }, server));
+      const quiet = { ...session, say: () => {} };
+      accesses.push({ ...(await askAccess(quiet)), session: quiet });
     }
-    const [{ answerer, own }] = accesses as [(typeof accesses)[0]];
+    const [{ answerer, own, session }] = accesses as [(typeof accesses)[0]];
     const all = new Map([
       ...this.#members,
       ...accesses.map((one, i) => [one.answerer.name, forwards[i]!] as const),
@@ -141,7 +145,12 @@ export class BootAccess {
     }
     const nodes = [...all].map(([name, forward]) => at(name, forward.apiPort));
     const floating = apiPort === null ? null : at('any machine', apiPort);
-    writePrivate(this.kubeconfig, formatKubeconfig({ ...own, cluster: answerer.cluster, nodes, floating }));
+    if (this.#stored?.caCertificate !== own.caCertificate)
+      this.#stored = (await askAccess(session, 'trivet-boot')).own;
+    writePrivate(
+      this.kubeconfig,
+      formatKubeconfig({ ...this.#stored, cluster: answerer.cluster, nodes, floating }),
+    );
     this.#members = all;
     // Do not look up waiting machines by address, because members may know an address that is not forwarded.
     // Instead, take all forwarded ports that do not belong to a member.

@@ -326,6 +326,13 @@ export interface OperatorCertificate {
    */
   readonly certificate: string;
   readonly caCertificate: string;
+  /**
+   * Set if the certificate is for the key of a kubeconfig, and not for the operator's. `isListed` is false
+   * without a quorum. `displaced` has the IDs of the kubeconfigs that have ended to make room.
+   */
+  readonly kubeconfig?:
+    | { readonly id: string; readonly isListed: boolean; readonly displaced: readonly string[] }
+    | undefined;
 }
 
 export interface NodeStatus {

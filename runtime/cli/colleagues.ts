@@ -6,11 +6,13 @@ import {
   type ColleagueGrant,
   certifyColleague,
   checkGrant,
-  listColleagues,
+  colleaguesOf,
+  listBindings,
   unbindColleague,
 } from '../cluster/operator/colleague.ts';
-import { alignColumns } from './align-columns.ts';
+import { formatKubeconfigs } from './kubeconfig-list.ts';
 import { askTeam, warnOfMembers } from './operators.ts';
+import { CommandError } from './words/command-error.ts';
 
 /** Returns the colleague's credentials. An earlier kubeconfig of this colleague becomes invalid. */
 export async function grantColleague(api: ApiAccess, agent: AgentAddress, grant: ColleagueGrant) {
@@ -18,35 +20,59 @@ export async function grantColleague(api: ApiAccess, agent: AgentAddress, grant:
   const { user, ...credentials } = await certifyColleague(grant, (params) =>
     askAgent(agent, 'certificate', params),
   );
-  await bindColleague(api, grant, user);
-  const team = await askTeam(agent, { action: 'grant', name: grant.name, user });
+  const expiresAt = await bindColleague(api, grant, user);
+  const team = await askTeam(agent, { action: 'grant', name: grant.name, user, expiresAt });
   if (team !== null) warnOfMembers(team);
   return { ...api, ...credentials, operator: grant.name };
 }
 
-/** Returns the sentence for the user. */
-export async function revokeColleague(
-  api: ApiAccess,
+/**
+ * Returns the sentence for the user.
+ * @param name a colleague, or the ID of an operator's kubeconfig
+ */
+export async function revokeKubeconfig(
+  api: ApiAccess & { readonly operator: string },
   agent: AgentAddress,
   name: string,
   cluster: string,
 ): Promise<string> {
-  const wasKnown = (await askTeam(agent, { action: 'list' }))?.colleagues.some((one) => one.name === name);
-  const team = await askTeam(agent, { action: 'revoke', name });
-  if ((await unbindColleague(api, name)) === 0 && !wasKnown)
-    process.stderr.write(
-      `trivet: no colleague ${name} was known. Check the name: trivet kubeconfig --list\n`,
+  const before = await askTeam(agent, { action: 'list' });
+  const revoke = async () => {
+    const after = await askTeam(agent, { action: 'revoke', name });
+    if (after !== null) warnOfMembers(after);
+    return after;
+  };
+  if (before?.kubeconfigs?.some(({ id }) => id === name) || before?.revokedKubeconfigs?.includes(name)) {
+    await revoke();
+    return `The cluster ${cluster} refuses the kubeconfig ${name}.`;
+  }
+  const recorded = before?.colleagues ?? [];
+  const isOperator = before?.operators.some((one) => one.name === name) ?? name === api.operator;
+  const isKnown =
+    recorded.some((one) => one.name === name && (one.user !== null || !isOperator)) ||
+    colleaguesOf(recorded, await listBindings(api)).some((one) => one.name === name);
+  const removal = `trivet operators remove ${name}`;
+  if (!isKnown)
+    throw new CommandError(
+      isOperator
+        ? `${name} is an operator, and keeps all rights. Name one kubeconfig by its ID from --list, or use: ${removal}`
+        : `No colleague or kubeconfig ${name} is known, so nothing was revoked. See: trivet kubeconfig --list`,
     );
-  if (team !== null) warnOfMembers(team);
+  const team = await revoke();
+  await unbindColleague(api, name);
+  if (isOperator)
+    return `The colleague ${name} is revoked. The operator ${name} keeps all rights, until: ${removal}`;
   if (team?.outdated.length === 0) return `${name} has no rights in the cluster ${cluster} any more.`;
   return `${name} has no rights from trivet kubeconfig any more. But machines with an earlier version keep open connections, and rights from other bindings. Update the cluster ${cluster}, and revoke again.`;
 }
 
-export async function formatColleagues(api: ApiAccess): Promise<string> {
-  const rows = (await listColleagues(api))
-    .map(({ name, role, namespace, expiresAt }) => [name, role, namespace ?? '(all)', expiresAt ?? 'unknown'])
-    // The administrator of a namespace can write these texts.
-    .map((row) => row.map((cell) => cell.replace(/\p{C}/gu, '?').slice(0, 100)));
-  if (rows.length === 0) return 'There are no colleagues. To add one: trivet kubeconfig --user NAME';
-  return alignColumns([['NAME', 'ROLE', 'NAMESPACE', 'EXPIRES'], ...rows.sort()]).join('\n');
+export async function listKubeconfigs(api: ApiAccess, agent: AgentAddress): Promise<string> {
+  const team = await askTeam(agent, { action: 'list' });
+  const text = formatKubeconfigs(team, await listBindings(api));
+  process.stderr.write(
+    team?.kubeconfigs === undefined
+      ? 'trivet: the kubeconfigs of operators are not listed, because a machine runs Trivet 0.4 or earlier.\n'
+      : 'trivet: kubeconfigs that contain an operator’s key, as those of Trivet 0.4 and earlier do, are not listed.\n',
+  );
+  return text;
 }

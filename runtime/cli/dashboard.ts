@@ -13,7 +13,7 @@ import { type DashboardLinks, linksPath } from '../admin/dashboard.ts';
 import { messageOf } from '../base/message-of.ts';
 import { parseEndpoint } from '../peers/address-book.ts';
 import { type Endpoint, formatEndpoint } from '../peers/endpoint.ts';
-import { listRunning } from './clusters/running-clusters.ts';
+import { listRunning, localClusterAt } from './clusters/running-clusters.ts';
 import { defaultSocket, localClusterOf, remoteOf } from './commands/reach-node.ts';
 import { chooseEndpoint, formatLinks, readAddress } from './dashboard-link.ts';
 import { grafanaDataSource, throughLocalPort } from './grafana-source.ts';
@@ -58,9 +58,8 @@ async function printDataSource(agent: AgentAddress, input: Input): Promise<void>
 function askedHost(input: Input): string | undefined {
   const remote = remoteOf(input);
   if (localClusterOf(input)) return '127.0.0.1';
-  return remote?.server === undefined || remote.node !== undefined
-    ? undefined
-    : parseEndpoint(remote.server, 0)?.host;
+  const server = remote?.server === undefined ? null : parseEndpoint(remote.server, 0);
+  return server && (remote?.node === undefined || localClusterAt(server)) ? server.host : undefined;
 }
 
 function explainOld(error: unknown): never {

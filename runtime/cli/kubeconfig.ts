@@ -1,20 +1,15 @@
 /** `trivet kubeconfig`: gives kubectl access to a cluster, for the operator or for a colleague. */
 
 import { existsSync } from 'node:fs';
-import net from 'node:net';
-import * as z from 'zod';
-import type { ClusterStatus, OperatorCertificate } from '../admin/protocol.ts';
+import path from 'node:path';
 import { type ColleagueGrant, colleagueName } from '../cluster/operator/colleague.ts';
 import { formatKubeconfig, type KubeconfigNode } from '../cluster/operator/kubeconfig.ts';
 import { mergeKubeconfig, usualKubeconfig, writePrivate } from '../cluster/operator/merge-kubeconfig.ts';
-import type { Answerer, SessionOptions } from '../cluster/operator/session.ts';
-import { defaultPeerPort, parseEndpoint } from '../peers/address-book.ts';
-import { formatEndpoint } from '../peers/endpoint.ts';
-import { nodeAddresses } from '../peers/node-addresses.ts';
-import type { RunningCluster } from './clusters/running-clusters.ts';
-import { formatColleagues, grantColleague, revokeColleague } from './colleagues.ts';
+import { grantColleague, listKubeconfigs, revokeKubeconfig } from './colleagues.ts';
 import { connectRemote } from './connect-remote.ts';
-import { ask, openSession, type RemoteOptions } from './remote-session.ts';
+import { findApiNodes } from './kubeconfig-nodes.ts';
+import { askAccess, explainKey } from './operator-access.ts';
+import { openSession, type RemoteOptions } from './remote-session.ts';
 import { formatSeconds, readTtl } from './token.ts';
 import { CommandError, usageError } from './words/command-error.ts';
 
@@ -29,7 +24,7 @@ export interface KubeconfigOptions extends RemoteOptions {
   readonly user: string | undefined;
   /** The ClusterRole that the colleague gets. */
   readonly role: string;
-  /** The colleague whose access ends. */
+  /** The colleague whose access ends, or the ID of an operator's kubeconfig. */
   readonly revoke: string | undefined;
   /** The namespaces of the colleague's role. Default: the whole cluster. */
   readonly namespaces?: readonly string[];
@@ -37,45 +32,28 @@ export interface KubeconfigOptions extends RemoteOptions {
   readonly isListing?: boolean;
 }
 
-const usualApiPort = 6443;
-/** The time limit for connecting to a node's API port. */
-const reachMilliseconds = 3_000;
-const certificateSchema: z.ZodType<OperatorCertificate> = z.object({
-  clusterName: z.string(),
-  operator: z.string().max(63),
-  certificate: z.string().includes('BEGIN CERTIFICATE').max(262_144),
-  caCertificate: z.string().includes('BEGIN CERTIFICATE').max(262_144),
-});
-
-/** The parts of the operator's kubeconfig that come from the node. */
-export interface OperatorAccess {
-  readonly answerer: Answerer & { readonly cluster: string };
-  readonly own: OperatorCertificate & { readonly privateKey: string };
-}
-
 export async function kubeconfigCommand(options: KubeconfigOptions): Promise<void> {
   checkOptions(options);
   const grant = readGrant(options);
   const session = await openSession(options);
-  const { answerer, own } = await askAccess(session, options.server ?? formatEndpoint(session.server));
+  const { nodes, floating } = await findApiNodes(session, options.apiPort);
+  const { revoke, isListing } = options;
+  const isOwn = grant === null && !isListing && revoke === undefined;
+  const destination = path.basename(
+    options.out ?? (options.isMerged ? usualKubeconfig(process.env) : 'stdout'),
+  );
+  const { answerer, own } = await askAccess(session, isOwn ? destination : undefined);
   const cluster = session.local?.name ?? answerer.cluster;
-  const { nodes, floating } = session.local
-    ? forwardedNodes(session.local, options.apiPort)
-    : {
-        nodes: await findNodes(session, answerer, options.apiPort),
-        floating: await findFloating(session, answerer, options.apiPort),
-      };
   const node = floating ?? (nodes[0] as KubeconfigNode);
   const api = { node, ...own };
   const agent = () => connectRemote(options);
-  const { revoke, isListing } = options;
-  if (answerer.role !== undefined && (grant || isListing || revoke !== undefined))
+  if (answerer.role !== undefined && !isOwn)
     throw new CommandError(
-      `Only full operators manage colleagues, and your key has the role ${answerer.role}.`,
+      `Only full operators manage colleagues and kubeconfigs, and your key has the role ${answerer.role}.`,
     );
   if (isListing || revoke !== undefined) {
     const result =
-      revoke === undefined ? formatColleagues(api) : revokeColleague(api, agent, revoke, cluster);
+      revoke === undefined ? listKubeconfigs(api, agent) : revokeKubeconfig(api, agent, revoke, cluster);
     process.stdout.write(`${await result.catch(asCommandError)}\n`);
     return;
   }
@@ -90,16 +68,7 @@ export async function kubeconfigCommand(options: KubeconfigOptions): Promise<voi
   process.stderr.write(
     `trivet: ${file ?? 'the kubeconfig'} is valid${who} for the cluster ${cluster}${grant ? ', but only' : ''} until its CA changes (trivet ca rotate, or the removal of a node). It contains ${nodes.length === 1 ? 'one node' : `${nodes.length} nodes, each as a context`}; kubectl uses ${node.name}.\n`,
   );
-}
-
-/** Asks a member for a certificate for the operator's key. */
-export async function askAccess(session: SessionOptions, server: string): Promise<OperatorAccess> {
-  const { answerer, answer } = await ask('certificate', session);
-  const parsed = certificateSchema.safeParse(answer);
-  const { cluster } = answerer;
-  if (!parsed.success || cluster === null)
-    throw new CommandError(`${server} does not answer like a member of a cluster.`);
-  return { answerer: { ...answerer, cluster }, own: { ...parsed.data, privateKey: session.key.privateKey } };
+  if (isOwn) for (const text of explainKey(own)) process.stderr.write(`trivet: ${text}\n`);
 }
 
 function readGrant({ user, role, namespaces = [], ttl }: KubeconfigOptions): ColleagueGrant | null {
@@ -147,77 +116,4 @@ function save(text: string, { out, isMerged }: KubeconfigOptions): string | null
 
 function asCommandError(error: Error): never {
   throw new CommandError(error.message);
-}
-
-/** The nodes of a local cluster are reached through ports of this computer. */
-function forwardedNodes({ name, machines, apiPort }: RunningCluster, chosenPort: number) {
-  if (chosenPort !== usualApiPort) throw usageError(`The ports of ${name} are known: leave out --api-port.`);
-  const host = '127.0.0.1';
-  return {
-    nodes: machines.flatMap(({ name, ports }) => (ports ? { name, host, port: ports.apiPort } : [])),
-    floating: { name: 'any machine that answers', host, port: apiPort },
-  };
-}
-
-/**
- * Returns all nodes of the cluster in two groups: first the nodes that accept a connection to the API, then
- * the others. The node that was asked is the first of its group. Witnesses are the last, because their API
- * reaches no webhooks in pods.
- */
-async function findNodes(
-  session: SessionOptions,
-  answerer: Answerer,
-  port: number,
-): Promise<readonly KubeconfigNode[]> {
-  const { nodes } = (await ask('status', session)).answer as ClusterStatus;
-  const asked = answerer.isFloating ? [] : [{ name: answerer.name, host: session.server.host, port }];
-  const others = nodes
-    .filter(({ name }) => name !== asked[0]?.name)
-    .map(({ name, address, hosts = [] }) => {
-      const seen = parseEndpoint(address, defaultPeerPort)?.host ?? '';
-      return { name, host: nodeAddresses(seen, hosts)[0] ?? seen, port };
-    })
-    .filter(({ host }) => host !== '');
-  const rank = (node: KubeconfigNode) =>
-    Number(nodes.some(({ name, isWitness }) => name === node.name && isWitness));
-  const all = await Promise.all(
-    [...asked, ...others]
-      .sort((a, b) => rank(a) - rank(b))
-      .map(async (node) => ({ node, answers: await listens(node) })),
-  );
-  const ordered = [...all.filter(({ answers }) => answers), ...all.filter(({ answers }) => !answers)];
-  if (!all.some(({ answers }) => answers))
-    session.say(
-      `no node answers on port ${port} from here: name the port of the Kubernetes API with --api-port, or open it in the firewall`,
-    );
-  return ordered.map(({ node }) => node);
-}
-
-/** Returns null if the cluster has no address, or if this computer does not reach it. */
-async function findFloating(
-  session: SessionOptions,
-  { clusterAddress: host }: Answerer,
-  port: number,
-): Promise<KubeconfigNode | null> {
-  if (host === undefined) return null;
-  const floating = { name: `the cluster’s address ${host}`, host, port };
-  // The address may be moving, or may just have been set.
-  if ((await listens(floating)) || (await listens(floating))) return floating;
-  session.say(
-    `${floating.name} does not answer from here, so kubectl gets a node’s address: see trivet status`,
-  );
-  return null;
-}
-
-function listens({ host, port }: KubeconfigNode): Promise<boolean> {
-  const socket = net.connect({ host, port, timeout: reachMilliseconds });
-  return new Promise((resolve) => {
-    const end = (answers: boolean): void => {
-      socket.destroy();
-      resolve(answers);
-    };
-    socket.once('connect', () => end(true));
-    socket.once('error', () => end(false));
-    socket.once('timeout', () => end(false));
-  });
 }

@@ -1,15 +1,16 @@
 /** Reads the options that name a remote node and the operator's key, or finds the node. */
 import { AdminError } from '../admin/client.ts';
 import type { ClusterStatus } from '../admin/protocol.ts';
+import { isForwarded } from '../cluster/operator/forwarded-port.ts';
 import { operatorDirectory, readOperatorKey } from '../cluster/operator/operator-key.ts';
 import { type Answerer, askNode, type SessionOptions } from '../cluster/operator/session.ts';
 import { defaultPeerPort, parseEndpoint } from '../peers/address-book.ts';
-import type { Endpoint } from '../peers/endpoint.ts';
-import { nodeAddresses } from '../peers/node-addresses.ts';
+import { type Endpoint, formatEndpoint } from '../peers/endpoint.ts';
+import { nodeAddresses, serverAddresses } from '../peers/node-addresses.ts';
 import { readCandidates } from './clusters/candidates.ts';
 import { chooseCluster } from './clusters/choose-cluster.ts';
 import { findLocalServer, findSiteServer } from './clusters/find-server.ts';
-import type { RunningCluster } from './clusters/running-clusters.ts';
+import { localClusterAt, type RunningCluster } from './clusters/running-clusters.ts';
 import { explain, isTemporary } from './remote-errors.ts';
 import { CommandError, usageError } from './words/command-error.ts';
 
@@ -67,7 +68,7 @@ async function findSession(options: RemoteOptions): Promise<Session> {
     say(`${machine} answers; --node chooses a machine`);
     announcedMachine = machine;
   }
-  if (local) return { ...session, local };
+  if (local) return { ...session, local, ...(node !== undefined && { node: machine }) };
   return node === undefined || node === machine ? session : await findMember(session, node);
 }
 
@@ -78,10 +79,15 @@ async function openOperator(directory: string): Promise<Omit<SessionOptions, 'se
   return { directory, key, certificate, cluster: null, fingerprint: null, say };
 }
 
-/** Asks the server for the own address of a member. */
+/** Finds the address of a member: its own one, or its forwarded port in a local cluster. */
 async function findMember(session: SessionOptions, node: string): Promise<SessionOptions> {
   const { answerer, answer } = await ask('status', session);
   if (answerer.name === node && !answerer.isFloating) return { ...session, node };
+  const local = localClusterAt(session.server);
+  if (local) {
+    const found = await findLocalServer(local, { ...session, fingerprint: null }, { node });
+    return { ...found.session, node: found.machine };
+  }
   const { nodes } = answer as ClusterStatus;
   const member = nodes.find(({ name }) => name === node);
   const seen = parseEndpoint(member?.address ?? '', defaultPeerPort);
@@ -90,6 +96,10 @@ async function findMember(session: SessionOptions, node: string): Promise<Sessio
       `--node ${node}: there is no such member. Use one of: ${nodes.map(({ name }) => name).join(', ') || answerer.name}.`,
     );
   if (seen === null) throw new CommandError(`The address of ${node} is not known: name it with --server.`);
+  if (isForwarded(session.server, nodes.flatMap(serverAddresses)))
+    throw new CommandError(
+      `${formatEndpoint(session.server)} is a forwarded port, so the address of ${node} belongs to another network. Leave out --node, and name a port that leads to ${node} with --server.`,
+    );
   // The server's own host is known to be reachable. A member on loopback may listen nowhere else.
   const others = seen.host === session.server.host ? [] : (member.hosts ?? []);
   const host = nodeAddresses(seen.host, others)[0] ?? seen.host;
@@ -128,9 +138,10 @@ function readFingerprint(text: string | undefined): string | null {
 export async function ask(
   method: 'status' | 'certificate',
   session: SessionOptions,
+  params: Record<string, unknown> = {},
 ): Promise<{ answerer: Answerer; answer: unknown }> {
   try {
-    return await askNode(method, session);
+    return await askNode(method, session, params);
   } catch (error) {
     const explained = explain(error as Error, session);
     throw isTemporary(error as Error) ? new AdminError('unreachable', explained.message) : explained;

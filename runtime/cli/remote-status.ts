@@ -2,6 +2,8 @@
 
 import type { ClusterStatus } from '../admin/protocol.ts';
 import type { Answerer } from '../cluster/operator/session.ts';
+import type { Endpoint } from '../peers/endpoint.ts';
+import { localClusterAt } from './clusters/running-clusters.ts';
 import { isTemporary } from './remote-errors.ts';
 import { ask, openSession, type RemoteOptions } from './remote-session.ts';
 import { formatStatus } from './status.ts';
@@ -23,12 +25,14 @@ const restFactor = 2;
  * waits until the cluster is highly available, even if the node does not answer yet.
  */
 export async function remoteStatusCommand(options: RemoteStatusOptions): Promise<void> {
-  const { answerer, answer } = options.waitHa
+  const { answerer, answer, server } = options.waitHa
     ? await waitForHa(options, options.timeout)
-    : await ask('status', await openSession(options));
+    : await askStatus(options);
   const status = answer as ClusterStatus;
   process.stdout.write(
-    options.json ? `${JSON.stringify(status, null, 2)}\n` : formatStatus(status) + formatAnswerer(answerer),
+    options.json
+      ? `${JSON.stringify(status, null, 2)}\n`
+      : formatStatus(status, forwardedLeader(status, server)) + formatAnswerer(answerer),
   );
   if (options.waitHa && !status.highAvailability) {
     const reason = status.reason ?? 'no reason known';
@@ -40,15 +44,12 @@ export async function remoteStatusCommand(options: RemoteStatusOptions): Promise
  * Asks the node again until the cluster is highly available or the time is over. The command fails at once if
  * waiting would not help, for example because the server is not trusted or the operator is unknown.
  */
-async function waitForHa(
-  remote: RemoteOptions,
-  seconds: number,
-): Promise<{ answerer: Answerer; answer: unknown }> {
+async function waitForHa(remote: RemoteOptions, seconds: number): ReturnType<typeof askStatus> {
   const deadline = performance.now() + seconds * 1000;
   for (;;) {
     const left = deadline - performance.now();
     try {
-      const answered = await ask('status', await openSession(remote));
+      const answered = await askStatus(remote);
       if ((answered.answer as ClusterStatus).highAvailability || left <= 0) return answered;
     } catch (error) {
       if (!isTemporary(error as Error) || left <= 0) throw error;
@@ -57,6 +58,18 @@ async function waitForHa(
     const rest = Math.max(pauseMilliseconds, restFactor * (left - leftNow));
     await new Promise((resolve) => setTimeout(resolve, Math.min(rest, Math.max(0, leftNow))));
   }
+}
+
+async function askStatus(remote: RemoteOptions) {
+  const session = await openSession(remote);
+  return { ...(await ask('status', session)), server: session.server };
+}
+
+/** People copy the leader's address into `--server`, so a local cluster shows the port of this computer. */
+function forwardedLeader({ nodes, leader }: ClusterStatus, server: Endpoint): string | undefined {
+  const name = nodes.find(({ id }) => id === leader)?.name;
+  const ports = localClusterAt(server)?.machines.find(({ node }) => node === name)?.ports;
+  return ports ? `127.0.0.1:${ports.peerPort}` : undefined;
 }
 
 function formatAnswerer({ fingerprint, cluster }: Answerer): string {

@@ -48,13 +48,13 @@ async function waitForHa(client: AdminClient, seconds: number): Promise<ClusterS
 }
 
 /** Returns the status as text. Scripts may depend on every line, so keep the format. */
-export function formatStatus(status: ClusterStatus): string {
+export function formatStatus(status: ClusterStatus, leaderAddress?: string): string {
   const leader = status.nodes.find((node) => node.id === status.leader);
   const lines = [
     formatAvailability(status),
     `cluster:   ${status.clusterName}${status.clusterId ? ` (${status.clusterId})` : ''}`,
     `this node: ${status.self.name} (${status.self.id}), ${status.self.state}`,
-    `leader:    ${leader ? `${leader.name}  ${serverAddresses(leader)[0] ?? leader.address}` : 'none'}`,
+    `leader:    ${leader ? `${leader.name}  ${leaderAddress ?? serverAddresses(leader)[0] ?? leader.address}` : 'none'}`,
     `voters:    ${formatNodes(status, 'voter')}`,
     `standbys:  ${formatNodes(status, 'standby')}`,
     `spares:    ${formatNodes(status, 'spare')}`,

@@ -328,6 +328,7 @@ export class LeaderDuties {
       },
       { name: 'make the keys of the Kubernetes API', run: () => this.#makeApiKeys() },
       { name: 'switch features on', run: () => switchFeaturesOn(context, this.#book, ownReport()) },
+      { name: 'choose the form of kubeconfigs', run: () => this.team.markOwnKeys() },
       { name: 'delete overdue events', run: overdueEventsDuty(context.store, context.clock) },
       // These duties are the last, because they use the users' data, which can be in an external etcd that
       // does not answer.

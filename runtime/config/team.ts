@@ -12,6 +12,19 @@ export type OperatorRole = (typeof operatorRoles)[number];
 /** The maximum length of the encoded record. Only removals may use its second half. */
 export const maxTeamCharacters = 256 * 1024;
 
+/** An operator's kubeconfig with a key of its own. */
+const kubeconfigRow = z.looseObject({
+  /** The IDs of its key, of its operator's key, and of the CA that has signed it. */
+  id: z.string(),
+  owner: z.string(),
+  authority: z.string(),
+  /** The operator's role at that time. */
+  role: z.string(),
+  createdAt: z.string(),
+  label: z.string(),
+});
+export type KubeconfigRow = z.infer<typeof kubeconfigRow>;
+
 /** The objects are loose, so that a change keeps the fields of later versions. */
 const teamSchema = z.looseObject({
   /** Grows with each change. */
@@ -32,7 +45,13 @@ const teamSchema = z.looseObject({
   /** Keys that are refused even if a machine's configuration names them. */
   removed: z.array(z.looseObject({ name: z.string(), key: z.string(), why: z.string() })),
   /** `user` is the name in the colleague's only valid certificate, or null after a revocation. */
-  colleagues: z.array(z.looseObject({ name: z.string(), user: z.string().nullable() })),
+  colleagues: z.array(
+    z.looseObject({ name: z.string(), user: z.string().nullable(), expiresAt: z.string().optional() }),
+  ),
+  /** The valid kubeconfigs of operators, the oldest first. */
+  kubeconfigs: z.array(kubeconfigRow).optional(),
+  /** The IDs of the latest revocations, so that a node that sends a row again cannot undo one. */
+  revokedKubeconfigs: z.array(z.string()).optional(),
 });
 export type TeamRecord = z.infer<typeof teamSchema>;
 
@@ -45,7 +64,7 @@ export interface TeamOperator extends Operator {
 }
 
 /** The people whom a node accepts. */
-export interface Team extends Pick<TeamRecord, 'serial' | 'colleagues'> {
+export interface Team extends Pick<TeamRecord, 'serial' | 'colleagues' | 'kubeconfigs'> {
   readonly operators: readonly TeamOperator[];
 }
 
@@ -68,8 +87,8 @@ export function teamOf(configured: readonly Operator[], record = emptyTeam): Tea
     const role = operatorRoles.find((known) => known === stored);
     return role === undefined ? [] : [{ name, key, role, expiresAt: expires?.date ?? null }];
   });
-  const team = { serial: record.serial, operators: [...kept, ...added], colleagues: record.colleagues };
-  const { lastResort } = record;
+  const { serial, colleagues, kubeconfigs, lastResort } = record;
+  const team = { serial, operators: [...kept, ...added], colleagues, ...(kubeconfigs && { kubeconfigs }) };
   const isLockedOut = configured.length > 0 && permanentOperators(team).length === 0;
   return isLockedOut && lastResort && !decided.has(lastResort.key) ? teamOf([lastResort], record) : team;
 }
@@ -83,8 +102,13 @@ export function permanentOperators({ operators }: Team): Operator[] {
 
 /** Whether this user name is from a colleague's certificate that was revoked or replaced. */
 export function isRevokedColleague({ colleagues }: Team, user: string): boolean {
-  const name = /^([^:]+):[0-9a-f]{8}$/.exec(user)?.[1];
+  const name = colleagueOfUser(user);
   return colleagues.some((colleague) => colleague.name === name && colleague.user !== user);
+}
+
+/** Returns the colleague's name, if the user name has the form that their certificates have. */
+export function colleagueOfUser(user: string): string | undefined {
+  return /^([^:]+):[0-9a-f]{8}$/.exec(user)?.[1];
 }
 
 /** Unlike the user name, this group stays the same when a colleague gets a new certificate. */

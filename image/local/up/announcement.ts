@@ -21,7 +21,7 @@ export class Announcement implements Disposable {
   readonly #privateKey: string | null;
   #written = '';
 
-  /** @param owner the user who ran sudo. That user gets a copy, and has the same key in the kubeconfig. */
+  /** @param owner the user who ran sudo. That user gets a copy of the key. */
   constructor(name: string, privateKey: string | null, owner: User | null) {
     this.name = name;
     this.#owner = owner;

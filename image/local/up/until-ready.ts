@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import tls from 'node:tls';
 import { messageOf } from '../../../runtime/base/message-of.ts';
-import { askAccess, type OperatorAccess } from '../../../runtime/cli/kubeconfig.ts';
+import { askAccess, type OperatorAccess } from '../../../runtime/cli/operator-access.ts';
 import { openSession } from '../../../runtime/cli/remote-session.ts';
 import { type ApiAccess, readFromApi } from '../../../runtime/cluster/operator/api-request.ts';
 import { publishDashboardPorts } from '../../../runtime/cluster/operator/dashboard-addresses.ts';
@@ -45,9 +45,10 @@ export async function untilReady(
   if (pages.size > 0) await retry(() => publishDashboardPorts({ ...own, node: nodes[0]! }, pages));
   if (runsContainers(plan)) for (const node of nodes) await retry(() => requireReady({ ...own, node }));
   const floating = sharedApiPort === undefined ? null : { ...own.node, port: sharedApiPort };
+  const stored = await retry(() => openApi(plan, cluster.endpoints[0]!, 'trivet-up'));
   writePrivate(
     pathsOf(plan.directory).kubeconfig,
-    formatKubeconfig({ ...own, cluster: contextName(plan.name), nodes, floating }),
+    formatKubeconfig({ ...stored, cluster: contextName(plan.name), nodes, floating }),
   );
 }
 
@@ -69,17 +70,18 @@ export function retrying(cluster: StartedCluster, limitSeconds: number) {
   };
 }
 
-/** Gets the operator's certificate for the API of a node. */
+/** Gets the operator's certificate for the API of a node. `askAccess` explains `destination`. */
 export async function openApi(
   plan: ClusterPlan,
   { name, apiPort, peerPort }: NodeEndpoint,
+  destination?: string,
 ): Promise<ApiAccess & OperatorAccess['own']> {
   // Ask only a member, because a blank node would log a warning about the operator's connection.
   await requireMember(apiPort);
   const server = `127.0.0.1:${peerPort}`;
   const { keys } = pathsOf(plan.directory);
   const session = await openSession({ server, keys, cluster: undefined, fingerprint: undefined });
-  const { own } = await askAccess({ ...session, say: () => {} }, server);
+  const { own } = await askAccess({ ...session, say: () => {} }, destination);
   return { ...own, node: { name, host: '127.0.0.1', port: apiPort } };
 }
 

@@ -7,6 +7,7 @@
 import type { TLSSocket } from 'node:tls';
 import type { OperatorHello } from '../../admin/protocol.ts';
 import { type Warned, withoutLogs } from '../../base/problems/sentences.ts';
+import { type OperatorParams, operatorParams } from '../../cluster/certificates/operators.ts';
 import type { TeamOperator } from '../../config/team.ts';
 import { strangerFrameLimitBytes } from '../../peers/frames.ts';
 import { isFloatingHost } from '../../peers/own-hosts.ts';
@@ -20,7 +21,7 @@ export interface OperatorHandler {
   /** Returns the same as `trivet status --json`. */
   status(): Promise<unknown>;
   /** Rejects with `RpcError`. */
-  certificate(publicKey: string): Promise<unknown>;
+  certificate(params: OperatorParams): Promise<unknown>;
 }
 
 /**
@@ -40,7 +41,7 @@ export function serveOperator(
   // is open.
   const shown = socket.getX509Certificate();
   const isAlone = shown?.issuer === shown?.subject;
-  serveRpc(socket, strangerFrameLimitBytes, async (method) => {
+  serveRpc(socket, strangerFrameLimitBytes, async (method, params) => {
     switch (method) {
       case 'hello':
         return {
@@ -51,7 +52,7 @@ export function serveOperator(
       case 'status':
         return role === 'full' ? handler.status() : withoutLogs((await handler.status()) as Warned);
       case 'certificate':
-        return handler.certificate(key);
+        return handler.certificate(operatorParams.parse({ ...params, publicKey: key }));
       default:
         throw new RpcError('unknownMethod', `This version does not support "${method}" for operators.`);
     }

@@ -4,6 +4,7 @@
  */
 
 import { X509Certificate } from 'node:crypto';
+import { keyId, readKubeconfigClaim } from '../../cluster/team/kubeconfig-key.ts';
 import { colleagueGroup, isRevokedColleague, type Team } from '../../config/team.ts';
 import { viewersGroup } from '../../config/viewers-group.ts';
 import { groups, type UserInfo } from '../../kubernetes/api/user.ts';
@@ -25,7 +26,14 @@ export function whyRevoked(team: Team, leaf: X509Certificate): string | null {
   const isMaster = claimed.includes(groups.masters);
   if (!isMaster && !claimed.includes(viewersGroup)) return null;
   const publicKey = leaf.publicKey.export({ format: 'der', type: 'spki' }).toString('base64');
-  const role = team.operators.find(({ key }) => key === publicKey)?.role;
+  const claim = readKubeconfigClaim(leaf);
+  const id = keyId(publicKey);
+  // A record from before the kubeconfig cannot list it. A node without a quorum may have no later one.
+  if (claim && team.serial >= claim.serial && !team.kubeconfigs?.some((row) => row.id === id))
+    return `the kubeconfig ${id} was revoked`;
+  const role = team.operators.find(({ key }) =>
+    claim ? keyId(key) === claim.owner : key === publicKey,
+  )?.role;
   if (role === undefined) return 'its key is not that of an operator';
   return isMaster && role !== 'full' ? 'its key is not that of a full operator' : null;
 }

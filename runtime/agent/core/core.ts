@@ -110,7 +110,7 @@ export class Core implements AdminTarget {
     this.#succession = new Succession(this.#node);
     this.#operators = new OperatorAccess(this.#node, {
       status: () => this.#main.askStatus(),
-      certificate: async (publicKey) => this.#requireMember().requests.operatorCertificate(publicKey),
+      certificate: async (params) => this.#requireMember().requests.operatorCertificate(params),
     });
     this.#fingerprint = fingerprintOf(this.#node.identity.publicKey);
     this.#lock = opened.lock;

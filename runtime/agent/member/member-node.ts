@@ -315,6 +315,7 @@ export class MemberNode {
     this.#apiKeys.close();
     this.#context.sealing.close();
     this.#renewer.close();
+    this.requests.close();
     this.#finder.close();
     this.#duties.close();
     this.#reporter.close();

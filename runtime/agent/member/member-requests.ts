@@ -12,6 +12,7 @@ import { IssuedCertificates } from '../../cluster/certificates/issued-certificat
 import {
   authorityHistory,
   certifyOperator,
+  type OperatorParams,
   operatorParams,
   requestOperatorCertificate,
 } from '../../cluster/certificates/operators.ts';
@@ -38,7 +39,8 @@ import { retireParams } from '../../cluster/members/retirement.ts';
 import type { RemovedMember } from '../../cluster/members/roster.ts';
 import { cutOffStatus, fencedStatus } from '../../cluster/members/status.ts';
 import { serveSettings, settingsParams } from '../../cluster/settings.ts';
-import { teamParams } from '../../cluster/team/protocol.ts';
+import { KubeconfigRecorder } from '../../cluster/team/kubeconfig-recorder.ts';
+import { recordParams, teamParams } from '../../cluster/team/protocol.ts';
 import { serveVouchers, voucherParams } from '../../cluster/vouchers/handler.ts';
 import { patienceForElection } from '../../datastore/election-timing.ts';
 import type { Replica } from '../../datastore/replica.ts';
@@ -88,10 +90,18 @@ export class MemberRequests {
   readonly #options: MemberRequestsOptions;
   readonly #context: MemberContext;
   readonly #issued = new IssuedCertificates();
+  readonly #kubeconfigs: KubeconfigRecorder;
 
   constructor(options: MemberRequestsOptions) {
     this.#options = options;
     this.#context = options.context;
+    this.#kubeconfigs = new KubeconfigRecorder(options.context, (params) =>
+      this.ask('cluster.recordKubeconfig', params),
+    );
+  }
+
+  close(): void {
+    this.#kubeconfigs.close();
   }
 
   /**
@@ -149,7 +159,9 @@ export class MemberRequests {
           duties.status().time ?? Date.now(),
         );
       case 'cluster.operatorCertificate':
-        return certifyOperator(this.#context, operatorParams.parse(params).publicKey);
+        return certifyOperator(this.#context, this.#kubeconfigs, operatorParams.parse(params));
+      case 'cluster.recordKubeconfig':
+        return duties.team.recordKubeconfig(recordParams.parse(params));
       case 'cluster.authorityHistory':
         return { history: await authorityHistory(this.#context, null) };
       case 'cluster.remove':
@@ -199,7 +211,10 @@ export class MemberRequests {
    * election, waits for a few seconds. Rejects with `RpcError` or, if this node leads, with the
    * errors of `serve`.
    */
-  async ask(method: ClusterRequest | 'cluster.remove', params: Params): Promise<unknown> {
+  async ask(
+    method: ClusterRequest | 'cluster.remove' | 'cluster.recordKubeconfig',
+    params: Params,
+  ): Promise<unknown> {
     const request: LeaderRequest = {
       leader: () => this.#options.reporter.leader(),
       send: (leader) => this.#sendTo(leader, method, params),
@@ -233,8 +248,13 @@ export class MemberRequests {
   }
 
   /** Returns a certificate for an operator whose key is verified. Rejects with `RpcError`. */
-  operatorCertificate(publicKey: string): Promise<unknown> {
-    return requestOperatorCertificate(this.#context, this.#options.reporter.leader(), publicKey);
+  operatorCertificate(params: OperatorParams): Promise<unknown> {
+    return requestOperatorCertificate(
+      this.#context,
+      this.#options.reporter.leader(),
+      this.#kubeconfigs,
+      params,
+    );
   }
 
   /**

@@ -1,5 +1,6 @@
 /** `trivet clusters`: lists the clusters that commands find by themselves, chooses one, or forgets a site. */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { reachableMembers } from '../../cluster/operator/forwarded-port.ts';
 import { KnownClusters } from '../../cluster/operator/known-clusters.ts';
 import { alignColumns } from '../align-columns.ts';
 import type { Input } from '../words/command.ts';
@@ -47,7 +48,7 @@ function list(candidates: Candidates, json: boolean): void {
     ...new KnownClusters(candidates.keys).list().map(({ name, servers, members = [] }) => ({
       name,
       kind: 'site',
-      addresses: [...new Set([...members, ...servers])],
+      addresses: [...new Set([...reachableMembers({ members, servers }), ...servers])],
     })),
   ].map((cluster) => ({ ...cluster, isDefault: cluster.name === defaultCluster(candidates) }));
   const rows = clusters.map((one) => [

@@ -1,6 +1,7 @@
 /** Finds a machine of a local cluster or of a remembered site that answers. */
 import { AdminError } from '../../admin/client.ts';
 import type { ClusterStatus } from '../../admin/protocol.ts';
+import { reachableMembers } from '../../cluster/operator/forwarded-port.ts';
 import { KnownClusters } from '../../cluster/operator/known-clusters.ts';
 import { askNode, type SessionOptions, UntrustedServerError } from '../../cluster/operator/session.ts';
 import { defaultPeerPort, parseEndpoint } from '../../peers/address-book.ts';
@@ -56,7 +57,7 @@ export async function findSiteServer(
   const { members = [], servers = [] } = new KnownClusters(operator.directory).find(name) ?? {};
   // Typed addresses may lead through a router, and so work where the members' own addresses do not.
   const typed = servers.toReversed();
-  const addresses = new Set([...typed.slice(0, 1), ...members, ...typed]);
+  const addresses = new Set([...typed.slice(0, 1), ...reachableMembers({ members, servers }), ...typed]);
   const found = await askServers(
     [...addresses].flatMap((address) => parseEndpoint(address, defaultPeerPort) ?? []),
     { ...operator, cluster: name, isRemembered: true },

@@ -6,6 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { isRunning, type ProcessRecord } from '../../base/process-identity.ts';
+import type { Endpoint } from '../../peers/endpoint.ts';
 
 export interface LocalMachine {
   /** The name for `trivet machines`. */
@@ -51,6 +52,12 @@ export function listRunning(directory = runningDirectory()): readonly RunningClu
   } catch {
     return [];
   }
+}
+
+/** Returns the cluster to one of whose machines this address leads. */
+export function localClusterAt({ host, port }: Endpoint): RunningCluster | undefined {
+  if (!['127.0.0.1', 'localhost'].includes(host)) return undefined;
+  return listRunning().find(({ machines }) => machines.some(({ ports }) => ports?.peerPort === port));
 }
 
 /** Returns null if the cluster's process has ended, or has not written its description yet. */

@@ -124,10 +124,12 @@ export async function issueOperatorCertificate(
     readonly name: string;
     readonly publicKey: string;
     readonly isLimited?: boolean;
+    /** For the key of a kubeconfig: the name that ties it to its operator. */
+    readonly uri?: string;
   },
   issuedAt: number,
 ): Promise<string> {
-  const { clusterId, name, publicKey, isLimited } = operator;
+  const { clusterId, name, publicKey, isLimited, uri } = operator;
   const certificate = await x509.X509CertificateGenerator.create({
     serialNumber: newSerialNumber(),
     subject: isLimited
@@ -142,7 +144,10 @@ export async function issueOperatorCertificate(
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
       new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.clientAuth]),
-      new x509.SubjectAlternativeNameExtension([{ type: 'url', value: issuedUri(clusterId, issuedAt) }]),
+      new x509.SubjectAlternativeNameExtension([
+        { type: 'url', value: issuedUri(clusterId, issuedAt) },
+        ...(uri === undefined ? [] : [{ type: 'url', value: uri } as const]),
+      ]),
       ...authorityKeyOf(authority),
     ],
   });

@@ -110,6 +110,7 @@ export class Reporter {
       isOnTrial: this.#context.isOnTrial(),
       ...Object.fromEntries(furtherParts.map((part) => [part, this.#context.settings.digestOf(part)])),
       operators: this.#context.settings.now.base.operators,
+      knowsKubeconfigs: true,
       wallClock: Date.now(),
     };
   }

@@ -65,6 +65,8 @@ export const reportSchema = z.object({
   addons: z.string().max(64).optional(),
   access: z.string().max(64).optional(),
   team: z.string().max(64).optional(),
+  /** Whether the node accepts operators' kubeconfigs that have keys of their own. */
+  knowsKubeconfigs: z.boolean().optional(),
   /** The operators in the machine's own configuration, so that a command can list and remove them. */
   operators: z
     .array(z.object({ name: z.string().max(63), key: z.string().max(256) }))

@@ -8,6 +8,7 @@ import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import * as z from 'zod';
 import type { AdminParams } from '../../admin/methods.ts';
 import { timeOf } from '../../base/clock.ts';
+import { colleagueGroup, colleagueOfUser, type TeamRecord } from '../../config/team.ts';
 import { AccessError, type ApiAccess, ask, readFromApi, requireSuccess } from './api-request.ts';
 
 /** Valid names for colleagues. Such a name becomes part of object names and user names. */
@@ -28,12 +29,15 @@ export interface ColleagueGrant {
   readonly validSeconds: number;
 }
 
-export interface ColleagueBinding {
-  readonly name: string;
+/** A RoleBinding or ClusterRoleBinding. */
+export interface Binding {
+  /** The colleague for whom `bindColleague` has made the binding; otherwise null. */
+  readonly colleague: string | null;
+  readonly subjects: readonly { readonly kind: string; readonly name: string }[];
   readonly role: string;
   /** Null for the whole cluster. */
   readonly namespace: string | null;
-  /** Null for access from version 0.3.0 or earlier. */
+  /** Null unless `bindColleague` of version 0.4.0 or later has made the binding. */
   readonly expiresAt: string | null;
 }
 
@@ -64,8 +68,8 @@ export async function certifyColleague(
   return { user, privateKey, certificate };
 }
 
-/** Replaces the bindings of a colleague. */
-export async function bindColleague(api: ApiAccess, grant: ColleagueGrant, user: string): Promise<void> {
+/** Replaces the bindings of a colleague. Returns when the access expires. */
+export async function bindColleague(api: ApiAccess, grant: ColleagueGrant, user: string): Promise<string> {
   await unbindColleague(api, grant.name);
   const annotations = { [expiryAnnotation]: timeOf(Date.now() + grant.validSeconds * 1000) };
   for (const namespace of grant.namespaces.length === 0 ? [null] : new Set(grant.namespaces)) {
@@ -78,38 +82,62 @@ export async function bindColleague(api: ApiAccess, grant: ColleagueGrant, user:
     };
     requireSuccess(await ask(api, 'POST', bindingsPath(namespace), binding));
   }
+  return annotations[expiryAnnotation];
 }
 
-/** Deletes the bindings that `bindColleague` has made. Returns their number. */
-export async function unbindColleague(api: ApiAccess, name: string): Promise<number> {
-  const own = (await listColleagues(api)).filter((binding) => binding.name === name);
+/** Deletes the bindings that `bindColleague` has made. */
+export async function unbindColleague(api: ApiAccess, name: string): Promise<void> {
+  const own = (await listBindings(api)).filter(({ colleague }) => colleague === name);
   for (const { namespace } of own) {
     const answer = await ask(api, 'DELETE', `${bindingsPath(namespace)}/${bindingPrefix}${name}`);
     if (answer.status !== 404) requireSuccess(answer);
   }
-  return own.length;
 }
 
 interface BindingList {
   readonly items: readonly {
     readonly metadata: { name: string; namespace?: string; annotations?: Record<string, string> };
+    readonly subjects?: Binding['subjects'];
     readonly roleRef: { readonly name: string };
   }[];
 }
 
-export async function listColleagues(api: ApiAccess): Promise<readonly ColleagueBinding[]> {
+export async function listBindings(api: ApiAccess): Promise<readonly Binding[]> {
   const lists = ['clusterrolebindings', 'rolebindings'].map((name) =>
     readFromApi(api, `${rbacPath}/${name}`),
   );
   return ((await Promise.all(lists)) as BindingList[])
     .flatMap(({ items }) => items)
-    .filter(({ metadata }) => metadata.name.startsWith(bindingPrefix))
-    .map(({ metadata, roleRef }) => ({
-      name: metadata.name.slice(bindingPrefix.length),
+    .map(({ metadata, roleRef, subjects }) => ({
+      colleague: metadata.name.startsWith(bindingPrefix) ? metadata.name.slice(bindingPrefix.length) : null,
+      subjects: subjects ?? [],
       role: roleRef.name,
       namespace: metadata.namespace ?? null,
       expiresAt: metadata.annotations?.[expiryAnnotation] ?? null,
     }));
+}
+
+/**
+ * Returns the colleagues who were not revoked, each with all bindings of their user or group. Colleagues from
+ * version 0.3.0 or earlier are not in the record, and are known only by their bindings.
+ */
+export function colleaguesOf(recorded: TeamRecord['colleagues'], all: readonly Binding[]) {
+  const nameOf = ({ kind, name }: Binding['subjects'][number]): string | undefined => {
+    if (kind === 'Group') return recorded.find((one) => one.user && colleagueGroup(one.name) === name)?.name;
+    const colleague = kind === 'User' ? colleagueOfUser(name) : undefined;
+    return recorded.some((one) => one.name === colleague && one.user !== name) ? undefined : colleague;
+  };
+  const namesIn = all.map(({ colleague, subjects }) =>
+    [colleague, ...subjects.map(nameOf)].flatMap((name) => name ?? []),
+  );
+  const names = new Set([...recorded.flatMap(({ name, user }) => (user ? name : [])), ...namesIn.flat()]);
+  return [...names].map((name) => {
+    const bindings = all.filter((_, index) => namesIn[index]!.includes(name));
+    const expiresAt =
+      recorded.find((one) => one.name === name)?.expiresAt ??
+      bindings.find(({ colleague }) => colleague === name)?.expiresAt;
+    return { name, expiresAt, bindings };
+  });
 }
 
 function bindingsPath(namespace: string | null): string {

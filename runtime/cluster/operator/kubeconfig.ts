@@ -3,7 +3,7 @@ import { stringify } from 'yaml';
 import type { OperatorCertificate } from '../../admin/protocol.ts';
 
 export interface KubeconfigParts
-  extends Pick<OperatorCertificate, 'operator' | 'certificate' | 'caCertificate'> {
+  extends Pick<OperatorCertificate, 'operator' | 'certificate' | 'caCertificate' | 'kubeconfig'> {
   /** The name of the cluster on this workstation. */
   readonly cluster: string;
   /** The default namespace of kubectl. */
@@ -55,7 +55,13 @@ export function formatKubeconfig(parts: KubeconfigParts): string {
       users: [
         {
           name: user,
-          user: { 'client-certificate-data': base64(certificate), 'client-key-data': base64(privateKey) },
+          user: {
+            'client-certificate-data': base64(certificate),
+            'client-key-data': base64(privateKey),
+            ...(parts.kubeconfig && {
+              extensions: [{ name: 'trivet', extension: { id: parts.kubeconfig.id } }],
+            }),
+          },
         },
       ],
       contexts: named.map(({ name }) => ({

@@ -95,10 +95,11 @@ export class UntrustedServerError extends Error {
 export async function askNode(
   method: OperatorMethod,
   options: SessionOptions,
+  params: Record<string, unknown> = {},
 ): Promise<{ readonly answerer: Answerer; readonly answer: unknown }> {
   const { answerer, request, close } = await openNode(options);
   try {
-    const answer = await request(method);
+    const answer = await request(method, params);
     if (method === 'status') rememberMembers(options, answerer, answer);
     return { answerer, answer };
   } finally {

@@ -4,6 +4,8 @@ import type { Operator } from '../../config/operators-schema.ts';
 import { maxTeamCharacters, permanentOperators, type TeamRecord, teamOf } from '../../config/team.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import { operatorFingerprint } from '../operator/operator-key.ts';
+import { keyId } from './kubeconfig-key.ts';
+import { hasOwner, withoutKubeconfigs } from './plan-kubeconfigs.ts';
 import type { TeamChange } from './protocol.ts';
 
 export interface TeamSituation {
@@ -35,7 +37,9 @@ export function planTeam(situation: TeamSituation, change: TeamChange): TeamReco
   if (callerIn(record) !== callerIn(next))
     throw refusal('You cannot change or remove your own key. Use the key of another full operator');
   const isRemoval = change.action === 'remove' || change.action === 'revoke';
-  if (JSON.stringify(next).length >= maxTeamCharacters / (isRemoval ? 1 : 2))
+  // Kubeconfigs have a limit of their own, and must not keep a new operator out.
+  const counted = isRemoval ? next : { ...next, kubeconfigs: undefined };
+  if (JSON.stringify(counted).length >= maxTeamCharacters / (isRemoval ? 1 : 2))
     throw refusal('The list of present and former operators and colleagues is full. Use api.oidc');
   return next;
 }
@@ -52,9 +56,13 @@ function changed(situation: TeamSituation, change: TeamChange): TeamRecord {
   const { record } = situation;
   if (change.action === 'add') return added(situation, change);
   if (change.action === 'remove') return without(record, findOperators(situation, change.name), 'removed');
+  if (change.action === 'revoke' && record.kubeconfigs?.some(({ id }) => id === change.name))
+    return withoutKubeconfigs(record, ({ id }) => id === change.name);
+  if (change.action === 'revoke' && record.revokedKubeconfigs?.includes(change.name)) return record;
   const others = record.colleagues.filter(({ name }) => name !== change.name);
   const user = change.action === 'grant' ? change.user : null;
-  return { ...record, colleagues: [...others, { name: change.name, user }] };
+  const expiry = change.action === 'grant' && change.expiresAt ? { expiresAt: change.expiresAt } : {};
+  return { ...record, colleagues: [...others, { name: change.name, user, ...expiry }] };
 }
 
 function added(
@@ -65,11 +73,16 @@ function added(
   if (rival?.name === name) throw refusal(`${name} already has another key. Choose another name`);
   if (rival) throw refusal(`This key already belongs to ${rival.name}. Each operator needs their own key`);
   const expires = lifetime && { date: lifetime.until, clock: clock + lifetime.seconds };
-  return {
+  const next = {
     ...record,
     operators: [...record.operators.filter((one) => one.key !== key), { name, key, role, expires }],
     removed: record.removed.filter((one) => one.key !== key),
   };
+  const teams = [record, next].map((each) => teamOf(configured, each));
+  return withoutKubeconfigs(
+    next,
+    (row) => row.owner === keyId(key) && !teams.every((team) => hasOwner(team, row)),
+  );
 }
 
 /** Machines with different images can have different keys under one name. */
@@ -83,7 +96,7 @@ function findOperators({ record, configured }: TeamSituation, wanted: string): r
 
 function without(record: TeamRecord, gone: readonly Operator[], why: 'removed' | 'expired'): TeamRecord {
   return {
-    ...record,
+    ...withoutKubeconfigs(record, ({ owner }) => gone.some(({ key }) => keyId(key) === owner)),
     operators: record.operators.filter(({ key }) => !gone.some((one) => one.key === key)),
     removed: [...record.removed, ...gone.map(({ name, key }) => ({ name, key, why }))],
   };

@@ -1,7 +1,8 @@
-/** The administration method `team`. */
+/** The administration method `team`, and the request by which a member has a kubeconfig recorded. */
 import * as z from 'zod';
 import { operatorSchema } from '../../config/operators-schema.ts';
-import { type OperatorRole, operatorRoles, type TeamRecord } from '../../config/team.ts';
+import { type KubeconfigRow, type OperatorRole, operatorRoles, type TeamRecord } from '../../config/team.ts';
+import { kubeconfigLabel } from './kubeconfig-key.ts';
 
 declare module '../../admin/methods.ts' {
   interface AdminMethods {
@@ -25,7 +26,12 @@ export const teamParams = z.discriminatedUnion('action', [
     lifetime: z.object({ seconds: z.int().min(1), until: z.int().min(0).max(8e15) }).optional(),
   }),
   change.extend({ action: z.literal('remove') }),
-  change.extend({ action: z.literal('grant'), user: z.string().max(80) }),
+  change.extend({
+    action: z.literal('grant'),
+    user: z.string().max(80),
+    expiresAt: z.iso.datetime().max(30).optional(),
+  }),
+  // The name is that of a colleague, or the ID of an operator's kubeconfig.
   change.extend({ action: z.literal('revoke') }),
 ]);
 export type TeamParams = z.infer<typeof teamParams>;
@@ -41,8 +47,31 @@ export interface TeamAnswer {
   }[];
   readonly former: readonly { readonly name: string; readonly fingerprint: string; readonly why: string }[];
   readonly colleagues: TeamRecord['colleagues'];
+  /** Leaders before 0.5.0 send neither of these two lists. */
+  readonly kubeconfigs?: readonly (KubeconfigRow & { readonly operator: string })[];
+  readonly revokedKubeconfigs?: readonly string[];
   /** The members that do not have the present record yet, usually because they are off. */
   readonly waitingFor: readonly string[];
   /** The members whose version ignores the record. */
   readonly outdated: readonly string[];
 }
+
+export const recordParams = z.object({
+  row: z.object({
+    id: z.hex().length(16),
+    owner: z.hex().length(16),
+    authority: z.hex().length(8),
+    role: z.string().max(20),
+    createdAt: z.string().max(30),
+    label: kubeconfigLabel,
+  }),
+  /** The kubeconfig exists already, because it was made without a quorum. */
+  isSigned: z.boolean(),
+});
+export type RecordParams = z.infer<typeof recordParams>;
+
+/** `serial` is that of the record with the new row. Null if a member would refuse the kubeconfig. */
+export const recordAnswer = z
+  .object({ serial: z.int(), displaced: z.array(z.string()).readonly() })
+  .nullable();
+export type RecordAnswer = z.infer<typeof recordAnswer>;

@@ -8,23 +8,29 @@ import type { Problem } from '../../base/problems/problem.ts';
 import { problemOf } from '../../base/problems/problem.ts';
 import { partOf } from '../../config/cluster-settings.ts';
 import type { Operator } from '../../config/operators-schema.ts';
-import { emptyTeam, parseTeam, type TeamRecord, teamOf } from '../../config/team.ts';
+import { maxTeamCharacters, type TeamRecord, teamOf } from '../../config/team.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { MemberContext } from '../member-context.ts';
-import type { Report, ReportBook } from '../members/reports.ts';
+import { offlineMilliseconds, type Report, type ReportBook } from '../members/reports.ts';
 import { readRoster } from '../members/roster.ts';
 import { operatorFingerprint } from '../operator/operator-key.ts';
-import { hearOwnSettings, readSettings, settingsKeyOf } from '../settings.ts';
+import { hearOwnSettings, settingsKeyOf } from '../settings.ts';
+import { keyId } from './kubeconfig-key.ts';
+import { hasOwner, kubeconfigsUnder, planOwnKeys, withKubeconfig } from './plan-kubeconfigs.ts';
 import { planExpiry, planTeam } from './plan-team.ts';
-import type { TeamAnswer, TeamParams } from './protocol.ts';
+import type { RecordAnswer, RecordParams, TeamAnswer, TeamChange, TeamParams } from './protocol.ts';
+import { ownKeysMarker, readAuthorityIds, readTeam } from './stored-team.ts';
 
 /** A change waits this long for the members that are online. */
 const spreadMilliseconds = 8_000;
+/** A longer record takes no further kubeconfig, so that removals still have room. */
+const maxRecordingCharacters = 0.8 * maxTeamCharacters;
 
 export class TeamDuty {
   readonly #context: MemberContext;
   readonly #book: ReportBook;
+  #lastWrite: Promise<unknown> = Promise.resolve();
 
   constructor(context: MemberContext, book: ReportBook) {
     this.#context = context;
@@ -33,10 +39,15 @@ export class TeamDuty {
 
   /** Throws `RpcError` or `StoreError`. */
   async serve(params: TeamParams): Promise<TeamAnswer> {
-    const { replica, settings, clock, log } = this.#context;
-    if (replica.status().role !== 'leader')
-      throw new RpcError('notLeader', 'This node does not lead: try again.');
+    this.#requireLeading();
     if (params.action === 'list') return this.#describe();
+    await this.#inTurn(() => this.#change(params));
+    await this.#untilSpread();
+    return this.#describe();
+  }
+
+  async #change(params: TeamChange): Promise<void> {
+    const { settings, clock, log } = this.#context;
     const { record, revision } = this.#read();
     // The member that has passed the request on may not know of the removal yet.
     if (record.removed.some(({ key }) => key === params.by))
@@ -45,8 +56,47 @@ export class TeamDuty {
     const next = planTeam({ record, own, configured: this.#configured(), clock: clock.now() }, params);
     await this.#store(next, revision);
     log.warn({ action: params.action, who: params.name }, 'the team was changed');
-    await this.#untilSpread();
-    return this.#describe();
+  }
+
+  /** Throws `StoreError` or `RpcError`. The code `refused` is final. */
+  async recordKubeconfig({ row, isSigned }: RecordParams): Promise<RecordAnswer> {
+    this.#requireLeading();
+    // A new leader, or a new member, needs a moment for the first report.
+    const deadline = performance.now() + offlineMilliseconds;
+    while (this.#givesOwnKeys() === null && performance.now() < deadline) await sleep(100);
+    if (!isSigned && !this.#givesOwnKeys()) return null;
+    return await this.#inTurn(async () => {
+      const { record, revision } = this.#read();
+      if (!hasOwner(teamOf(this.#configured(), record), row) || record.revokedKubeconfigs?.includes(row.id))
+        throw new RpcError(
+          'refused',
+          'The leader does not know your key with this role. See: trivet operators',
+        );
+      const { next, displaced } = withKubeconfig(
+        record,
+        row,
+        readAuthorityIds(this.#context.replica.machine.view),
+      );
+      if (JSON.stringify(next).length > maxRecordingCharacters)
+        throw new RpcError(
+          'refused',
+          'The team’s record is full. Revoke kubeconfigs: trivet kubeconfig --list',
+        );
+      await this.#store(next, revision);
+      for (const id of displaced)
+        this.#context.log.warn({ id }, 'a kubeconfig has ended, because the list is full');
+      return { serial: record.serial + 1, displaced };
+    });
+  }
+
+  /** Stores whether kubeconfigs get keys of their own, so that voters also know it without a leader. */
+  async markOwnKeys(): Promise<void> {
+    const { replica, store } = this.#context;
+    const [key, isWanted] = [ownKeysMarker, this.#givesOwnKeys() === true];
+    if (isWanted === (replica.machine.view.get(key) !== null)) return;
+    await store.transact({
+      success: [isWanted ? { operation: 'put', key, value: Uint8Array.of(1) } : { operation: 'delete', key }],
+    });
   }
 
   /** Removes expired keys for good, so that a clock that goes back cannot make them valid again. */
@@ -70,22 +120,38 @@ export class TeamDuty {
       ...(team.serial > 0 ? ['the changes of operators and colleagues'] : []),
       ...Object.keys(settings).filter((key) => partOf(key) === 'access'),
     ];
-    if (ignored.length === 0) return [];
-    return this.outdated().map((name) =>
-      problemOf(
-        'MemberOutdated',
-        `Node ${name}`,
-        `${name} runs an earlier version, which ignores ${ignored.join(', ')}: update this machine.`,
-      ),
-    );
+    return this.#others().flatMap(({ name, report }) => {
+      if (report === null || report.knowsKubeconfigs) return [];
+      const faults = [
+        ...(report.team === undefined && ignored.length > 0 ? [`ignores ${ignored.join(', ')}`] : []),
+        ...(team.kubeconfigs?.length ? ['refuses kubeconfigs that have their own key'] : []),
+      ];
+      const text = `${name} runs an earlier version, which ${faults.join(', and ')}: update this machine.`;
+      return faults.length === 0 ? [] : [problemOf('MemberOutdated', `Node ${name}`, text)];
+    });
   }
 
-  #read(): { readonly record: TeamRecord; readonly revision: number } {
-    const { text, revision } = readSettings(this.#context.replica.machine.view, 'team');
-    const record = revision === 0 ? emptyTeam : parseTeam(text);
-    if (record === null)
-      throw new RpcError('invalid', 'This version cannot read the list of operators: update the machines.');
-    return { record, revision };
+  #requireLeading(): void {
+    if (this.#context.replica.status().role !== 'leader')
+      throw new RpcError('notLeader', 'This node does not lead: try again.');
+  }
+
+  /** Runs writes one after the other, so that simultaneous commands do not refuse each other. */
+  #inTurn<Result>(write: () => Promise<Result>): Promise<Result> {
+    const result = this.#lastWrite.then(() => this.#requireLeading()).then(write);
+    this.#lastWrite = result.catch(() => {});
+    return result;
+  }
+
+  #givesOwnKeys(): boolean | null {
+    const { replica, isOnTrial } = this.#context;
+    const own = { knowsKubeconfigs: true, isOnTrial: isOnTrial() };
+    const isOn = replica.machine.view.get(ownKeysMarker) !== null;
+    return planOwnKeys(isOn, [own, ...this.#others().map(({ report }) => report)]);
+  }
+
+  #read() {
+    return readTeam(this.#context.replica.machine.view);
   }
 
   async #store(record: TeamRecord, revision: number): Promise<void> {
@@ -112,8 +178,10 @@ export class TeamDuty {
 
   #describe(): TeamAnswer {
     const { record } = this.#read();
+    const { operators } = teamOf(this.#configured(), record);
+    const names = new Map(operators.map(({ key, name }) => [keyId(key), name]));
     return {
-      operators: teamOf(this.#configured(), record).operators.map(({ name, key, role, expiresAt }) => ({
+      operators: operators.map(({ name, key, role, expiresAt }) => ({
         name,
         fingerprint: operatorFingerprint(key),
         role,
@@ -126,6 +194,10 @@ export class TeamDuty {
         why,
       })),
       colleagues: record.colleagues,
+      kubeconfigs: kubeconfigsUnder(record, readAuthorityIds(this.#context.replica.machine.view)).map(
+        (row) => ({ ...row, operator: names.get(row.owner) ?? '(unknown)' }),
+      ),
+      revokedKubeconfigs: record.revokedKubeconfigs ?? [],
       waitingFor: record.serial === 0 ? [] : this.#behind().map(({ name }) => name),
       outdated: record.serial === 0 ? [] : this.outdated(),
     };

@@ -39,6 +39,7 @@ const memberMethods = [
   'takeSealingKey',
   'tokens',
   'operatorCertificate',
+  'recordKubeconfig',
   'authorityHistory',
   'vouchers',
   'settings',

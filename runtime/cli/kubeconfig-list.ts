@@ -1,0 +1,40 @@
+/** Formats `trivet kubeconfig --list`: the colleagues with all their roles, and the operators' files. Pure. */
+import { type Binding, colleaguesOf } from '../cluster/operator/colleague.ts';
+import type { TeamAnswer } from '../cluster/team/protocol.ts';
+import { alignColumns } from './align-columns.ts';
+
+type Listed = Pick<TeamAnswer, 'colleagues' | 'kubeconfigs'>;
+
+/** @param team null for a cluster of 0.3.0 or earlier, which has only the bindings */
+export function formatKubeconfigs(team: Listed | null, bindings: readonly Binding[]): string {
+  const colleagues = colleaguesOf(team?.colleagues ?? [], bindings).flatMap(({ name, expiresAt, bindings }) =>
+    (bindings.length > 0 ? bindings : [{ role: '(none)', namespace: '-' }]).map(({ role, namespace }) => [
+      name,
+      role,
+      namespace ?? '(all)',
+      expiresAt ?? 'unknown',
+    ]),
+  );
+  const ofOperators = (team?.kubeconfigs ?? []).map(({ id, operator, role, createdAt, label }) => [
+    id,
+    operator,
+    role === 'full' ? 'admin' : 'view',
+    createdAt,
+    label,
+  ]);
+  return [
+    colleagues.length === 0
+      ? 'There are no colleagues. To add one: trivet kubeconfig --user NAME'
+      : table([['NAME', 'ROLE', 'NAMESPACE', 'EXPIRES'], ...colleagues.sort()]),
+    ...(ofOperators.length === 0
+      ? []
+      : [table([['ID', 'OPERATOR', 'RIGHTS', 'CREATED', 'WRITTEN TO'], ...ofOperators])]),
+  ].join('\n\n');
+}
+
+/** The administrator of a namespace can write some of these texts. */
+function table(rows: readonly (readonly string[])[]): string {
+  return alignColumns(rows.map((row) => row.map((cell) => cell.replace(/\p{C}/gu, '?').slice(0, 100)))).join(
+    '\n',
+  );
+}
