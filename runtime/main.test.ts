@@ -71,7 +71,7 @@ t.test(
     const { code, err } = run('licenses');
     t.equal(code, 1);
     t.match(err, /collected when the executable is built\. Run "trivet binary"/);
-    t.match(run('licenses', 'zlib', '--all'), { code: 2, err: /Give a name or --all, not both/ });
+    t.match(run('licenses', 'zlib', '--all'), { code: 2, err: /--all cannot be combined with NAME/ });
   },
 );
 

@@ -1,7 +1,9 @@
 /** The operations of `trivet fleet` that render, publish and read back the sites' configurations. */
+
+import { withRule } from '../../runtime/cli/words/option-rules.ts';
 import type { ApplyOperation } from './fleet-apply.ts';
 import { type FleetOperation, fleetOption } from './fleet-operation.ts';
-import { waveOptions } from './report-operations.ts';
+import { waveActions, waveRules } from './report-operations.ts';
 
 function runner(name: ApplyOperation): FleetOperation['run'] {
   return async (input, args) => (await import('./fleet-apply.ts')).runApplyOperation(name, input, args);
@@ -16,15 +18,23 @@ export const applyOperations: readonly FleetOperation[] = [
     summary: 'Sign and publish the settings and manifests in the fleet’s folders, at once or in waves',
     options: [
       fleetOption,
-      dryRun,
-      ['--allow-removal', 'Also remove addons, data, and objects that may be in use'],
-      ['--overwrite', 'Replace revisions that this checkout lacks'],
-      [
-        '--force',
-        'Publish for all sites despite faults, removals and newer revisions, and run their Jobs again',
-      ],
-      ...waveOptions,
-      ['--all-at-once', 'End the rollout, and publish for all sites'],
+      withRule(dryRun, { excludes: ['--pause'] }),
+      withRule(['--allow-removal', 'Also remove addons, data, and objects that may be in use'], {
+        ignoredWith: ['--pause'],
+      }),
+      withRule(['--overwrite', 'Replace revisions that this checkout lacks'], { ignoredWith: ['--pause'] }),
+      withRule(
+        [
+          '--force',
+          'Publish for all sites despite faults, removals and newer revisions, and run their Jobs again',
+        ],
+        { ignoredWith: ['--pause'] },
+      ),
+      ...waveRules.map((option) => withRule(option, { excludes: ['--pause', '--all-at-once'] })),
+      ...waveActions,
+      withRule(['--all-at-once', 'End the rollout, and publish for all sites'], {
+        excludes: ['--pause', '--resume', '--restart'],
+      }),
     ],
     examples: ['trivet fleet apply --dry-run', 'trivet fleet apply --canary lab --waves 10,50,100'],
     run: runner('apply'),

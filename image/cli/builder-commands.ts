@@ -2,10 +2,11 @@
 
 import type { Command } from '../../runtime/cli/words/command.ts';
 import { onlyFor } from '../../runtime/cli/words/operations.ts';
+import { withRule } from '../../runtime/cli/words/option-rules.ts';
 import { fleetCommand } from './fleet-commands.ts';
 import type { GivenSettings } from './given-settings.ts';
 import { prepareInstaller } from './installer-commands.ts';
-import { applyMirrorOptions, lockOptions, mirrorOptions, requireLock } from './mirror-options.ts';
+import { applyMirrorOptions, lockOptions, mirrorOptions } from './mirror-options.ts';
 import { sourceCommands } from './source-commands.ts';
 
 const json = ['--json', 'Print JSON'] as const;
@@ -44,14 +45,16 @@ export const builderCommands: readonly Command[] = [
     options: [
       ...onlyFor(
         ['new'],
-        ['--extends <recipe>', 'The published recipe that a new one extends', 'cloud-x86_64'],
+        withRule(['--extends <recipe>', 'The published recipe that a new one extends', 'cloud-x86_64'], {
+          isIgnoredElsewhere: true,
+        }),
       ),
       ...onlyFor(['check'], ['--previous <file>', `${previous}`]),
       ...onlyFor(
         ['check-devices'],
         ['--arch <name>', 'The machine’s architecture, if the recipe has several'],
       ),
-      json,
+      withRule(json, { ignoredWith: ['new'] }),
     ],
     examples: [
       'trivet recipe new kitchen --extends raspberry-pi-4',
@@ -89,7 +92,7 @@ export const builderCommands: readonly Command[] = [
       ],
       ['--offline', 'Use only what is in the cache'],
       ...mirrorOptions,
-      ...lockOptions,
+      ...lockOptions.map((option) => withRule(option, { needs: ['--lock'] })),
       [
         '--export-inputs <dir>',
         'Also copy all downloads into this folder, for later builds with --lock and --inputs',
@@ -105,7 +108,6 @@ export const builderCommands: readonly Command[] = [
     examples: ['trivet build kitchen.yaml', 'trivet build cloud-x86_64 --format qcow2,vmdk --keys keys'],
     place: 'workstation',
     run: async (input) => {
-      requireLock(input, input.text('lock') !== undefined, '--lock FILE');
       applyMirrorOptions(input);
       return (await import('./build.ts')).buildCommand({
         recipe: input.args[0] ?? '',
@@ -175,15 +177,19 @@ export const builderCommands: readonly Command[] = [
         '--config <file>',
         'Write this complete or partial configuration to the boot partition, as trivet.yaml. If this is a bundle folder from "trivet factory batch", all its files are written',
       ],
-      [
-        '--cluster <name>',
-        'The name of the cluster that the machine joins or starts; an alternative to --config',
-      ],
-      ['--secret <text>', 'The secret of the cluster; - reads it from standard input'],
-      [
-        '--token <text>',
-        'A token that admits this machine, instead of the secret; - reads it from standard input',
-      ],
+      withRule(['--cluster <name>', 'The name of the cluster that the machine joins or starts'], {
+        excludes: ['--config'],
+      }),
+      withRule(['--secret <text>', 'The secret of the cluster; - reads it from standard input'], {
+        needs: ['--cluster'],
+      }),
+      withRule(
+        [
+          '--token <text>',
+          'A token that admits this machine, instead of the secret; - reads it from standard input',
+        ],
+        { needs: ['--cluster'], excludes: ['--secret'] },
+      ),
       ['--name <name>', 'Host name of the machine'],
       ['--witness', 'The machine only votes, so that two others are highly available'],
       [
@@ -208,7 +214,9 @@ export const builderCommands: readonly Command[] = [
       ['--yes', 'Do not ask'],
       ['--force', 'Also allow disks that are not removable. Disks in use are always refused'],
       ['--create', 'Create DEVICE as a new sparse file, with room for containers'],
-      ['--size <size>', 'Size of the new file, such as 20G (default: 4G more than the image)'],
+      withRule(['--size <size>', 'Size of the new file, such as 20G (default: 4G more than the image)'], {
+        needs: ['--create'],
+      }),
       ['--json', 'Print the result as JSON. Without DEVICE, list the removable disks that are not in use'],
     ],
     examples: [
@@ -257,23 +265,46 @@ export const builderCommands: readonly Command[] = [
     options: [
       ...onlyFor(
         ['batch'],
-        ['--count <n>', 'Number of devices; with --sites, of each site (default: 3)'],
-        [
-          '--sites <file>',
-          'Prepare many clusters for a fleet. The file is a CSV table with the column site, and optionally labels, machines, witness, access key, secret key',
-        ],
-        ['--fleet <dir>', 'The directory of the fleet, for --sites (default: fleet)'],
-        ['--out <dir>', 'Directory for the batch; must not exist yet'],
-        ['--prefix <name>', 'Name the devices NAME-0001, NAME-0002, …'],
-        ['--first <n>', 'The number in the first name (default: 1)'],
-        [
-          '--serials <file>',
-          'Bind each bundle to one machine. The file lists the serial numbers, one per line',
-        ],
-        [
-          '--machines <file>',
-          'Give each device its own settings. The file is a CSV table with the columns name, address, gateway, dns, ntp, wifi, wifi password, wifi country, proxy, proxy bypass, witness, serial; all are optional',
-        ],
+        withRule(['--count <n>', 'Number of devices; with --sites, of each site (default: 3)'], {
+          isIgnoredElsewhere: true,
+        }),
+        withRule(
+          [
+            '--sites <file>',
+            'Prepare many clusters for a fleet. The file is a CSV table with the column site, and optionally labels, machines, witness, access key, secret key',
+          ],
+          { isIgnoredElsewhere: true },
+        ),
+        withRule(['--fleet <dir>', 'The directory of the fleet (default: fleet)'], {
+          needs: ['--sites'],
+          isIgnoredElsewhere: true,
+        }),
+        withRule(['--out <dir>', 'Directory for the batch; must not exist yet'], {
+          isIgnoredElsewhere: true,
+        }),
+        withRule(['--prefix <name>', 'Name the devices NAME-0001, NAME-0002, …'], {
+          excludes: ['--sites'],
+          isIgnoredElsewhere: true,
+        }),
+        withRule(['--first <n>', 'The number in the first name (default: 1)'], {
+          excludes: ['--sites'],
+          ignoredWithout: ['--prefix'],
+          isIgnoredElsewhere: true,
+        }),
+        withRule(
+          [
+            '--serials <file>',
+            'Bind each bundle to one machine. The file lists the serial numbers, one per line',
+          ],
+          { excludes: ['--sites'], isIgnoredElsewhere: true },
+        ),
+        withRule(
+          [
+            '--machines <file>',
+            'Give each device its own settings. The file is a CSV table with the columns name, address, gateway, dns, ntp, wifi, wifi password, wifi country, proxy, proxy bypass, witness, serial; all are optional',
+          ],
+          { excludes: ['--sites'], isIgnoredElsewhere: true },
+        ),
       ),
       ...onlyFor(
         ['batch'],
@@ -335,15 +366,16 @@ export const builderCommands: readonly Command[] = [
         '--keys <dir>',
         'Require signatures by the keys in this directory (public keys and certificates are enough)',
       ],
-      ['--public-key <file>', 'Require that SHA256SUMS is signed with this key'],
+      withRule(['--public-key <file>', 'Require that SHA256SUMS is signed with this key'], {
+        excludes: ['--keys'],
+      }),
       ...mirrorOptions,
-      ...lockOptions,
+      ...lockOptions.map((option) => withRule(option, { needs: ['--rebuild'] })),
       json,
     ],
     examples: ['trivet verify image.raw.zst --keys keys'],
     place: 'workstation',
     run: async (input) => {
-      requireLock(input, input.flag('rebuild'), '--rebuild');
       applyMirrorOptions(input);
       return (await import('./verify.ts')).verifyCommand(input.args[0] ?? '', {
         inputs: input.text('inputs'),

@@ -1,6 +1,5 @@
 /** `trivet down`: removes clusters of `trivet up`. */
 import path from 'node:path';
-import { BuildError } from '../base/build-error.ts';
 import { clustersDirectory, listClusters, readClusterName } from '../local/up/cluster-record.ts';
 import { lockClusters, removeCluster } from '../local/up/remove-cluster.ts';
 import { useOwnHome } from '../local/up/user-kubeconfig.ts';
@@ -10,8 +9,6 @@ export async function downCommand(options: {
   readonly name: string | undefined;
   readonly all: boolean;
 }): Promise<void> {
-  if (options.all && options.name !== undefined)
-    throw new BuildError('usage', '--all removes every cluster: leave out --name, or --all.');
   const wanted = readClusterName(options.name);
   useOwnHome();
   const chosen = (): readonly string[] => listClusters().filter((name) => options.all || name === wanted);

@@ -74,7 +74,6 @@ async function makeBatch(recipeFile: string, options: FactoryCommandOptions): Pr
     );
   if (options.sites !== undefined)
     return await makeSites(recipeFile, { ...options, out, sites: options.sites });
-  if (options.fleet !== undefined) throw new BuildError('usage', '--fleet needs --sites FILE.');
   const { name: clusterName, section: cluster } = await readCluster(recipeFile);
   const devices = planDevices({
     count: wholeNumber('--count', options.count),
@@ -95,11 +94,6 @@ async function makeSites(
   options: FactoryCommandOptions & { sites: string; out: string },
 ) {
   const { out: directory, sites: file, fleet = 'fleet' } = options;
-  const other = (['prefix', 'first', 'serials', 'machines'] as const).find(
-    (name) => options[name] !== undefined,
-  );
-  if (other)
-    throw new BuildError('usage', `--${other} is for the devices of one cluster: leave it out with --sites.`);
   const count = wholeNumber('--count', options.count) ?? 3;
   const { sites, ignored } = readSites(
     await readInput(file, { what: 'The table of sites', code: 'factory', from: '.' }),

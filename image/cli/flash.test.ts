@@ -158,7 +158,7 @@ t.test(
         /The configuration no\.yaml cannot be read: there is no such file\.\n$/,
       ],
       [[raw, card, '--colour'], 2, /Unknown option `--colour`/],
-      [[raw, card, '--size', '8G'], 2, /give --create too/],
+      [[raw, card, '--size', '8G'], 2, /--size needs --create/],
       [[], 2, /needs IMAGE/],
     ] as const) {
       const result = flash([...words]);
@@ -389,10 +389,14 @@ t.test('trivet flash refuses settings with faults before it writes', async (t) =
     [['--wifi', 'shop', '--wifi-password', ''], 1, /no driver and no program for Wi-Fi.* "shop"/],
     [['--wifi', 'shop', '--wifi-password', '-', '--cluster', 'edge', '--secret', '-'], 2, /Only one value/],
     [['--cluster', 'edge'], 2, /--cluster needs --secret or --token/],
-    [['--secret', '0123456789abcdef'], 2, /need --cluster NAME/],
+    [['--secret', '0123456789abcdef'], 2, /--secret needs --cluster/],
     [['--cluster', 'edge', '--secret', 'short'], 1, /cluster\.secret: must be at least 16 characters/],
     [['--cluster', 'edge', '--token', token], 1, /The image has the secret of a cluster/],
-    [['--cluster', 'edge', '--token', token, '--config', 'a.yaml'], 2, /either --config or --cluster/],
+    [
+      ['--cluster', 'edge', '--token', token, '--config', 'a.yaml'],
+      2,
+      /--cluster cannot be combined with --config/,
+    ],
   ] as const) {
     const result = flash([raw, card, '--yes', ...words]);
     t.equal(result.code, code, words.join(' '));

@@ -43,8 +43,6 @@ export async function flashCommand(options: FlashCommandOptions): Promise<void> 
 }
 
 async function flash(options: FlashCommandOptions, signal: AbortSignal): Promise<void> {
-  if (options.size !== undefined && !options.create)
-    throw new BuildError('usage', '--size is the size of a new file: give --create too.');
   const source = await openImage(options.image);
   const device = options.device ?? (await chooseDisk(options, signal));
   if (device === null) return;

@@ -59,15 +59,9 @@ async function apply(directory: string, input: Input): Promise<Words> {
 
 function readWaves(input: Input) {
   const rules = readRules(input);
-  const [action = 'step', other] = (['pause', 'resume', 'restart', 'allAtOnce'] as const).filter((name) =>
+  const [action = 'step'] = (['pause', 'resume', 'restart', 'allAtOnce'] as const).filter((name) =>
     input.flag(name),
   );
-  if (other !== undefined)
-    throw new BuildError('usage', 'Use only one of --pause, --resume, --restart and --all-at-once.');
-  if ((action === 'pause' || action === 'allAtOnce') && Object.keys(rules).length > 0)
-    throw new BuildError('usage', '--pause and --all-at-once take no rules for waves: leave them out.');
-  if (action === 'pause' && input.flag('dryRun'))
-    throw new BuildError('usage', '--pause takes no --dry-run.');
   if (rules.waves && rules.waves.at(-1) !== 100)
     throw new BuildError(
       'usage',

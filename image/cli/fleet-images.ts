@@ -18,12 +18,11 @@ import { explainExpected } from './requests.ts';
 
 type Lines = readonly string[];
 
-const flags = { name: '--name', platform: '--platform', force: '--force', dryRun: '--dry-run' };
 const actions = [
-  { name: 'add', run: add, needs: 'a file, or NAME:TAG', options: ['name', 'platform', 'force'] },
-  { name: 'list', run: list, needs: '', options: [] },
-  { name: 'remove', run: remove, needs: 'the image’s name', options: [] },
-  { name: 'prune', run: prune, needs: '', options: ['force', 'dryRun'] },
+  { name: 'add', run: add, needs: 'a file, or NAME:TAG' },
+  { name: 'list', run: list, needs: '' },
+  { name: 'remove', run: remove, needs: 'the image’s name' },
+  { name: 'prune', run: prune, needs: '' },
 ];
 
 export async function runImageOperation(input: Input, [name, image = '']: Lines): Promise<void> {
@@ -32,9 +31,6 @@ export async function runImageOperation(input: Input, [name, image = '']: Lines)
   if (action === undefined) throw wrong(`has no action "${name}": use add, list, remove or prune`);
   if (action.needs !== '' && image === '') throw wrong(`${name} needs ${action.needs}`);
   if (action.needs === '' && image !== '') throw wrong(`${name} takes no image: leave out "${image}"`);
-  for (const [key, flag] of Object.entries(flags))
-    if (input.text(key) !== undefined && !action.options.includes(key))
-      throw wrong(`${name} does not take ${flag}`);
   process.stdout.write(
     printableLines(await action.run(fleetDirectoryOf(input), input, image).catch(explainExpected)),
   );

@@ -32,9 +32,6 @@ type Words = readonly string[];
 export const keyCommands = { keygen, people, rotate, revoke, keys };
 export type KeyOperation = keyof typeof keyCommands;
 
-const ofCredentials = ['credentials', 'out'];
-const ofBucket = ['to', 'region', 'ca', 'keepCredentials'];
-
 export async function runKeyOperation(name: KeyOperation, input: Input, args: Words): Promise<void> {
   process.stdout.write(printableLines(await keyCommands[name](input, args).catch(explainFailure)));
 }
@@ -49,7 +46,6 @@ async function keygen(input: Input): Promise<Words> {
 }
 
 async function people(input: Input, [action = 'list', name]: Words): Promise<Words> {
-  if (action !== 'add') refuseOptions(input, ['role', 'key'], `people ${action}`);
   const options: ChangeOptions = { ...optionsOf(input), signs: ['people'] };
   if (action === 'remove' && name) return await changeKeys(options, removePerson(name));
   const { list, fleetKey } = trustOf(await readFleet(fleetDirectoryOf(input)));
@@ -71,7 +67,6 @@ async function people(input: Input, [action = 'list', name]: Words): Promise<Wor
 
 async function rotate(input: Input, [what = '', ...names]: Words): Promise<Words> {
   if (what === 'fleet-key') {
-    refuseOptions(input, [...ofCredentials, ...ofBucket, 'byHand', 'label', 'all'], 'rotate fleet-key');
     if (names.length > 0) refuse('The fleet key changes for all sites: name none.');
     return await rotateFleetKey(optionsOf(input), input.text('recoveryKey'));
   }
@@ -83,19 +78,14 @@ async function rotate(input: Input, [what = '', ...names]: Words): Promise<Words
 
 async function readRotation(input: Input, what: string): Promise<Rotation> {
   const [isByHand, keeps] = [input.flag('byHand'), input.flag('keepCredentials')];
-  const without = (...names: Words) =>
-    refuseOptions(input, [...names, 'recoveryKey', 'discard'], `rotate ${what}`);
   if (what === 'site-key') {
-    without(...ofBucket, ...(isByHand ? [] : ofCredentials));
     return { hasSeed: true, isByHand, credentials: isByHand ? await readCredentials(input) : undefined };
   }
   if (what === 'credential') {
-    without(...ofBucket, 'byHand');
     return { credentials: await readCredentials(input) };
   }
   if (what !== 'bucket')
     refuse(`"${what}" cannot be rotated: use site-key, credential, bucket or fleet-key.`);
-  without('byHand', ...(keeps ? ofCredentials : []));
   const address = input.text('to') ?? refuse('Name the new bucket with --to ADDRESS.');
   const bucket = readAddress({
     address,
@@ -119,7 +109,6 @@ async function keys(input: Input, [action = 'show', ...names]: Words): Promise<W
   if (action === 'sync') return await changeKeys(optionsOf(input, names), settleKeys);
   if (action === 'pin' && names.length > 0) return await changeKeys(optionsOf(input, names), pinMachines);
   if (action !== 'show') refuse('Use trivet fleet keys with show, sync or pin SITE.');
-  refuseOptions(input, ['force'], 'keys show');
   const directory = fleetDirectoryOf(input);
   const fleet = await readFleet(directory);
   const { readings } = await readReports(directory, fleet, { sites: selectSites(fleet, input, names) });
@@ -175,14 +164,6 @@ async function readCredentials(input: Input): Promise<NewCredentials> {
     given: rows && new Map(rows.map(({ name, credential }) => [name, credential])),
     out: input.text('out') ?? `rotation-${Date.now()}`,
   };
-}
-
-function refuseOptions(input: Input, names: Words, command: string): void {
-  const flag = names
-    .find((name) => input.text(name) !== undefined)
-    ?.replace(/[A-Z]/, '-$&')
-    .toLowerCase();
-  if (flag !== undefined) refuse(`In this form, trivet fleet ${command} does not take --${flag}.`);
 }
 
 function refuse(message: string): never {

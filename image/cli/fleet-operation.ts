@@ -1,14 +1,14 @@
 /** An operation of `trivet fleet`, as data, and the check of a command line against it. */
 
 import type { Input, Option } from '../../runtime/cli/words/command.ts';
-import { flagOf, onlyFor, operationName } from '../../runtime/cli/words/operations.ts';
+import { onlyFor, operationName } from '../../runtime/cli/words/operations.ts';
 import { BuildError } from '../base/build-error.ts';
 
 export interface FleetOperation {
   /** The name and the arguments, such as `show SITE`. `[SITE]` is optional, and `SITE...` may be repeated. */
   readonly usage: string;
   readonly summary: string;
-  /** Without defaults for the parser, because a default could not be told from a typed option. */
+  /** Without defaults, because operations give one flag different meanings. */
   readonly options: readonly Option[];
   readonly examples: readonly string[];
   /** @param args the arguments after the operation's name */
@@ -32,7 +32,7 @@ export function mergeOptions(operations: readonly FleetOperation[]): readonly Op
   ];
 }
 
-/** Runs the named operation. Refuses wrong numbers of arguments, and the options of other operations. */
+/** Runs the named operation. Refuses wrong numbers of arguments. */
 export function runOperation(operations: readonly FleetOperation[], input: Input): Promise<unknown> {
   const [name, ...args] = input.args;
   const operation = operations.find((one) => nameOf(one) === name);
@@ -46,12 +46,6 @@ export function runOperation(operations: readonly FleetOperation[], input: Input
   if (missing !== undefined) throw wrongUsage(`fleet ${name}`, `needs ${missing.replace('...', '')}`);
   if (args.length > expected.length && !operation.usage.includes('...'))
     throw wrongUsage(`fleet ${name}`, `has too many arguments: "${args[expected.length]}"`);
-  const own = operation.options.map(flagOf);
-  for (const flag of mergeOptions(operations).map(flagOf)) {
-    const key = flag.slice(2).replace(/-(.)/g, (_, letter: string) => letter.toUpperCase());
-    if (!own.includes(flag) && input.text(key) !== undefined)
-      throw wrongUsage(`fleet ${name}`, `does not take ${flag}`);
-  }
   return operation.run(input, args);
 }
 

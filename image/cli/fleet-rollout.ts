@@ -16,10 +16,7 @@ import { chooseKeys, readChannel } from './publish.ts';
 const maxSoakMinutes = 30 * 24 * 60;
 
 export async function rolloutCommand(fleet: string, version: string, input: Input): Promise<void> {
-  const [action = 'step', other] = (['pause', 'resume', 'restart'] as const).filter((name) =>
-    input.flag(name),
-  );
-  if (other !== undefined) throw new BuildError('usage', `--${action} and --${other} exclude each other.`);
+  const [action = 'step'] = (['pause', 'resume', 'restart'] as const).filter((name) => input.flag(name));
   const request = { version, action, rules: readRules(input) } as const;
   const [directory, channel] = [
     input.text('source') ?? 'updates',

@@ -44,8 +44,6 @@ export async function collectBootFiles(
     isGiven || !mayAsk
       ? await completeSecrets(given, mayAsk ? ask : null, imageFile === null)
       : await askSettings(ask, say, mayHaveWifi(imageFile));
-  if (settings.cluster !== null && config !== undefined)
-    throw new BuildError('usage', 'Give either --config or --cluster: both name the cluster.');
   return readBootFiles({ config, machine, ...settings }, imageFile);
 }
 
@@ -64,10 +62,6 @@ async function completeSecrets(
   isInputTaken: boolean,
 ): Promise<AskedSettings> {
   const { cluster, secret, token, ...values } = await readInputs(given, isInputTaken);
-  if (cluster === undefined && (secret ?? token) !== undefined)
-    throw new BuildError('usage', '--secret and --token need --cluster NAME.');
-  if (secret !== undefined && token !== undefined)
-    throw new BuildError('usage', 'Give either --secret or --token.');
   const { wifi, wifiPassword } = values;
   const needsPassword = wifi !== undefined && wifiPassword === undefined;
   return {

@@ -1,5 +1,6 @@
 /** The command for installers. */
 import type { Command } from '../../runtime/cli/words/command.ts';
+import { withRule } from '../../runtime/cli/words/option-rules.ts';
 
 export const prepareInstaller: Command = {
   name: 'prepare-installer',
@@ -9,7 +10,9 @@ export const prepareInstaller: Command = {
   details:
     'A recipe with the field "installer" builds ISO. With a batch, each machine gets the bundle of its serial number, and other machines are refused. The copy is secret.',
   options: [
-    ['--batch <dir>', 'A batch with serial numbers, from "trivet factory batch"; may be repeated'],
+    withRule(['--batch <dir>', 'A batch with serial numbers, from "trivet factory batch"; may be repeated'], {
+      excludes: ['--config', '--machine'],
+    }),
     ['--config <file>', 'The trivet.yaml for every machine, or the folder of one bundle'],
     ['--machine <file>', 'The machine.yaml for every machine'],
     ['--out <file>', 'The new installer'],

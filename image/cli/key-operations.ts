@@ -1,5 +1,6 @@
 /** The operations of `trivet fleet` for people and keys. */
 import type { Option } from '../../runtime/cli/words/command.ts';
+import { withRule } from '../../runtime/cli/words/option-rules.ts';
 import type { KeyOperation } from './fleet-keys.ts';
 import { type FleetOperation, fleetOption } from './fleet-operation.ts';
 
@@ -13,8 +14,8 @@ const label: Option = ['--label <key=value>', 'Only the sites with this label; m
 const newSecrets: readonly Option[] = [
   ['--credentials <file>', 'A table with site, access key and secret key (default: random ones)'],
   ['--out <path>', 'A new directory for the credentials (default: rotation-TIME)'],
-  ['--by-hand', 'Write the new key into a site-key.yaml, for kubectl'],
 ];
+const byHand: Option = ['--by-hand', 'Write the new key into a site-key.yaml, for kubectl'];
 
 export const keyOperations: readonly FleetOperation[] = [
   {
@@ -29,10 +30,14 @@ export const keyOperations: readonly FleetOperation[] = [
     summary: 'List, add or remove the people who work with the fleet',
     options: [
       fleetOption,
-      ['--role <name>', 'The person’s role: viewer, support, operator or publisher'],
-      ['--key <word>', 'The public key that trivet fleet keygen has printed'],
-      discard,
-      force,
+      withRule(['--role <name>', 'The person’s role: viewer, support, operator or publisher'], {
+        needs: ['people add'],
+      }),
+      withRule(['--key <word>', 'The public key that trivet fleet keygen has printed'], {
+        needs: ['people add'],
+      }),
+      withRule(discard, { ignoredWithout: ['people add', 'people remove'] }),
+      withRule(force, { ignoredWithout: ['people add', 'people remove'] }),
     ],
     examples: ['trivet fleet people remove ada'],
     run: runner('people'),
@@ -42,15 +47,25 @@ export const keyOperations: readonly FleetOperation[] = [
     summary: 'Replace the site-key, credential or bucket of sites, or the fleet-key',
     options: [
       fleetOption,
-      label,
-      ['--all', 'All sites'],
-      ...newSecrets,
-      ['--to <address>', 'The new bucket'],
-      ['--region <name>', 'The new bucket’s region'],
-      ['--ca <file>', 'A further CA for the server, in PEM'],
-      ['--keep-credentials', 'The sites’ credentials also work for the new bucket'],
-      ['--recovery-key <file>', 'The recovery.key, if it is outside the fleet’s directory'],
-      discard,
+      withRule(label, { excludes: ['rotate fleet-key'] }),
+      withRule(['--all', 'All sites'], { excludes: ['rotate fleet-key'] }),
+      ...newSecrets.map((option) =>
+        withRule(option, {
+          needs: ['rotate credential', 'rotate bucket', '--by-hand'],
+          excludes: ['--keep-credentials'],
+        }),
+      ),
+      withRule(byHand, { needs: ['rotate site-key'] }),
+      withRule(['--to <address>', 'The new bucket'], { needs: ['rotate bucket'] }),
+      withRule(['--region <name>', 'The new bucket’s region'], { needs: ['rotate bucket'] }),
+      withRule(['--ca <file>', 'A further CA for the server, in PEM'], { needs: ['rotate bucket'] }),
+      withRule(['--keep-credentials', 'The sites’ credentials also work for the new bucket'], {
+        needs: ['rotate bucket'],
+      }),
+      withRule(['--recovery-key <file>', 'The recovery.key, if it is outside the fleet’s directory'], {
+        needs: ['rotate fleet-key'],
+      }),
+      withRule(discard, { needs: ['rotate fleet-key'] }),
       force,
     ],
     examples: ['trivet fleet rotate credential --label region=north'],
@@ -64,6 +79,7 @@ export const keyOperations: readonly FleetOperation[] = [
       ['--machine <name>', 'A stolen machine; may be repeated'],
       ['--key-only', 'No pinned machine is stolen, only a bundle, a backup or the key'],
       ...newSecrets,
+      byHand,
       force,
     ],
     examples: ['trivet fleet revoke oslo --machine oslo-2'],
@@ -72,7 +88,7 @@ export const keyOperations: readonly FleetOperation[] = [
   {
     usage: 'keys [ACTION] [SITE...]',
     summary: 'Show who has not confirmed new keys, sync to finish rotations, or pin machines',
-    options: [fleetOption, label, force],
+    options: [fleetOption, label, withRule(force, { needs: ['keys sync', 'keys pin'] })],
     examples: ['trivet fleet keys sync'],
     run: runner('keys'),
   },

@@ -2,6 +2,7 @@
 
 import type { Command } from '../../runtime/cli/words/command.ts';
 import { onlyFor } from '../../runtime/cli/words/operations.ts';
+import { withRule } from '../../runtime/cli/words/option-rules.ts';
 
 export const localClusterCommands: readonly Command[] = [
   {
@@ -75,7 +76,7 @@ export const localClusterCommands: readonly Command[] = [
     summary: 'Remove a cluster of "trivet up", with all its data',
     options: [
       ['--name <name>', 'Name of the cluster (default: local)'],
-      ['--all', 'Remove all clusters of this user'],
+      withRule(['--all', 'Remove all clusters of this user'], { excludes: ['--name'] }),
     ],
     examples: ['trivet down', 'trivet down --all'],
     place: 'workstation',

@@ -14,7 +14,7 @@ t.test('trivet build explains wrong mirrors and options', async (t) => {
     [[], 1, /no valid signature by Debian\nName a mirror .*\n$/],
     [['--mirror', portal], 1, /open a browser and log in\n/],
     [['--security-mirror', 'no'], 2, /^trivet: --security-mirror: expected an address .*\n$/],
-    [['--inputs', root], 2, /^trivet: --inputs .* add --lock FILE\.\n$/],
+    [['--inputs', root], 2, /^trivet: --inputs needs --lock\. See: trivet build --help\n$/],
   ] as const)
     t.match(await run(['build', 'cloud-x86_64', ...words]), { code, err });
 });

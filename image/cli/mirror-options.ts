@@ -1,6 +1,5 @@
 /** The options that say where Debian's packages come from. */
 
-import { BuildError } from '../base/build-error.ts';
 import { parseAddress } from '../build/packages/mirrors/address.ts';
 
 export const mirrorOptions = [
@@ -36,11 +35,4 @@ export function applyMirrorOptions(input: Options): void {
     if (text === undefined) continue;
     process.env[variable] = name === 'securityMirror' && text === 'none' ? text : parseAddress(text, option);
   }
-}
-
-/** Refuses `lockOptions` if the command builds from no lock file. */
-export function requireLock(input: Options, hasLock: boolean, needed: string): void {
-  const given = ['snapshot', 'inputs'].find((name) => input.text(name) !== undefined);
-  if (given !== undefined && !hasLock)
-    throw new BuildError('usage', `--${given} provides the packages of a lock file: add ${needed}.`);
 }

@@ -27,7 +27,7 @@ export async function prepareInstallerCommand(options: PrepareInstallerOptions):
   const { iso, batches, out } = options;
   const isBatch = batches.length > 0;
   if (out === undefined) throw new BuildError('usage', 'Name the new installer: --out FILE.');
-  if (isBatch === ((options.config ?? options.machine) !== undefined))
+  if (!isBatch && (options.config ?? options.machine) === undefined)
     throw new BuildError(
       'usage',
       'Give either --batch DIR, or at least one of --config FILE and --machine FILE.',

@@ -75,7 +75,6 @@ t.test('trivet keys and trivet publish refuse a wrong command line, with exit co
   await t.rejects(publish({ share: '10' }), usage(/^--share 10: must be a number from 0 to 1, such as 0\.1/));
   await t.rejects(publish({ share: '' }), usage(/^--share : must be/));
   await t.rejects(publish({ channel: 'a/b' }), usage(/^--channel a\/b: the name must begin with a letter/));
-  await t.rejects(publish({ pause: true, resume: true }), usage(/^--pause and --resume exclude each other/));
   await t.rejects(runKeys({ key: 'index' }), usage(/^trivet keys create takes no "index"/));
   await t.rejects(
     runKeys({ action: 'replace', key: 'db' }),

@@ -45,7 +45,6 @@ function readShare(text: string | undefined): number | null {
 }
 
 function readPaused({ pause, resume }: PublishCommandOptions): boolean | null {
-  if (pause && resume) throw new BuildError('usage', '--pause and --resume exclude each other.');
   return pause || resume ? pause : null;
 }
 

@@ -32,7 +32,7 @@ export async function recipeCommand({
   architecture,
   json,
 }: RecipeCommandOptions): Promise<void> {
-  if (previous !== undefined && (action !== 'check' || recipes.length > 1))
+  if (previous !== undefined && recipes.length > 1)
     throw new BuildError(
       'usage',
       '--previous is for the check of one recipe: trivet recipe check FILE --previous FILE',
@@ -46,8 +46,6 @@ export async function recipeCommand({
       );
     return checkDevices(fileOf(recipe), list, { architecture, json });
   }
-  if (architecture !== undefined)
-    throw new BuildError('usage', '--arch is only for trivet recipe check-devices: leave it out.');
   if (action === 'schema') {
     process.stdout.write(recipeJsonSchema());
     return;

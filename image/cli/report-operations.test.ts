@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
-import { Input } from '../../runtime/cli/words/command.ts';
+import { runCommand } from '../../runtime/cli/words/add-commands.ts';
 import { servePuts } from '../../runtime/components/bucket/testing/put-server.ts';
 import { readSource } from '../fleet/testing/read-source.ts';
 import { SimulatedFleet } from '../fleet/testing/simulated-fleet.ts';
@@ -103,9 +103,9 @@ t.test('a wrong command line is refused before anything is read', async (t) => {
     ['rollout 1', { waves: '10,5' }, /rising/],
     ['rollout 1', { waves: '1,,200' }, /not a percentage/],
     ['rollout 1', { soak: '1h' }, /whole number/],
-    ['rollout 1', { pause: true, resume: true }, /exclude each other/],
+    ['rollout 1', { pause: true, resume: true }, /--resume cannot be combined with --pause/],
   ] as const) {
-    await t.rejects(async () => await fleetCommand.run(new Input(words.split(' '), options)), {
+    await t.rejects(async () => await runCommand(fleetCommand, words.split(' '), options), {
       message,
       exitCode: 2,
     });

@@ -1,4 +1,6 @@
 /** The operations of `trivet fleet` that read the sites' reports. */
+
+import { withRule } from '../../runtime/cli/words/option-rules.ts';
 import { type FleetOperation, fleetDirectoryOf, fleetOption } from './fleet-operation.ts';
 
 const json = ['--json', 'Print JSON'] as const;
@@ -8,15 +10,20 @@ const source = [
 ] as const;
 const label = ['--label <key=value>', 'Only the sites with this label; may be repeated'] as const;
 
-export const waveOptions: FleetOperation['options'] = [
+export const waveRules: FleetOperation['options'] = [
   ['--waves <percentages>', 'The share of sites after each wave; default: 1,10,50,100'],
   ['--canary <sites>', 'Sites that get it before the first wave, separated by commas'],
   ['--min-healthy <percent>', 'How much of a wave must be healthy before the next one; default: 90'],
   ['--max-failed <percent>', 'Pause if more of a wave falls back or goes silent; default: 5'],
   ['--soak <minutes>', 'How long a wave must stay healthy; default: 60'],
+];
+
+export const waveActions: FleetOperation['options'] = [
   ['--pause', 'Offer it to no further site, until --resume'],
-  ['--resume', 'Accept the failures so far, and continue'],
-  ['--restart', 'Begin again with the first wave, and with the options of this command'],
+  withRule(['--resume', 'Accept the failures so far, and continue'], { excludes: ['--pause'] }),
+  withRule(['--restart', 'Begin again with the first wave, and with the options of this command'], {
+    excludes: ['--pause', '--resume'],
+  }),
 ];
 
 export const reportOperations: readonly FleetOperation[] = [
@@ -68,7 +75,8 @@ export const reportOperations: readonly FleetOperation[] = [
       ['--channel <name>', 'The channel of the version; default: stable'],
       ['--keys <dir>', 'Directory with index.key and the folder "root"; default: as for "trivet publish"'],
       label,
-      ...waveOptions,
+      ...waveRules,
+      ...waveActions,
       ['--dry-run', 'Show the result, but change nothing'],
       json,
     ],

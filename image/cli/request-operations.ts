@@ -1,5 +1,6 @@
 /** The operations of `trivet fleet` that send a request to a site. */
 import type { Option } from '../../runtime/cli/words/command.ts';
+import { withRule } from '../../runtime/cli/words/option-rules.ts';
 import { type FleetOperation, fleetOption } from './fleet-operation.ts';
 import type { RequestOperation } from './requests.ts';
 
@@ -7,16 +8,18 @@ function runner(name: RequestOperation): FleetOperation['run'] {
   return async (input, args) => (await import('./requests.ts')).runRequestOperation(name, input, args);
 }
 
+const timeout: Option = [
+  '--timeout <seconds>',
+  'How long to wait for the answer (default: the site’s interval and ten minutes)',
+];
 const sending: readonly Option[] = [
   fleetOption,
-  ['--timeout <seconds>', 'How long to wait for the answer (default: the site’s interval and ten minutes)'],
+  timeout,
   ['--stay <minutes>', 'How long the site then polls quickly (default: 10; at most 60)'],
   ['--replace', 'Replace a request that has no answer yet'],
 ];
-const ofObjects: readonly Option[] = [
-  ...sending,
-  ['-n, --namespace <name>', 'The namespace (default: default)'],
-];
+const namespace: Option = ['-n, --namespace <name>', 'The namespace (default: default)'];
+const ofObjects: readonly Option[] = [...sending, namespace];
 const hours: Option = ['--hours <n>', 'How long the request is valid (default: 24; 1 for a workload)'];
 
 export const requestOperations: readonly FleetOperation[] = [
@@ -37,7 +40,8 @@ export const requestOperations: readonly FleetOperation[] = [
     usage: 'get SITE KIND [NAME]',
     summary: 'List objects of a site, without the values of Secrets',
     options: [
-      ...ofObjects,
+      ...sending,
+      withRule(namespace, { ignoredWith: ['--all-namespaces'] }),
       ['-A, --all-namespaces', 'List all namespaces'],
       ['-l, --selector <labels>', 'Only objects with these labels'],
       ['-o, --output <format>', 'wide, yaml or json'],
@@ -63,7 +67,8 @@ export const requestOperations: readonly FleetOperation[] = [
     usage: 'request SITE ACTION [VALUE]',
     summary: 'Ask a site for: support-bundle, restart, backup, update, pin VERSION, unpin, rollback [LIST]',
     options: [
-      ...sending,
+      ...sending.filter((option) => option !== timeout),
+      withRule(timeout, { needs: ['--wait'] }),
       hours,
       ['--wait', 'Wait for the outcome'],
       ['--machine <name>', 'The machine (default, except for a restart: the one that reports)'],

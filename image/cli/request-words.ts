@@ -19,7 +19,6 @@ export function readSiteRequest(input: Input, [action = '', value]: readonly str
     throw wrong(`There is no request "${action}": use ${siteActions.join(', ')}.`);
   if (input.flag('force') && !['restart', 'update', 'rollback'].includes(action))
     throw wrong(`The request ${action} needs no --force.`);
-  if (input.text('timeout') !== undefined && !input.flag('wait')) throw wrong('--timeout needs --wait.');
   if (action === 'pin') return readOptions(input, action, { version: value ?? '' });
   if (action === 'rollback') return readOptions(input, action, { list: value });
   if (value === undefined) return readOptions(input, action, {});

@@ -65,6 +65,9 @@ async function main(): Promise<void> {
     process.exitCode = 2;
     return;
   }
+  // The parser accepts the program's own option after every command. `fleet` refuses it with advice.
+  if (cli.options.version && cli.matchedCommand.name !== 'fleet')
+    process.stderr.write('trivet: warning: --version and -v have no effect after a command.\n');
   await cli.runMatchedCommand();
 }
 

@@ -2,7 +2,10 @@
 
 import type { Command } from '../../runtime/cli/words/command.ts';
 import { onlyFor } from '../../runtime/cli/words/operations.ts';
+import { withRule } from '../../runtime/cli/words/option-rules.ts';
 import { keptVersions } from '../fleet/source/change-index.ts';
+
+const keysDirectory = ['--dir <directory>', 'Directory of the keys (default: ./keys)'] as const;
 
 export const sourceCommands: readonly Command[] = [
   {
@@ -17,8 +20,15 @@ export const sourceCommands: readonly Command[] = [
         'Replace a key of an update source: index, image or root. Machines learn the new key from "trivet publish"',
     },
     options: [
-      ['--dir <directory>', 'Directory of the keys (default: ./keys)'],
-      ...onlyFor(['show'], ['--development', 'Show the development keys']),
+      ...onlyFor(['create', 'replace'], keysDirectory),
+      ...onlyFor(['show'], withRule(keysDirectory, { ignoredWith: ['--development'] })),
+      ...onlyFor(
+        ['show'],
+        withRule(['--development', 'Show the development keys'], {
+          excludes: ['replace'],
+          isIgnoredElsewhere: true,
+        }),
+      ),
       ['--json', 'Print JSON'],
     ],
     examples: ['trivet keys create', 'trivet keys replace index --dir keys'],
@@ -50,7 +60,7 @@ export const sourceCommands: readonly Command[] = [
         'Offer the versions to only this fraction of the clusters, such as 0.1 for 10 %. Without IMAGE, this applies to the newest published version of each image (default: the same fraction as for the previous version, 0 if that came by "trivet fleet rollout", or 1 if there is none)',
       ],
       ['--pause', 'Stop clusters from beginning updates, until --resume'],
-      ['--resume', 'Let clusters begin updates again'],
+      withRule(['--resume', 'Let clusters begin updates again'], { excludes: ['--pause'] }),
       [
         '--withdraw <version>',
         'Stop machines from installing this version; machines that already have it keep it',

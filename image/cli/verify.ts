@@ -19,12 +19,6 @@ export interface VerifyCommandOptions {
 /** @throws BuildError `verification` if a check has failed. */
 export async function verifyCommand(file: string, options: VerifyCommandOptions): Promise<void> {
   const { keys, publicKey, json } = options;
-  if (keys !== undefined && publicKey !== undefined) {
-    throw new BuildError(
-      'usage',
-      'The directory of --keys already contains the public key: give either --keys or --public-key.',
-    );
-  }
   const results = await verifyImage({
     file,
     cache: openCache(),

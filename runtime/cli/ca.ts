@@ -17,8 +17,6 @@ export async function authorityCommand(
 ): Promise<void> {
   if (operation !== 'status' && operation !== 'rotate' && operation !== 'retire')
     throw usageError(`ca ${operation}: there is no such action; use status, rotate or retire.`);
-  if (overlap !== undefined && operation !== 'rotate')
-    throw usageError('--overlap is only for trivet ca rotate.');
   const isAtOnce = operation !== 'rotate' || /^0[smhd]?$/.test(overlap ?? '');
   const overlapSeconds = isAtOnce ? undefined : readTtl(overlap ?? '7d', '--overlap');
   const answer = await askAgent(agent, 'ca', { action: operation, overlapSeconds });

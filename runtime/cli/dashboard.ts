@@ -44,11 +44,6 @@ export async function dashboardCommand(agent: AgentAddress, input: Input): Promi
 }
 
 async function printDataSource(agent: AgentAddress, input: Input): Promise<void> {
-  const other = ['user', 'group', 'address', 'kubeconfig', 'context', 'json'].find(
-    (name) => input.text(name) !== undefined,
-  );
-  if (other !== undefined)
-    throw usageError(`--${other} is for a sign-in link: leave out --${other}, or --grafana.`);
   const access = await askAgent(agent, 'monitoring.grafana').catch(explainOld);
   const route = { local: localClusterOf(input), server: remoteOf(input)?.server, running: listRunning() };
   process.stdout.write(grafanaDataSource(throughLocalPort(access, route), askedHost(input) ?? null));
@@ -70,10 +65,7 @@ function explainOld(error: unknown): never {
 async function askLinks(agent: AgentAddress, input: Input): Promise<DashboardLinks> {
   const [user, groups, remote] = [input.text('user'), input.texts('group'), remoteOf(input)];
   if (user === '') throw usageError('--user needs a name, such as alice.');
-  if (user === undefined && groups.length > 0) throw usageError('--group needs a user: add --user NAME.');
   const has = (...options: string[]) => options.some((option) => input.text(option) !== undefined);
-  if (has('kubeconfig', 'context') && has('server', 'socket', 'node', 'cluster'))
-    throw usageError('A kubeconfig names its own node: leave out --server, --socket, --node and --cluster.');
   // kubectl's context comes before a site that is only remembered.
   const hasNode =
     remote?.server !== undefined ||

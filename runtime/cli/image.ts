@@ -32,8 +32,6 @@ export async function imageCommand(agent: AgentAddress, input: Input): Promise<v
 async function runOperation(agent: AgentAddress, input: Input): Promise<void> {
   const [operation = 'list', subject] = input.args;
   const force = input.flag('force');
-  if (operation !== 'load' && input.text('name') !== undefined)
-    throw usageError('--name is only for "trivet image load".');
   switch (operation) {
     case 'load':
       if (!subject)
@@ -45,8 +43,7 @@ async function runOperation(agent: AgentAddress, input: Input): Promise<void> {
       return print(input, removed, [`${removed.name} is removed.`]);
     }
     case 'list': {
-      if (subject !== undefined || force)
-        throw usageError('"trivet image list" takes no name and no --force.');
+      if (subject !== undefined) throw usageError('"trivet image list" takes no name.');
       const list = await askAgent(agent, 'images.list');
       return print(input, list, formatList(list));
     }

@@ -92,14 +92,9 @@ function refuse(refusals: readonly string[]): void {
 async function completeOptions(options: InstallOptions, isConfigured: boolean): Promise<InstallOptions> {
   const { config, cluster, secret, token, join, name, operator, expect } = options;
   const lists = [...join, ...operator];
-  const cannotCombine =
+  const hasSettings =
     options.witness || [cluster, secret, token, name, expect, ...lists].some((value) => value !== undefined);
-  if (config !== undefined) {
-    if (cannotCombine)
-      throw usageError('--config has the whole configuration: leave out the options for the cluster.');
-    return options;
-  }
-  if (secret !== undefined && token !== undefined) throw usageError('Give --secret or --token, not both.');
+  if (config !== undefined) return options;
   const known = { ...options, secret: readInput(secret), token: readInput(token) };
   if (known.token !== undefined && cluster === undefined) {
     if (join.length === 0)
@@ -107,7 +102,7 @@ async function completeOptions(options: InstallOptions, isConfigured: boolean): 
     readParams(join, { token: known.token, timeout: options.timeout });
     return known;
   }
-  if (!cannotCombine && isConfigured) return options;
+  if (!hasSettings && isConfigured) return options;
   if (cluster !== undefined && (known.secret ?? known.token) !== undefined) return known;
   if (options.yes || !canAsk())
     throw usageError(

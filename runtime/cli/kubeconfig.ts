@@ -72,24 +72,15 @@ export async function kubeconfigCommand(options: KubeconfigOptions): Promise<voi
 }
 
 function readGrant({ user, role, namespaces = [], ttl }: KubeconfigOptions): ColleagueGrant | null {
-  if (user === undefined) {
-    if (namespaces.length === 0 && ttl === undefined) return null;
-    throw usageError('--namespace and --ttl limit the access of a colleague: add --user NAME.');
-  }
+  if (user === undefined) return null;
   const validSeconds = readTtl(ttl ?? '365d');
   if (validSeconds < 600) throw usageError(`--ttl ${ttl}: it must be at least 10m.`);
   return { name: user, role, namespaces, validSeconds };
 }
 
-function checkOptions({ out, force, isMerged, user, revoke, isListing }: KubeconfigOptions): void {
-  if (isListing && (isMerged || (out ?? user ?? revoke) !== undefined))
-    throw usageError('--list only shows the colleagues: leave out --user, --revoke, --out and --merge.');
-  if (out !== undefined && isMerged)
-    throw usageError('--merge writes to the kubeconfig that kubectl uses: leave out --out, or --merge.');
+function checkOptions({ out, force, user, revoke }: KubeconfigOptions): void {
   if (out !== undefined && !force && existsSync(out))
     throw usageError(`${out} exists: name another file with --out, or replace it with --force.`);
-  if (user !== undefined && revoke !== undefined)
-    throw usageError('--user gives access, and --revoke ends it: use one of them.');
   for (const name of [user, revoke]) {
     if (name !== undefined && !colleagueName.test(name))
       throw usageError(

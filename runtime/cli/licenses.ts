@@ -2,7 +2,7 @@
 import { getAsset } from 'node:sea';
 import { linkage } from '../base/version.ts';
 import { decodeNotices, type Notice, type Notices, noticesFile } from '../machine/licenses/notices.ts';
-import { CommandError, usageError } from './words/command-error.ts';
+import { CommandError } from './words/command-error.ts';
 
 export interface LicensesOptions {
   readonly all: boolean;
@@ -14,7 +14,6 @@ export interface LicensesOptions {
  * Otherwise prints the table of components.
  */
 export function licensesCommand(name: string | undefined, options: LicensesOptions): void {
-  if (name !== undefined && options.all) throw usageError('Give a name or --all, not both.');
   process.stdout.write(formatLicenses(readNotices(), name, options));
 }
 

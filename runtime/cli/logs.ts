@@ -34,8 +34,6 @@ export async function printLogs(
 ): Promise<void> {
   if (!Object.hasOwn(logUnits, unit) && unit !== 'audit')
     throw usageError(`logs has no unit "${unit}": use ${Object.keys(logUnits).join(', ')}, audit.`);
-  if (follow && previous)
-    throw usageError('--previous shows a log that has ended: leave out --follow, or --previous.');
   let source = await open();
   try {
     const first = await source.ask({ unit, lines, previous });

@@ -21,8 +21,6 @@ const maxKeyFileBytes = 16 * 1024;
 
 export async function operatorsCommand(input: Input, agent: () => AgentAddress): Promise<void> {
   const [operation = 'list', ...words] = input.args;
-  const misplaced = ['role', 'ttl'].find((option) => input.text(option) !== undefined);
-  if (operation !== 'add' && misplaced) throw usageError(`--${misplaced} is only for trivet operators add.`);
   if (operation === 'key' && words.length === 0) return printOwnKey(input);
   const params = readParams(operation, words, input);
   const answer = await askTeam(agent(), params);

@@ -67,8 +67,6 @@ function stateOf({ trash, isReplaced }: StoredVolume): string {
 
 async function unlockDisk(input: Input): Promise<Acceptance> {
   const uuid = uuidOf(input);
-  if (confirmOf(input) !== null)
-    throw usageError('"trivet volumes unlock-disk" erases nothing: leave out --confirm.');
   const { privateKey } = readOperatorKey(input.text('keys') ?? operatorDirectory());
   const disk = (await askAgent(machineOf(input), 'disks.unused')).disks.find((one) => one.uuid === uuid);
   if (!disk?.isLocked)

@@ -71,7 +71,6 @@ async function decideData(
   { deleteData, keepData, yes }: UninstallOptions,
   hasData: boolean,
 ): Promise<boolean> {
-  if (deleteData && keepData) throw usageError('Give --delete-data or --keep-data, not both.');
   if (deleteData || keepData || !hasData) return deleteData;
   if (yes || !canAsk())
     throw usageError(

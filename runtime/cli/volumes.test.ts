@@ -8,9 +8,10 @@ import { clientAs, masterUser } from '../kubernetes/client/open-context.ts';
 import { localProvisioner, provisionerAnnotation } from '../kubernetes/controllers/volumes/local-class.ts';
 import { dataAnnotation } from '../kubernetes/controllers/volumes/local-state.ts';
 import { healthAnnotation } from '../kubernetes/controllers/volumes/replicated-class.ts';
+import { volumeCommands } from './commands/volume-commands.ts';
 import { costsOf, requireConsent } from './volume-costs.ts';
-import { formatVolumes, volumesCommand } from './volumes.ts';
-import { Input } from './words/command.ts';
+import { formatVolumes } from './volumes.ts';
+import { runCommand } from './words/add-commands.ts';
 
 const { server, store } = await openServer(t);
 const client = clientAs({ server }, masterUser);
@@ -111,11 +112,11 @@ t.test('volumes calls nothing well without a quorum', async (t) => {
 
 t.test('volumes says how to correct its words', async (t) => {
   const socket = `${t.testdirName}/none`;
-  const run = (words: string, options = {}) =>
-    volumesCommand(new Input(words.split(' '), { socket, ...options }));
+  const run = async (words: string, options = {}) =>
+    await runCommand(volumeCommands[0]!, words.split(' '), { socket, ...options });
   await t.rejects(run('remove'), /has no operation "remove"/);
   await t.rejects(run('erase shop/orders'), /Give the ID/);
-  await t.rejects(run('erase 12ab', { as: 'a/b' }), /--as is only for/);
+  await t.rejects(run('erase 12ab', { as: 'a/b' }), /--as, which is only for "volumes bring-back"/);
   await t.rejects(run('bring-back 12ab', { as: 'orders' }), /--as must be NAMESPACE.CLAIM/);
   await t.rejects(run('erase-disk /dev/sdb'), /Give the UUID/);
   await t.rejects(run('list', { confirm: 'shop' }), /only for/);

@@ -13,8 +13,6 @@ import { CommandError, usageError } from './words/command-error.ts';
 
 export async function volumesCommand(input: Input): Promise<void> {
   const [operation = 'list', claim] = input.args;
-  if (operation !== 'bring-back' && input.text('as') !== undefined)
-    throw usageError('--as is only for "trivet volumes bring-back".');
   const ofStored = storedOperations.get(operation);
   if (ofStored) return report(input, await ofStored(input));
   if (operation === 'accept') return accept(input, claim ?? '');
@@ -22,8 +20,7 @@ export async function volumesCommand(input: Input): Promise<void> {
     throw usageError(
       `"trivet volumes" has no operation ${JSON.stringify(operation)}: see "trivet volumes --help".`,
     );
-  if (claim !== undefined || input.text('confirm') !== undefined)
-    throw usageError('A claim and --confirm are only for the operations that change a volume.');
+  if (claim !== undefined) throw usageError('A claim is only for the operations that change a volume.');
   const listed = await askAgent(agentOf(input), 'volumes.list');
   const { stored, warnings } = await readStored(agentOf(input));
   const answer = { ...listed, stored, warnings: [...listed.warnings, ...warnings] };

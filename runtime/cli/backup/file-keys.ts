@@ -15,8 +15,6 @@ export function recipientsOf(input: Input): AgeKeys | null {
       '--encrypt-to must be a public key of age-keygen (age1…, 62 characters): check it for typing errors.',
     );
   });
-  if (passphrase !== '' && keys.length > 0)
-    throw usageError('--encrypt-to and --passphrase-file cannot be combined: leave one out.');
   return passphrase !== '' || keys.length > 0 ? { keys, passphrase } : null;
 }
 

@@ -72,8 +72,6 @@ export async function backupsCommand(agent: () => AgentAddress, input: Input): P
   if (name === 'delete' && id === '') throw usageError('Name the backup: trivet backups delete ID');
   if (name === 'password' && repositoryOf(input) === null) return printPassword(input, id);
   if (id !== '' && name !== 'delete' && name !== 'show') throw usageError(`"backups ${name}" takes no ID.`);
-  if (repositoryOf(input) !== null && name !== 'list' && name !== 'password')
-    throw usageError('--from works only with "backups list" and "backups password".');
   await withAgent(agent(), (client) => operations[name]!(client, input, id));
 }
 

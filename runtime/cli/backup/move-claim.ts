@@ -11,8 +11,6 @@ export async function moveCommand(agent: () => AgentAddress, input: Input): Prom
   const [, claim = ''] = input.args;
   if (!/^[a-z0-9][a-z0-9-]*\/[a-z0-9][a-z0-9.-]*$/.test(claim))
     throw usageError('Name the claim as NAMESPACE/CLAIM, as "trivet volumes" shows it.');
-  if (input.flag('confirm') || input.flag('as'))
-    throw usageError('"trivet volumes move" takes neither --confirm nor --as.');
   const destination = destinationOf(input);
   if (!Object.values(destination).some(Boolean))
     throw usageError('Say where the claim goes: --to-node NAME, --to-disk NAME or --to-class NAME.');

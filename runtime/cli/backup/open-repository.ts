@@ -19,11 +19,7 @@ import { noLimit } from './connection.ts';
 export function repositoryOf(input: Input, environment = process.env): Repository | null {
   const from = input.text('from');
   const [password, ca] = [readOption(input, 'passwordFile'), readOption(input, 'caFile')];
-  if (from === undefined) {
-    if (password || ca)
-      throw usageError('--password-file and --ca-file are for a repository: add --from ADDRESS.');
-    return null;
-  }
+  if (from === undefined) return null;
   const disk = parseDisk(from.startsWith('/') ? `here:${from}` : from);
   if (disk !== null) return repositorySchema.parse({ address: `:${disk.directory}`, password });
   const problem = validateRepository(from);

@@ -21,15 +21,10 @@ import { destinationOf } from './move-claim.ts';
 import { repositoryOf, withPassword } from './open-repository.ts';
 import { manifestLines, percentOf, print, reportFile, shownHeader, stepPrinter } from './report.ts';
 
-const conflicts: Readonly<Record<string, readonly string[]>> = {
-  FILE: ['--from', '--backup'],
-  '--from': ['--check', '--without-secrets'],
-  '--claim': ['--check', '--replace', '--without-secrets', '--without-volumes'],
-};
-
 export async function restoreCommand(agent: AgentAddress, input: Input): Promise<void> {
-  checkUsage(input);
   const [file] = input.args;
+  if ((file ?? input.text('from') ?? input.text('claim')) === undefined)
+    throw usageError('Name what to restore: a FILE, --from ADDRESS, or --claim NAMESPACE/NAME.');
   const repository = repositoryOf(input);
   const claim = claimOf(input);
   const backup = file === undefined ? null : await openBackup(file, identitiesOf(input));
@@ -44,24 +39,6 @@ export async function restoreCommand(agent: AgentAddress, input: Input): Promise
     });
   } finally {
     await backup?.close();
-  }
-}
-
-function checkUsage(input: Input): void {
-  const has = (word: string): boolean =>
-    word === 'FILE'
-      ? input.args[0] !== undefined
-      : input.text(word.slice(2).replace(/-(.)/g, (_, letter) => letter.toUpperCase())) !== undefined;
-  if (!Object.keys(conflicts).some(has))
-    throw usageError('Name what to restore: a FILE, --from ADDRESS, or --claim NAMESPACE/NAME.');
-  const ofClaim = ['--as', '--to-class', '--to-node'].find(has);
-  if (ofClaim && !has('--claim')) throw usageError(`${ofClaim} needs --claim NAMESPACE/NAME.`);
-  const ofFile = ['--identity', '--passphrase-file'].find(has);
-  if (ofFile && !has('FILE'))
-    throw usageError(`${ofFile} is for a FILE. A repository takes --password-file.`);
-  for (const [word, others] of Object.entries(conflicts)) {
-    const other = others.find(has);
-    if (has(word) && other) throw usageError(`${word} and ${other} cannot be combined: leave one out.`);
   }
 }
 

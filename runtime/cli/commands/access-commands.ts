@@ -3,7 +3,8 @@
 import type { Command } from '../words/command.ts';
 import { usageError } from '../words/command-error.ts';
 import { onlyFor } from '../words/operations.ts';
-import { agentOf, nodeOptions, remoteOf, remoteOptions } from './reach-node.ts';
+import { withRule } from '../words/option-rules.ts';
+import { agentOf, nodeOptions, nodeOptionsUnless, remoteOf, remoteOptions } from './reach-node.ts';
 
 const json = ['--json', 'Print JSON'] as const;
 
@@ -27,7 +28,7 @@ export const accessCommands: readonly Command[] = [
         ['--ttl <time>', 'The key expires after this time: 8h, 30d (default: never)'],
       ),
       json,
-      ...nodeOptions,
+      ...nodeOptionsUnless(['key'], '--keys'),
     ],
     examples: [
       'trivet operators key > bob.pub',
@@ -89,18 +90,43 @@ export const accessCommands: readonly Command[] = [
     group: 'applications',
     summary: 'Create a kubeconfig for kubectl, with a certificate from the cluster’s CA',
     details:
-      'Without --user, the certificate is for the operator’s key. It allows everything to a full operator, and viewing to the others. With --user, it is for a colleague, who has a role until you revoke it.',
+      'Each kubeconfig has its own key, and can be revoked alone. Without --user, it allows everything to a full operator, and viewing to the others. With --user, it is for a colleague, who has a role until you revoke it.',
     options: [
       ...remoteOptions,
-      ['--out <file>', 'Write to this file, which only its owner can read (default: standard output)'],
-      ['--force', 'Replace FILE if it exists'],
-      ['--merge', 'Add the cluster to the kubeconfig that kubectl uses (KUBECONFIG, or ~/.kube/config)'],
+      withRule(
+        ['--out <file>', 'Write to this file, which only its owner can read (default: standard output)'],
+        { excludes: ['--merge'], ignoredWith: ['--revoke'] },
+      ),
+      withRule(['--force', 'Replace FILE if it exists'], { ignoredWithout: ['--out'] }),
+      withRule(
+        ['--merge', 'Add the cluster to the kubeconfig that kubectl uses (KUBECONFIG, or ~/.kube/config)'],
+        { ignoredWith: ['--revoke'] },
+      ),
       ['--user <name>', 'Create the kubeconfig for this colleague'],
-      ['--role <role>', 'With --user: view, edit, admin, cluster-admin, or another ClusterRole', 'view'],
-      ['--namespace <name>', 'With --user: give the role only in this namespace; may be repeated'],
-      ['--ttl <time>', 'With --user: how long the kubeconfig is valid, from 10m to 365d (default: 365d)'],
-      ['--revoke <name>', 'Refuse this colleague’s kubeconfig, and end their connections'],
-      ['--list', 'Show the colleagues'],
+      withRule(
+        [
+          '--role <role>',
+          'The colleague’s role: view, edit, admin, cluster-admin, or another ClusterRole',
+          'view',
+        ],
+        { needs: ['--user'] },
+      ),
+      withRule(['--namespace <name>', 'Give the role only in this namespace; may be repeated'], {
+        needs: ['--user'],
+      }),
+      withRule(['--ttl <time>', 'How long the kubeconfig is valid, from 10m to 365d (default: 365d)'], {
+        needs: ['--user'],
+      }),
+      withRule(
+        [
+          '--revoke <name>',
+          'Refuse the kubeconfig of this colleague, or with this ID, and end its connections',
+        ],
+        { excludes: ['--user'] },
+      ),
+      withRule(['--list', 'Show the colleagues with their roles, and the kubeconfigs of operators'], {
+        excludes: ['--user', '--revoke', '--out', '--merge'],
+      }),
       ['--api-port <port>', 'The port of the Kubernetes API on the nodes', 6443],
     ],
     examples: [

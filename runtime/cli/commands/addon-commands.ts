@@ -2,7 +2,8 @@
 import { askAgent } from '../../admin/client.ts';
 import { addons } from '../../config/addons/list.ts';
 import type { Command } from '../words/command.ts';
-import { agentOf, nodeOptions } from './reach-node.ts';
+import { withRule } from '../words/option-rules.ts';
+import { agentOf, nodeOptions, nodeOptionsUnless } from './reach-node.ts';
 
 const json = ['--json', 'Print JSON'] as const;
 const timeout = ['--timeout <seconds>', 'How long to wait until all nodes have followed', 30] as const;
@@ -62,14 +63,20 @@ export const addonCommands: readonly Command[] = [
       'A link works once, within five minutes, on the node that has issued it. If the command finds no node, it uses kubectl, and the link has the rights of your kubeconfig.',
     options: [
       ['--user <name>', 'Give the link only the rights of this Kubernetes user'],
-      ['--group <name>', 'A group of that user; can be repeated'],
+      withRule(['--group <name>', 'A group of that user; can be repeated'], { needs: ['--user'] }),
       ['--address <host>', 'The HOST or HOST:PORT at which the browser reaches the node'],
       ['--print', 'Do not open a browser'],
-      ['--kubeconfig <file>', 'Ask with this kubeconfig, instead of the operator’s key'],
-      ['--context <name>', 'Ask with this context of the kubeconfig'],
-      ['--grafana', 'Print a data source for Grafana instead; needs only the addon monitoring'],
+      withRule(['--kubeconfig <file>', 'Ask with this kubeconfig, instead of the operator’s key'], {
+        excludes: ['--server', '--socket', '--node', '--cluster'],
+      }),
+      withRule(['--context <name>', 'Ask with this context of the kubeconfig'], {
+        excludes: ['--server', '--socket', '--node', '--cluster'],
+      }),
+      withRule(['--grafana', 'Print a data source for Grafana instead; needs only the addon monitoring'], {
+        excludes: ['--user', '--address', '--kubeconfig', '--context', '--json'],
+      }),
       json,
-      ...nodeOptions,
+      ...nodeOptionsUnless(['--kubeconfig', '--context']),
     ],
     examples: [
       'trivet dashboard --server 192.0.2.11',

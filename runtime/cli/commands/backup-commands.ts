@@ -2,7 +2,8 @@
 
 import type { Command, Option } from '../words/command.ts';
 import { onlyFor } from '../words/operations.ts';
-import { agentOf, machineOf, nodeOptions } from './reach-node.ts';
+import { withRule } from '../words/option-rules.ts';
+import { agentOf, machineOf, nodeOptions, nodeOptionsUnless } from './reach-node.ts';
 
 const json = ['--json', 'Print JSON'] as const;
 const repositoryOptions: readonly Option[] = [
@@ -10,8 +11,11 @@ const repositoryOptions: readonly Option[] = [
     '--from <address>',
     'A repository of the addon backup: s3:URL, or a directory of the node. A bucket needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY',
   ],
-  ['--ca-file <file>', 'The CA of a private S3 server, in PEM'],
-  ['--password-file <file>', 'Open the repository with its password, instead of the operator’s key'],
+  withRule(['--ca-file <file>', 'The CA of a private S3 server, in PEM'], { needs: ['--from'] }),
+  withRule(
+    ['--password-file <file>', 'Open the repository with its password, instead of the operator’s key'],
+    { needs: ['--from'] },
+  ),
 ];
 
 export const backupCommands: readonly Command[] = [
@@ -23,9 +27,13 @@ export const backupCommands: readonly Command[] = [
     details: 'Pods with volumes are frozen for a moment. Without a quorum, only the datastore is saved.',
     options: [
       ['--force', 'Replace FILE if it exists'],
-      ['--encrypt-to <recipient>', 'Encrypt FILE with age for this key (age1…); may be repeated'],
+      withRule(['--encrypt-to <recipient>', 'Encrypt FILE with age for this key (age1…); may be repeated'], {
+        excludes: ['--passphrase-file'],
+      }),
       ['--passphrase-file <file>', 'Encrypt FILE with age and this passphrase'],
-      ['--strict', 'Fail, and write nothing, if a volume cannot be saved'],
+      withRule(['--strict', 'Fail, and write nothing, if a volume cannot be saved'], {
+        ignoredWith: ['--without-volumes'],
+      }),
       ['--without-volumes', 'Save only the datastore'],
       json,
       ...nodeOptions,
@@ -62,24 +70,45 @@ export const backupCommands: readonly Command[] = [
     details:
       'With --claim and neither FILE nor --from, the files come from the repository of the addon backup.',
     options: [
-      ['--confirm <name>', "The cluster's name (cluster.name), to confirm"],
-      ['--check', 'Only check FILE and show its description; needs no agent'],
+      withRule(['--confirm <name>', "The cluster's name (cluster.name), to confirm"], {
+        ignoredWith: ['--check'],
+      }),
+      withRule(['--check', 'Only check FILE and show its description; needs no agent'], {
+        excludes: ['--from', '--claim'],
+      }),
       ['--claim <namespace/name>', 'Restore only this claim, in the running cluster'],
-      ['--as <name>', 'Restore the claim under this NAME or NAMESPACE/NAME'],
-      ['--to-class <name>', 'Restore the claim into this StorageClass'],
-      ['--to-node <name>', 'Restore the claim on this node'],
-      ['--identity <file>', 'Open an encrypted FILE with this key of age-keygen'],
-      ['--passphrase-file <file>', 'Open an encrypted FILE with this passphrase'],
-      ['--backup <id>', 'The backup in the repository (default: the newest)'],
-      ...repositoryOptions,
-      ['--replace', 'Also accept a machine that is the only member of a cluster, and give that cluster up'],
-      [
-        '--without-secrets',
-        'Restore without the Secrets, if the backup’s cluster had a different enrolment secret',
-      ],
-      ['--without-volumes', 'Restore only the datastore; claims keep the volumes that they had'],
+      withRule(['--as <name>', 'Restore the claim under this NAME or NAMESPACE/NAME'], {
+        needs: ['--claim'],
+      }),
+      withRule(['--to-class <name>', 'Restore the claim into this StorageClass'], { needs: ['--claim'] }),
+      withRule(['--to-node <name>', 'Restore the claim on this node'], { needs: ['--claim'] }),
+      withRule(['--identity <file>', 'Open an encrypted FILE with this key of age-keygen'], {
+        needs: ['FILE'],
+      }),
+      withRule(['--passphrase-file <file>', 'Open an encrypted FILE with this passphrase'], {
+        needs: ['FILE'],
+      }),
+      withRule(['--backup <id>', 'The backup in the repository (default: the newest)'], {
+        excludes: ['FILE'],
+      }),
+      ...repositoryOptions.map((option) => withRule(option, { excludes: ['FILE'] })),
+      withRule(
+        ['--replace', 'Also accept a machine that is the only member of a cluster, and give that cluster up'],
+        { excludes: ['--claim'], ignoredWith: ['--check'] },
+      ),
+      withRule(
+        [
+          '--without-secrets',
+          'Restore without the Secrets, if the backup’s cluster had a different enrolment secret',
+        ],
+        { excludes: ['--claim', '--from'], ignoredWith: ['--check'] },
+      ),
+      withRule(['--without-volumes', 'Restore only the datastore; claims keep the volumes that they had'], {
+        excludes: ['--claim'],
+        ignoredWith: ['--check'],
+      }),
       json,
-      ...nodeOptions,
+      ...nodeOptionsUnless(['--check']),
     ],
     examples: [
       'trivet restore monday.backup --check',

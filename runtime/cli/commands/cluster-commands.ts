@@ -2,6 +2,7 @@
 
 import type { Command } from '../words/command.ts';
 import { onlyFor } from '../words/operations.ts';
+import { withRule } from '../words/option-rules.ts';
 import { accessCommands } from './access-commands.ts';
 import { agentOf, hasOwnAgent, machineOf, nodeOptions, remoteOf, socketOf } from './reach-node.ts';
 
@@ -15,7 +16,7 @@ export const clusterCommands: readonly Command[] = [
     options: [
       json,
       ['--wait-ha', 'Wait until the cluster is highly available'],
-      ['--timeout <seconds>', 'How long --wait-ha waits', 300],
+      withRule(['--timeout <seconds>', 'How long to wait', 300], { ignoredWithout: ['--wait-ha'] }),
       ...nodeOptions,
     ],
     examples: ['trivet status', 'trivet status --server 192.0.2.11 --wait-ha'],
@@ -175,8 +176,13 @@ export const clusterCommands: readonly Command[] = [
     options: [
       ...onlyFor(
         ['create'],
-        ['--ttl <time>', 'How long the token is valid: 30m, 1h, 7d', '1h'],
-        ['--role <role>', 'voter: the node may get any role; spare: it never stores the data', 'voter'],
+        withRule(['--ttl <time>', 'How long the token is valid: 30m, 1h, 7d', '1h'], {
+          isIgnoredElsewhere: true,
+        }),
+        withRule(
+          ['--role <role>', 'voter: the node may get any role; spare: it never stores the data', 'voter'],
+          { isIgnoredElsewhere: true },
+        ),
       ),
       json,
       ...nodeOptions,

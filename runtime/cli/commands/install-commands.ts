@@ -1,5 +1,6 @@
 /** The commands that make an ordinary Linux machine a node, and remove Trivet again. */
 import type { Command } from '../words/command.ts';
+import { withRule } from '../words/option-rules.ts';
 
 export const installCommands: readonly Command[] = [
   {
@@ -15,10 +16,13 @@ export const installCommands: readonly Command[] = [
         '--join <address>',
         'The address of a member, HOST or HOST:PORT, if it is not on the same link; may be repeated',
       ],
-      [
-        '--token <token>',
-        'A one-time token instead of the secret (trivet token create); - reads it from standard input',
-      ],
+      withRule(
+        [
+          '--token <token>',
+          'A one-time token instead of the secret (trivet token create); - reads it from standard input',
+        ],
+        { excludes: ['--secret'] },
+      ),
       ['--name <name>', 'The name of this node (default: the host name and part of the node’s id)'],
       [
         '--operator <file>',
@@ -26,7 +30,18 @@ export const installCommands: readonly Command[] = [
       ],
       ['--expect <n>', 'How many new machines start a cluster together (default: 3). 1 for a single machine'],
       ['--witness', 'This machine only votes, so that two others are highly available'],
-      ['--config <file>', 'A complete configuration (trivet.yaml) instead of the options above'],
+      withRule(['--config <file>', 'A complete configuration (trivet.yaml)'], {
+        excludes: [
+          '--cluster',
+          '--secret',
+          '--token',
+          '--join',
+          '--name',
+          '--operator',
+          '--expect',
+          '--witness',
+        ],
+      }),
       ['--engine <file>', 'The archive with the container engine'],
       ['--timeout <seconds>', 'How long to wait until the machine is a member', 300],
       ['--yes', 'Do not ask for missing options'],
@@ -69,7 +84,9 @@ export const installCommands: readonly Command[] = [
         '--delete-data',
         'Delete the node’s identity, its copy of the cluster’s data, and the volumes of its pods',
       ],
-      ['--keep-data', 'Keep this data in /var/lib/trivet, for a later installation'],
+      withRule(['--keep-data', 'Keep this data in /var/lib/trivet, for a later installation'], {
+        excludes: ['--delete-data'],
+      }),
       ['--yes', 'Do not ask'],
       ['--json', 'Print the result as JSON'],
     ],

@@ -1,5 +1,6 @@
 /** The commands that need no agent, and the commands that systemd starts on a device. */
 import type { Command } from '../words/command.ts';
+import { withRule } from '../words/option-rules.ts';
 import { defaultSocket, socketOf } from './reach-node.ts';
 
 export const localCommands: readonly Command[] = [
@@ -24,7 +25,7 @@ export const localCommands: readonly Command[] = [
     takes: '[name]',
     summary: 'List the components of this executable and their licences; with NAME, print the licence',
     options: [
-      ['--all', 'Print the licence texts of all components'],
+      withRule(['--all', 'Print the licence texts of all components'], { excludes: ['NAME'] }),
       ['--json', 'Print JSON'],
     ],
     examples: ['trivet licenses', 'trivet licenses zlib'],
@@ -80,7 +81,9 @@ export const localCommands: readonly Command[] = [
     group: 'program',
     summary: 'Show the status on the machine’s consoles, and keep it current (started by systemd)',
     options: [
-      ['--device <path>', 'Use this device instead of the kernel’s consoles; may be repeated'],
+      withRule(['--device <path>', 'Use this device instead of the kernel’s consoles; may be repeated'], {
+        ignoredWith: ['--once'],
+      }),
       [
         '--patience <seconds>',
         'Wait at most this long for the agent’s first answer before showing anything',

@@ -4,6 +4,7 @@ import { resetCommand } from '../reset.ts';
 import type { Command } from '../words/command.ts';
 import { usageError } from '../words/command-error.ts';
 import { onlyFor } from '../words/operations.ts';
+import { withRule } from '../words/option-rules.ts';
 import { agentOf, machineOf, nodeOptions, remoteOf } from './reach-node.ts';
 
 const json = ['--json', 'Print JSON'] as const;
@@ -30,12 +31,18 @@ export const machineCommands: readonly Command[] = [
     options: [
       ...onlyFor(
         [''],
-        ['--explain', 'Show the source of each value, and sources that are missing or not valid'],
+        withRule(['--explain', 'Show the source of each value, and sources that are missing or not valid'], {
+          isIgnoredElsewhere: true,
+        }),
       ),
       json,
       ...nodeOptions,
     ],
-    internalOptions: [['--timeout <seconds>', 'Time limit for the cloud’s answer (collect, ready)', 30]],
+    internalOptions: [
+      withRule(['--timeout <seconds>', 'Time limit for the cloud’s answer (collect, ready)', 30], {
+        ignoredWithout: ['collect', 'ready'],
+      }),
+    ],
     examples: [
       'trivet config --explain --server 192.0.2.11',
       'trivet config set cluster.evictAfterSeconds 60 --server 192.0.2.11',
@@ -68,7 +75,9 @@ export const machineCommands: readonly Command[] = [
     options: [
       ['-f, --follow', 'Wait for new messages, until Ctrl+C'],
       ['-n, --lines <number>', 'Show only the last messages', 1_000],
-      ['-p, --previous', 'Show the messages saved before the machine’s last start'],
+      withRule(['-p, --previous', 'Show the messages saved before the machine’s last start'], {
+        excludes: ['--follow'],
+      }),
       ...nodeOptions,
     ],
     examples: ['trivet logs --follow --server 192.0.2.11', 'trivet logs system --previous'],
@@ -132,19 +141,41 @@ export const machineCommands: readonly Command[] = [
       receive: 'Install the update that an operator offers (started by systemd)',
     },
     options: [
-      ...onlyFor(['install', 'now'], ['--retry', 'Install a version again although it has failed its trial']),
+      ...onlyFor(
+        ['install', 'now'],
+        withRule(['--retry', 'Install a version again although it has failed its trial'], {
+          isIgnoredElsewhere: true,
+        }),
+      ),
       ...onlyFor(
         ['install'],
-        ['--all', 'Update all machines of the cluster from the file, one after the other, and wait'],
+        withRule(
+          ['--all', 'Update all machines of the cluster from the file, one after the other, and wait'],
+          { needs: ['FILE'], excludes: ['--no-restart'] },
+        ),
       ),
-      ...onlyFor(['install'], ['--force', 'Restart even if this stops the cluster or a volume']),
+      ...onlyFor(
+        ['install'],
+        withRule(['--force', 'Restart even if this stops the cluster or a volume'], {
+          excludes: ['--all', '--no-restart'],
+        }),
+      ),
       ...onlyFor(['rollback'], ['--force', 'Roll back although a Job of the release has run']),
       ...onlyFor(
         ['install'],
-        ['--no-restart', 'Do not restart into the new version'],
-        ['--wait', 'Wait until the new system and its application have passed or failed their trials'],
+        withRule(['--no-restart', 'Do not restart into the new version'], {
+          isIgnoredElsewhere: true,
+          excludes: ['now'],
+        }),
+        withRule(
+          ['--wait', 'Wait until the new system and its application have passed or failed their trials'],
+          { excludes: ['--no-restart'] },
+        ),
       ),
-      ...onlyFor(['status', 'now', 'pause', 'resume', 'pin', 'unpin', 'rollback', 'accept', 'retry'], json),
+      ...onlyFor(
+        ['status', 'now', 'pause', 'resume', 'pin', 'unpin', 'rollback', 'accept', 'retry'],
+        withRule(json, { isIgnoredElsewhere: true }),
+      ),
       ...nodeOptions,
     ],
     examples: [
@@ -159,21 +190,13 @@ export const machineCommands: readonly Command[] = [
       const [operation = '', file] = input.args;
       const remote = remoteOf(input);
       const how = { retry: input.flag('retry'), restart: input.flag('restart'), force: input.flag('force') };
-      if (
-        how.force &&
-        operation !== 'rollback' &&
-        (operation !== 'install' || !how.restart || input.flag('all'))
-      )
-        throw usageError('Use --force with "rollback", or with "install" without --all and --no-restart.');
       if (input.flag('all')) {
-        if (operation !== 'install' || file === undefined || !how.restart)
-          throw usageError('Usage: trivet update install FILE --all [--retry]');
-        return (await import('../remote.ts')).updateClusterCommand(file, agentOf(input), how.retry);
+        return (await import('../remote.ts')).updateClusterCommand(file!, agentOf(input), how.retry);
       }
       const waits = input.flag('wait');
-      if (waits && (operation !== 'install' || remote === null || !how.restart))
+      if (waits && remote === null)
         throw usageError(
-          '--wait follows another machine through its restart: use it with "install FILE --server ADDRESS", without --no-restart.',
+          '--wait follows another machine through its restart: use it with "install FILE --server ADDRESS".',
         );
       const { isReleaseOperation, releaseCommand } = await import('../release.ts');
       if (isReleaseOperation(operation))

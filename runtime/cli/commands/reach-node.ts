@@ -12,6 +12,8 @@ import type { RunningCluster } from '../clusters/running-clusters.ts';
 import type { RemoteOptions } from '../remote-session.ts';
 import type { Input, Option } from '../words/command.ts';
 import { usageError } from '../words/command-error.ts';
+import { flagOf } from '../words/operations.ts';
+import { withRule } from '../words/option-rules.ts';
 
 export const defaultSocket = '/run/trivet/trivet.sock';
 
@@ -33,9 +35,25 @@ export const remoteOptions: readonly Option[] = [
 ];
 
 export const nodeOptions: readonly Option[] = [
-  ['--socket <path>', `The administration socket of a node on this machine (default: ${defaultSocket})`],
+  withRule(
+    ['--socket <path>', `The administration socket of a node on this machine (default: ${defaultSocket})`],
+    { ignoredWith: ['--server'] },
+  ),
   ...remoteOptions,
 ];
+
+/**
+ * `nodeOptions` for a command that does not use them in some of its forms.
+ * @param terms these forms, as in `OptionRule`
+ * @param used the flags that still have an effect there
+ */
+export function nodeOptionsUnless(terms: readonly string[], ...used: readonly string[]): readonly Option[] {
+  return nodeOptions.map((option) =>
+    used.includes(flagOf(option))
+      ? option
+      : withRule(option, { ignoredWith: [...(option[4]?.ignoredWith ?? []), ...terms] }),
+  );
+}
 
 /** Whether this machine is a node, even if its agent is stopped. */
 export function hasOwnAgent(): boolean {

@@ -1,7 +1,6 @@
 /** The command for volumes. */
 
 import type { Command } from '../words/command.ts';
-import { usageError } from '../words/command-error.ts';
 import { onlyFor } from '../words/operations.ts';
 import { agentOf, memberOption, nodeOptions } from './reach-node.ts';
 
@@ -47,12 +46,8 @@ export const volumeCommands: readonly Command[] = [
     ],
     place: 'node',
     run: async (input) => {
-      if (input.args[0] === 'move' && input.text('as') !== undefined)
-        throw usageError('A moved claim keeps its name: leave out --as.');
       if (input.args[0] === 'move')
         return (await import('../backup.ts')).moveCommand(() => agentOf(input), input);
-      if (['toNode', 'toDisk', 'toClass'].some((name) => input.flag(name)))
-        throw usageError('--to-node, --to-disk and --to-class are only for "trivet volumes move".');
       return (await import('../volumes.ts')).volumesCommand(input);
     },
   },

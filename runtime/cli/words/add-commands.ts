@@ -3,16 +3,34 @@
 import type { CAC } from 'cac';
 import { type Command, Input } from './command.ts';
 import { formatCommandHelp, formatProgramHelp } from './help.ts';
-import { distinctOptions } from './operations.ts';
+import { distinctOptions, flagOf } from './operations.ts';
+import { checkOptions, keyOf } from './option-rules.ts';
 
 export function addCommands(cli: CAC, commands: readonly Command[]): void {
-  for (const { name, takes, summary, options, internalOptions = [], run } of commands) {
-    const command = cli.command(takes === undefined ? name : `${name} ${takes}`, summary);
-    for (const [flags, meaning, usual] of distinctOptions([...options, ...internalOptions])) {
-      command.option(flags, meaning, usual === undefined ? {} : { default: usual });
-    }
-    command.action(() => run(new Input(cli.args, cli.options, name)));
+  for (const command of commands) {
+    const { name, takes, summary } = command;
+    const added = cli.command(takes === undefined ? name : `${name} ${takes}`, summary);
+    // The parser gets no defaults, because they could not be told from typed options.
+    for (const [flags, meaning] of allOptions(command)) added.option(flags, meaning);
+    added.action(() => runCommand(command, cli.args, cli.options));
   }
+}
+
+/** Checks the typed options, adds the defaults, and runs the command. */
+export function runCommand(
+  command: Command,
+  args: readonly string[],
+  typed: Readonly<Record<string, unknown>>,
+): unknown {
+  for (const text of checkOptions(command, args, typed)) process.stderr.write(`trivet: warning: ${text}\n`);
+  const defaults = Object.fromEntries(
+    allOptions(command).map((option) => [keyOf(flagOf(option)), option[2]]),
+  );
+  return command.run(new Input(args, { ...defaults, ...typed }, command.name));
+}
+
+function allOptions({ options, internalOptions = [] }: Command) {
+  return distinctOptions([...options, ...internalOptions]);
 }
 
 /** @param about one line about the program */

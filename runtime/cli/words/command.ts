@@ -40,14 +40,30 @@ export interface Command {
 
 /**
  * `flags` is written as in the help: `-n, --lines <number>`. Flags without a value have no angle brackets.
- * `onlyFor` sets `operations`; without them, all operations take the option.
+ * `onlyFor` sets `operations`; without them, all operations take the option. `withRule` sets `rule`.
  */
 export type Option = readonly [
   flags: string,
   meaning: string,
   usual?: string | number | undefined,
-  operations?: readonly string[],
+  operations?: readonly string[] | undefined,
+  rule?: OptionRule | undefined,
 ];
+
+/**
+ * The conditions under which an option has an effect. A term is an option (`--user`), an argument from
+ * `takes` (`FILE`), or the first arguments (`image add`). One term of a list is enough.
+ */
+export interface OptionRule {
+  /** A violation of these two is a usage error. */
+  readonly needs?: readonly string[];
+  readonly excludes?: readonly string[];
+  /** These give only a warning. They are for harmless combinations that a released version has accepted. */
+  readonly ignoredWithout?: readonly string[];
+  readonly ignoredWith?: readonly string[];
+  /** Operations outside of `onlyFor` give only a warning, for the same reason. */
+  readonly isIgnoredElsewhere?: boolean;
+}
 
 /** The arguments and options that the user typed, as text. */
 export class Input {

@@ -3,6 +3,7 @@
 import type { Command, Option } from './command.ts';
 import { byGroup } from './groups.ts';
 import { optionsFor, type Subcommand, subcommandsOf } from './operations.ts';
+import { describeRule } from './option-rules.ts';
 
 const widestLine = 110;
 /** If the first column is wider than this, the row continues on the next line. */
@@ -104,8 +105,13 @@ function argumentsOf(takes: string): string {
   });
 }
 
-export function describeOption([flags, meaning, usual]: Option): readonly [string, string] {
-  return [flags, usual === undefined ? meaning : `${meaning} (default: ${usual})`];
+export function describeOption([flags, meaning, usual, , rule]: Option): readonly [string, string] {
+  const remarks = [...describeRule(rule), ...(usual === undefined ? [] : [`default: ${usual}`])].join('; ');
+  if (remarks === '') return [flags, meaning];
+  return [
+    flags,
+    /\(default: .*\)$/.test(meaning) ? `${meaning.slice(0, -1)}; ${remarks})` : `${meaning} (${remarks})`,
+  ];
 }
 
 function formatRows(rows: readonly (readonly [string, string])[]): string {

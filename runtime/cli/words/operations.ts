@@ -3,7 +3,7 @@ import type { Command, Option } from './command.ts';
 
 /** Marks options that only some operations take. A flag may have another meaning for other operations. */
 export function onlyFor(operations: readonly string[], ...options: readonly Option[]): Option[] {
-  return options.map(([flags, meaning, usual]) => [flags, meaning, usual, operations]);
+  return options.map(([flags, meaning, usual, , rule]) => [flags, meaning, usual, operations, rule]);
 }
 
 /** The first word of a usage such as `show SITE`. It is empty for the command without an operation. */

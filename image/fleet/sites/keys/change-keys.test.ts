@@ -261,7 +261,7 @@ t.test('the commands name the correction for wrong words', async (t) => {
     ['people add ada', { role: 'viewer', key: key.slice(0, -1) }, /whole word/],
     ['people remove ada', {}, /no person "ada"/],
     ['rotate site-key', {}, /--all/],
-    ['rotate site-key oslo', { keepCredentials: true }, /does not take --keep-credentials/],
+    ['rotate site-key oslo', { keepCredentials: true }, /--keep-credentials needs "rotate bucket"/],
     ['rotate site-key oslo', {}, /when the site has reported/],
     ['rotate bucket oslo', {}, /--to/],
     ['revoke oslo', {}, /--machine NAME, --key-only/],

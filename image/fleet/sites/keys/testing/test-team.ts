@@ -5,10 +5,12 @@ import path from 'node:path';
 import type { Test } from 'tap';
 import { parse } from 'yaml';
 import { Input } from '../../../../../runtime/cli/words/command.ts';
+import { checkOptions } from '../../../../../runtime/cli/words/option-rules.ts';
 import { servePuts } from '../../../../../runtime/components/bucket/testing/put-server.ts';
 import { pathOf } from '../../../../../runtime/components/fleet/format/layout.ts';
 import { configurationSchema, requestSchema } from '../../../../../runtime/components/fleet/format/orders.ts';
 import { TestCluster } from '../../../../../runtime/components/fleet/testing/test-cluster.ts';
+import { fleetCommand } from '../../../../cli/fleet-commands.ts';
 import { type KeyOperation, keyCommands } from '../../../../cli/fleet-keys.ts';
 import { readReports } from '../../../reports/read-reports.ts';
 import { addSites } from '../../add-sites.ts';
@@ -70,6 +72,7 @@ class Checkout {
 
   async run(words: string, options: object = {}): Promise<string> {
     const [name, ...args] = words.split(' ');
+    checkOptions(fleetCommand, words.split(' '), { ...options });
     const input = new Input([], { fleet: this.directory, ...options });
     return (await keyCommands[name as KeyOperation](input, args)).join('\n');
   }
