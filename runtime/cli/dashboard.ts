@@ -13,8 +13,8 @@ import { type DashboardLinks, linksPath } from '../admin/dashboard.ts';
 import { messageOf } from '../base/message-of.ts';
 import { parseEndpoint } from '../peers/address-book.ts';
 import { type Endpoint, formatEndpoint } from '../peers/endpoint.ts';
-import { listRunning, localClusterAt } from './clusters/running-clusters.ts';
-import { defaultSocket, localClusterOf, remoteOf } from './commands/reach-node.ts';
+import { listRunning } from './clusters/running-clusters.ts';
+import { defaultSocket, localClusterBehind, localClusterOf, remoteOf } from './commands/reach-node.ts';
 import { chooseEndpoint, formatLinks, readAddress } from './dashboard-link.ts';
 import { grafanaDataSource, throughLocalPort } from './grafana-source.ts';
 import type { Input } from './words/command.ts';
@@ -52,9 +52,10 @@ async function printDataSource(agent: AgentAddress, input: Input): Promise<void>
 /** The host of `--server`, if the machine there is the one that answers. */
 function askedHost(input: Input): string | undefined {
   const remote = remoteOf(input);
-  if (localClusterOf(input)) return '127.0.0.1';
-  const server = remote?.server === undefined ? null : parseEndpoint(remote.server, 0);
-  return server && (remote?.node === undefined || localClusterAt(server)) ? server.host : undefined;
+  if (localClusterBehind(input)) return '127.0.0.1';
+  return remote?.server === undefined || remote.node !== undefined
+    ? undefined
+    : parseEndpoint(remote.server, 0)?.host;
 }
 
 function explainOld(error: unknown): never {

@@ -4,11 +4,13 @@
  */
 import { type AgentAddress, askAgent } from '../admin/client.ts';
 import type { ClusterStatus, EnrolmentAnswer } from '../admin/protocol.ts';
+import { type ClusterDescription, forwardedAddress } from './clusters/running-clusters.ts';
 import { usageError } from './words/command-error.ts';
 
 export interface NodesOptions {
   readonly agent: AgentAddress;
   readonly json: boolean;
+  readonly local?: ClusterDescription | undefined;
 }
 
 const actions = {
@@ -23,7 +25,7 @@ type Action = keyof typeof actions;
 export async function nodesCommand(
   action: string,
   node: string | undefined,
-  { agent, json }: NodesOptions,
+  { agent, json, local }: NodesOptions,
 ): Promise<void> {
   if (!isAction(action))
     throw usageError(
@@ -34,7 +36,8 @@ export async function nodesCommand(
   const params = takesNode ? { action, node: node ?? '' } : { action };
   const enrolment = await askAgent(agent, 'nodes.enrolment', params);
   const { nodes } = await askAgent(agent, 'status');
-  const text = json ? JSON.stringify({ nodes, enrolment }, null, 2) : formatNodes(nodes, enrolment);
+  const shown = nodes.map((one) => ({ ...one, address: forwardedAddress(local, one.name) ?? one.address }));
+  const text = json ? JSON.stringify({ nodes, enrolment }, null, 2) : formatNodes(shown, enrolment);
   process.stdout.write(`${text}\n`);
 }
 

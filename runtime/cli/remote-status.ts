@@ -3,7 +3,7 @@
 import type { ClusterStatus } from '../admin/protocol.ts';
 import type { Answerer } from '../cluster/operator/session.ts';
 import type { Endpoint } from '../peers/endpoint.ts';
-import { localClusterAt } from './clusters/running-clusters.ts';
+import { forwardedAddress, localClusterAt } from './clusters/running-clusters.ts';
 import { isTemporary } from './remote-errors.ts';
 import { ask, openSession, type RemoteOptions } from './remote-session.ts';
 import { formatStatus } from './status.ts';
@@ -67,9 +67,7 @@ async function askStatus(remote: RemoteOptions) {
 
 /** People copy the leader's address into `--server`, so a local cluster shows the port of this computer. */
 function forwardedLeader({ nodes, leader }: ClusterStatus, server: Endpoint): string | undefined {
-  const name = nodes.find(({ id }) => id === leader)?.name;
-  const ports = localClusterAt(server)?.machines.find(({ node }) => node === name)?.ports;
-  return ports ? `127.0.0.1:${ports.peerPort}` : undefined;
+  return forwardedAddress(localClusterAt(server), nodes.find(({ id }) => id === leader)?.name);
 }
 
 function formatAnswerer({ fingerprint, cluster }: Answerer): string {

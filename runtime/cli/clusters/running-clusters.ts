@@ -60,6 +60,15 @@ export function localClusterAt({ host, port }: Endpoint): RunningCluster | undef
   return listRunning().find(({ machines }) => machines.some(({ ports }) => ports?.peerPort === port));
 }
 
+/** The address at which `--server` reaches a node of a local cluster. */
+export function forwardedAddress(
+  cluster: ClusterDescription | undefined,
+  name: string | undefined,
+): string | undefined {
+  const ports = cluster?.machines.find(({ node }) => node === name)?.ports;
+  return ports ? `127.0.0.1:${ports.peerPort}` : undefined;
+}
+
 /** Returns null if the cluster's process has ended, or has not written its description yet. */
 export function readRunning(keys: string): RunningCluster | null {
   try {

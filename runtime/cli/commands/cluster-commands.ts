@@ -4,7 +4,15 @@ import type { Command } from '../words/command.ts';
 import { onlyFor } from '../words/operations.ts';
 import { withRule } from '../words/option-rules.ts';
 import { accessCommands } from './access-commands.ts';
-import { agentOf, hasOwnAgent, machineOf, nodeOptions, remoteOf, socketOf } from './reach-node.ts';
+import {
+  agentOf,
+  hasOwnAgent,
+  localClusterBehind,
+  machineOf,
+  nodeOptions,
+  remoteOf,
+  socketOf,
+} from './reach-node.ts';
 
 const json = ['--json', 'Print JSON'] as const;
 
@@ -80,7 +88,11 @@ export const clusterCommands: readonly Command[] = [
     run: async (input) => {
       const { nodesCommand } = await import('../nodes.ts');
       const [action = 'list', node] = input.args;
-      return nodesCommand(action, node, { agent: agentOf(input), json: input.flag('json') });
+      return nodesCommand(action, node, {
+        agent: agentOf(input),
+        local: localClusterBehind(input),
+        json: input.flag('json'),
+      });
     },
   },
   {

@@ -8,7 +8,7 @@ import { installPaths } from '../../machine/install/paths.ts';
 import { readCandidates } from '../clusters/candidates.ts';
 import { defaultCluster, namesOf } from '../clusters/choose-cluster.ts';
 import { isReading } from '../clusters/reading-commands.ts';
-import type { RunningCluster } from '../clusters/running-clusters.ts';
+import { localClusterAt, type RunningCluster } from '../clusters/running-clusters.ts';
 import type { RemoteOptions } from '../remote-session.ts';
 import type { Input, Option } from '../words/command.ts';
 import { usageError } from '../words/command-error.ts';
@@ -93,6 +93,12 @@ export function localClusterOf(input: Input): RunningCluster | undefined {
   if (remote === null || remote.server !== undefined) return undefined;
   const candidates = readCandidates(remote.keys);
   return candidates.running.find(({ name }) => name === (remote.cluster ?? defaultCluster(candidates)));
+}
+
+/** Like `localClusterOf`, but also if `--server` names one of the cluster's ports. */
+export function localClusterBehind(input: Input): RunningCluster | undefined {
+  const [host = '', port] = remoteOf(input)?.server?.split(':') ?? [];
+  return localClusterOf(input) ?? localClusterAt({ host, port: Number(port) });
 }
 
 export function agentOf(input: Input, { isForOneMachine = false } = {}): AgentAddress {

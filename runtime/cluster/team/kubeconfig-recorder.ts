@@ -6,6 +6,7 @@ import path from 'node:path';
 import * as z from 'zod';
 import { readTextIfPresent, writeFileDurablySoon } from '../../base/files/durable.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { within } from '../../base/within.ts';
 import type { KubeconfigRow } from '../../config/team.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import type { MemberContext } from '../member-context.ts';
@@ -14,6 +15,8 @@ import { type RecordAnswer, type RecordParams, recordAnswer, recordParams } from
 import { ownKeysMarker, readTeam } from './stored-team.ts';
 
 const retryMilliseconds = 2_000;
+/** After this time, the operator gets the kubeconfig as without a quorum. */
+const patienceMilliseconds = 8_000;
 
 export class KubeconfigRecorder {
   readonly #context: MemberContext;
@@ -43,7 +46,9 @@ export class KubeconfigRecorder {
   /** Returns null if the cluster has members that would refuse the kubeconfig. Throws `RpcError`. */
   async record(row: KubeconfigRow): Promise<(NonNullable<RecordAnswer> & { isListed: boolean }) | null> {
     try {
-      const answer = recordAnswer.parse(await this.#askLeader({ row, isSigned: false }));
+      const answer = recordAnswer.parse(
+        await within(patienceMilliseconds, this.#askLeader({ row, isSigned: false })),
+      );
       return answer && { ...answer, isListed: true };
     } catch (error) {
       if (hasCode(error, 'refused')) throw error;

@@ -6,7 +6,7 @@ import { allowMasters } from '../../../kubernetes/apiserver/authorization/author
 import { masterUser } from '../../../kubernetes/client/open-context.ts';
 import { Rights } from '../../site-copy/rights.ts';
 import { verdictOf } from '../page/verdict.ts';
-import { describeSite } from './describe-site.ts';
+import { describeSite, withServer } from './describe-site.ts';
 import type { NodeReport } from './observer.ts';
 
 const nodes = ['one', 'two'].map((name, index) => ({
@@ -79,4 +79,9 @@ t.test('the page says that all is well only if it knows', async (t) => {
     alone.machines?.map(({ state }) => state.text),
     ['Online', 'Unknown'],
   );
+});
+
+t.test('a command for a local cluster names no inner address', async (t) => {
+  const reports = { own: reportOf(0), others: [], hasQuorum: true, isLocal: true };
+  t.equal(withServer('trivet logs', reports, 'two'), 'trivet logs --node two');
 });

@@ -91,11 +91,12 @@ function workloadProblems(rights: Rights, own: ClusterStatus): readonly Problem[
 }
 
 /** A machine has no shell, so a command needs `--server`: the machine concerned, or else this one. */
-export function withServer(command: string, { own }: Reports, concerned?: string): string {
+export function withServer(command: string, { own, isLocal }: Reports, concerned?: string): string {
   const online = own.nodes.filter((node) => node.online);
   const node = online.find(({ name }) => name === concerned) ?? online.find(({ id }) => id === own.self.id);
   const isForNode = deviceCommand.test(command) && !command.includes('--server');
   if (node === undefined || !isForNode) return command;
+  if (isLocal) return command.includes('--node') ? command : `${command} --node ${node.name}`;
   const endpoint = endpointOf(node);
   return `${command} --server ${endpoint.port === defaultPeerPort ? endpoint.host : formatEndpoint(endpoint)}`;
 }

@@ -14,7 +14,7 @@ import { queryPath } from '../../monitoring/names.ts';
 import { serveRollout } from '../../rollout/requests.ts';
 import { readText } from '../../site-copy/read-text.ts';
 import { podMetrics, Rights, readSiteCopy, type SiteCopy } from '../../site-copy/rights.ts';
-import { readObjects, type StoredObjects } from '../../site-copy/stored-objects.ts';
+import { readObjects, readPublishedAddress, type StoredObjects } from '../../site-copy/stored-objects.ts';
 import { usedBytesIn } from '../../volumes/describe-volumes.ts';
 import type { ApplicationName, Load } from '../views.ts';
 import type { LoadHistory, LoadSample } from './load-history.ts';
@@ -34,6 +34,8 @@ export interface Reports {
   /** The reports of the other nodes that have answered. */
   readonly others: readonly NodeReport[];
   readonly hasQuorum: boolean;
+  /** The cluster is one of `trivet up` or `trivet boot`, whose own addresses the user does not reach. */
+  readonly isLocal?: boolean;
 }
 
 const ofThisNode = { freshSeconds: 1, waitSeconds: 6 };
@@ -69,15 +71,19 @@ export class Observer {
   async reports(): Promise<Reports> {
     const own = await this.#readings.get('status', ofThisNode, () => this.ownStatus());
     if (own === null) throw new ApiError('ServiceUnavailable', 'The machine does not know its state yet.');
+    const published = await this.#readings.get('published', { ...slow, waitSeconds: 1 }, () =>
+      readPublishedAddress(this.#context.store, own.self.name),
+    );
+    const isLocal = published?.startsWith('127.0.0.1:') ?? false;
     // `time` is null if the leader has not answered. This node then does not know which machines are online.
     if (own.leader === null || own.time === null)
-      return { own: { ...own, leader: null }, others: [], hasQuorum: false };
+      return { own: { ...own, leader: null }, others: [], hasQuorum: false, isLocal };
     const names = onlineNames(own).filter((name) => name !== own.self.name);
     const pages = await this.#readings.get('others', ofOthers, () =>
       this.#askNodes(names, 'dashboard/status'),
     );
     const others = names.flatMap((name) => (pages?.get(name) as NodeReport | null) ?? []);
-    return { own, others, hasQuorum: true };
+    return { own, others, hasQuorum: true, isLocal };
   }
 
   /** The last hour, by the names of the machines. */
