@@ -1,4 +1,4 @@
-/** Formats `trivet kubeconfig --list`: the colleagues with all their roles, and the operators' files. Pure. */
+/** Formats `trivet kubeconfig --list`: colleagues with all their roles, and operators' files. Pure. */
 import { type Binding, colleaguesOf } from '../cluster/operator/colleague.ts';
 import type { TeamAnswer } from '../cluster/team/protocol.ts';
 import { alignColumns } from './align-columns.ts';

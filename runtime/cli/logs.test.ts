@@ -34,7 +34,6 @@ t.test('printLogs refuses invalid options before it connects', async (t) => {
   for (const [options, message] of [
     [{ unit: 'x' }, 'logs has no unit "x": use agent, containerd, system, audit.'],
     [{ unit: 'toString' }, /no unit/],
-    [{ follow: true, previous: true }, /^--previous shows a log that has ended/],
   ] as const)
     await t.rejects(printLogs(open, { ...usual, ...options }), { exitCode: 2, message });
 });

@@ -15,19 +15,24 @@ import { type RecordAnswer, type RecordParams, recordAnswer, recordParams } from
 import { ownKeysMarker, readTeam } from './stored-team.ts';
 
 const retryMilliseconds = 2_000;
-/** After this time, the operator gets the kubeconfig as without a quorum. */
-const patienceMilliseconds = 8_000;
 
 export class KubeconfigRecorder {
   readonly #context: MemberContext;
   readonly #askLeader: (params: RecordParams) => Promise<unknown>;
+  readonly #patienceMilliseconds: number;
   readonly #file: string;
   #pending: readonly KubeconfigRow[] = [];
   #saved = Promise.resolve();
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
 
-  constructor(context: MemberContext, askLeader: (params: RecordParams) => Promise<unknown>) {
+  /** @param patienceMilliseconds after this time, the operator gets the kubeconfig as without a quorum */
+  constructor(
+    context: MemberContext,
+    askLeader: (params: RecordParams) => Promise<unknown>,
+    patienceMilliseconds = 8_000,
+  ) {
+    this.#patienceMilliseconds = patienceMilliseconds;
     this.#context = context;
     this.#askLeader = askLeader;
     this.#file = path.join(context.settings.now.dataDirectory, 'pending-kubeconfigs.json');
@@ -46,9 +51,10 @@ export class KubeconfigRecorder {
   /** Returns null if the cluster has members that would refuse the kubeconfig. Throws `RpcError`. */
   async record(row: KubeconfigRow): Promise<(NonNullable<RecordAnswer> & { isListed: boolean }) | null> {
     try {
-      const answer = recordAnswer.parse(
-        await within(patienceMilliseconds, this.#askLeader({ row, isSigned: false })),
-      );
+      const asking = this.#askLeader({ row, isSigned: false }).then((result) => ({ result }));
+      const reply = await within(this.#patienceMilliseconds, asking);
+      if (reply === null) throw new RpcError('unavailable', 'The leader does not answer.');
+      const answer = recordAnswer.parse(reply.result);
       return answer && { ...answer, isListed: true };
     } catch (error) {
       if (hasCode(error, 'refused')) throw error;

@@ -3,6 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import t, { type Test } from 'tap';
 import { parse } from 'yaml';
+import type { TeamAnswer } from '../../cluster/team/protocol.ts';
 import { until } from '../../testing/until.ts';
 import { apiUser } from './testing/api-user.ts';
 import { makePerson, trivet } from './testing/person.ts';
@@ -110,7 +111,7 @@ t.test('a kubeconfig from a time without a quorum is listed later, and a recover
   await a.ended();
   a.start();
   const team = await until('the new cluster answers', () => a.request('team', { action: 'list' }));
-  t.strictSame(team.kubeconfigs, []);
+  t.strictSame((team as TeamAnswer).kubeconfigs, []);
 });
 
 t.test('a cluster with a member of 0.4.0 gives the old form, which outlasts the update', async (t) => {
