@@ -23,7 +23,7 @@ t.test('trivet answers a wrong command line with one line and exit code 2', asyn
     ],
     [
       ['verify', 'a.raw', '--keys', 'k', '--public-key', 'p'],
-      /^trivet: The directory of --keys already contains the public key/,
+      /^trivet: --public-key cannot be combined with --keys/,
     ],
     [['biuld'], /^trivet: There is no command "biuld"\. Did you mean build\? See: trivet --help\n$/],
     [['statsu'], /Did you mean status\?/],

@@ -188,5 +188,5 @@ t.test('trivet recipe check --previous reports what an update deletes', async (t
     code: 0,
     out: /An update from a\.yaml deletes:\n {2}ConfigMap default\/a\n$/,
   });
-  t.match(run('show'), { code: 2, err: /--previous is for the check of one recipe/ });
+  t.match(run('show'), { code: 2, err: /--previous, which is only for "recipe check"/ });
 });
