@@ -2,8 +2,17 @@
 
 import type { Command } from '../words/command.ts';
 import { onlyFor } from '../words/operations.ts';
+import { withRule } from '../words/option-rules.ts';
 import { accessCommands } from './access-commands.ts';
-import { agentOf, hasOwnAgent, machineOf, nodeOptions, remoteOf, socketOf } from './reach-node.ts';
+import {
+  agentOf,
+  hasOwnAgent,
+  localClusterBehind,
+  machineOf,
+  nodeOptions,
+  remoteOf,
+  socketOf,
+} from './reach-node.ts';
 
 const json = ['--json', 'Print JSON'] as const;
 
@@ -15,7 +24,7 @@ export const clusterCommands: readonly Command[] = [
     options: [
       json,
       ['--wait-ha', 'Wait until the cluster is highly available'],
-      ['--timeout <seconds>', 'How long --wait-ha waits', 300],
+      withRule(['--timeout <seconds>', 'How long to wait', 300], { ignoredWithout: ['--wait-ha'] }),
       ...nodeOptions,
     ],
     examples: ['trivet status', 'trivet status --server 192.0.2.11 --wait-ha'],
@@ -79,7 +88,11 @@ export const clusterCommands: readonly Command[] = [
     run: async (input) => {
       const { nodesCommand } = await import('../nodes.ts');
       const [action = 'list', node] = input.args;
-      return nodesCommand(action, node, { agent: agentOf(input), json: input.flag('json') });
+      return nodesCommand(action, node, {
+        agent: agentOf(input),
+        local: localClusterBehind(input),
+        json: input.flag('json'),
+      });
     },
   },
   {
@@ -175,8 +188,13 @@ export const clusterCommands: readonly Command[] = [
     options: [
       ...onlyFor(
         ['create'],
-        ['--ttl <time>', 'How long the token is valid: 30m, 1h, 7d', '1h'],
-        ['--role <role>', 'voter: the node may get any role; spare: it never stores the data', 'voter'],
+        withRule(['--ttl <time>', 'How long the token is valid: 30m, 1h, 7d', '1h'], {
+          isIgnoredElsewhere: true,
+        }),
+        withRule(
+          ['--role <role>', 'voter: the node may get any role; spare: it never stores the data', 'voter'],
+          { isIgnoredElsewhere: true },
+        ),
       ),
       json,
       ...nodeOptions,

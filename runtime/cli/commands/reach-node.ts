@@ -8,10 +8,12 @@ import { installPaths } from '../../machine/install/paths.ts';
 import { readCandidates } from '../clusters/candidates.ts';
 import { defaultCluster, namesOf } from '../clusters/choose-cluster.ts';
 import { isReading } from '../clusters/reading-commands.ts';
-import type { RunningCluster } from '../clusters/running-clusters.ts';
+import { localClusterAt, type RunningCluster } from '../clusters/running-clusters.ts';
 import type { RemoteOptions } from '../remote-session.ts';
 import type { Input, Option } from '../words/command.ts';
 import { usageError } from '../words/command-error.ts';
+import { flagOf } from '../words/operations.ts';
+import { withRule } from '../words/option-rules.ts';
 
 export const defaultSocket = '/run/trivet/trivet.sock';
 
@@ -33,9 +35,25 @@ export const remoteOptions: readonly Option[] = [
 ];
 
 export const nodeOptions: readonly Option[] = [
-  ['--socket <path>', `The administration socket of a node on this machine (default: ${defaultSocket})`],
+  withRule(
+    ['--socket <path>', `The administration socket of a node on this machine (default: ${defaultSocket})`],
+    { ignoredWith: ['--server'] },
+  ),
   ...remoteOptions,
 ];
+
+/**
+ * `nodeOptions` for a command that does not use them in some of its forms.
+ * @param terms these forms, as in `OptionRule`
+ * @param used the flags that still have an effect there
+ */
+export function nodeOptionsUnless(terms: readonly string[], ...used: readonly string[]): readonly Option[] {
+  return nodeOptions.map((option) =>
+    used.includes(flagOf(option))
+      ? option
+      : withRule(option, { ignoredWith: [...(option[4]?.ignoredWith ?? []), ...terms] }),
+  );
+}
 
 /** Whether this machine is a node, even if its agent is stopped. */
 export function hasOwnAgent(): boolean {
@@ -75,6 +93,12 @@ export function localClusterOf(input: Input): RunningCluster | undefined {
   if (remote === null || remote.server !== undefined) return undefined;
   const candidates = readCandidates(remote.keys);
   return candidates.running.find(({ name }) => name === (remote.cluster ?? defaultCluster(candidates)));
+}
+
+/** Like `localClusterOf`, but also if `--server` names one of the cluster's ports. */
+export function localClusterBehind(input: Input): RunningCluster | undefined {
+  const [host = '', port] = remoteOf(input)?.server?.split(':') ?? [];
+  return localClusterOf(input) ?? localClusterAt({ host, port: Number(port) });
 }
 
 export function agentOf(input: Input, { isForOneMachine = false } = {}): AgentAddress {
