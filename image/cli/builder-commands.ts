@@ -103,7 +103,21 @@ export const builderCommands: readonly Command[] = [
         'Also write these formats, separated by commas: qcow2, vmdk, vhd, vhdx, ova, gce, img (default: those in the recipe)',
       ],
       ['--quick', 'Compress .raw.zst and the update file only lightly, for trying; the image is the same'],
-      ['--local', 'Build only an update for the nodes of "trivet up --slots", which takes seconds'],
+      withRule(
+        ['--local', 'Build only an update for the nodes of "trivet up --slots", which takes seconds'],
+        {
+          excludes: [
+            '--arch',
+            '--lock',
+            '--previous',
+            '--offline',
+            '--export-inputs',
+            '--keys',
+            '--format',
+            '--quick',
+          ],
+        },
+      ),
       ['--json', 'Print the report as JSON'],
     ],
     examples: ['trivet build kitchen.yaml', 'trivet build cloud-x86_64 --format qcow2,vmdk --keys keys'],

@@ -155,7 +155,15 @@ t.test('local nodes with slots do what machines do', { ...withNodes, timeout }, 
     const findId = () =>
       /trivet nodes approve (\w+)/.exec(readFileSync(`${logs}/${name}-agent.log`, 'utf8'))?.[1];
     await run('nodes', 'approve', await until('it asks for approval, as a machine does', findId));
-    await until(`${name} is new`, async () => (await factOf(name, 'machineID')) !== before, 180);
+    await until(
+      `${name} is new`,
+      async () => {
+        // A removal replaces the CA, which ends the kubeconfig.
+        await run('kubeconfig', '--merge');
+        return (await factOf(name, 'machineID')) !== before;
+      },
+      180,
+    );
     await untilAllRun('2');
     t.match(await page(), /^1+2+$/);
   });
