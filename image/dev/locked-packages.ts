@@ -2,18 +2,19 @@
 import type { LockedPackage } from '../build/binary/locked-package.ts';
 
 interface LockEntry extends LockedPackage {
-  readonly dev?: boolean;
   readonly optional?: boolean;
   readonly devOptional?: boolean;
 }
 
-/** Returns the production dependencies and Linux's Node as JSON. */
+const tools = /node_modules\/(node-linux-\w+|@yao-pkg\/pkg|esbuild|postject)$/;
+
+/** Returns the production dependencies, Linux's Node and the packagers as JSON. */
 export function formatLockedPackages(packageLock: string): string {
   const entries = Object.entries<LockEntry>(JSON.parse(packageLock).packages)
     .filter(
       ([folder, { dev, optional, devOptional }]) =>
-        folder.startsWith('node_modules/node-linux-') || (folder !== '' && !dev && !optional && !devOptional),
+        tools.test(folder) || (folder !== '' && !dev && !optional && !devOptional),
     )
-    .map(([folder, { version, integrity }]) => [folder, { version, integrity }]);
+    .map(([folder, { version, integrity, dev }]) => [folder, { version, integrity, dev }]);
   return `${JSON.stringify(Object.fromEntries(entries), null, 2)}\n`;
 }

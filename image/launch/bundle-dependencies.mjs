@@ -12,8 +12,8 @@ const read = (...names) => JSON.parse(readFileSync(path.join(...names), 'utf8'))
 /** npm must choose these programs for the user's system. Their versions are exact. */
 const isForOneSystem = (name) => /(^|\/)(esbuild$|node-linux-)/.test(name);
 
-for (const [folder, { version }] of Object.entries(read(sources, 'image/launch/locked-packages.json'))) {
-  if (isForOneSystem(folder)) continue;
+for (const [folder, { version, dev }] of Object.entries(read(sources, 'image/launch/locked-packages.json'))) {
+  if (dev || isForOneSystem(folder)) continue;
   const installed = read(checkout, folder, 'package.json').version;
   if (installed !== version) {
     console.error(

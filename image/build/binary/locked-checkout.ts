@@ -50,6 +50,7 @@ export async function listLockedPackages(
   checkout: string,
 ): Promise<readonly (NpmPackage & { readonly folder: string })[]> {
   return Object.entries(await readLockedPackages(checkout))
+    .filter(([, { dev }]) => !dev)
     .map(([folder, { version, integrity }]) => ({
       folder,
       name: folder.replace(/^.*node_modules\//, ''),

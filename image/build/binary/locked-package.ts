@@ -12,6 +12,8 @@ export const lockFile = 'image/launch/locked-packages.json';
 export interface LockedPackage {
   readonly version: string;
   readonly integrity: string;
+  /** Set for a packager that only a checkout has. */
+  readonly dev?: boolean;
 }
 
 /** Returns the packages by their folders, such as `node_modules/yaml`. */

@@ -8,7 +8,7 @@ import * as z from 'zod';
 import { digestPattern } from '../../../runtime/kubernetes/node/registries/reference.ts';
 import { type Architecture, architectureNames, architectureOf } from '../../base/architecture.ts';
 import { BuildError } from '../../base/build-error.ts';
-import { lockFile } from '../binary/locked-package.ts';
+import { readLockedPackages } from '../binary/locked-package.ts';
 import type { Package } from './package.ts';
 
 const packageSchema = z.strictObject({
@@ -131,33 +131,20 @@ export function checkLockAgainst(lock: Lock, current: Pick<Lock, 'npm' | 'image'
   }
 }
 
-interface PackageLock {
-  readonly packages: Readonly<Record<string, PackageEntry>>;
-}
-
-interface PackageEntry {
-  readonly version?: string;
-  readonly integrity?: string;
-  /** Whether the package is needed only for developing Trivet. */
-  readonly dev?: boolean;
-  /** Whether the package is optional, such as esbuild's program for another system. */
-  readonly optional?: boolean;
-}
-
 /**
  * The npm packages that influence the executable's bytes: the production dependencies, and the tools that
  * make the executable, such as esbuild.
  */
 export async function readNpmInputs(checkout: string, architecture: Architecture): Promise<Lock['npm']> {
-  const text = await readFile(path.join(checkout, lockFile), 'utf8');
-  const packagers = new Set(['@yao-pkg/pkg', 'esbuild', 'postject', architecture.nodePackage]);
   const foreign = new Set(architectureNames.map((name) => architectureOf(name).nodePackage));
   foreign.delete(architecture.nodePackage);
-  return Object.entries((JSON.parse(text) as PackageLock).packages)
-    .map(([place, entry]) => ({ name: place.replace(/^.*node_modules\//, ''), ...entry }))
-    .filter(({ name, dev, optional }) => packagers.has(name) || (dev !== true && optional !== true))
-    .filter((entry) => entry.integrity !== undefined && !foreign.has(entry.name))
-    .map(({ name, version = '', integrity = '' }) => ({ name, version, integrity }))
+  return Object.entries(await readLockedPackages(checkout))
+    .map(([place, { version, integrity }]) => ({
+      name: place.replace(/^.*node_modules\//, ''),
+      version,
+      integrity,
+    }))
+    .filter(({ name }) => !foreign.has(name))
     .sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : a.version < b.version ? -1 : 1));
 }
 
