@@ -125,11 +125,15 @@ export function protectionOf(route: Route): string {
 
 /** Returns a text for each check that a visitor must pass. */
 export function checksOf(route: Route): readonly string[] {
-  return filtersOf([route])
-    .filter(({ kind }) => accessKinds.includes(kind))
-    .map((one) =>
-      JSON.stringify(one.kind === 'clientCertificate' ? [one.host, one.isOptional, one.subject] : one),
-    );
+  return (
+    filtersOf([route])
+      .filter(({ kind }) => accessKinds.includes(kind))
+      // The realm is only the title of the browser's dialog.
+      .map((one) => (one.kind === 'password' ? { ...one, realm: '' } : one))
+      .map((one) =>
+        JSON.stringify(one.kind === 'clientCertificate' ? [one.host, one.isOptional, one.subject] : one),
+      )
+  );
 }
 
 /** Normalization keeps `/a:b`, `/a%3Ab` and `/a%3ab` apart, but applications do not. */

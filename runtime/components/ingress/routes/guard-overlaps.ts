@@ -11,6 +11,7 @@ import { type IsKept, unprotected } from './served-before.ts';
 /** The limits for one object: pairs of routes that are looked at, and those that may overlap. */
 const maxPairs = 4_000_000;
 const maxOverlaps = 10_000;
+const solverPath = /^\/\.well-known\/acme-challenge\/[\w-]+$/;
 
 interface Entry {
   readonly route: Route;
@@ -49,9 +50,10 @@ function guardHost(routes: readonly Route[], context: Context): readonly (readon
   return routes.toReversed().map((route) => {
     const { path } = route.match;
     const entry = { route, start: startOf(path).toLowerCase(), checks: checksOf(route) };
-    // An exact path, or a longer plain one, is always an exception.
+    // An exact path, the token of an ACME solver, or a longer plain path, is always an exception.
+    const isExact = path.kind === 'exact' || solverPath.test(path.value);
     const equal = laterPlain.get(path.value) ?? [];
-    const candidates = isPattern(path) ? [later] : [equal, path.kind === 'exact' ? [] : laterPatterns];
+    const candidates = isExact ? [equal] : isPattern(path) ? [later] : [equal, laterPatterns];
     const guarded = reachesPods(route) ? guardRoute(entry, candidates, context) : route;
     // A default backend asks only for the requests that no other route takes.
     if (route.isProtected && !(route.isFallback && path.value === '')) {
