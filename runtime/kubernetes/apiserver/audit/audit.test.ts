@@ -92,12 +92,23 @@ t.test('openAudit writes events as the policy demands', async (t) => {
   t.equal(made.code, 201);
   await ask('GET', '/healthz');
   t.equal((await ask('GET', '/api/v1/namespaces/d/secrets/none')).code, 404);
+  const secrets = '/api/v1/namespaces/d/secrets';
+  await ask('POST', secrets, {
+    body: { kind: 'Secret', apiVersion: 'v1', metadata: { name: 's' } },
+    headers,
+  });
+  const patch = {
+    body: { data: { p: 'hunter2!!' } },
+    headers: { 'content-type': 'application/merge-patch+json' },
+  };
+  t.match(JSON.stringify(await ask('PATCH', `${secrets}/s`, patch)), 'hunter2');
   await audit.close();
+  t.notMatch(readFileSync(file, 'utf8'), 'hunter2', 'a refused value of a Secret is not logged');
   const lines = readFileSync(file, 'utf8')
     .trim()
     .split('\n')
     .map((line) => JSON.parse(line) as Record<string, object>);
-  t.equal(lines.length, 2);
+  t.equal(lines.length, 4);
   t.match(lines[0], {
     kind: 'Event',
     apiVersion: 'audit.k8s.io/v1',

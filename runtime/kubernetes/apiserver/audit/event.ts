@@ -46,6 +46,11 @@ export function auditEvent(request: AuditedRequest, stated: Stated): object {
   const isShown = plan.level === 'Request' || plan.level === 'RequestResponse';
   const shows = (object: unknown, name: string): object =>
     object === undefined ? {} : { [name]: plan.omitManagedFields ? withoutManagedFields(object) : object };
+  // The refusal of a write can quote the request's body.
+  const mayQuoteSecret =
+    info.kind === 'resource' &&
+    info.resource === 'secrets' &&
+    ['create', 'update', 'patch'].includes(info.verb);
   const metadata = {
     kind: 'Event',
     apiVersion: 'audit.k8s.io/v1',
@@ -59,7 +64,7 @@ export function auditEvent(request: AuditedRequest, stated: Stated): object {
     sourceIPs: sourceIps,
     ...(userAgent === '' ? {} : { userAgent: cut(userAgent, maxUserAgentCharacters) }),
     ...(info.kind === 'resource' ? { objectRef: referenceOf(info, requestObject) } : {}),
-    ...(code === null ? {} : { responseStatus: statusOf(code, responseObject) }),
+    ...(code === null ? {} : { responseStatus: statusOf(code, mayQuoteSecret ? undefined : responseObject) }),
     requestReceivedTimestamp: microTime(receivedMilliseconds),
     stageTimestamp: microTime(nowMilliseconds),
     ...(Object.keys(annotations).length === 0 ? {} : { annotations }),
