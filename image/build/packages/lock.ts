@@ -3,7 +3,6 @@
  * exactly these inputs, and so makes the same bytes again.
  */
 import { readFile } from 'node:fs/promises';
-import path from 'node:path';
 import * as z from 'zod';
 import { digestPattern } from '../../../runtime/kubernetes/node/registries/reference.ts';
 import { type Architecture, architectureNames, architectureOf } from '../../base/architecture.ts';

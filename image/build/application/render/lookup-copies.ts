@@ -65,8 +65,8 @@ export async function checkNotCopied(
         ...objectAt(ofChart, 'data'),
         ...Object.fromEntries(values.map(([key, known]) => [key, valueFor(known)])),
       };
-      return (await probe([{ apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace }, data }]))
-        .objects;
+      const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace }, data };
+      return (await probe([secret])).objects;
     };
     const asAtSite = () => render((known) => (typeof known === 'string' ? known : btoa('valueOfTheSite')));
     const samples = await Promise.allSettled([
