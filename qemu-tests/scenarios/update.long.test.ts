@@ -50,13 +50,6 @@ async function buildUpdateDisk(directory: string): Promise<string> {
   return disk;
 }
 
-/** At its first start, the firmware enrols the keys and restarts, which switches these machines off. */
-async function startWithFirmware(machine: Machine): Promise<void> {
-  await machine.powerOn({ direct: false });
-  await machine.untilRestart(formingLimitSeconds * 1_000);
-  await machine.powerOn({ direct: false });
-}
-
 function readIds(): Promise<readonly string[]> {
   return Promise.all(machines.map(async (machine) => (await askInfo(machine)).id));
 }
@@ -90,7 +83,7 @@ await t.test('they install an update from a disk that is plugged in', { skip: !t
 });
 
 await t.test('the new version passes its trial, and keeps the data', { skip: !t.passing() }, async (t) => {
-  await Promise.all(machines.map(startWithFirmware));
+  await Promise.all(machines.map((machine) => machine.powerOn({ direct: false })));
   await waitForHa(machines, { limitSeconds: formingLimitSeconds });
   t.strictSame(await readIds(), ids);
   await write(machines[1], 'after', 'written by version 2');

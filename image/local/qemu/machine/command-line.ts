@@ -158,11 +158,12 @@ export function qemuArguments(options: QemuOptions): string[] {
     'chardev=control,mode=control',
     '-device',
     // QEMU polls two descriptors for each possible port whenever it wakes up, and its default is 31 ports.
-    'virtio-serial-pci,max_ports=4',
+    'virtio-serial-pci,max_ports=9',
     '-chardev',
     `socket,id=admin,fd=${adminDescriptor}`,
     '-device',
-    'virtconsole,chardev=admin',
+    // UEFI firmware would read requests as keys for the boot menu, but it supports only the ports 0 to 7.
+    'virtconsole,chardev=admin,nr=8',
     ...(options.extraArguments ?? []),
   ];
 }
