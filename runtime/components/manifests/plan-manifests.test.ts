@@ -128,3 +128,24 @@ t.test('planManifests keeps an object that its chart wants kept', async (t) => {
   };
   t.same([removals('keep'), removals('')], [0, 1]);
 });
+
+t.test('a protected Ingress is applied before the open ones, and deleted after them', async (t) => {
+  const all = ['a-open', 'protected', 'z-open'].map((name) => {
+    const flags = { isServed: true, isThere: true, isOwn: true, isDisposable: false, isInUse: false };
+    const annotations: Record<string, string> =
+      name === 'protected' ? { 'nginx.ingress.kubernetes.io/auth-type': 'basic' } : {};
+    const manifest = {
+      apiVersion: 'v1',
+      kind: 'Ingress',
+      metadata: { name, annotations, labels: { [partOfLabel]: 'set' } },
+    };
+    return {
+      ...objectOf({ kind: 'Ingress', appliedVersion: null, ...flags }, name),
+      manifest,
+      live: manifest,
+    };
+  });
+  t.equal(planManifests('set', all, []).applies[0]?.place.name, 'protected');
+  const { removals } = planManifests('set', [], all, undefined, undefined, undefined, true);
+  t.equal(removals.at(-1)?.place.name, 'protected');
+});

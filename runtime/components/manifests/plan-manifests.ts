@@ -2,8 +2,9 @@
  * Decides which objects are applied, and which are deleted because the manifests no longer have them. Pure.
  */
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { isSet, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import { isSet, stringAt, textEntriesAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ObjectRef } from '../../kubernetes/client/object-ref.ts';
+import { controllerAnnotations, mayRestrict } from '../ingress/routes/protections.ts';
 import { partOfLabel } from '../manifest-labels.ts';
 import { compareKinds } from './apply-order.ts';
 import { fitManifest } from './fit-manifest.ts';
@@ -100,10 +101,19 @@ export function planManifests(
   const removals = verdict.flatMap(({ object: { key, place, live }, fate }) =>
     fate === 'remove' && place !== null ? [{ key, place, uid: live?.metadata.uid ?? '' }] : [],
   );
+  // An open Ingress would answer for the paths of a protected one while that is missing.
+  const guards = new Set(
+    [
+      ...wanted.filter(({ manifest }) => protectsPaths(manifest)),
+      ...left.filter(({ live }) => protectsPaths(live)),
+    ].map(({ key }) => key),
+  );
+  const inOrder: typeof byKind = (a, b) =>
+    byKind(a, b) || Number(guards.has(b.key)) - Number(guards.has(a.key));
   return {
-    applies: due.flatMap((object) => applyOf(object, setId, shared, jobs.get(object.key))).sort(byKind),
+    applies: due.flatMap((object) => applyOf(object, setId, shared, jobs.get(object.key))).sort(inOrder),
     runs: new Map([...jobRuns.started, ...done]),
-    removals: removals.sort((a, b) => byKind(b, a)),
+    removals: removals.sort((a, b) => inOrder(b, a)),
     problems: due.filter(({ key }) => jobs.get(key)?.action !== 'done').flatMap(problemOf),
     keys: [
       ...wanted.filter(({ place }) => place !== null).map(({ key }) => key),
@@ -181,4 +191,10 @@ export function withLabel(manifest: ApiObject, setId: string): ApiObject {
 
 function byKind(a: { readonly key: string }, b: { readonly key: string }): number {
   return compareKinds(parseKey(a.key).kind, parseKey(b.key).kind);
+}
+
+function protectsPaths(object: ApiObject | null): boolean {
+  if (object?.kind !== 'Ingress') return false;
+  const annotations = Object.fromEntries(textEntriesAt(object, 'metadata', 'annotations'));
+  return Object.entries(controllerAnnotations(annotations)).some(mayRestrict);
 }
