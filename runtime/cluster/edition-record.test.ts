@@ -30,3 +30,11 @@ t.test('a restored cluster keeps all settings but those about the old machines',
   const restored = viewOf(...settingsToRestore(viewOf({ key: settingsKeyOf('settings'), value })));
   t.equal(readSettings(restored).text, '{"roles.voters":5}');
 });
+
+t.test('a recovered cluster still denies external IPs, and keeps its sources', async (t) => {
+  const text = '{"api.denyServiceExternalIPs":true,"manifests.sources":[]}';
+  t.equal(
+    readSettings(recover(viewOf({ key: settingsKeyOf('settings'), value: Buffer.from(text) }))).text,
+    text,
+  );
+});

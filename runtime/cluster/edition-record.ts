@@ -33,13 +33,16 @@ export function foundingEdition(view: StateView): readonly StoredRecord[] {
  * Returns the records to carry over when a new cluster continues with the data of an earlier cluster. They
  * include the settings that override the edition, so that a recovery neither unblocks an address nor puts
  * Secrets on further disks, the addons, through which visitors reach the applications, and who has access.
- * The machines stay the same, so their disks and their trash keep their settings too.
+ * The machines stay the same, so their disks and their trash keep their settings too. Without its
+ * setting, a source would lose its last good release and its rollbacks.
  */
 export function editionToKeep(view: StateView): readonly StoredRecord[] {
   const stored = view.get(editionKey);
   const names = Object.keys(editionSettings({}, 0)).map((name) => `cluster.${name}`);
   const kept = Object.entries(parseSettings(readSettings(view).text) ?? {}).filter(([name]) =>
-    [...names, 'cluster.trashDays', 'node.disks'].includes(name),
+    [...names, 'cluster.trashDays', 'node.disks', 'api.denyServiceExternalIPs', 'manifests.sources'].includes(
+      name,
+    ),
   );
   const value = text.encode(encodeSettings(Object.fromEntries(kept)));
   return [
