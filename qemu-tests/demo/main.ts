@@ -216,7 +216,7 @@ function withQuickKernel({ direct, ...image }: BootImage): BootImage {
 
 async function main(): Promise<void> {
   const image = await step(`the image of ${recipe}`, () => buildRecipe(recipe));
-  // The firmware would start twice, because it first enrols the keys for Secure Boot.
+  // Firmware and boot loader would only make the emulated start longer.
   const lab = Lab.open({ image: withQuickKernel(openImage(image)), direct: true });
   const interrupt = (): void => void lab.close().then(() => process.exit(130));
   process.once('SIGINT', interrupt);

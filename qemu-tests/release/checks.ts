@@ -36,7 +36,7 @@ const rotation = [
   /\/(long-lived|at-rest|small-disk|busy-hour|old-faults)\.long|--mutations$/,
   // The gate keeps one recipe for each architecture and boot loader.
   /--recipes (?!(cloud-x86_64|raspberry-pi-4)$)/,
-  // Clusters that have members of versions before 0.4.0. `released-site` stays, as the booted update of three.
+  // Clusters with members before 0.4.0. `released-site` stays, as the booted update of three.
   /\/(\w+-released|team-upgrade|scenarios\/self-update)\.long/,
 ];
 

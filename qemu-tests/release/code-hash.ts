@@ -1,4 +1,4 @@
-/** Identifies the code that a result has tested: all files of the clone, apart from documents and the record. */
+/** Identifies the code that a result has tested: all files, apart from documents and the record. */
 import { execFileSync } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { lstatSync, readFileSync, readlinkSync } from 'node:fs';

@@ -1,5 +1,5 @@
 /**
- * All results of one version, as a table with tabs that only grows. Each row has a checksum, and names the row
+ * All results of one version, as a table that only grows. Each row has a checksum, and names the row
  * before it. So an edited, added or removed row shows, and Git can still join the rows of two computers.
  */
 import { hash } from 'node:crypto';

@@ -1,4 +1,4 @@
-/** Decides what all results of one check say about one version of the code. A pass erases no failure. Pure. */
+/** Decides what all results of one check say about this code. A pass erases no failure. Pure. */
 import type { KnownFault } from './known-faults.ts';
 import type { Result } from './record.ts';
 

@@ -1,4 +1,4 @@
-/** What `trivet up` tells the programs of its nodes, through their environment. */
+/** The environment variables that `trivet up` gives the programs of its nodes. */
 
 export const localVariables = { isNode: 'TRIVET_LOCAL_NODE', slots: 'TRIVET_FILE_SLOTS' } as const;
 

@@ -43,7 +43,7 @@ export function findAffected(sources: readonly SourceFile[], changed: readonly s
   return affected;
 }
 
-/** A data file affects the sources that name it, or else those in the nearest folder above it that has any. */
+/** A data file affects the sources that name it, or else those in the nearest folder that has any. */
 function findReaders(sources: readonly SourceFile[], file: string): string[] {
   let readers = sources.filter(({ text }) => text.includes(path.basename(file)));
   for (let folder = path.dirname(file); readers.length === 0 && folder !== '.'; folder = path.dirname(folder))
