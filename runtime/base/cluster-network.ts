@@ -97,3 +97,9 @@ export function addressIn(range: string, number: number): string {
   if (read === null || number >= read.size) throw new Error(`${range} has no address number ${number}`);
   return addressText(read.first + number);
 }
+
+/**
+ * A node whose ingress serves both ports sets this annotation to its boot ID. So the mark ends by itself when
+ * the machine rolls back to a version without the addon.
+ */
+export const servingAnnotation = 'trivet/ingress-boot';

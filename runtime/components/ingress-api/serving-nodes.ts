@@ -1,6 +1,7 @@
 /** Tells on which nodes and ports the ingress listens. Pure. */
+
+import { servingAnnotation } from '../../base/cluster-network.ts';
 import type { Node } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
-import { servingAnnotation } from '../../kubernetes/network/node-network.ts';
 
 export const standardPorts: Readonly<Record<'http' | 'https', number>> = { http: 80, https: 443 };
 

@@ -17,12 +17,6 @@ export const dnsPort = 10_053;
 export const heartbeatPort = 9;
 
 /**
- * A node whose ingress serves both ports sets this annotation to its boot ID. So the mark ends by itself when
- * the machine rolls back to a version without the addon.
- */
-export const servingAnnotation = 'trivet/ingress-boot';
-
-/**
  * The conntrack mark of a pod's connection that is led to an ingress (`services/ingress-elements.ts`). It is
  * set before the translation, so that filters can check the address that the pod has dialled.
  */

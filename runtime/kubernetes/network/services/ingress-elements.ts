@@ -2,12 +2,14 @@
  * Keeps a pod's connections to the ingress inside of the pod network. Over the site's network, they would
  * arrive with the address of the pod's node, which an Ingress may trust. Pure.
  */
+
+import { servingAnnotation } from '../../../base/cluster-network.ts';
 import type { FloatingAddresses } from '../../../config/addons/address-pool.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { listAt, objectAt, stringAt, stringsAt } from '../../api/objects/read-path.ts';
 import { keyOf } from '../../client/object-ref.ts';
 import { type Family, normalAddress } from '../addresses.ts';
-import { rangesOfNode, servingAnnotation } from '../node-network.ts';
+import { rangesOfNode } from '../node-network.ts';
 import type { AddressOwners } from './address-owners.ts';
 import type { Viewpoint } from './choose-endpoints.ts';
 import type { Elements } from './service-elements.ts';
