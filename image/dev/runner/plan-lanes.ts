@@ -1,6 +1,6 @@
 /**
  * Decides which test files share a process, and which run beside each other. Clusters mostly wait, but must
- * get a processor at once when they need it. Builds and simulations use the time that is left.
+ * get a processor at once when they need it. Beside them, builds would starve, so those run first.
  */
 import type { SourceFile } from '../sources.ts';
 import { isScenario } from './choose-files.ts';
@@ -30,7 +30,7 @@ const kinds = {
   failover: { phase: 'late', niceness: 0, width: 1, takesHelp: false },
   cluster: { phase: 'late', niceness: 4, width: 2, takesHelp: true },
   unit: { phase: 'late', niceness: 4, width: 1, takesHelp: true },
-  computing: { phase: 'any', niceness: 7, width: 1, takesHelp: true },
+  computing: { phase: 'first', niceness: 7, width: 2, takesHelp: true },
 } as const;
 
 /** Limits the memory of a process, and keeps jobs short enough to be spread over the lanes. */
