@@ -1,23 +1,25 @@
 /** Starts the cluster of `trivet up` in a test's own process, without a way out. */
 
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { Test } from 'tap';
 import { canStartPrivateHosts } from '../../../../runtime/base/private-host/private-host.ts';
+import { formatKubeconfig } from '../../../../runtime/cluster/operator/kubeconfig.ts';
 import { requireCleanLogs } from '../../../../runtime/testing/agent-logs.ts';
 import { kubectlCommand } from '../../../../runtime/testing/commands.ts';
-import { type ClusterPlan, pathsOf } from '../cluster-plan.ts';
+import { type ClusterPlan, contextName, pathsOf } from '../cluster-plan.ts';
 import { type LocalCluster, startCluster } from '../local-cluster.ts';
 import { applyLive } from '../next-version.ts';
 import { prepareCluster } from '../prepare-cluster.ts';
 import { endCluster } from '../remove-cluster.ts';
-import { untilReady } from '../until-ready.ts';
+import { openApi, untilReady } from '../until-ready.ts';
 
 /** Runs kubectl, and returns its trimmed output. Rejects if it fails. */
 export type Kubectl = (words: readonly string[], input?: string) => Promise<string>;
 
 export interface UpCluster extends Pick<LocalCluster, 'nodes' | 'network' | 'endpoints'> {
+  readonly plan: ClusterPlan;
   readonly paths: ReturnType<typeof pathsOf>;
   /** Uses the API of the first node. */
   readonly kubectl: Kubectl;
@@ -70,6 +72,7 @@ export async function upCluster(
   await untilReady(plan, cluster, 180);
   return {
     ...cluster,
+    plan,
     paths: pathsOf(directory),
     kubectl: kubectlWith(kubeconfig),
     renewAccess: () => untilReady(plan, { ...cluster, endpoints: cluster.endpoints.slice(0, 1) }, 60),
@@ -88,9 +91,13 @@ async function releaseLive(plan: ClusterPlan, cluster: LocalCluster, recipeFile:
   }
 }
 
-/** Like `upCluster`, with the release of Kubernetes that Trivet 0.2.0 can write. */
-export function upOlderCluster(t: Test, nodes: number): Promise<UpCluster> {
-  return upCluster(t, nodes, 'test', path.join(import.meta.dirname, 'busybox-1.32.yaml'));
+/** Like `upCluster`, with the release of Kubernetes and the kind of kubeconfig that Trivet 0.2.0 has. */
+export async function upOlderCluster(t: Test, nodes: number): Promise<UpCluster> {
+  const cluster = await upCluster(t, nodes, 'test', path.join(import.meta.dirname, 'busybox-1.32.yaml'));
+  const own = await openApi(cluster.plan, cluster.endpoints[0]!);
+  const text = formatKubeconfig({ ...own, cluster: contextName('test'), nodes: [own.node], floating: null });
+  writeFileSync(cluster.paths.kubeconfig, text);
+  return cluster;
 }
 
 /** @param prefix a command that runs kubectl, for example in another namespace */
