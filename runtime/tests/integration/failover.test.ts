@@ -136,12 +136,7 @@ t.test('the cluster keeps three voters and two standbys, and replaces lost ones'
 });
 
 t.test('a node gets a snapshot if the leader’s log no longer has the entries that it needs', async (t) => {
-  const datastore = {
-    heartbeatMilliseconds: 50,
-    electionMilliseconds: 500,
-    keepEntries: 20,
-    compactEvery: 40,
-  };
+  const datastore = { keepEntries: 20, compactEvery: 40 };
   const nodes = await makeNodes(t, { size: 3, more: { datastore } });
   const before = await start(nodes);
   const away = await findNode(

@@ -18,8 +18,6 @@ import { freePorts } from '../../../testing/free-ports.ts';
 import { mainFile } from '../../../testing/program.ts';
 import { until } from '../../../testing/until.ts';
 
-/** Short Raft times, so that tests are fast. A test can replace them with `more.datastore`. */
-const timing = { heartbeatMilliseconds: 50, electionMilliseconds: 500 };
 const requestMilliseconds = 20_000;
 
 export interface TestNodeOptions {
@@ -207,7 +205,7 @@ export class TestNode {
       ...more,
       ...this.#sections,
       datastore: {
-        ...((more?.datastore as object | undefined) ?? timing),
+        ...(more?.datastore as object | undefined),
         etcdApi: { socket: this.etcdSocket },
       },
     };
