@@ -82,7 +82,7 @@ function layerOf(file: string): { readonly folder: string; readonly row: number 
   return null;
 }
 
-function isTestCode(file: string): boolean {
+export function isTestCode(file: string): boolean {
   return /\.test\.ts$|\/testing\/|^(runtime\/tests|qemu-tests|image\/(dev|host))\//.test(file);
 }
 

@@ -2,8 +2,10 @@
  * The client side of the administration protocol, used by the command line and by tests of whole machines.
  */
 
-import * as crypto from 'node:crypto';
-import net from 'node:net';
+import type net from 'node:net';
+import { randomUUID } from '../base/host/random.ts';
+import { connect } from '../base/host/sockets.ts';
+import { clearTimeout, setTimeout } from '../base/host/time.ts';
 import type { AdminArguments, AdminEvent, AdminMethod, AdminResult, UncheckedParams } from './methods.ts';
 import { type AdminAnswer, LineSplitter, operatorMethod } from './protocol.ts';
 
@@ -81,7 +83,7 @@ export class AdminClient {
     params: UncheckedParams = {},
     options: RequestOptions = {},
   ): Promise<unknown> {
-    const id = crypto.randomUUID();
+    const id = randomUUID();
     const limit = options.timeoutMilliseconds ?? usualLimitMilliseconds;
     return new Promise((resolve, reject) => {
       const timer =
@@ -144,7 +146,7 @@ export function connectAdmin(agent: AgentAddress): Promise<AdminClient> {
 
 function connectSocket(socketPath: string): Promise<AdminClient> {
   return new Promise((resolve, reject) => {
-    const socket = net.connect(socketPath);
+    const socket = connect(socketPath);
     socket.once('connect', () => resolve(new AdminClient(socket)));
     socket.once('error', (error: NodeJS.ErrnoException) =>
       reject(new AdminError('unreachable', unreachableMessage(socketPath, error))),

@@ -1,9 +1,10 @@
 /** The agent's side of the administration protocol: a unix socket for root, and console devices. */
 
-import { chmodSync, existsSync, mkdirSync, openSync, unlinkSync } from 'node:fs';
-import net from 'node:net';
+import type net from 'node:net';
 import path from 'node:path';
 import tty from 'node:tty';
+import { chmodSync, existsSync, mkdirSync, openSync, unlinkSync } from '../base/host/files.ts';
+import { connect, createServer } from '../base/host/sockets.ts';
 import { messageOf } from '../base/message-of.ts';
 import type { AdminMethod, AdminResult, UncheckedParams } from './methods.ts';
 import { type AdminAnswer, type AdminRequest, LineSplitter, operatorMethod } from './protocol.ts';
@@ -77,7 +78,7 @@ export async function serveAdminSocket(socketPath: string, handler: AdminHandler
     );
   }
   if (existsSync(socketPath)) unlinkSync(socketPath);
-  const server = net.createServer((socket) => serveStream(socket, handler));
+  const server = createServer((socket) => serveStream(socket, handler));
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
     server.listen(socketPath, resolve);
@@ -159,7 +160,7 @@ function parseRequest(line: string): AdminRequest | null {
 
 function somebodyAnswers(socketPath: string): Promise<boolean> {
   return new Promise((resolve) => {
-    const socket = net.connect(socketPath);
+    const socket = connect(socketPath);
     socket.once('connect', () => {
       socket.destroy();
       resolve(true);

@@ -4,7 +4,6 @@
  * delay a heartbeat.
  */
 
-import { rmSync } from 'node:fs';
 import path from 'node:path';
 import type { AdminMethod, AdminResult } from '../admin/methods.ts';
 import type { LogsAnswer } from '../admin/protocol.ts';
@@ -18,6 +17,7 @@ import {
   serveAdminSocket,
 } from '../admin/server.ts';
 import { makeDirectoryDurably, readTextIfPresent, writeFileDurably } from '../base/files/durable.ts';
+import { rmSync } from '../base/host/files.ts';
 import { createLog, isWarning, type Log } from '../base/logging/log.ts';
 import { messageOf } from '../base/message-of.ts';
 import { problemOf, sentencesOf, thisNode } from '../base/problems/problem.ts';
@@ -89,7 +89,7 @@ export async function runAgent(paths: ConfigPaths): Promise<void> {
  * Holds the active configuration and the agent's current work: either running a node or waiting for a
  * cluster. `trivet join` replaces both.
  */
-class Running {
+export class Running {
   readonly #paths: ConfigPaths;
   readonly #systemd: ServiceManager;
   readonly #logging: Logging;

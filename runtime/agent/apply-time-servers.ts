@@ -1,5 +1,6 @@
 /** Applies the setting `time.servers` when the agent starts. */
-import { existsSync } from 'node:fs';
+
+import { existsSync } from '../base/host/files.ts';
 import { messageOf } from '../base/message-of.ts';
 import type { OpenConfig } from '../config/layers.ts';
 import { requestTimeServers } from '../config/time-servers.ts';

@@ -2,9 +2,9 @@
  * Decides at the agent's start whether `node.witness` takes effect. A machine with volumes or running pods
  * stays an ordinary node, because a witness would neither serve nor stop them.
  */
-import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { readDiskRecords } from '../base/files/disk-records.ts';
+import { existsSync } from '../base/host/files.ts';
 import { claimTitle, listEntries } from '../components/volumes/disks/entries.ts';
 import type { Config } from '../config/schema.ts';
 

@@ -5,9 +5,9 @@
  * its name and its volumes. The only member of a cluster waits for `trivet restore` or `trivet recover`.
  */
 
-import { existsSync, rmSync } from 'node:fs';
 import { BackgroundFiles } from '../base/files/background-files.ts';
 import { readTextIfPresent, writeFileDurably } from '../base/files/durable.ts';
+import { existsSync, rmSync } from '../base/host/files.ts';
 import { openAddressKeeper } from '../cluster/address-keeper.ts';
 import { formerNameFile, nodeNameFile } from '../config/member-file.ts';
 import type { DamagedError } from '../datastore/recovery.ts';

@@ -1,7 +1,7 @@
 /** Lists the files that belong to a node's membership, and moves them aside. The files are never deleted. */
-import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import path from 'node:path';
 import { syncDirectory } from '../base/files/durable.ts';
+import { existsSync, mkdirSync, renameSync } from '../base/host/files.ts';
 
 const names = [
   'pki',

@@ -4,9 +4,17 @@
  * cannot be removed from the configuration that was built into the image, or from the data that a cloud or
  * hypervisor gives to the machine.
  */
-import { closeSync, existsSync, linkSync, openSync, readFileSync, rmSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { overwriteFile, wipeFile, writeFileDurably } from '../base/files/durable.ts';
+import {
+  closeSync,
+  existsSync,
+  linkSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  statSync,
+} from '../base/host/files.ts';
 import type { Log } from '../base/logging/log.ts';
 import type { LoadedConfig } from '../config/load.ts';
 import { memberFile, siteKeyFile } from '../config/member-file.ts';

@@ -5,13 +5,13 @@
  * configuration again.
  */
 
-import { rmSync } from 'node:fs';
-import { setTimeout as pause } from 'node:timers/promises';
 import { stringify } from 'yaml';
 import * as z from 'zod';
 import type { ClusterStatus, Formation, JoinAnswer } from '../admin/protocol.ts';
 import { type AdminCall, AdminRefusal } from '../admin/server.ts';
 import { makeDirectoryDurably, syncDirectory, writeFileDurably } from '../base/files/durable.ts';
+import { rmSync } from '../base/host/files.ts';
+import { monotonicNow, sleep } from '../base/host/time.ts';
 import type { Log } from '../base/logging/log.ts';
 import type { Finding } from '../cluster/enrolment/find-cluster.ts';
 import { loadIdentity } from '../cluster/identity.ts';
@@ -78,7 +78,7 @@ export class Joining {
   }
 
   async #join(params: JoinParams, tell: Tell, signal: AbortSignal): Promise<JoinAnswer> {
-    const deadline = performance.now() + params.timeoutSeconds * 1000;
+    const deadline = monotonicNow() + params.timeoutSeconds * 1000;
     const token = parseToken(params.token)!;
     const member = this.#checkOwnState(await this.#options.status(), token);
     if (member !== null) return member;
@@ -138,11 +138,11 @@ export class Joining {
       const finding = await this.#options.find(endpoints, token, id);
       if (finding.kind === 'found') return finding;
       if (finding.kind === 'refused') throw new AdminRefusal('refused', `${finding.message} ${nothingDone}`);
-      if (performance.now() + againMilliseconds > deadline || signal.aborted)
+      if (monotonicNow() + againMilliseconds > deadline || signal.aborted)
         throw new AdminRefusal('unreachable', `${finding.message} ${nobodyAnswers} ${nothingDone}`);
       if (finding.message !== told) tell(`${finding.message} This machine tries again.`);
       told = finding.message;
-      await pause(againMilliseconds);
+      await sleep(againMilliseconds);
     }
   }
 
@@ -188,11 +188,11 @@ export class Joining {
       }
       if (reason !== told) tell(reason);
       told = reason;
-      if (performance.now() > deadline) {
+      if (monotonicNow() > deadline) {
         const text = `This machine is not a member of "${clusterName}" yet: ${reason} The machine continues to try, also after a restart: trivet status shows its progress, and another trivet join replaces this attempt.`;
         throw new AdminRefusal('timeout', text);
       }
-      await pause(lookMilliseconds);
+      await sleep(lookMilliseconds);
     }
   }
 

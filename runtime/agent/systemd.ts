@@ -1,8 +1,8 @@
 /**
  * Reports the agent's state to systemd: readiness, a status line, and watchdog notifications (signs of life).
  */
-import { spawn } from 'node:child_process';
 import notify from 'systemd-notify';
+import { spawn } from '../base/host/programs.ts';
 
 /** Messages to systemd. If systemd did not start the agent, the calls do nothing. */
 export interface ServiceManager {

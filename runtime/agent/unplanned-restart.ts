@@ -3,12 +3,13 @@
  * starts, and marks the record when it is told to stop. An unmarked record of another boot means a crash.
  */
 
-import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
 import * as z from 'zod';
 import { readBootId } from '../base/boot-id.ts';
 import { writeFileDurably } from '../base/files/durable.ts';
+import { readdirSync, readFileSync, rmSync, statSync } from '../base/host/files.ts';
+import { os } from '../base/host/system.ts';
+import { dateNow } from '../base/host/time.ts';
 
 const recordSchema = z.object({
   bootId: z.string(),
@@ -57,7 +58,7 @@ export function recordStop(dataDirectory: string): void {
 export function explainRestart(
   dataDirectory: string,
   boot = readBoot(),
-  nowMilliseconds = Date.now(),
+  nowMilliseconds = dateNow(),
 ): readonly string[] {
   const { bootId, crash = null } = readRecord(dataDirectory) ?? {};
   if (bootId !== boot.id || crash === null || boot.uptimeMilliseconds > shownMilliseconds) return [];

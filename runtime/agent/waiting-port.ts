@@ -3,8 +3,10 @@
  * operators, who can then make the machine join a cluster.
  */
 
-import { createPublicKey, generateKeyPairSync } from 'node:crypto';
+import { createPublicKey } from 'node:crypto';
 import type { ClusterStatus } from '../admin/protocol.ts';
+import { generateKeyPairSync } from '../base/host/random.ts';
+import { dateNow } from '../base/host/time.ts';
 import { plainAddress } from '../base/ip-address.ts';
 import type { Log } from '../base/logging/log.ts';
 import { messageOf } from '../base/message-of.ts';
@@ -60,7 +62,7 @@ export async function openWaitingPort(
       onRaft: (socket) => void socket.destroy(),
       onRpc: (socket) => void socket.destroy(),
       onEnrolment: (socket) => void socket.destroy(),
-      operators: openOperatorListener(config.admin.socket, () => unexpired(team, Date.now()), {
+      operators: openOperatorListener(config.admin.socket, () => unexpired(team, dateNow()), {
         hello: async () => {
           const { clusterName, self } = await status();
           return { clusterName, clusterId: null, name: self.name, ca: '', history: '' };

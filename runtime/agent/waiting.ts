@@ -1,8 +1,8 @@
 /** The answers of an agent whose machine does not know its cluster yet. They tell the user what to do. */
 
-import { hostname } from 'node:os';
 import type { ClusterStatus } from '../admin/protocol.ts';
 import { type AdminHandlers, AdminRefusal, dispatch, localCall } from '../admin/server.ts';
+import { os } from '../base/host/system.ts';
 import type { LoadedConfig } from '../config/load.ts';
 import { describeNode } from './administration/node-info.ts';
 
@@ -75,5 +75,5 @@ export function waitingStatus(
 }
 
 function nameOf({ config }: LoadedConfig): string {
-  return config.node.name ?? hostname();
+  return config.node.name ?? os.hostname();
 }

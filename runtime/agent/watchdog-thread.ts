@@ -5,6 +5,7 @@
  * thread stops sending before this limit, because systemd waits for some time after the last sign of life.
  */
 import { parentPort, workerData } from 'node:worker_threads';
+import { monotonicNow, setInterval } from '../base/host/time.ts';
 import { connectServiceManager } from './systemd.ts';
 import { mayReportAlive } from './watchdog-limit.ts';
 
@@ -19,10 +20,10 @@ if (parentPort === null) throw new Error('watchdog-thread.ts runs only as a work
 const systemd = connectServiceManager(process.env);
 const { watchdogMilliseconds } = systemd;
 let { limitMilliseconds } = workerData as WatchdogMessage;
-let heardAt = performance.now();
+let heardAt = monotonicNow();
 
 function reportAlive(): void {
-  const silentMilliseconds = performance.now() - heardAt;
+  const silentMilliseconds = monotonicNow() - heardAt;
   if (
     watchdogMilliseconds === null ||
     !mayReportAlive({ silentMilliseconds, watchdogMilliseconds, limitMilliseconds })
@@ -33,7 +34,7 @@ function reportAlive(): void {
 
 parentPort.on('message', (message: WatchdogMessage) => {
   ({ limitMilliseconds } = message);
-  heardAt = performance.now();
+  heardAt = monotonicNow();
 });
 reportAlive();
 setInterval(reportAlive, (watchdogMilliseconds ?? 0) / 3);

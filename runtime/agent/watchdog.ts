@@ -4,6 +4,7 @@
  * additional signs of life. It does so only up to a time limit, which depends on the measured answer times.
  */
 import type { Worker } from 'node:worker_threads';
+import { clearInterval, monotonicNow, setInterval } from '../base/host/time.ts';
 import type { Log } from '../base/logging/log.ts';
 import { AnswerTimes } from '../peers/answer-times.ts';
 import { startWorker } from './core/start-worker.ts';
@@ -29,7 +30,7 @@ export class Watchdog {
   constructor(systemd: ServiceManager, log: Log) {
     this.#systemd = systemd;
     this.#watchdogMilliseconds = systemd.watchdogMilliseconds ?? 0;
-    this.#minLimitMilliseconds = minLimit(performance.now(), this.#watchdogMilliseconds);
+    this.#minLimitMilliseconds = minLimit(monotonicNow(), this.#watchdogMilliseconds);
     if (this.#minLimitMilliseconds <= this.#watchdogMilliseconds) return;
     const seconds = Math.round(this.#minLimitMilliseconds / 1000);
     log.info(`This machine is slow, so the agent counts as hung only after ${seconds} s without an answer.`);
@@ -53,10 +54,10 @@ export class Watchdog {
   async #ask(ping: () => Promise<void>): Promise<void> {
     if (this.#isAsking) return;
     this.#isAsking = true;
-    const startedAt = performance.now();
+    const startedAt = monotonicNow();
     try {
       await ping();
-      this.#answerTimes.answered(agent, performance.now() - startedAt);
+      this.#answerTimes.answered(agent, monotonicNow() - startedAt);
       this.#systemd.alive();
       this.#allow(this.#answerTimes.limit(agent, this.#minLimitMilliseconds));
     } catch {

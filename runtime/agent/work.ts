@@ -5,6 +5,7 @@
 
 import type { ClusterStatus } from '../admin/protocol.ts';
 import { type AdminCall, AdminRefusal, dispatch } from '../admin/server.ts';
+import { clearInterval, setInterval } from '../base/host/time.ts';
 import type { Log } from '../base/logging/log.ts';
 import { withoutLogs } from '../base/problems/sentences.ts';
 import type { ConfigInForce } from '../config/cluster-settings.ts';

@@ -1,5 +1,5 @@
 /** The kernel's random ID of this boot. */
-import { readFileSync } from 'node:fs';
+import { readFileSync } from './host/files.ts';
 
 /** Returns a UUID, or '' if the system does not provide one. */
 export function readBootId(): string {

@@ -1,4 +1,5 @@
 /** The clock of the controllers. Tests replace it with a clock that they advance themselves. */
+import { clearTimeout, dateNow, monotonicNow, setTimeout } from './host/time.ts';
 
 /** Measures durations, but does not know the date. */
 export interface MonotonicClock {
@@ -17,8 +18,8 @@ export interface Clock extends MonotonicClock {
 const maxDelayMilliseconds = 2 ** 31 - 1;
 
 export const realClock: Clock = {
-  now: () => performance.now(),
-  wallNow: () => Date.now(),
+  now: () => monotonicNow(),
+  wallNow: () => dateNow(),
   after: (milliseconds, run) => {
     let timer: NodeJS.Timeout;
     const wait = (left: number): void => {

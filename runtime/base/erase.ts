@@ -2,9 +2,10 @@
  * The only code that erases volumes and further disks (docs/decisions/erasing.md). Each function needs a
  * decision, and reports it before it acts. `image/dev/erasing.ts` lists the files that may call them.
  */
-import { closeSync, constants, fsyncSync, openSync, writeSync } from 'node:fs';
+import { constants } from 'node:fs';
 import { type Decision, decisionSchema } from './erase-decision.ts';
 import type { AskHelper } from './helper.ts';
+import { closeSync, fsyncSync, openSync, writeSync } from './host/files.ts';
 import type { Log } from './logging/log.ts';
 
 /** The size of a LUKS2 header with all its keys. */

@@ -5,9 +5,11 @@
  */
 
 import { once } from 'node:events';
-import { connect, type Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { addAbortSignal } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import { connect } from './host/sockets.ts';
+import { timeoutSignal } from './host/time.ts';
 
 /**
  * An operation of the helper. Paths are absolute. Unless the operation says otherwise, they must be below the
@@ -220,7 +222,7 @@ export async function relayThroughHelper(
   const socket = connect(socketPath);
   socket.write(`${JSON.stringify(request)}\n`);
   try {
-    const signal = AbortSignal.timeout(limitMilliseconds);
+    const signal = timeoutSignal(limitMilliseconds);
     const [answer = ''] = await Promise.race(['data', 'end'].map((name) => once(socket, name, { signal })));
     requireSuccess(request, String(answer));
     return socket;

@@ -1,5 +1,6 @@
 /** Lets callers share expensive work, so that its cost does not grow with their number. */
 import { type MonotonicClock, realClock } from './clock.ts';
+import { clearTimeout, setTimeout } from './host/time.ts';
 
 /** Its timers do not keep the process alive. */
 const backgroundClock: MonotonicClock = {

@@ -2,8 +2,8 @@
  * Limits the memory of buffers that a long transfer has used and dropped. V8 lets 32 to 64 MiB of them pile
  * up, which can make a small machine evict pods.
  */
-import os from 'node:os';
 import { collectGarbage } from './collect-garbage.ts';
+import { os } from './host/system.ts';
 
 /** With this much available memory, the collections would only cost time. */
 const plentyBytes = 320 * 2 ** 20;

@@ -1,4 +1,5 @@
 /** Limits the time for which a caller waits for a promise. */
+import { clearTimeout, setTimeout } from './host/time.ts';
 
 /** Resolves with null if `result` takes longer than `milliseconds`. */
 export async function within<Result>(milliseconds: number, result: Promise<Result>): Promise<Result | null> {

@@ -3,6 +3,8 @@
  * and adds the seconds that have passed since then on its monotonic clock. While all nodes are off, this time
  * stands still. Expiry within the cluster uses this time, because a device's clock may say 1970 or 2099.
  */
+
+import { monotonicNow } from '../base/host/time.ts';
 import type { StateView } from '../datastore/state-machine/reading.ts';
 import type { Store } from '../datastore/store.ts';
 import { clockKey, encodeClock, readClock } from './enrolment/records.ts';
@@ -21,7 +23,7 @@ const neededEverySeconds = 15;
 const otherwiseEverySeconds = 600;
 
 /** Whole numbers keep the sums exact. */
-const monotonicMilliseconds = (): number => Math.floor(performance.now());
+const monotonicMilliseconds = (): number => Math.floor(monotonicNow());
 
 export class ClusterClock {
   readonly #options: ClusterClockOptions;

@@ -3,7 +3,7 @@
  * process ends. So no stale lock remains after a power cut or a kill.
  */
 import path from 'node:path';
-import Database from 'better-sqlite3';
+import { Database } from '../base/host/database.ts';
 import { DataDirectoryError } from './identity.ts';
 
 export interface DataDirectoryLock {

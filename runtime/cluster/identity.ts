@@ -2,10 +2,11 @@
  * The identity of this node: a key that is created on the first boot and never copied, and an id that is
  * derived from the key. The key is on the data partition, so a machine whose disk was wiped is a new node.
  */
-import { createPrivateKey, createPublicKey, generateKeyPairSync } from 'node:crypto';
-import { existsSync } from 'node:fs';
+import { createPrivateKey, createPublicKey } from 'node:crypto';
 import path from 'node:path';
 import { makeDirectoryDurably, readTextIfPresent, writeFileDurably } from '../base/files/durable.ts';
+import { existsSync } from '../base/host/files.ts';
+import { generateKeyPairSync } from '../base/host/random.ts';
 import { imageHostName } from '../config/machine/state-file.ts';
 import { formerNameFile, memberFile, nodeNameFile } from '../config/member-file.ts';
 import { DamagedError } from '../datastore/recovery.ts';

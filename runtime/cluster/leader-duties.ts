@@ -4,6 +4,7 @@
  */
 
 import type { ApiKeysAnswer, AuthorityAnswer, ClusterStatus } from '../admin/protocol.ts';
+import { clearInterval, dateNow, monotonicNow, setInterval } from '../base/host/time.ts';
 import type { Problem } from '../base/problems/problem.ts';
 import { problemOf } from '../base/problems/problem.ts';
 import { listedProblems } from '../base/problems/sentences.ts';
@@ -148,7 +149,7 @@ export class LeaderDuties {
   receive(id: NodeId, report: Report, address: string): ReportAnswer {
     const status = this.#context.replica.status();
     const leading = status.role === 'leader';
-    if (leading) this.#book.receive(id, report, address, performance.now());
+    if (leading) this.#book.receive(id, report, address, monotonicNow());
     if (leading && report.leaving) this.#roleKeeper.keep();
     return {
       leading,
@@ -207,7 +208,7 @@ export class LeaderDuties {
   async remove(params: RemoveParams): Promise<RemovedMember> {
     const status = this.#context.replica.status();
     if (status.role !== 'leader') throw new RpcError('notLeader', 'This node does not lead.');
-    const now = performance.now();
+    const now = monotonicNow();
     return beginRemoval(this.#context, params, (id) => this.#liveness.isOnline(id, status, now));
   }
 
@@ -215,7 +216,7 @@ export class LeaderDuties {
   async retire(params: { readonly id: string }): Promise<object> {
     const status = this.#context.replica.status();
     if (status.role !== 'leader') throw new RpcError('notLeader', 'This node does not lead.');
-    const now = performance.now();
+    const now = monotonicNow();
     await retireMember(
       this.#context,
       params,
@@ -234,9 +235,7 @@ export class LeaderDuties {
     if (!status.configuration.voters.includes(id)) return true;
     const keepsSeat = this.#observer.plan(status)?.voters.includes(id) ?? true;
     // A new leader does not know yet which standbys have caught up, so the plan may change.
-    return (
-      keepsSeat && !(status.configuration.learners.length > 0 && this.#liveness.isNew(performance.now()))
-    );
+    return keepsSeat && !(status.configuration.learners.length > 0 && this.#liveness.isNew(monotonicNow()));
   }
 
   /** Throws `RpcError` if a member may not propose this command. */
@@ -277,7 +276,7 @@ export class LeaderDuties {
     if (leading) this.#context.settings.hearEdition(readEdition(replica.machine.view));
     if (leading) this.#context.ranges.hear(this.#ranges.ranges);
     const ids = leading ? this.#roster.members().map((member) => member.id) : [];
-    this.#liveness.update(ids, leading ? status : null, performance.now());
+    this.#liveness.update(ids, leading ? status : null, monotonicNow());
     // Forget reports and failures, because they would be stale when this node leads again.
     if (!leading) {
       this.#roleKeeper.follow(status);
@@ -298,7 +297,7 @@ export class LeaderDuties {
   /** Whether this round can be left out. Users' writes do not end a rest: no duty waits for them. */
   #rests({ term, role, configuration }: RaftStatus): boolean {
     this.#rounds += 1;
-    const now = performance.now();
+    const now = monotonicNow();
     const values = [term, role, configuration, this.#context.replica.machine.view.ownKeys.changes];
     if (values.some((value, index) => value !== this.#newest.values[index]))
       this.#newest = { values, seenMilliseconds: now };
@@ -343,7 +342,7 @@ export class LeaderDuties {
       store,
       view: replica.machine.view,
       sealingKey: sealing.key,
-      nowMilliseconds: agreedTime([Date.now(), ...this.#book.wallClocks(performance.now()).values()]),
+      nowMilliseconds: agreedTime([dateNow(), ...this.#book.wallClocks(monotonicNow()).values()]),
       makeProxyIdentity: () => certificates.run('createProxyIdentity', clusterId, proxyName),
     });
   }

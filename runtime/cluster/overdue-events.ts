@@ -4,6 +4,7 @@
  * records which revision the events have reached at which time of the cluster's clock.
  */
 import * as z from 'zod';
+import { monotonicNow } from '../base/host/time.ts';
 import type { RangeQuery } from '../datastore/state-machine/model.ts';
 import { type Store, StoreError } from '../datastore/store.ts';
 import { ownPrefix, parseJson } from './members/roster.ts';
@@ -21,11 +22,11 @@ const marksSchema = z.array(z.object({ revision: z.int().min(1), seconds: z.numb
 
 /** Returns the leader's duty, which rejects with `StoreError`. */
 export function overdueEventsDuty(store: Store, clock: { readonly now: () => number }): () => Promise<void> {
-  let lastMilliseconds = performance.now();
+  let lastMilliseconds = monotonicNow();
   return async () => {
-    if (performance.now() - lastMilliseconds < everyMilliseconds) return;
+    if (monotonicNow() - lastMilliseconds < everyMilliseconds) return;
     await deleteOverdueEvents(store, clock.now());
-    lastMilliseconds = performance.now();
+    lastMilliseconds = monotonicNow();
   };
 }
 

@@ -1,6 +1,6 @@
 /** All components of the agent. The code of each is loaded when it is first enabled. */
 
-import { existsSync } from 'node:fs';
+import { existsSync } from '../base/host/files.ts';
 import type { AddonName } from '../config/addons/list.ts';
 import { uplinkPrograms } from '../config/machine/uplink-files.ts';
 import type { Component } from './component.ts';

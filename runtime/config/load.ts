@@ -3,8 +3,8 @@
  * `trivet config collect`, a systemd credential, the file of `trivet join`, and the cluster's settings.
  * `source-files.ts` reads each source, and `layers.ts` merges them.
  */
-import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
+import { existsSync, readFileSync } from '../base/host/files.ts';
 import { requireText } from './checked-yaml.ts';
 import {
   type OpenConfig,

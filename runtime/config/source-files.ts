@@ -1,6 +1,6 @@
 /** Reads each source of configuration: its text, or why there is none. `layers.ts` merges the sources. */
-import { closeSync, openSync, readdirSync, readFileSync, readSync } from 'node:fs';
 import path from 'node:path';
+import { closeSync, openSync, readdirSync, readFileSync, readSync } from '../base/host/files.ts';
 import { joinParts, type Settings } from './cluster-settings.ts';
 import { decodeCollected } from './collect/collected.ts';
 import { decodeTags, type Tags } from './collect/tags.ts';

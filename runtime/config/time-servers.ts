@@ -2,8 +2,8 @@
  * Passes time servers that become known after the boot to systemd-timesyncd. `trivet-time.service` moves the
  * files of this module into its configuration.
  */
-import { renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { renameSync, writeFileSync } from '../base/host/files.ts';
 
 const debianPool = [0, 1, 2, 3].map((number) => `${number}.debian.pool.ntp.org`);
 

@@ -5,8 +5,8 @@
  *
  * Empty files beside it reserve inodes, because ext4 cannot, and a pod may use up all of them.
  */
-import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { existsSync, renameSync, rmSync, writeFileSync } from '../base/host/files.ts';
 import { type FileLayer, realFiles } from './log/files.ts';
 
 const ballastBytes = 1024 * 1024;

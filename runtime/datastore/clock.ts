@@ -3,8 +3,9 @@
  * control both.
  */
 
-import { randomBytes } from 'node:crypto';
 import { realClock as baseClock, type MonotonicClock } from '../base/clock.ts';
+import { randomBytes } from '../base/host/random.ts';
+import { clearInterval, setInterval } from '../base/host/time.ts';
 
 /** Cancels a timer. Does nothing if the timer has already fired or was cancelled. */
 export type Cancel = () => void;

@@ -1,8 +1,8 @@
 /** The size and the free space of the disk that holds a directory. */
 
-import { existsSync, statfsSync } from 'node:fs';
 import path from 'node:path';
 import { readDiskSpace } from '../base/files/disk-space.ts';
+import { existsSync, statfsSync } from '../base/host/files.ts';
 import { type DiskBudget, planDiskBudget } from './disk-budget.ts';
 
 /** The budget for the directory's disk. The directory need not exist yet, but its parent must. */

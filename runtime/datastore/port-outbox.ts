@@ -5,6 +5,7 @@
  */
 import type { MessagePort } from 'node:worker_threads';
 import { ByteReader, ByteWriter } from '../base/encoding/bytes.ts';
+import { clearImmediate, setImmediate } from '../base/host/time.ts';
 
 const recordTypes = ['execution', 'page', 'live'] as const;
 export type RecordType = (typeof recordTypes)[number];

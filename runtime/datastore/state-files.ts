@@ -3,6 +3,10 @@
  * are being sent. A received snapshot replaces the state atomically. The storage thread makes the checkpoints
  * and the copies.
  */
+import path from 'node:path';
+import * as z from 'zod';
+import { readTextIfPresent, syncDirectory, writeFileDurably } from '../base/files/durable.ts';
+import { open } from '../base/host/async-files.ts';
 import {
   closeSync,
   existsSync,
@@ -13,12 +17,9 @@ import {
   rmSync,
   statSync,
   writeSync,
-} from 'node:fs';
-import { open } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
-import * as z from 'zod';
-import { readTextIfPresent, syncDirectory, writeFileDurably } from '../base/files/durable.ts';
+} from '../base/host/files.ts';
+import { os } from '../base/host/system.ts';
+import { monotonicNow } from '../base/host/time.ts';
 import { dropBallast, takeBallast } from './ballast.ts';
 import type { DiskBudget } from './disk-budget.ts';
 import { freeBytes, readDiskBudget } from './free-space.ts';
@@ -95,7 +96,7 @@ export class StateFiles implements StateStorage {
   }
 
   isWriteAheadLong(): boolean {
-    const now = performance.now();
+    const now = monotonicNow();
     if (now - this.#lookedAtWriteAhead < lookAtWriteAheadMilliseconds) return false;
     this.#lookedAtWriteAhead = now;
     // Check the size of the file first, because that is cheap, and the write-ahead log is never longer than
@@ -144,7 +145,7 @@ export class StateFiles implements StateStorage {
     const neededBytes = statSync(state).size + measureWriteAhead(state).bytes;
     const fits = (directory: string, spareBytes: number): boolean =>
       freeBytes(directory) - spareBytes >= neededBytes;
-    const temporary = tmpdir();
+    const temporary = os.tmpdir();
     return fits(snapshots, this.#budget.reserveBytes) || !fits(temporary, 0) ? snapshots : temporary;
   }
 
@@ -169,7 +170,7 @@ export class StateFiles implements StateStorage {
   }
 
   isSpaceLow(): boolean {
-    const now = performance.now();
+    const now = monotonicNow();
     if (now - this.#lookedAt >= lookEveryMilliseconds) {
       const reserve = this.#budget.reserveBytes * (this.#spaceLow ? enoughReserves : 1);
       this.#spaceLow = freeBytes(this.#paths.snapshots) < reserve;

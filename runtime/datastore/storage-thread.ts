@@ -3,8 +3,8 @@
  * (checkpoints) and copies it (snapshots). This way, a slow SD card delays no other work.
  */
 import { createHash } from 'node:crypto';
-import { closeSync, createReadStream, fsyncSync, openSync, rmSync, statSync } from 'node:fs';
 import type { MessagePort, Worker } from 'node:worker_threads';
+import { closeSync, createReadStream, fsyncSync, openSync, rmSync, statSync } from '../base/host/files.ts';
 import { JobThread } from '../base/threads/job-thread.ts';
 import { runJobs } from '../base/threads/jobs.ts';
 import { StateView } from './state-machine/reading.ts';

@@ -3,7 +3,8 @@
  * the database and no transaction is open. Under steady writes that never happens without help, so the log
  * would grow until the disk is full.
  */
-import { existsSync } from 'node:fs';
+
+import { existsSync } from '../base/host/files.ts';
 import { openForReading } from './state-machine/tables.ts';
 
 const frameHeaderBytes = 24;

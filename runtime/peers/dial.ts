@@ -2,7 +2,10 @@
  * Outgoing connections to peers: as a member with a certificate, or as a machine that authenticates with the
  * enrolment secret.
  */
-import tls from 'node:tls';
+import type tls from 'node:tls';
+import { threadState } from '../base/host/thread-state.ts';
+import { monotonicNow } from '../base/host/time.ts';
+import { connectTls, createSecureContext } from '../base/host/tls.ts';
 import type { NodeId } from '../raft/types.ts';
 import { type AlpnProtocol, alpn } from './alpn.ts';
 import { AnswerTimes } from './answer-times.ts';
@@ -46,7 +49,7 @@ const reachMilliseconds = 5_000;
  */
 const handshakeMilliseconds = 10_000;
 /** Durations of handshakes, by address. All kinds of connections share them. */
-const handshakeTimes = new AnswerTimes();
+const handshakeTimes = threadState(() => new AnswerTimes());
 
 /**
  * Connects as a member. Rejects with `DialError` if the peer is unreachable or is not the node `expected`. If
@@ -92,7 +95,7 @@ function contextOf(own: Credentials): tls.SecureContext {
   const known = contexts.get(own);
   // The same credentials return another certificate after a renewal.
   if (known?.certificate === certificate) return known.context;
-  const context = tls.createSecureContext({ key, cert: certificate, minVersion: 'TLSv1.3' });
+  const context = createSecureContext({ key, cert: certificate, minVersion: 'TLSv1.3' });
   contexts.set(own, { certificate, context });
   return context;
 }
@@ -121,7 +124,7 @@ export function connect(
   firstLimitMilliseconds = handshakeMilliseconds,
 ): Promise<tls.TLSSocket> {
   return new Promise((resolve, reject) => {
-    const socket = tls.connect({
+    const socket = connectTls({
       ...options,
       host: endpoint.host,
       port: endpoint.port,
@@ -134,16 +137,16 @@ export function connect(
     const key = `${endpoint.host} ${endpoint.port}`;
     const giveUp = (): void => void socket.destroy(new Error('it did not answer in time'));
     let stopTimer = startPatientTimer(reachMilliseconds, () => {
-      handshakeTimes.forget(key);
+      handshakeTimes().forget(key);
       giveUp();
     });
     socket.once('connect', () => {
       stopTimer();
-      const limit = handshakeTimes.limit(key, firstLimitMilliseconds);
-      const startedAt = performance.now();
-      socket.once('secureConnect', () => handshakeTimes.answered(key, performance.now() - startedAt));
+      const limit = handshakeTimes().limit(key, firstLimitMilliseconds);
+      const startedAt = monotonicNow();
+      socket.once('secureConnect', () => handshakeTimes().answered(key, monotonicNow() - startedAt));
       stopTimer = startPatientTimer(limit, () => {
-        handshakeTimes.unanswered(key, limit);
+        handshakeTimes().unanswered(key, limit);
         giveUp();
       });
     });

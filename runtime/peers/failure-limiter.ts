@@ -5,6 +5,8 @@
  * together. Members are not affected, because they show certificates. The number of remembered sources is
  * limited.
  */
+
+import { monotonicNow } from '../base/host/time.ts';
 import { plainAddress } from '../base/ip-address.ts';
 
 export interface Allowance {
@@ -33,7 +35,7 @@ export class FailureLimiter {
   readonly #all: Account = { failures: 0, at: 0 };
 
   /** @param now the monotonic time in milliseconds */
-  constructor(now: () => number = () => performance.now()) {
+  constructor(now: () => number = () => monotonicNow()) {
     this.#now = now;
   }
 

@@ -4,7 +4,9 @@
  * name when it starts. While one instance of a node is connected, another one is refused and recorded as a
  * copy.
  */
-import { randomBytes } from 'node:crypto';
+
+import { randomBytes } from '../base/host/random.ts';
+import { monotonicNow } from '../base/host/time.ts';
 import type { NodeId } from '../raft/types.ts';
 
 /**
@@ -56,7 +58,7 @@ export class InstanceGuard {
   readonly #copies = new Map<NodeId, Copy & { readonly at: number }>();
 
   /** @param now the monotonic time in milliseconds */
-  constructor(now: () => number = () => performance.now()) {
+  constructor(now: () => number = () => monotonicNow()) {
     this.#now = now;
   }
 

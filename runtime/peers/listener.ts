@@ -5,7 +5,8 @@
  */
 
 import type net from 'node:net';
-import tls from 'node:tls';
+import type tls from 'node:tls';
+import { createTlsServer } from '../base/host/tls.ts';
 import { alpn, operatorProtocols } from './alpn.ts';
 import { formatEndpoint } from './endpoint.ts';
 import { FailureLimiter } from './failure-limiter.ts';
@@ -75,7 +76,7 @@ export async function openPeerPort(
   let credentials: Credentials | null = null;
   const identities = new WeakMap<tls.TLSSocket, string>();
   const limiter = new FailureLimiter();
-  const server = tls.createServer({
+  const server = createTlsServer({
     ...tlsOptions(null),
     ALPNCallback: ({ protocols }) =>
       [alpn.raft, alpn.rpc, alpn.enrolment, ...(handlers.operators?.hasAny() ? operatorProtocols : [])].find(

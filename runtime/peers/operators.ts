@@ -5,6 +5,7 @@
 
 import type tls from 'node:tls';
 import { encodeEnvelope } from '../base/encoding/envelope.ts';
+import { setTimeout } from '../base/host/time.ts';
 import { type AlpnProtocol, alpn } from './alpn.ts';
 import { connect } from './dial.ts';
 import type { Endpoint } from './endpoint.ts';

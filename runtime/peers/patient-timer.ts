@@ -3,6 +3,7 @@
  * pause, timers fire before sockets are read. So a normal timer would report a timeout although the answer
  * has arrived.
  */
+import { clearImmediate, clearTimeout, setImmediate, setTimeout } from '../base/host/time.ts';
 
 /** The timeout is divided into this many parts. A pause, however long, counts as one part at most. */
 const parts = 8;

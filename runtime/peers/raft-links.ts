@@ -8,6 +8,7 @@
 
 import type { TLSSocket } from 'node:tls';
 import { backoff } from '../base/backoff.ts';
+import { monotonicNow, setImmediate } from '../base/host/time.ts';
 import type { AppendResponse, Message, NodeId } from '../raft/types.ts';
 import { type AddressBook, sameEndpoint } from './address-book.ts';
 import { alpn } from './alpn.ts';
@@ -80,7 +81,7 @@ export class RaftLinks {
   send(message: Message): void {
     if (this.#closed || this.#gate.denied.has(message.to)) return;
     const link = this.#link(message.to);
-    const now = performance.now();
+    const now = monotonicNow();
     const patience = this.#signTimes.limit(message.to, silenceMilliseconds);
     if (link.unansweredSince !== null && now - link.unansweredSince > patience) {
       this.#signTimes.unanswered(message.to, patience);
@@ -114,7 +115,7 @@ export class RaftLinks {
   /** How long a node has been unreachable. Null if it is connected, or if no attempt has failed yet. */
   unreachableMilliseconds(id: NodeId): number | null {
     const since = this.#links.get(id)?.downSince ?? null;
-    return since === null ? null : performance.now() - since;
+    return since === null ? null : monotonicNow() - since;
   }
 
   close(): void {
@@ -146,7 +147,7 @@ export class RaftLinks {
    * address is returned even during an attempt.
    */
   #endpointFor(id: NodeId, { dialling, notBefore }: Link): Endpoint | null {
-    if (dialling === null) return performance.now() < notBefore ? null : this.#addresses.first(id);
+    if (dialling === null) return monotonicNow() < notBefore ? null : this.#addresses.first(id);
     const confirmed = this.#addresses.confirmed(id);
     return confirmed !== null && !sameEndpoint(confirmed, dialling) ? confirmed : null;
   }
@@ -167,7 +168,7 @@ export class RaftLinks {
         readFrames(socket, strangerFrameLimitBytes, {
           onFrame: (sign) => {
             if (link.unansweredSince !== null)
-              this.#signTimes.answered(id, performance.now() - link.unansweredSince);
+              this.#signTimes.answered(id, monotonicNow() - link.unansweredSince);
             link.unansweredSince = null;
             if (!instances.isCopy(id, Buffer.from(sign).toString('latin1'))) return;
             // A machine with a copy of the node's disk answers at this address. The node itself has another
@@ -185,8 +186,8 @@ export class RaftLinks {
         this.#signTimes.forget(id);
         if (link.dialling !== endpoint) return;
         link.dialling = null;
-        link.downSince ??= performance.now();
-        link.notBefore = performance.now() + backoff(link.failures, retryMilliseconds);
+        link.downSince ??= monotonicNow();
+        link.notBefore = monotonicNow() + backoff(link.failures, retryMilliseconds);
         link.failures += 1;
       },
     );
@@ -216,7 +217,7 @@ function flush(link: Link): void {
 }
 
 function giveUp(link: Link): void {
-  link.downSince ??= performance.now();
+  link.downSince ??= monotonicNow();
   link.socket?.destroy();
   link.socket = null;
   link.lastResponse = null;
@@ -245,7 +246,7 @@ export function receiveMessages(
         socket.destroy();
         return;
       }
-      const now = performance.now();
+      const now = monotonicNow();
       if (now - lastSign >= signEveryMilliseconds) {
         lastSign = now;
         writeFrame(socket, sign);

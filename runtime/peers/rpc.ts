@@ -4,6 +4,7 @@
  */
 import type { Duplex } from 'node:stream';
 import { decodeEnvelope, encodeEnvelope } from '../base/encoding/envelope.ts';
+import { monotonicNow } from '../base/host/time.ts';
 import { messageOf } from '../base/message-of.ts';
 import type { AnswerTimes } from './answer-times.ts';
 import { readFrames, writeFrame, writeFrames } from './frames.ts';
@@ -70,10 +71,10 @@ export async function askInTime<Result>(
   ask: (limitMilliseconds: number) => Promise<Result>,
 ): Promise<Result> {
   const limit = times.limit(key, defaultMilliseconds);
-  const startedAt = performance.now();
+  const startedAt = monotonicNow();
   try {
     const result = await ask(limit);
-    times.answered(key, performance.now() - startedAt);
+    times.answered(key, monotonicNow() - startedAt);
     return result;
   } catch (error) {
     if (error instanceof RpcError && error.code === 'timeout') times.unanswered(key, limit);

@@ -3,7 +3,8 @@
  * CA. The TLS handshake proves knowledge of the secret without sending the secret. With the hash, the machine
  * that enrols can check that it has reached the right cluster.
  */
-import { createHash, hkdfSync, randomBytes, X509Certificate } from 'node:crypto';
+import { createHash, hkdfSync, X509Certificate } from 'node:crypto';
+import { randomBytes } from '../base/host/random.ts';
 import type { SecretKeys } from './secret.ts';
 
 export interface Token {

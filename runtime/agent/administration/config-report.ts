@@ -3,9 +3,10 @@
  * changed since the agent read them.
  */
 
-import { readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { readdirSync, statSync } from '../../base/host/files.ts';
+import { monotonicNow } from '../../base/host/time.ts';
 import { type Settings, settableFields, settingsParts } from '../../config/cluster-settings.ts';
 import { type ConfigReport, configWarnings, explainConfig } from '../../config/explain.ts';
 import { type OpenConfig, withSettings } from '../../config/layers.ts';
@@ -104,7 +105,7 @@ export class ConfigReporter {
   warnings(): readonly string[] {
     const inForce = this.#inForce();
     const stamp = stampOf(this.#paths, inForce.home);
-    const atMilliseconds = performance.now();
+    const atMilliseconds = monotonicNow();
     const seen = this.#seen;
     const isRecent = seen !== null && atMilliseconds - seen.atMilliseconds < lookMilliseconds;
     if (isRecent && seen.inForce === inForce && seen.stamp === stamp) return seen.warnings;

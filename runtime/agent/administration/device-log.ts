@@ -2,11 +2,12 @@
  * Answers `logs`: the messages of the agent, containerd and the system on a device. If the agent does not
  * answer, the command `trivet logs` calls this module itself.
  */
-import { existsSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
 import type { LogsAnswer } from '../../admin/protocol.ts';
 import { AdminRefusal } from '../../admin/server.ts';
+import { existsSync } from '../../base/host/files.ts';
+import { clearTimeout, monotonicNow, setTimeout } from '../../base/host/time.ts';
 import { fileSlots } from '../../base/local-node.ts';
 import type { Log } from '../../base/logging/log.ts';
 import { messageOf } from '../../base/message-of.ts';
@@ -77,7 +78,7 @@ export function keepDeviceLog(options: DeviceLogOptions, log: Log): Saving | nul
     // Do not log a warning here. Each warning triggers another save, so a persistent error would cause an
     // endless loop.
     save: () => saved.save().catch((error) => log.debug(`the log could not be saved: ${messageOf(error)}`)),
-    nowMilliseconds: () => performance.now(),
+    nowMilliseconds: () => monotonicNow(),
     after: (milliseconds, run) => {
       const timer = setTimeout(run, milliseconds).unref();
       return () => clearTimeout(timer);

@@ -1,9 +1,10 @@
 /**
  * Sends the logs of the machine and its containers to the server in `node.syslog`, and follows its changes.
  */
-import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { rm } from '../../base/host/async-files.ts';
+import { dateNow } from '../../base/host/time.ts';
 import type { Config } from '../../config/schema.ts';
 import { followContainers } from '../../machine/journal/follow-containers.ts';
 import { SyslogForwarder } from '../../machine/journal/syslog-forwarder.ts';
@@ -26,7 +27,7 @@ export class LogForwarding {
     const ofContainers = `${cursorFile}-containers`;
     if (settings && hasDeviceJournal()) this.#forwarders.push(new SyslogForwarder({ settings, cursorFile }));
     if (settings?.containers) {
-      const logs = { directory: containers.logs, since: Date.now() };
+      const logs = { directory: containers.logs, since: dateNow() };
       const follow = (after: string | null, signal: AbortSignal) => followContainers(logs, after, signal);
       this.#forwarders.push(new SyslogForwarder({ settings, cursorFile: ofContainers, follow }));
     } else {

@@ -1,6 +1,6 @@
 /** Describes a node and its machine (`node.info`). */
-import { totalmem, uptime } from 'node:os';
 import type { NodeInfo } from '../../admin/protocol.ts';
+import { os } from '../../base/host/system.ts';
 import { version } from '../../base/version.ts';
 import { readAvailableMemory } from '../../cluster/members/load.ts';
 
@@ -10,9 +10,9 @@ export function describeNode({ id, name }: { readonly id: string; readonly name:
     name,
     version,
     uptimeSeconds: Math.round(process.uptime()),
-    bootUptimeSeconds: Math.round(uptime()),
+    bootUptimeSeconds: Math.round(os.uptime()),
     memory: {
-      totalBytes: totalmem(),
+      totalBytes: os.totalmem(),
       availableBytes: readAvailableMemory(),
       agentResidentBytes: process.memoryUsage.rss(),
     },

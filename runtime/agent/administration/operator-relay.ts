@@ -3,9 +3,9 @@
  * the same requests as a local program.
  */
 
-import net from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { operatorMethod } from '../../admin/protocol.ts';
+import { connect } from '../../base/host/sockets.ts';
 import { spentBuffers } from '../../base/spent-buffers.ts';
 import type { TeamOperator } from '../../config/team.ts';
 
@@ -18,7 +18,7 @@ export function relayOperator(
   localSocket: string,
   { name, role, key }: TeamOperator,
 ): void {
-  const local = net.connect(localSocket);
+  const local = connect(localSocket);
   local.on('error', () => remote.destroy());
   // Do not destroy the remote connection here, because the last answer may still be on its way.
   local.on('close', () => remote.end());

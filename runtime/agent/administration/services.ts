@@ -1,8 +1,8 @@
 /** Lists the machine's services (`system.services`), as systemd sees them. */
-import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import type { ServiceState } from '../../admin/protocol.ts';
 import { AdminRefusal } from '../../admin/server.ts';
+import { execFile } from '../../base/host/programs.ts';
 
 const run = promisify(execFile);
 const limitMilliseconds = 20_000;

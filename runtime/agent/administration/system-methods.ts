@@ -4,12 +4,12 @@
  * thread, because they read files.
  */
 
-import { writeFileSync } from 'node:fs';
 import * as z from 'zod';
 import type { AdminResult } from '../../admin/methods.ts';
 import type { ClusterStatus, ResetAnswer } from '../../admin/protocol.ts';
 import { type AdminHandlers, AdminRefusal } from '../../admin/server.ts';
 import { writeFileDurably } from '../../base/files/durable.ts';
+import { writeFileSync } from '../../base/host/files.ts';
 import { isLocalNode } from '../../base/local-node.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { problemIf, reportedBy, sentencesOf } from '../../base/problems/problem.ts';

@@ -3,8 +3,10 @@
  * and the access rules in its store.
  */
 
-import { randomBytes, type X509Certificate } from 'node:crypto';
+import type { X509Certificate } from 'node:crypto';
 import { derived } from '../../base/derived.ts';
+import { randomBytes } from '../../base/host/random.ts';
+import { dateNow } from '../../base/host/time.ts';
 import type { Log } from '../../base/logging/log.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import type { Config } from '../../config/schema.ts';
@@ -194,7 +196,7 @@ function identifyQuickly(options: ApiAccessOptions, authentication: () => Authen
   if (options.config().frontProxy !== undefined) return check;
   return rememberIdentities(check, {
     authorities: () => authentication().clientCertificates,
-    nowMilliseconds: Date.now,
+    nowMilliseconds: dateNow,
   });
 }
 

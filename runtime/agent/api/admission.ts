@@ -3,7 +3,7 @@
  * services.
  */
 
-import { setTimeout as pause } from 'node:timers/promises';
+import { dateNow, sleep } from '../../base/host/time.ts';
 import type { Store } from '../../datastore/store.ts';
 import { type ApiObject, decodeFromStore } from '../../kubernetes/api/objects/object-bytes.ts';
 import type { Registry } from '../../kubernetes/api/schemas/registry.ts';
@@ -74,7 +74,7 @@ export function openApiAdmission(options: ApiAdmissionOptions): {
       return shapeOf(registry.kind({ group, version, kind: String(kind) }));
     },
     makeSuffix: dependencies.makeSuffix,
-    wait: () => pause(againMilliseconds),
+    wait: () => sleep(againMilliseconds),
     webhooks: {
       resolve: resolveServices(kinds),
       equivalents: (resource) => equivalents(kinds, resource),
@@ -95,7 +95,7 @@ export function openApiAdmission(options: ApiAdmissionOptions): {
 
 function quotaStore(kinds: Kinds): QuotaStore {
   return {
-    nowMilliseconds: Date.now,
+    nowMilliseconds: dateNow,
     change: async (namespace, name, decide) => {
       const resource = kinds.resource({ group: '', version: 'v1', resource: 'resourcequotas' });
       const kind = kinds.served(resource as Resource);

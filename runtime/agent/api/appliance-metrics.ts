@@ -1,7 +1,8 @@
 /** Metrics about the machine as a member of its cluster: role, system version, services and certificates. */
 import { X509Certificate } from 'node:crypto';
-import { existsSync } from 'node:fs';
 import type { ClusterStatus, ServiceState, SystemStatus } from '../../admin/protocol.ts';
+import { existsSync } from '../../base/host/files.ts';
+import { dateNow } from '../../base/host/time.ts';
 import { sharedResults } from '../../base/shared-results.ts';
 import { version } from '../../base/version.ts';
 import { within } from '../../base/within.ts';
@@ -39,7 +40,7 @@ export function openApplianceMetrics(services: NodeServices) {
         gauge(
           'trivet_clock_offset_seconds',
           "This clock's lead over most members.",
-          Math.round((Date.now() - wallNow()) / 1000),
+          Math.round((dateNow() - wallNow()) / 1000),
         ),
         ...(await Promise.all([status(), units()])).flat(),
       ];

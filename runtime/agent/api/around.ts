@@ -1,5 +1,6 @@
 /** Wraps each request from the network in metrics, the audit (if it is configured) and flow control. */
 
+import { clearTimeout, monotonicNow, setTimeout } from '../../base/host/time.ts';
 import type { Log } from '../../base/logging/log.ts';
 import type { ConfigInForce } from '../../config/cluster-settings.ts';
 import { prefixEnd } from '../../datastore/state-machine/model.ts';
@@ -50,7 +51,7 @@ export function openApiMiddleware(options: ApiMiddlewareOptions): {
     meter: flows.meter,
     totalSeats,
     maxWaitMilliseconds,
-    nowMilliseconds: () => performance.now(),
+    nowMilliseconds: () => monotonicNow(),
     after: (milliseconds, run) => {
       const timer = setTimeout(run, milliseconds);
       return () => clearTimeout(timer);
@@ -58,7 +59,7 @@ export function openApiMiddleware(options: ApiMiddlewareOptions): {
   });
   const stopFollowing = followFlows(options.store, control);
   const counts = countObjects(options.store, options.kinds);
-  const requests = measureRequests(options.kinds, () => performance.now());
+  const requests = measureRequests(options.kinds, () => monotonicNow());
   const events = openCounter({
     name: 'apiserver_audit_event_total',
     help: 'Number of audit events that were written to the audit log.',
@@ -121,9 +122,8 @@ function countObjects(store: Store, kinds: Kinds): (info: RequestInfo) => number
     const prefix = kinds.resource(info)?.storage?.prefix;
     if (prefix === undefined) return null;
     const last = known.get(prefix);
-    if (last !== undefined && performance.now() - last.atMilliseconds < recountMilliseconds)
-      return last.count;
-    const next = { count: last?.count ?? null, atMilliseconds: performance.now() };
+    if (last !== undefined && monotonicNow() - last.atMilliseconds < recountMilliseconds) return last.count;
+    const next = { count: last?.count ?? null, atMilliseconds: monotonicNow() };
     known.set(prefix, next);
     const key = Buffer.from(prefix);
     const counting = store.range({ key, end: prefixEnd(key), countOnly: true });

@@ -1,5 +1,6 @@
 /** This process as a candidate for the leases of controllers and components. */
-import { randomUUID } from 'node:crypto';
+
+import { randomUUID } from '../../base/host/random.ts';
 import { leaderLeases } from '../../cluster/members/features.ts';
 import type { NodeServices } from '../../components/component.ts';
 import { type ExclusiveLease, openExclusiveLease } from '../../datastore/exclusive-lease.ts';

@@ -5,10 +5,11 @@
  * addresses that all nodes share (`api-names.ts`).
  */
 import { X509Certificate } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import path from 'node:path';
 import { writeFileDurably } from '../../base/files/durable.ts';
+import { readFileSync } from '../../base/host/files.ts';
+import { clearTimeout, setTimeout } from '../../base/host/time.ts';
 import type { Log } from '../../base/logging/log.ts';
 import { apiAddresses } from '../../cluster/certificates/api-names.ts';
 import { endOf } from '../../cluster/certificates/authority-end.ts';

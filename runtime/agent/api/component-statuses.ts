@@ -2,7 +2,8 @@
  * Serves `componentstatuses`, which show the state of three components: the store, the controllers, and the
  * scheduler with the controllers of workloads.
  */
-import { setTimeout as pause } from 'node:timers/promises';
+
+import { monotonicNow, sleep } from '../../base/host/time.ts';
 import type { ExclusiveLease } from '../../datastore/exclusive-lease.ts';
 import { type ApiObject, decodeFromStore } from '../../kubernetes/api/objects/object-bytes.ts';
 import { serveComponentStatuses } from '../../kubernetes/apiserver/component-statuses/component-statuses.ts';
@@ -31,7 +32,7 @@ export function componentStatuses({
   const runs = (claim: Pick<ExclusiveLease, 'isHeld'>, name: string, work: string) => async () => {
     if (!usesClaims()) {
       const read = (): Promise<ApiObject | null> => readLease(kinds, name);
-      return await checkLease({ name, work, read, nowMilliseconds: () => performance.now(), wait: pause });
+      return await checkLease({ name, work, read, nowMilliseconds: () => monotonicNow(), wait: sleep });
     }
     // The Lease object is renewed too rarely to show within seconds whether its holder still runs.
     if (!(await claim.isHeld()))

@@ -1,5 +1,6 @@
 /** Serves the requests that reach into a node: logs, exec, port-forward and proxies. */
 
+import { randomFraction } from '../../base/host/random.ts';
 import { answerCall } from '../../components/runner/node-calls.ts';
 import { textAnswer } from '../../kubernetes/apiserver/http/plain-answers.ts';
 import { type AgentPagesOptions, agentPages } from '../../kubernetes/node/connections/agent-pages.ts';
@@ -55,7 +56,7 @@ export function openConnections(
         path.startsWith('/calls/')
           ? answerCall(components.runner.nodeCall(path.slice('/calls/'.length)), request, user)
           : askAgent(path, request),
-      random: Math.random,
+      random: randomFraction,
     }),
   };
   return { handlers, askAgent, close: forwarding.close };

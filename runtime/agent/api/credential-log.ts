@@ -3,6 +3,7 @@
  * only gets the status 401, so this log is the only place with the reason.
  */
 
+import { monotonicNow } from '../../base/host/time.ts';
 import { plainAddress } from '../../base/ip-address.ts';
 import type { Log } from '../../base/logging/log.ts';
 import type { Access } from '../../kubernetes/apiserver/http/api-server.ts';
@@ -24,7 +25,7 @@ const maxReasonCharacters = 300;
 export function logRefusedCredentials(
   authenticate: Access['authenticate'],
   log: Log,
-  now: () => number = () => performance.now(),
+  now: () => number = () => monotonicNow(),
 ): Access['authenticate'] {
   const logged = new Map<string, number>();
   return async (request) => {

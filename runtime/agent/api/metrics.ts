@@ -3,6 +3,7 @@
  * stored objects, and the state of the store.
  */
 
+import { monotonicNow } from '../../base/host/time.ts';
 import type { Store } from '../../datastore/store.ts';
 import type { Kinds } from '../../kubernetes/apiserver/handlers/kinds.ts';
 import type { Metric } from '../../kubernetes/apiserver/metrics/metric-types.ts';
@@ -11,7 +12,7 @@ import { type WriteMetrics, writeMetrics } from '../../kubernetes/apiserver/metr
 import { kubernetesVersion } from './kubernetes-version.ts';
 
 export function openApiMetrics(store: Store, kinds: Kinds, counted: readonly Metric[]): WriteMetrics {
-  const nowMilliseconds = (): number => performance.now();
+  const nowMilliseconds = (): number => monotonicNow();
   return writeMetrics([
     buildInfo(),
     ...counted,

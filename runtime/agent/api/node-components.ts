@@ -5,6 +5,7 @@
 
 import { once } from 'node:events';
 import { realClock } from '../../base/clock.ts';
+import { randomFraction } from '../../base/host/random.ts';
 import { reportedBy } from '../../base/problems/problem.ts';
 import type { NodeServices, Server } from '../../components/component.ts';
 import { components } from '../../components/list.ts';
@@ -105,7 +106,7 @@ function electWith(
   { server, clock, log }: NodeServices,
   { identity, claimOf, usesClaims }: Candidate,
 ): Elect {
-  const common = { clock, log, random: Math.random };
+  const common = { clock, log, random: randomFraction };
   return (name, lead, signal) => {
     const claim = claimOf(name);
     const leadTerm = async (term: Term): Promise<void> => {

@@ -3,9 +3,9 @@
  * (pkg/kubelet/nodestatus/setters.go)
  */
 
-import { readFileSync } from 'node:fs';
-import os from 'node:os';
 import { readBootId } from '../../base/boot-id.ts';
+import { readFileSync } from '../../base/host/files.ts';
+import { os } from '../../base/host/system.ts';
 import type { ObservedMember } from '../../components/nodes/members.ts';
 import { sysctlWarnings } from '../../config/machine/sysctls.ts';
 import type { NodeSettings } from '../../config/node-schema.ts';

@@ -1,7 +1,7 @@
 /** Measures the resources of this machine, and computes the part of them that pods may request. */
-import { existsSync, readdirSync, readFileSync, statfsSync } from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
+import { existsSync, readdirSync, readFileSync, statfsSync } from '../../base/host/files.ts';
+import { os } from '../../base/host/system.ts';
 import type { NodeSettings } from '../../config/node-schema.ts';
 import { canonicalQuantity } from '../../kubernetes/api/schemas/quantity.ts';
 import type { NodeCapacity } from '../../kubernetes/controllers/nodes/node-object.ts';

@@ -4,9 +4,10 @@
  */
 
 import { isIP } from 'node:net';
-import { hostname } from 'node:os';
 import type { ClusterStatus } from '../../admin/protocol.ts';
 import { type AdminCall, AdminRefusal, dispatch } from '../../admin/server.ts';
+import { os } from '../../base/host/system.ts';
+import { clearInterval, clearTimeout, monotonicNow, setInterval, setTimeout } from '../../base/host/time.ts';
 import { type Release, servedRelease, serveRelease } from '../../base/kubernetes-release.ts';
 import type { Log } from '../../base/logging/log.ts';
 import { problemOf, thisNode } from '../../base/problems/problem.ts';
@@ -58,7 +59,7 @@ const startLimitMilliseconds = 10_000;
 const releaseMilliseconds = 3_000;
 
 /** The time since the process began. The agent loads this file with the rest of its code, when it starts. */
-const loadMilliseconds = performance.now();
+const loadMilliseconds = monotonicNow();
 
 export class ApiPort {
   #config: LiveConfig;
@@ -106,8 +107,8 @@ export class ApiPort {
       dataDirectory: config.dataDirectory,
       own: () => ({
         names: [
-          hostname(),
-          `${hostname()}.local`,
+          os.hostname(),
+          `${os.hostname()}.local`,
           ...(this.#config.cluster.address ? [`${config.cluster.name}.local`] : []),
           ...config.api.names.filter((name) => isIP(name) === 0),
         ],
@@ -307,8 +308,8 @@ export class ApiPort {
     const { address, port } = this.#config.api;
     let quietUntil = 0;
     const onEvicted = (client: string): void => {
-      if (performance.now() < quietUntil) return;
-      quietUntil = performance.now() + evictionLogMilliseconds;
+      if (monotonicNow() < quietUntil) return;
+      quietUntil = monotonicNow() + evictionLogMilliseconds;
       this.#log.warn(
         { address: client },
         'the Kubernetes API closes connections of this client, because they hold too much memory',

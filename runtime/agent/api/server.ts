@@ -1,5 +1,6 @@
 /** Assembles the API server of this node: storage, access, aggregation and connections. */
 
+import { randomFraction } from '../../base/host/random.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import { floatingAddresses } from '../../config/addons/address-pool.ts';
 import { askStore, type Serving } from '../../datastore/etcd/serving-condition.ts';
@@ -89,7 +90,7 @@ export function openServer(components: NodeComponents, keys: () => ApiKeys, serv
     kinds,
     access: measured.access,
     dependencies,
-    random: Math.random,
+    random: randomFraction,
     metrics: openApiMetrics(store, kinds, [...middleware.metrics, ...measured.metrics, ...queues.metrics]),
     slis: { write: writeMetrics(health.metrics, false), meter: health.meter },
     health: healthChecks(store, serving),

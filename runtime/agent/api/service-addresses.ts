@@ -3,6 +3,7 @@
  * because not every node can route to the service's own address. (k8s.io/apiserver/pkg/util/proxy)
  */
 
+import { randomFraction } from '../../base/host/random.ts';
 import { type ApiObject, decodeFromStore } from '../../kubernetes/api/objects/object-bytes.ts';
 import { listAt, numberAt, objectAt, stringAt, stringsAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { Kinds } from '../../kubernetes/apiserver/handlers/kinds.ts';
@@ -25,7 +26,7 @@ export function resolveServices(kinds: Kinds): ResolveService {
     const entry = listAt(service, 'spec', 'ports').find((one) => numberAt(one, 'port') === port);
     if (entry === undefined) throw new Error(`no service port ${port} found for service "${name}"`);
     const endpoints = endpointsOf(await slicesOf(kinds, namespace, name), stringAt(entry, 'name'));
-    const chosen = endpoints[Math.floor(Math.random() * endpoints.length)];
+    const chosen = endpoints[Math.floor(randomFraction() * endpoints.length)];
     if (chosen !== undefined) return chosen;
     const host = stringAt(service, 'spec', 'clusterIP');
     if (host === '' || host === 'None') throw new Error(`no endpoints available for service "${name}"`);

@@ -3,8 +3,9 @@
  * its events.
  */
 
-import { MessageChannel, type Worker } from 'node:worker_threads';
+import type { Worker } from 'node:worker_threads';
 import { AdminRefusal } from '../../admin/server.ts';
+import { MessageChannel } from '../../base/host/threads.ts';
 import type { createServingRequest } from '../../cluster/certificates/certificates.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import type { ClusterRanges } from '../../cluster/network/ranges-record.ts';

@@ -8,6 +8,7 @@ import type { AdminResult } from '../../admin/methods.ts';
 import type { ClusterStatus, Formation } from '../../admin/protocol.ts';
 import { AdminRefusal } from '../../admin/server.ts';
 import { makeDirectoryDurably } from '../../base/files/durable.ts';
+import { clearInterval, setInterval } from '../../base/host/time.ts';
 import type { Log } from '../../base/logging/log.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { thisNode } from '../../base/problems/problem.ts';

@@ -2,6 +2,8 @@
  * Lets the core thread ask the main thread for the status that operators get. Only the main thread knows the
  * machine-specific part of the status.
  */
+
+import { clearTimeout, setTimeout } from '../../base/host/time.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import type { FromCore, ToCore } from './core-protocol.ts';
 

@@ -1,4 +1,6 @@
 /** Connects `member/upkeep.ts` to the state of this node. */
+
+import { setTimeout } from '../../base/host/time.ts';
 import { deriveSecretKeys } from '../../peers/secret.ts';
 import { Upkeep } from '../member/upkeep.ts';
 import type { CoreState } from './core-state.ts';

@@ -1,5 +1,6 @@
 /** Decides which operators may connect to the peer port, and how this node introduces itself to them. */
 import type { OperatorHello } from '../../admin/protocol.ts';
+import { dateNow } from '../../base/host/time.ts';
 import { readSavedTeam } from '../../cluster/team/saved-team.ts';
 import { type Team, teamOf, unexpired } from '../../config/team.ts';
 import type { PeerPort } from '../../peers/listener.ts';
@@ -33,7 +34,7 @@ export class OperatorAccess {
 
   /** The leader removes expired keys. Without a leader, this machine's own clock decides. */
   #acceptedOperators(): Team['operators'] {
-    return this.#node.hasLeader ? this.#team.operators : unexpired(this.#team, Date.now());
+    return this.#node.hasLeader ? this.#team.operators : unexpired(this.#team, dateNow());
   }
 
   async #hello(isAlone: boolean): Promise<OperatorHello> {

@@ -5,7 +5,8 @@
 
 import path from 'node:path';
 import { getHeapStatistics } from 'node:v8';
-import { type MessagePort, Worker } from 'node:worker_threads';
+import type { MessagePort } from 'node:worker_threads';
+import { Worker } from '../../base/host/threads.ts';
 import { isPackaged } from '../../base/version.ts';
 
 /** The entry points of worker threads. Each has its own bundle (`image/build/binary/bundle.ts`). */

@@ -1,5 +1,6 @@
 /** The line about this node that `systemctl status` shows. */
 import type { ClusterStatus } from '../../admin/protocol.ts';
+import { monotonicNow } from '../../base/host/time.ts';
 import type { MemberNode } from '../member/member-node.ts';
 
 /** While a member's leader and status text stay the same, the text is composed only this often. */
@@ -20,7 +21,7 @@ export class StatusText {
    * @param reason returns why this node is not a member yet
    */
   refresh(member: MemberNode | null, reason: () => string): void {
-    const [leader, now] = [member?.leader() ?? null, performance.now()];
+    const [leader, now] = [member?.leader() ?? null, monotonicNow()];
     const isSteady = leader !== null && leader === this.#composed.leader;
     if (isSteady && now - this.#composed.at < steadyTextMilliseconds) return;
     const text = member === null ? reason() : describe(member.localStatus());

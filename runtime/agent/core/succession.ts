@@ -1,4 +1,6 @@
 /** Lets a member leave a cluster that a recovery or a restore has replaced. */
+
+import { monotonicNow } from '../../base/host/time.ts';
 import { isOfMember } from '../../cluster/vouchers/admission.ts';
 import type { Charter } from '../../cluster/vouchers/proof.ts';
 import { followSuccessor } from '../damaged-data.ts';
@@ -12,7 +14,7 @@ const withoutLeaderMilliseconds = 8_000;
 
 export class Succession {
   readonly #node: CoreState;
-  #lastLed = performance.now();
+  #lastLed = monotonicNow();
 
   constructor(node: CoreState) {
     this.#node = node;
@@ -20,7 +22,7 @@ export class Succession {
 
   /** Call this regularly, to record when the cluster last had a leader. */
   tick(): void {
-    if (this.#node.hasLeader) this.#lastLed = performance.now();
+    if (this.#node.hasLeader) this.#lastLed = monotonicNow();
   }
 
   /**
@@ -32,7 +34,7 @@ export class Succession {
     if (
       member === null ||
       member.leader() !== null ||
-      performance.now() - this.#lastLed < withoutLeaderMilliseconds
+      monotonicNow() - this.#lastLed < withoutLeaderMilliseconds
     )
       return;
     if (this.#node.guard?.mayFollow(successor, charter, (id) => isOfMember(member.view, id)) === false)

@@ -3,8 +3,8 @@
  * a busy machine. On Linux each thread has its own priority: `setPriority` also accepts the ID of a thread. A
  * new thread inherits the priority of the thread that starts it.
  */
-import { readlinkSync } from 'node:fs';
-import { setPriority } from 'node:os';
+import { readlinkSync } from '../../base/host/files.ts';
+import { os } from '../../base/host/system.ts';
 
 const coreNiceness = -5;
 const ordinaryNiceness = 0;
@@ -25,7 +25,7 @@ export function resetPriority(): void {
 function setNiceness(niceness: number): void {
   try {
     const [, thread] = /\/task\/(\d+)$/.exec(readlinkSync('/proc/thread-self')) ?? [];
-    if (thread !== undefined) setPriority(Number(thread), niceness);
+    if (thread !== undefined) os.setPriority(Number(thread), niceness);
   } catch {
     // Raising the priority needs CAP_SYS_NICE or a suitable limit (LimitNICE= in the unit).
   }

@@ -1,5 +1,6 @@
 /** Sends an operator's request to the leader, and waits a few seconds if the leadership is changing. */
-import { setTimeout as sleep } from 'node:timers/promises';
+
+import { monotonicNow, sleep } from '../../base/host/time.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import type { NodeId } from '../../raft/types.ts';
 
@@ -19,17 +20,17 @@ export async function askLeader(
   request: LeaderRequest,
   patienceMilliseconds = minPatienceMilliseconds,
 ): Promise<unknown> {
-  const deadline = performance.now() + patienceMilliseconds;
+  const deadline = monotonicNow() + patienceMilliseconds;
   for (;;) {
     const leader = request.leader();
     try {
       if (leader !== null) return await request.send(leader);
     } catch (error) {
       if (!isNotTaken(error)) throw error;
-      if (performance.now() > deadline)
+      if (monotonicNow() > deadline)
         throw new RpcError(error.code, `${error.message} Nothing was done. Try again, or at another node.`);
     }
-    if (leader === null && performance.now() > deadline)
+    if (leader === null && monotonicNow() > deadline)
       throw new RpcError('unavailable', `${request.whyNoLeader()} Nothing was done.`);
     await sleep(pauseMilliseconds);
   }

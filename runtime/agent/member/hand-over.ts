@@ -4,6 +4,7 @@
  * limited, because a node that was told to stop must stop.
  */
 
+import { monotonicNow, setTimeout } from '../../base/host/time.ts';
 import type { Log } from '../../base/logging/log.ts';
 import { chooseHeir } from '../../cluster/heir.ts';
 import type { LeaderDuties } from '../../cluster/leader-duties.ts';
@@ -28,7 +29,7 @@ const pauseMilliseconds = 50;
 /** Resolves when the node may stop. Never rejects. */
 export async function handOver(parts: HandOverParts): Promise<void> {
   const { replica, reporter } = parts;
-  const startedAt = performance.now();
+  const startedAt = monotonicNow();
   let lastLed = startedAt;
   let gave = false;
   const logNewLeader = (): void => {
@@ -38,13 +39,13 @@ export async function handOver(parts: HandOverParts): Promise<void> {
     gave = false;
   };
   reporter.leave();
-  while (performance.now() - startedAt < limitMilliseconds) {
+  while (monotonicNow() - startedAt < limitMilliseconds) {
     const status = replica.status();
-    if (reporter.leader() !== null) lastLed = performance.now();
+    if (reporter.leader() !== null) lastLed = monotonicNow();
     gave ||= status.role === 'leader';
     // Give up if there has been no leader for three election timeouts, because only a leader can change
     // roles.
-    if (performance.now() - lastLed > 3 * replica.electionMilliseconds) return;
+    if (monotonicNow() - lastLed > 3 * replica.electionMilliseconds) return;
     const mayStop = status.role === 'leader' ? giveLeadership(parts, status) : await reporter.asksToLeave();
     // Log here too, because this node may have learnt of the new leader only during `asksToLeave`.
     logNewLeader();

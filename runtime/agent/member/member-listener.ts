@@ -4,6 +4,7 @@
  */
 
 import type { TLSSocket } from 'node:tls';
+import { setTimeout } from '../../base/host/time.ts';
 import { plainAddress } from '../../base/ip-address.ts';
 import type { MemberContext } from '../../cluster/member-context.ts';
 import { copyMessage, removedMessage } from '../../cluster/members/removal.ts';

@@ -6,6 +6,7 @@
 
 import type * as z from 'zod';
 import type { ClusterStatus } from '../../admin/protocol.ts';
+import { dateNow, monotonicNow, setTimeout } from '../../base/host/time.ts';
 import { problemsOfStatus, warnedOf } from '../../base/problems/sentences.ts';
 import { authorityParams } from '../../cluster/certificates/authority-rotation.ts';
 import { IssuedCertificates } from '../../cluster/certificates/issued-certificates.ts';
@@ -156,7 +157,7 @@ export class MemberRequests {
           this.#context,
           certificateParams.parse(params),
           from,
-          duties.status().time ?? Date.now(),
+          duties.status().time ?? dateNow(),
         );
       case 'cluster.operatorCertificate':
         return certifyOperator(this.#context, this.#kubeconfigs, operatorParams.parse(params));
@@ -235,9 +236,9 @@ export class MemberRequests {
    * handed over in time, `done` is false and the removal continues. Rejects with the errors of `ask`.
    */
   async remove(params: RemoveParams): Promise<RemovedMember & { readonly done: boolean }> {
-    const deadline = performance.now() + removalMilliseconds;
+    const deadline = monotonicNow() + removalMilliseconds;
     const removed = (await this.ask('cluster.remove', params)) as RemovedMember;
-    while (performance.now() < deadline) {
+    while (monotonicNow() < deadline) {
       await new Promise((resolve) => setTimeout(resolve, removalPauseMilliseconds));
       const status = await this.status();
       const isGone = status.leader !== null && !status.nodes.some(({ id }) => id === removed.id);

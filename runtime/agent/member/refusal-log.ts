@@ -2,6 +2,8 @@
  * Logs refused connections to the peer port. Each kind of refusal is logged at most once a minute for each
  * address. The number of remembered addresses is limited.
  */
+
+import { monotonicNow } from '../../base/host/time.ts';
 import type { Log } from '../../base/logging/log.ts';
 import type { RefusalKind } from '../../peers/listener.ts';
 
@@ -33,7 +35,7 @@ export class RefusalLog {
   readonly #tries = { wrongSecret: new Map<string, Tries>(), unknownKey: new Map<string, Tries>() };
 
   /** @param now returns monotonic milliseconds */
-  constructor(log: Log, now: () => number = () => performance.now()) {
+  constructor(log: Log, now: () => number = () => monotonicNow()) {
     this.#log = log;
     this.#now = now;
   }

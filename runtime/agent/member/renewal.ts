@@ -4,9 +4,9 @@
  * leaves either the old node or the new cluster. The old data is set aside, never deleted.
  */
 
-import { existsSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { makeDirectoryDurably, syncDirectory, writeFileDurably } from '../../base/files/durable.ts';
+import { existsSync, renameSync, rmSync } from '../../base/host/files.ts';
 import { sealText } from '../../cluster/certificates/authority.ts';
 import type { CertificateThread } from '../../cluster/certificates/thread.ts';
 import { editionToKeep } from '../../cluster/edition-record.ts';

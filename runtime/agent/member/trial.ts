@@ -2,6 +2,8 @@
  * Finds out whether this machine's version is on trial. After an update, the new version is on trial until it
  * has proved its health. If the trial fails, the previous version runs again.
  */
+
+import { monotonicNow } from '../../base/host/time.ts';
 import { readSystemStatus } from '../../machine/updates/status.ts';
 
 const lookEveryMilliseconds = 10_000;
@@ -14,7 +16,7 @@ export function watchTrial(read: () => { readonly state: string } | null = readS
   let isOnTrial = true;
   let lookedMilliseconds = Number.NEGATIVE_INFINITY;
   return () => {
-    const now = performance.now();
+    const now = monotonicNow();
     if (isOnTrial && now - lookedMilliseconds >= lookEveryMilliseconds) {
       lookedMilliseconds = now;
       isOnTrial = read()?.state === 'trial';

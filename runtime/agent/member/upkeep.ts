@@ -3,12 +3,14 @@
  * node's membership are only prepared here. The agent then stops, and its next start carries them out.
  */
 
-import { createHash, type Hash, randomUUID } from 'node:crypto';
-import { closeSync, fsyncSync, openSync, writeSync } from 'node:fs';
+import { createHash, type Hash } from 'node:crypto';
 import * as z from 'zod';
 import { checkParams } from '../../admin/check-params.ts';
 import type { AdminResult } from '../../admin/methods.ts';
 import { type AdminHandlers, AdminRefusal } from '../../admin/server.ts';
+import { closeSync, fsyncSync, openSync, writeSync } from '../../base/host/files.ts';
+import { randomUUID } from '../../base/host/random.ts';
+import { dateNow, setTimeout } from '../../base/host/time.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { version } from '../../base/version.ts';
 import { manifestSchema } from '../../cluster/backup/manifest.ts';
@@ -136,7 +138,7 @@ export class Upkeep {
         quorum: claims !== null,
         ...copied,
         apiKeys: sealedKeysOf(member.apiKeys, password ?? member.enrolmentKeys),
-        madeAt: new Date().toISOString(),
+        madeAt: new Date(dateNow()).toISOString(),
       },
     };
   }

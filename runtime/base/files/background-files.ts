@@ -2,7 +2,8 @@
  * Writes and deletes small files without blocking the thread, one after the other. A disk that does not
  * answer blocks only one thread of Node's pool, so the node can still report the problem.
  */
-import { rm } from 'node:fs/promises';
+
+import { rm } from '../host/async-files.ts';
 import { writeFileDurablySoon } from './durable.ts';
 
 export class BackgroundFiles {

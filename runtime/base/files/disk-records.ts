@@ -2,8 +2,8 @@
  * The list of a machine's further disks. `runtime/machine/disks` writes it and mounts the disks, and the
  * agent reads it. It is on the data partition, so a disk that is missing is still listed.
  */
-import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
+import { existsSync, readFileSync } from '../host/files.ts';
 
 export interface DiskRecord {
   readonly name: string;

@@ -1,5 +1,5 @@
 /** Measures a disk as the agent may use it. On an appliance, this includes blocks that pods cannot take. */
-import { statfsSync } from 'node:fs';
+import { statfsSync } from '../host/files.ts';
 
 export interface DiskSpace {
   readonly sizeBytes: number;

@@ -2,6 +2,9 @@
  * Writes files so that they survive a power cut. A file is written under a temporary name, synced and
  * renamed, and then its directory is synced.
  */
+
+import path from 'node:path';
+import * as files from '../host/async-files.ts';
 import {
   closeSync,
   fsyncSync,
@@ -12,9 +15,7 @@ import {
   rmSync,
   statSync,
   writeSync,
-} from 'node:fs';
-import * as files from 'node:fs/promises';
-import path from 'node:path';
+} from '../host/files.ts';
 
 /** Windows refuses to flush a directory. */
 const canSyncDirectories = process.platform !== 'win32';

@@ -1,6 +1,6 @@
 /** A small JSON file that survives power cuts. It is written only when its value changes. */
-import { readFileSync } from 'node:fs';
 import type * as z from 'zod';
+import { readFileSync } from '../host/files.ts';
 import { writeFileDurablySoon } from './durable.ts';
 
 export class RecordFile<Value> {

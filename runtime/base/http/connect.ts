@@ -1,8 +1,10 @@
 /** Opens the connection for a request: directly or through a proxy, with TLS if the URL asks for it. */
 import { once } from 'node:events';
-import http, { type IncomingMessage } from 'node:http';
+import type { IncomingMessage } from 'node:http';
 import { isIP, type Socket } from 'node:net';
-import tls from 'node:tls';
+import type tls from 'node:tls';
+import { httpRequest } from '../host/http.ts';
+import { connectTls } from '../host/tls.ts';
 import { type Address, dial } from './dial.ts';
 import { HttpError, reasonOf, StatusError } from './http-error.ts';
 import { type Trust, withTrust } from './trust.ts';
@@ -47,7 +49,7 @@ async function startTls(
   // If this handshake fails, the next one is a full one.
   session.ticket = undefined;
   // TLS does not allow IP addresses as server names.
-  const secure = tls.connect({
+  const secure = connectTls({
     socket,
     secureContext,
     host,
@@ -77,7 +79,7 @@ async function passProxy(proxy: URL, url: URL, signal: AbortSignal): Promise<Soc
     if (url.protocol === 'http:') return socket;
     const path = `${url.hostname}:${portOf(url)}`;
     const headers = { host: path, connection: 'keep-alive', ...loginHeader('proxy-authorization', proxy) };
-    const sent = http.request({ method: 'CONNECT', path, headers, createConnection: () => socket });
+    const sent = httpRequest({ method: 'CONNECT', path, headers, createConnection: () => socket });
     sent.on('error', () => {}).end();
     const [response] = (await once(sent, 'connect', { signal })) as [IncomingMessage];
     if (response.statusCode !== 200) throw new StatusError(response);

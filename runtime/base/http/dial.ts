@@ -3,8 +3,10 @@
  * the next one, so on a slow link it loses the only address that works. Here, all attempts stay alive.
  */
 import type { LookupAddress } from 'node:dns';
-import dns from 'node:dns';
-import net, { type Socket } from 'node:net';
+import { type Socket, SocketAddress } from 'node:net';
+import { lookUpAll } from '../host/names.ts';
+import { connect } from '../host/sockets.ts';
+import { clearTimeout, setTimeout } from '../host/time.ts';
 
 export interface Address {
   readonly host: string;
@@ -29,7 +31,7 @@ export async function dial({ host, port }: Address, signal: AbortSignal): Promis
       if (attempts.size === 0) reject(telling ?? errors[0]);
       return;
     }
-    const socket = net.connect({ host: address, port, noDelay: true });
+    const socket = connect({ host: address, port, noDelay: true });
     attempts.add(socket);
     socket.once('connect', () => resolve(socket));
     socket.on('error', (error) => {
@@ -39,8 +41,8 @@ export async function dial({ host, port }: Address, signal: AbortSignal): Promis
     timer = setTimeout(tryNext, headStartMilliseconds, waiting);
   };
   // An invalid port must reject here. In a callback, the exception would end the process.
-  new net.SocketAddress({ port });
-  dns.lookup(host, { all: true }, (error, found) => {
+  new SocketAddress({ port });
+  lookUpAll(host, (error, found) => {
     if (error) reject(error);
     else if (!signal.aborted) tryNext(alternateFamilies(found));
   });

@@ -1,6 +1,8 @@
 /** Sends one request, and enforces its time limits until the last byte of the answer. */
-import http, { type ClientRequestArgs, type IncomingMessage } from 'node:http';
+import { Agent, type ClientRequestArgs, type IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
+import { httpRequest } from '../host/http.ts';
+import { clearTimeout, setTimeout } from '../host/time.ts';
 import { connect, type TlsSession } from './connect.ts';
 import type { Address } from './dial.ts';
 import { codeOf, HttpError } from './http-error.ts';
@@ -38,7 +40,7 @@ interface Opening extends ClientRequestArgs {
   open(): Promise<Socket>;
 }
 
-class Connections extends http.Agent {
+class Connections extends Agent {
   override getName({ key }: Opening): string {
     return key;
   }
@@ -59,7 +61,7 @@ export function send(url: URL, options: SendOptions = {}): Promise<IncomingMessa
   return new Promise((resolve, reject) => {
     signal?.throwIfAborted();
     const connecting = new AbortController();
-    const sent = http.request({ ...describe(url, options, connecting.signal), timeout: silenceMilliseconds });
+    const sent = httpRequest({ ...describe(url, options, connecting.signal), timeout: silenceMilliseconds });
     let response: IncomingMessage | undefined;
     const fail = (error: Error): void => {
       reject(error);

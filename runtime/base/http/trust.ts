@@ -1,5 +1,6 @@
 /** Decides which certificate authorities a connection trusts. */
-import { createSecureContext, getCACertificates, type SecureContext } from 'node:tls';
+import { getCACertificates, type SecureContext } from 'node:tls';
+import { createSecureContext } from '../host/tls.ts';
 import { codeOf } from './http-error.ts';
 
 /** Both fields are PEM. An empty text counts as a missing field. */

@@ -3,6 +3,7 @@
  * code in the worker is `jobs.ts`.
  */
 import type { Worker } from 'node:worker_threads';
+import { clearTimeout, setTimeout } from '../host/time.ts';
 import type { JobOutcome, JobRequest, Jobs } from './jobs.ts';
 
 export interface JobThreadOptions {

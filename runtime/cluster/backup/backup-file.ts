@@ -5,10 +5,10 @@
  */
 
 import { createHash } from 'node:crypto';
-import { open, rename, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import * as z from 'zod';
 import { syncDirectorySoon } from '../../base/files/durable.ts';
+import { open, rename, rm, stat } from '../../base/host/async-files.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { AgeKeys } from './age/header.ts';
 import { decrypting, encrypting } from './age/payload.ts';

@@ -1,14 +1,8 @@
 /**
  * Encrypts the password of a repository for an operator's P-256 key: ECDH with a new key, HKDF, and AES-GCM.
  */
-import {
-  createPrivateKey,
-  createPublicKey,
-  diffieHellman,
-  generateKeyPairSync,
-  hkdfSync,
-  type KeyObject,
-} from 'node:crypto';
+import { createPrivateKey, createPublicKey, diffieHellman, hkdfSync, type KeyObject } from 'node:crypto';
+import { generateKeyPairSync } from '../../base/host/random.ts';
 import { openSealedText, sealText } from '../certificates/authority.ts';
 
 const purpose = 'trivet password of a backup repository v1';

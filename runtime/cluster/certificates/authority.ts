@@ -2,7 +2,8 @@
  * The CA's certificate and key, and how the key is sealed for the datastore. `certificates.ts` creates the
  * CA.
  */
-import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto';
+import { createCipheriv, createDecipheriv, createHash } from 'node:crypto';
+import { randomBytes } from '../../base/host/random.ts';
 
 export interface CertificateAuthority {
   /** PEM. */

@@ -5,12 +5,14 @@
  * would noticeably slow the start of an agent.
  */
 
-import { createPrivateKey, createPublicKey, randomBytes, webcrypto } from 'node:crypto';
+import { createPrivateKey, createPublicKey } from 'node:crypto';
 import { lastingDates } from '../../config/lasting-dates.ts';
 import { viewersGroup } from '../../config/viewers-group.ts';
 // The dependency container of the certificate library needs this import once, before the library is loaded.
 import 'reflect-metadata';
 import * as x509 from '@peculiar/x509';
+import { webcrypto } from '../../base/host/async-crypto.ts';
+import { randomBytes } from '../../base/host/random.ts';
 import { issuedUri, nodeIdOf, nodeUri, type PeerIdentity } from '../../peers/trust.ts';
 import type { NodeId } from '../../raft/types.ts';
 import { apiAddresses, apiNames } from './api-names.ts';

@@ -3,6 +3,8 @@
  * applicant may give up before the answer arrives. Its next attempt then gets the certificate that the first
  * attempt requested.
  */
+
+import { monotonicNow } from '../../base/host/time.ts';
 import type { NodeId } from '../../raft/types.ts';
 
 const keptMilliseconds = 600_000;
@@ -22,7 +24,7 @@ export class IssuedCertificates {
   readonly #now: () => number;
 
   /** @param now monotonic milliseconds. */
-  constructor(now: () => number = () => performance.now()) {
+  constructor(now: () => number = () => monotonicNow()) {
     this.#now = now;
   }
 

@@ -5,6 +5,7 @@
 import * as z from 'zod';
 import type { OperatorCertificate, OperatorHello } from '../../admin/protocol.ts';
 import { timeOf } from '../../base/clock.ts';
+import { dateNow } from '../../base/host/time.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { MemberContext } from '../member-context.ts';
@@ -59,7 +60,7 @@ export async function certifyOperator(
     owner,
     role,
     authority: authorityId(authority.certificate),
-    createdAt: timeOf(Date.now()),
+    createdAt: timeOf(dateNow()),
     label: kubeconfig.label,
   });
   if (recorded === null) return await sign({ publicKey });

@@ -3,6 +3,7 @@
  * have changed, or the other members refuse the certificate as expired. Open connections stay open.
  */
 import * as z from 'zod';
+import { clearInterval, monotonicNow, setInterval } from '../../base/host/time.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import { nodeIdOf, splitBundle } from '../../peers/trust.ts';
 import type { NodeId } from '../../raft/types.ts';
@@ -85,13 +86,13 @@ export class Renewer {
   }
 
   async #look(): Promise<void> {
-    if (this.#busy || performance.now() < this.#notBefore || !this.#isDue()) return;
+    if (this.#busy || monotonicNow() < this.#notBefore || !this.#isDue()) return;
     this.#busy = true;
     try {
       await this.#renew();
     } catch (error) {
       this.#options.context.log.debug({ reason: String(error) }, 'the certificate cannot be renewed yet');
-      this.#notBefore = performance.now() + retryMilliseconds;
+      this.#notBefore = monotonicNow() + retryMilliseconds;
     }
     this.#busy = false;
   }
@@ -111,7 +112,7 @@ export class Renewer {
   /** Until an outdated datastore has caught up, its CAs differ from those of every new certificate. */
   #hasJustRenewedWith(bundle: string): boolean {
     const last = this.#renewedWith;
-    return last?.bundle === bundle && performance.now() - last.at < sameBundleMilliseconds;
+    return last?.bundle === bundle && monotonicNow() - last.at < sameBundleMilliseconds;
   }
 
   async #renew(): Promise<void> {
@@ -120,7 +121,7 @@ export class Renewer {
     const renewed = await this.#ask();
     await save(renewed);
     credentials.replace(renewed);
-    this.#renewedWith = { bundle, at: performance.now() };
+    this.#renewedWith = { bundle, at: monotonicNow() };
     this.#count += 1;
     context.log.info({ renewals: this.#count }, 'the certificate was renewed');
     onRenewed();

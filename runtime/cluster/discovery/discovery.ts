@@ -3,7 +3,7 @@
  * a source, add a line to `chooseSources`.
  */
 
-import net from 'node:net';
+import { isIP } from 'node:net';
 import type { Log } from '../../base/logging/log.ts';
 import type { Config } from '../../config/schema.ts';
 import { defaultPeerPort, parseEndpoint } from '../../peers/address-book.ts';
@@ -25,7 +25,7 @@ export function startDiscovery(
   onHint: (hint: Hint) => void,
 ): HintSource {
   const endpoints = configured.addresses.flatMap((address) => parseEndpoint(address, defaultPeerPort) ?? []);
-  const isAddress = ({ host }: Endpoint): boolean => net.isIP(host) !== 0;
+  const isAddress = ({ host }: Endpoint): boolean => isIP(host) !== 0;
   for (const endpoint of endpoints.filter(isAddress)) onHint({ id: null, endpoint, origin: 'configured' });
   const hosts = endpoints.filter((endpoint) => !isAddress(endpoint));
   const mdns = { own, links: { only: configured.mdnsInterface, listenAddress: peers.address } };

@@ -1,5 +1,5 @@
 /** Chooses from a node's network interfaces the links on which the node uses multicast DNS. Pure. */
-import net from 'node:net';
+import { isIPv4 } from 'node:net';
 import type { NetworkInterfaceInfo } from 'node:os';
 import { isLinkLocal } from '../../peers/address-book.ts';
 import type { LinkAddresses } from './announcement.ts';
@@ -35,7 +35,7 @@ export function findLinks(interfaces: Interfaces, { only, listenAddress }: LinkC
     const wanted = only === undefined ? (infos[0]?.internal ?? true) === false : infos.some(has(only));
     return wanted ? linksOf(name, infos, { only, listenAddress }) : [];
   });
-  return links.filter(({ family }) => family === 'IPv4' || !net.isIPv4(listenAddress));
+  return links.filter(({ family }) => family === 'IPv4' || !isIPv4(listenAddress));
 }
 
 function has(address: string): (info: NetworkInterfaceInfo) => boolean {
@@ -57,9 +57,9 @@ function linksOf(
       // If the node listens on all addresses, announce all addresses of the interface, the link's own first.
       // Each announcement replaces the one before, so all links of an interface must announce the same
       // addresses.
-      const isAlone = only !== undefined || (net.isIPv4(listenAddress) && listenAddress !== '0.0.0.0');
+      const isAlone = only !== undefined || (isIPv4(listenAddress) && listenAddress !== '0.0.0.0');
       const others = isAlone ? [] : addresses.ipv4.filter((other) => other !== address);
-      const ipv6 = isAlone || net.isIPv4(listenAddress) ? [] : addresses.ipv6;
+      const ipv6 = isAlone || isIPv4(listenAddress) ? [] : addresses.ipv6;
       const said = { ipv4: [address, ...others], ipv6 };
       return { key: `${name} ${address}`, family: 'IPv4', multicastInterface: address, addresses: said };
     });

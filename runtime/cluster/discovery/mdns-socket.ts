@@ -2,7 +2,9 @@
  * Sends and receives multicast DNS on one link. Packets that are too long or exceed the rate limit are
  * dropped without being decoded, because decoding runs on the core thread and would delay heartbeats.
  */
-import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
+import type { RemoteInfo, Socket } from 'node:dgram';
+import { createSocket } from '../../base/host/names.ts';
+import { monotonicNow } from '../../base/host/time.ts';
 import { isLinkLocal } from '../../peers/address-book.ts';
 import { packetLimitBytes } from './announcement.ts';
 import type { Link } from './links.ts';
@@ -97,7 +99,7 @@ export class MdnsSocket {
     // Accept IPv6 packets only from link-local addresses. Routers do not forward such packets, so the sender
     // is on one of this machine's links.
     if (this.#link.family === 'IPv6' && !isLinkLocal(from.address)) return false;
-    const now = performance.now();
+    const now = monotonicNow();
     if (now - this.#secondBegan >= 1_000) {
       this.#secondBegan = now;
       this.#packets = 0;

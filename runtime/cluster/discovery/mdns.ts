@@ -4,8 +4,9 @@
  * on this link. If a reflector has passed the packet on from another link, the hint has an address from the
  * packet instead. The links are checked every second, so a new address is announced at once.
  */
-import { networkInterfaces } from 'node:os';
 import { machineInterfaces } from '../../base/cluster-network.ts';
+import { os } from '../../base/host/system.ts';
+import { clearInterval, clearTimeout, monotonicNow, setInterval, setTimeout } from '../../base/host/time.ts';
 import {
   type Announcement,
   encodeAnnouncement,
@@ -52,7 +53,7 @@ export function startMdns({ own, links: choice }: MdnsOptions, onHint: (hint: Hi
   const look = (): void => {
     round += 1;
     const links = new Map(
-      findLinks(machineInterfaces(networkInterfaces()), choice).map((link) => [link.key, link]),
+      findLinks(machineInterfaces(os.networkInterfaces()), choice).map((link) => [link.key, link]),
     );
     for (const [key, speaker] of speakers) {
       if (links.has(key)) continue;
@@ -166,14 +167,14 @@ class Speaker {
    */
   #answer(): void {
     if (this.#answering !== null) return;
-    const wait = this.#saidAt + answerMilliseconds - performance.now();
+    const wait = this.#saidAt + answerMilliseconds - monotonicNow();
     if (wait <= 0) this.#say();
     else this.#answering = setTimeout(() => this.#say(), wait);
   }
 
   /** Sends the list of services, at most once a second. */
   #list(): void {
-    const now = performance.now();
+    const now = monotonicNow();
     if (now - this.#listedAt < answerMilliseconds) return;
     this.#listedAt = now;
     this.#socket.send(encodeServiceList());
@@ -182,7 +183,7 @@ class Speaker {
   #say(): void {
     if (this.#answering !== null) clearTimeout(this.#answering);
     this.#answering = null;
-    this.#saidAt = performance.now();
+    this.#saidAt = monotonicNow();
     this.#socket.send(this.#announcement);
   }
 }

@@ -3,9 +3,9 @@
  * because that function blocks a thread of the process until it answers, and cannot be cancelled.
  */
 
-import { Resolver } from 'node:dns/promises';
-import { readFileSync } from 'node:fs';
-import net from 'node:net';
+import { isIP } from 'node:net';
+import { readFileSync } from '../../base/host/files.ts';
+import { Resolver } from '../../base/host/names.ts';
 
 export type LookupAnswer<Value> =
   | { readonly kind: 'found'; readonly values: readonly Value[] }
@@ -129,6 +129,6 @@ export function addressesInHosts(text: string, host: string): string[] {
   const wanted = host.toLowerCase().replace(/\.$/, '');
   return text.split('\n').flatMap((line) => {
     const [address = '', ...names] = line.replace(/#.*/, '').trim().split(/\s+/);
-    return net.isIP(address) !== 0 && names.some((name) => name.toLowerCase() === wanted) ? [address] : [];
+    return isIP(address) !== 0 && names.some((name) => name.toLowerCase() === wanted) ? [address] : [];
   });
 }

@@ -4,6 +4,7 @@
  * changed.
  */
 
+import { clearTimeout, setTimeout } from '../../base/host/time.ts';
 import type { Log } from '../../base/logging/log.ts';
 import type { Endpoint } from '../../peers/endpoint.ts';
 import type { Hint, HintSource } from './hints.ts';

@@ -4,6 +4,7 @@
  * identity with its certificate. So a wrong or hostile endpoint costs only an attempt.
  */
 
+import { clearInterval, monotonicNow, setInterval } from '../../base/host/time.ts';
 import { plainAddress } from '../../base/ip-address.ts';
 import type { Log } from '../../base/logging/log.ts';
 import type { AddressBook } from '../../peers/address-book.ts';
@@ -56,7 +57,7 @@ export class PeerFinder {
 
   #round(): void {
     const { book, candidates, credentials, onEager } = this.#options;
-    const now = performance.now();
+    const now = monotonicNow();
     const missing = book.missing().filter((id) => id !== credentials.nodeId);
     if (missing.some((id) => !this.#missing.includes(id))) this.#eagerUntil = now + eagerMilliseconds;
     this.#missing = missing;
@@ -104,6 +105,6 @@ export class PeerFinder {
       // because another machine may get the address.
     }
     this.#probing.delete(key);
-    this.#attempts.set(key, { at: performance.now(), answered });
+    this.#attempts.set(key, { at: monotonicNow(), answered });
   }
 }

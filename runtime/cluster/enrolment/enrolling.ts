@@ -4,6 +4,7 @@
  */
 
 import type * as z from 'zod';
+import { monotonicNow, setTimeout } from '../../base/host/time.ts';
 import { formatEndpoint } from '../../peers/endpoint.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import { nodeIdOf } from '../../peers/trust.ts';
@@ -238,12 +239,12 @@ function capitalize(sentence: string): string {
  * because a new member has not replicated it yet.
  */
 async function waitForAuthority(context: MemberContext): Promise<CertificateAuthority> {
-  const deadline = performance.now() + authorityMilliseconds;
+  const deadline = monotonicNow() + authorityMilliseconds;
   for (;;) {
     const { key } = context.sealing;
     const authority = key && readAuthority(context.replica.machine.view, key);
     if (authority !== null) return authority;
-    if (performance.now() > deadline) {
+    if (monotonicNow() > deadline) {
       throw new RpcError('notReady', 'This node cannot admit others yet: it has no copy of the CA.');
     }
     await new Promise((resolve) => setTimeout(resolve, 100));

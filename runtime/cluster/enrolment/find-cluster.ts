@@ -5,7 +5,7 @@
  * failure.
  */
 
-import net from 'node:net';
+import { isIP } from 'node:net';
 import { DialError } from '../../peers/dial.ts';
 import { type Endpoint, formatEndpoint } from '../../peers/endpoint.ts';
 import { RpcError } from '../../peers/rpc.ts';
@@ -52,7 +52,7 @@ async function askEndpoint(
   lookup: NameLookup,
 ): Promise<Finding[]> {
   const found =
-    net.isIP(endpoint.host.replace(/%.*$/, '')) !== 0
+    isIP(endpoint.host.replace(/%.*$/, '')) !== 0
       ? { kind: 'found' as const, values: [endpoint.host] }
       : await lookup.addresses(endpoint.host);
   if (found.kind === 'failed')

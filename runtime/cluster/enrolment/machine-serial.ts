@@ -2,7 +2,8 @@
  * Reads the machine's serial number from its firmware or its board's device tree. Nothing proves that the
  * number is genuine.
  */
-import { readFileSync } from 'node:fs';
+
+import { readFileSync } from '../../base/host/files.ts';
 import { cleanSerial } from '../vouchers/format/clean-serial.ts';
 
 /** The first file with a usable serial number counts. */

@@ -5,6 +5,7 @@
  * name.
  */
 
+import { clearTimeout, monotonicNow, setTimeout } from '../../base/host/time.ts';
 import { plainAddress } from '../../base/ip-address.ts';
 import type { Log } from '../../base/logging/log.ts';
 import { messageOf } from '../../base/message-of.ts';
@@ -102,7 +103,7 @@ export class Forming {
   readonly #complaints = new Map<string, number>();
   readonly #strangers = new Strangers();
   readonly #otherClusters = new Map<string, { readonly name: string; readonly at: number }>();
-  readonly #startedAt = performance.now();
+  readonly #startedAt = monotonicNow();
   #clusterId: string | null;
   #promise: { readonly to: NodeId; readonly at: number } | null = null;
   #reason = 'Looking for other nodes.';
@@ -138,7 +139,7 @@ export class Forming {
 
   /** Reports other clusters of this name that were heard lately. */
   problems(): readonly Problem[] {
-    const now = performance.now();
+    const now = monotonicNow();
     return [...this.#otherClusters]
       .filter(([, { at }]) => now - at < 3 * calmGreetMilliseconds)
       .map(([id, { name }]) =>
@@ -152,7 +153,7 @@ export class Forming {
 
   /** Adds a machine that discovery has found or that an operator has named. */
   addCandidate(hint: Hint): void {
-    if (this.#options.candidates.offer(hint, performance.now()) && this.#clusterId === null) this.#wake();
+    if (this.#options.candidates.offer(hint, monotonicNow()) && this.#clusterId === null) this.#wake();
   }
 
   /**
@@ -218,7 +219,7 @@ export class Forming {
 
   #hello(): Hello {
     const { identity, port } = this.#options;
-    const blanks = this.#peers.fresh(performance.now()).filter((peer) => peer.clusterId === null);
+    const blanks = this.#peers.fresh(monotonicNow()).filter((peer) => peer.clusterId === null);
     return {
       id: identity.id,
       name: identity.name,
@@ -232,7 +233,7 @@ export class Forming {
   }
 
   #chooseGreetings(): readonly Candidate[] {
-    const now = performance.now();
+    const now = monotonicNow();
     const candidates = this.#options.candidates.current(now);
     const known = new Set(candidates.map(({ key }) => key));
     for (const key of this.#triedAt.keys()) if (!known.has(key)) this.#triedAt.delete(key);
@@ -259,7 +260,7 @@ export class Forming {
 
   #hear(hello: Hello, endpoint: Endpoint): void {
     if (hello.id === this.#options.identity.id) return;
-    const now = performance.now();
+    const now = monotonicNow();
     const objection = this.#options.guard?.objectTo(hello) ?? null;
     this.#strangers.hear(hello, formatEndpoint(endpoint), objection, now);
     if (objection !== null) this.#peers.forget(hello.id);
@@ -284,7 +285,7 @@ export class Forming {
    */
   #complain(key: string, error: unknown): void {
     if (!(error instanceof DialError) || error.code !== 'wrongSecret') return;
-    const now = performance.now();
+    const now = monotonicNow();
     if (now - (this.#complaints.get(key) ?? Number.NEGATIVE_INFINITY) < complainMilliseconds) return;
     for (const [old, at] of this.#complaints)
       if (now - at >= complainMilliseconds) this.#complaints.delete(old);
@@ -299,14 +300,14 @@ export class Forming {
     const endpoint = { host: address, port: hello.port };
     this.addCandidate({ endpoint, id: hello.id, origin: 'proved' });
     this.#hear(hello, endpoint);
-    if (this.#promise?.to === hello.id) this.#promise = { to: hello.id, at: performance.now() };
+    if (this.#promise?.to === hello.id) this.#promise = { to: hello.id, at: monotonicNow() };
     return this.#hello();
   }
 
   #answerPromise(candidate: NodeId): { granted: boolean; reason?: string } {
     if (this.#clusterId !== null)
       return { granted: false, reason: 'this node is a member of a cluster already' };
-    const now = performance.now();
+    const now = monotonicNow();
     const standing = this.#promise && this.#promiseStands(now) ? this.#promise.to : null;
     const { identity, guard } = this.#options;
     const peers = this.#peers.fresh(now);
@@ -316,7 +317,7 @@ export class Forming {
   }
 
   async #advance(): Promise<void> {
-    const now = performance.now();
+    const now = monotonicNow();
     const peers = this.#peers.fresh(now);
     const decision = decideFormation({
       self: this.#options.identity.id,
@@ -355,7 +356,7 @@ export class Forming {
   }
 
   #endpointOf(id: NodeId): Endpoint | null {
-    return this.#peers.fresh(performance.now()).find((peer) => peer.id === id)?.endpoint ?? null;
+    return this.#peers.fresh(monotonicNow()).find((peer) => peer.id === id)?.endpoint ?? null;
   }
 
   async #join(members: readonly NodeId[]): Promise<void> {

@@ -1,5 +1,6 @@
 /** Creates the membership of a blank machine when it starts a cluster, or when a member admits it. */
-import { randomBytes } from 'node:crypto';
+
+import { randomBytes } from '../../base/host/random.ts';
 import type { CertificateThread } from '../certificates/thread.ts';
 import type { EnrolAnswer } from '../enrolment/enrolment.ts';
 import type { Identity } from '../identity.ts';

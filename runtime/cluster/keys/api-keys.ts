@@ -4,9 +4,12 @@
  * this cluster (`frontProxy`). The leader creates them. They are sealed in the datastore, where voters can
  * open them. Voters send them to the other members. The keys are never written to a disk unsealed.
  */
-import { createHash, generateKeyPair, randomBytes } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { promisify } from 'node:util';
 import * as z from 'zod';
+import { generateKeyPair } from '../../base/host/async-crypto.ts';
+import { randomBytes } from '../../base/host/random.ts';
+import { clearTimeout, setTimeout } from '../../base/host/time.ts';
 import type { Log } from '../../base/logging/log.ts';
 import { oncePerObject } from '../../base/once-per-object.ts';
 import type { StateView } from '../../datastore/state-machine/reading.ts';

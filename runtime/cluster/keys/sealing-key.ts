@@ -4,11 +4,12 @@
  * CA's key survives the loss of any voter. A voter that has lost the sealing key asks another voter. A node
  * that no longer votes deletes its copy.
  */
-import { randomBytes } from 'node:crypto';
 import path from 'node:path';
 import * as z from 'zod';
 import type { BackgroundFiles } from '../../base/files/background-files.ts';
 import { readTextIfPresent, writeFileDurably } from '../../base/files/durable.ts';
+import { randomBytes } from '../../base/host/random.ts';
+import { clearInterval, monotonicNow, setInterval } from '../../base/host/time.ts';
 import type { Log } from '../../base/logging/log.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import type { RpcLinks } from '../../peers/rpc-links.ts';
@@ -108,7 +109,7 @@ export class SealingKeeper {
    * no key to give.
    */
   hasGiven(ids: readonly NodeId[]): boolean {
-    const since = performance.now() - givenMilliseconds;
+    const since = monotonicNow() - givenMilliseconds;
     return this.#key === null || ids.every((id) => (this.#given.get(id) ?? Number.NEGATIVE_INFINITY) > since);
   }
 
@@ -125,7 +126,7 @@ export class SealingKeeper {
       ids.map(async (id) => {
         try {
           await request(id, 'cluster.takeSealingKey', params, answerMilliseconds);
-          this.#given.set(id, performance.now());
+          this.#given.set(id, monotonicNow());
         } catch (error) {
           log.debug({ id, reason: String(error) }, 'the sealing key cannot be given yet');
         }

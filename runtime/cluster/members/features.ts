@@ -4,6 +4,7 @@
  * datastore. From then on, a member that does not know the feature can only be a spare, without data.
  */
 import * as z from 'zod';
+import { monotonicNow } from '../../base/host/time.ts';
 import type { StateView } from '../../datastore/state-machine/reading.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { MemberContext } from '../member-context.ts';
@@ -68,7 +69,7 @@ export async function switchFeaturesOn(
   const { view } = replica.machine;
   const enabled = readFeatures(view);
   if (knownFeatures.every((feature) => enabled.includes(feature))) return;
-  const now = performance.now();
+  const now = monotonicNow();
   const reportOf = (id: NodeId): FeatureReport | null => {
     if (id === identity.id) return own;
     return book.isFresh(id, now) ? (book.get(id)?.report ?? null) : null;

@@ -2,9 +2,9 @@
  * The load that a node measures and reports to the leader. The leader prefers fast machines that are not
  * overloaded when it decides which nodes vote.
  */
-import { readFileSync } from 'node:fs';
-import { availableParallelism, freemem, loadavg, totalmem } from 'node:os';
 import * as z from 'zod';
+import { readFileSync } from '../../base/host/files.ts';
+import { os } from '../../base/host/system.ts';
 
 export const loadSchema = z.object({
   /**
@@ -21,11 +21,11 @@ export type Load = z.infer<typeof loadSchema>;
 
 export function measureLoad(syncMilliseconds: readonly number[]): Load {
   const sorted = [...syncMilliseconds].sort((a, b) => a - b);
-  const [minute = 0] = loadavg();
+  const [minute = 0] = os.loadavg();
   return {
     syncMilliseconds: sorted[Math.floor(sorted.length / 2)] ?? null,
-    processorLoad: minute / availableParallelism(),
-    freeMemory: Math.min(1, readAvailableMemory() / totalmem()),
+    processorLoad: minute / os.availableParallelism(),
+    freeMemory: Math.min(1, readAvailableMemory() / os.totalmem()),
   };
 }
 
@@ -36,8 +36,8 @@ export function measureLoad(syncMilliseconds: readonly number[]): Load {
 export function readAvailableMemory(): number {
   try {
     const match = /^MemAvailable:\s+(\d+) kB$/m.exec(readFileSync('/proc/meminfo', 'utf8'));
-    return match ? Number(match[1]) * 1024 : freemem();
+    return match ? Number(match[1]) * 1024 : os.freemem();
   } catch {
-    return freemem();
+    return os.freemem();
   }
 }

@@ -2,11 +2,11 @@
  * The node's membership: its cluster, and the certificates and keys that prove it. `member.json` is written
  * last: without this file, the node is blank.
  */
-import { rmSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
 import type { BackgroundFiles } from '../../base/files/background-files.ts';
 import { makeDirectoryDurably, readTextIfPresent, writeFileDurably } from '../../base/files/durable.ts';
+import { rmSync } from '../../base/host/files.ts';
 import { memberFile } from '../../config/member-file.ts';
 import { DamagedError } from '../../datastore/recovery.ts';
 import type { Credentials } from '../../peers/trust.ts';

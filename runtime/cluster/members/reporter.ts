@@ -4,6 +4,14 @@
  */
 
 import type { NodeRole } from '../../admin/protocol.ts';
+import {
+  clearInterval,
+  clearTimeout,
+  dateNow,
+  monotonicNow,
+  setInterval,
+  setTimeout,
+} from '../../base/host/time.ts';
 import { releases } from '../../base/kubernetes-release.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { ownHosts } from '../../peers/own-hosts.ts';
@@ -111,7 +119,7 @@ export class Reporter {
       ...Object.fromEntries(furtherParts.map((part) => [part, this.#context.settings.digestOf(part)])),
       operators: this.#context.settings.now.base.operators,
       knowsKubeconfigs: true,
-      wallClock: Date.now(),
+      wallClock: dateNow(),
     };
   }
 
@@ -120,7 +128,7 @@ export class Reporter {
    * because a measurement takes more processor time than the rest of a report.
    */
   #measure(): { readonly load: Load; readonly hosts: string[]; readonly networks: string[] } {
-    const at = performance.now();
+    const at = monotonicNow();
     if (this.#measured === null || at - this.#measured.at >= measureMilliseconds) {
       const load = measureLoad(this.#context.replica.syncMilliseconds);
       this.#measured = {
@@ -170,8 +178,8 @@ export class Reporter {
    */
   async sayLastWords(reason: string): Promise<void> {
     this.#lastWords = reason.slice(0, maxProblemCharacters);
-    const until = performance.now() + lastWordsMilliseconds;
-    while (performance.now() < until) {
+    const until = monotonicNow() + lastWordsMilliseconds;
+    while (monotonicNow() < until) {
       const target = this.#target();
       if (target === null || (await this.#reportTo(target))?.leading === true) return;
       await new Promise((resolve) => setTimeout(resolve, lastWordsPauseMilliseconds));
@@ -194,7 +202,7 @@ export class Reporter {
   unreachedLeader(): NodeId | null {
     const { replica } = this.#context;
     if (replica.status().leader !== null) return null;
-    return this.#cutOff.unreachedLeader(replica.electionMilliseconds, performance.now());
+    return this.#cutOff.unreachedLeader(replica.electionMilliseconds, monotonicNow());
   }
 
   /** Runs beside the rounds, which spend most of their time waiting for an unreachable leader. */
@@ -205,7 +213,7 @@ export class Reporter {
     if (leader !== null || replica.hasStopped || this.isRemoved || this.#isCopy) return;
     const ask = async (voter: NodeId): Promise<void> => {
       const answer = await rpc.request(voter, 'cluster.report', this.report(), answerMilliseconds);
-      this.#cutOff.hear(reportAnswerSchema.parse(answer), performance.now());
+      this.#cutOff.hear(reportAnswerSchema.parse(answer), monotonicNow());
     };
     void Promise.allSettled(configuration.voters.filter((voter) => voter !== id).map(ask));
   }

@@ -5,6 +5,7 @@
  */
 
 import * as z from 'zod';
+import { monotonicNow } from '../../base/host/time.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { MemberContext } from '../member-context.ts';
@@ -40,7 +41,7 @@ export async function retireMember(
 /** Runs on the leader, in every round of its duties. */
 export async function reinstateMembers(context: MemberContext, book: ReportBook): Promise<void> {
   for (const member of readRetired(context.replica.machine.view)) {
-    if (!book.isFresh(member.id, performance.now())) continue;
+    if (!book.isFresh(member.id, monotonicNow())) continue;
     await move(context, member, retiredKey(member.id), nodeKey(member.id));
     context.log.info({ node: member.name, id: member.id }, 'a retired machine has returned');
   }

@@ -1,5 +1,6 @@
 /** Carries out the leader's plan of the roles. Hands the leadership over if this leader must give it up. */
 
+import { monotonicNow } from '../../base/host/time.ts';
 import type { NodeId, RaftStatus } from '../../raft/types.ts';
 import { chooseHeir } from '../heir.ts';
 import type { MemberContext } from '../member-context.ts';
@@ -42,7 +43,7 @@ export class RoleKeeper {
 
   /** Call this in each round in which this node does not lead. */
   follow({ leader }: RaftStatus): void {
-    this.#handOver.follow(leader !== null, this.#context.replica.electionMilliseconds, performance.now());
+    this.#handOver.follow(leader !== null, this.#context.replica.electionMilliseconds, monotonicNow());
   }
 
   #handsOnAsWitness(status: RaftStatus): boolean {
@@ -60,10 +61,7 @@ export class RoleKeeper {
       );
     };
     const electionTicks = electionMilliseconds / tickMilliseconds;
-    const heir = this.#handOver.next(
-      { status, electionTicks, electionMilliseconds, isFit },
-      performance.now(),
-    );
+    const heir = this.#handOver.next({ status, electionTicks, electionMilliseconds, isFit }, monotonicNow());
     if (heir === null) return false;
     log.info({ to: heir }, 'this witness hands the leadership on');
     replica.transferLeadership(heir);

@@ -2,6 +2,8 @@
  * Collects the facts from which the leader plans the roles: the members' reports, their progress in
  * consensus, and their liveness.
  */
+
+import { monotonicNow } from '../../base/host/time.ts';
 import { loadCost } from '../../datastore/roles/placement.ts';
 import { type ObservedNode, planRoles, type RolePlan } from '../../datastore/roles/plan-roles.ts';
 import type { NodeId, RaftStatus } from '../../raft/types.ts';
@@ -67,7 +69,7 @@ export class RoleObserver {
   }
 
   #observe({ id, failureDomain, weight }: Member, status: RaftStatus): Omit<ObservedNode, 'removing'> {
-    const now = performance.now();
+    const now = monotonicNow();
     const report = this.reportOf(id);
     const disk = report?.load?.syncMilliseconds ?? null;
     return {

@@ -2,6 +2,7 @@
 
 import type { ClusterStatus, NodeStatus } from '../../admin/protocol.ts';
 import { derived } from '../../base/derived.ts';
+import { dateNow, monotonicNow } from '../../base/host/time.ts';
 import { oldestRelease } from '../../base/kubernetes-release.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { problemIf, problemOf, reportedBy } from '../../base/problems/problem.ts';
@@ -86,8 +87,8 @@ export class StatusObserver {
   /** The wall clocks of the members, on the leader. Empty on other nodes. */
   #wallClocks(status: RaftStatus): ReadonlyMap<NodeId, number> {
     if (status.role !== 'leader') return new Map();
-    const others = this.#book.wallClocks(performance.now());
-    return new Map([...others, [this.#context.identity.id, Date.now()]]);
+    const others = this.#book.wallClocks(monotonicNow());
+    return new Map([...others, [this.#context.identity.id, dateNow()]]);
   }
 
   #clockProblems(time: number, clocks: ReadonlyMap<NodeId, number>): readonly Problem[] {
@@ -150,7 +151,7 @@ export class StatusObserver {
       // Only the leader gets reports from all members. Another node is sure only of itself and of the leader
       // that it knows.
       online: leading
-        ? this.#liveness.isOnline(member.id, status, performance.now())
+        ? this.#liveness.isOnline(member.id, status, monotonicNow())
         : isSelf || member.id === status.leader,
       problem: report?.problem ?? null,
       stores: report?.stores ?? true,

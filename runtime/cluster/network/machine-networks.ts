@@ -1,6 +1,5 @@
 /** Finds the IPv4 networks that this machine can reach, except those that the cluster has created. */
-import { readFileSync } from 'node:fs';
-import { type NetworkInterfaceInfo, networkInterfaces } from 'node:os';
+import type { NetworkInterfaceInfo } from 'node:os';
 import {
   addressText,
   isClusterLink,
@@ -8,6 +7,8 @@ import {
   readAddressRange,
   tunnelNames,
 } from '../../base/cluster-network.ts';
+import { readFileSync } from '../../base/host/files.ts';
+import { os } from '../../base/host/system.ts';
 
 const routesFile = '/proc/net/route';
 const loopback = 'lo';
@@ -18,7 +19,7 @@ const nowhere = '*';
  * Returns ranges such as `192.168.1.0/24`, sorted: those of the machine's links, and those behind routers.
  */
 export function machineNetworks(): readonly string[] {
-  return networksOf(networkInterfaces(), readIfThere(routesFile));
+  return networksOf(os.networkInterfaces(), readIfThere(routesFile));
 }
 
 /** @param routes the text of /proc/net/route */

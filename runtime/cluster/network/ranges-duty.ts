@@ -3,6 +3,7 @@
  * initial machines of the cluster have reported their networks, because the ranges never change afterwards.
  */
 import { usualRanges } from '../../base/cluster-network.ts';
+import { monotonicNow } from '../../base/host/time.ts';
 import type { Store } from '../../datastore/store.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { MemberContext } from '../member-context.ts';
@@ -86,7 +87,7 @@ export class RangesDuty {
   async #choose(before: RangesRecord): Promise<RangesRecord> {
     const { context, objects } = this.#options;
     const { expect, network: wanted } = context.settings.now.cluster;
-    const now = performance.now();
+    const now = monotonicNow();
     this.#missingSince ??= now;
     const reports = this.#reported();
     const roster = readRoster(context.replica.machine.view);
@@ -129,7 +130,7 @@ export class RangesDuty {
   /** The latest reports of all members that are online. */
   #reported(): readonly Report[] {
     const { context, book, ownReport } = this.#options;
-    const now = performance.now();
+    const now = monotonicNow();
     const reportOf = (id: NodeId): Report | null => {
       if (id === context.identity.id) return ownReport();
       return book.isFresh(id, now) ? (book.get(id)?.report ?? null) : null;

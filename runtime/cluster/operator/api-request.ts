@@ -1,6 +1,6 @@
 /** Sends single requests to a node's Kubernetes API, with the operator's certificate. */
-import https from 'node:https';
 import type { OperatorCertificate } from '../../admin/protocol.ts';
+import { httpsRequest } from '../../base/host/http.ts';
 import type { KubeconfigNode } from './kubeconfig.ts';
 
 /** The operator's access to a node's Kubernetes API. */
@@ -45,7 +45,7 @@ export function ask(api: ApiAccess, method: string, path: string, body?: unknown
   return new Promise((resolve, reject) => {
     const fail = (error: Error): void =>
       reject(new AccessError(`The Kubernetes API of ${node.name} does not answer: ${error.message}.`));
-    const request = https.request(
+    const request = httpsRequest(
       {
         host: node.host,
         port: node.port,

@@ -4,10 +4,11 @@
  * certificate. The record of the team (`config/team.ts`) says which certificate is valid.
  */
 
-import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import * as z from 'zod';
 import type { AdminParams } from '../../admin/methods.ts';
 import { timeOf } from '../../base/clock.ts';
+import { generateKeyPairSync, randomBytes } from '../../base/host/random.ts';
+import { dateNow } from '../../base/host/time.ts';
 import { colleagueGroup, colleagueOfUser, type TeamRecord } from '../../config/team.ts';
 import { AccessError, type ApiAccess, ask, readFromApi, requireSuccess } from './api-request.ts';
 
@@ -71,7 +72,7 @@ export async function certifyColleague(
 /** Replaces the bindings of a colleague. Returns when the access expires. */
 export async function bindColleague(api: ApiAccess, grant: ColleagueGrant, user: string): Promise<string> {
   await unbindColleague(api, grant.name);
-  const annotations = { [expiryAnnotation]: timeOf(Date.now() + grant.validSeconds * 1000) };
+  const annotations = { [expiryAnnotation]: timeOf(dateNow() + grant.validSeconds * 1000) };
   for (const namespace of grant.namespaces.length === 0 ? [null] : new Set(grant.namespaces)) {
     const binding = {
       apiVersion: `${apiGroup}/v1`,

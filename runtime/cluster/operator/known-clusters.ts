@@ -2,9 +2,9 @@
  * The clusters that an operator has connected to. Each has a file beside the operator's key:
  * `known-clusters/NAME.json`. Their CAs are pinned at first use, as ssh pins host keys.
  */
-import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
+import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from '../../base/host/files.ts';
 
 const knownSchema = z.object({
   clusterName: z.string(),

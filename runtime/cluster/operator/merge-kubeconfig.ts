@@ -1,9 +1,9 @@
 /** Writes kubeconfigs, to a file of their own or into a file that already has other clusters. */
-import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
 import { parse, stringify } from 'yaml';
 import * as z from 'zod';
+import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from '../../base/host/files.ts';
+import { os } from '../../base/host/system.ts';
 
 const entriesSchema = z.array(z.looseObject({ name: z.string() })).nullish();
 const kubeconfigSchema = z.looseObject({

@@ -4,9 +4,10 @@
  * remote commands use it.
  */
 import * as crypto from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from '../../base/host/files.ts';
+import { generateKeyPairSync } from '../../base/host/random.ts';
+import { os } from '../../base/host/system.ts';
 import { messageOf } from '../../base/message-of.ts';
 
 export const operatorKeyFile = 'operator.key';
@@ -60,7 +61,7 @@ export function provideOperatorKey(directory: string): OperatorKey & { readonly 
 }
 
 function writeKey(file: string): void {
-  const { privateKey } = crypto.generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const pem = privateKey.export({ format: 'pem', type: 'pkcs8' });
   try {
     writeFileSync(file, pem, { mode: 0o600, flag: 'wx' });

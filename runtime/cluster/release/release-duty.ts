@@ -1,5 +1,6 @@
 /** The leader's duty to switch the cluster to another release of Kubernetes. */
 
+import { monotonicNow } from '../../base/host/time.ts';
 import { newestRelease, oldestRelease } from '../../base/kubernetes-release.ts';
 import type { Store } from '../../datastore/store.ts';
 import { RpcError } from '../../peers/rpc.ts';
@@ -76,7 +77,7 @@ export class ReleaseDuty {
     const current = readRelease(view);
     const members = (current === newestRelease ? [] : readRoster(view)).map(({ id, name }) => {
       if (id === context.identity.id) return { name, report: ownReport() };
-      return { name, report: book.isFresh(id, performance.now()) ? (book.get(id)?.report ?? null) : null };
+      return { name, report: book.isFresh(id, monotonicNow()) ? (book.get(id)?.report ?? null) : null };
     });
     return { current, wanted: context.settings.now.api.version, members };
   }

@@ -2,8 +2,9 @@
  * Ties the key of a kubeconfig to its operator: by the operator's signature in the request, and by a name in
  * the certificate. Public keys are SPKI in Base64.
  */
-import { generateKeyPairSync, hash, sign, verify, type X509Certificate } from 'node:crypto';
+import { hash, sign, verify, type X509Certificate } from 'node:crypto';
 import * as z from 'zod';
+import { generateKeyPairSync } from '../../base/host/random.ts';
 import { operatorSchema } from '../../config/operators-schema.ts';
 
 /** A longer label loses its beginning. */

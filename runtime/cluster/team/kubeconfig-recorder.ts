@@ -5,6 +5,7 @@
 import path from 'node:path';
 import * as z from 'zod';
 import { readTextIfPresent, writeFileDurablySoon } from '../../base/files/durable.ts';
+import { clearTimeout, setTimeout } from '../../base/host/time.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { within } from '../../base/within.ts';
 import type { KubeconfigRow } from '../../config/team.ts';

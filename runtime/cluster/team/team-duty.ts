@@ -3,7 +3,7 @@
  * their reports, because spares have no datastore.
  */
 
-import { setTimeout as sleep } from 'node:timers/promises';
+import { dateNow, monotonicNow, sleep } from '../../base/host/time.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { problemOf } from '../../base/problems/problem.ts';
 import { partOf } from '../../config/cluster-settings.ts';
@@ -62,8 +62,8 @@ export class TeamDuty {
   async recordKubeconfig({ row, isSigned }: RecordParams): Promise<RecordAnswer> {
     this.#requireLeading();
     // A new leader, or a new member, needs a moment for the first report.
-    const deadline = performance.now() + offlineMilliseconds;
-    while (this.#givesOwnKeys() === null && performance.now() < deadline) await sleep(100);
+    const deadline = monotonicNow() + offlineMilliseconds;
+    while (this.#givesOwnKeys() === null && monotonicNow() < deadline) await sleep(100);
     if (!isSigned && !this.#givesOwnKeys()) return null;
     return await this.#inTurn(async () => {
       const { record, revision } = this.#read();
@@ -103,10 +103,10 @@ export class TeamDuty {
   async expire(): Promise<void> {
     const { settings, clock, log } = this.#context;
     if (settings.now.team.operators.every(({ expiresAt }) => expiresAt === null)) return;
-    const clocks = [Date.now(), ...this.#book.wallClocks(performance.now()).values()];
+    const clocks = [dateNow(), ...this.#book.wallClocks(monotonicNow()).values()];
     // The second latest clock counts, so that one clock in the future removes no key.
     const isAlone = this.#others().length === 0;
-    const date = isAlone ? Date.now() : (clocks.sort((a, b) => b - a)[1] ?? 0);
+    const date = isAlone ? dateNow() : (clocks.sort((a, b) => b - a)[1] ?? 0);
     const { record, revision } = this.#read();
     const next = planExpiry(record, { date, clock: clock.now() });
     if (next === null) return;
@@ -171,9 +171,9 @@ export class TeamDuty {
   }
 
   async #untilSpread(): Promise<void> {
-    const deadline = performance.now() + spreadMilliseconds;
-    const isOnline = ({ id }: { id: NodeId }): boolean => this.#book.isFresh(id, performance.now());
-    while (this.#behind().some(isOnline) && performance.now() < deadline) await sleep(100);
+    const deadline = monotonicNow() + spreadMilliseconds;
+    const isOnline = ({ id }: { id: NodeId }): boolean => this.#book.isFresh(id, monotonicNow());
+    while (this.#behind().some(isOnline) && monotonicNow() < deadline) await sleep(100);
   }
 
   #describe(): TeamAnswer {

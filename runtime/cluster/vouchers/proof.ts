@@ -3,8 +3,9 @@
  * voucher. A `Charter` says that a cluster is the right one for the machines of a batch. The checks are pure,
  * and can be called with any input from strangers.
  */
-import { createHash, createPublicKey, generateKeyPairSync, sign, verify } from 'node:crypto';
+import { createHash, createPublicKey, sign, verify } from 'node:crypto';
 import * as z from 'zod';
+import { generateKeyPairSync } from '../../base/host/random.ts';
 import { caHashOf } from '../../peers/token.ts';
 import { nodeIdOf, splitBundle } from '../../peers/trust.ts';
 import {

@@ -3,6 +3,7 @@
 import { unescape as decode } from 'node:querystring';
 import { getCACertificates } from 'node:tls';
 import { domainToASCII } from 'node:url';
+import { dateNow } from '../../base/host/time.ts';
 import { HttpError } from '../../base/http/http-error.ts';
 import { send as sendHttp } from '../../base/http/send.ts';
 import { basicLogin, hostOf } from '../../base/http/url-parts.ts';
@@ -46,7 +47,7 @@ async function sendRequest(
 ): Promise<string | null> {
   let response = await request(receiver, notification, settings);
   // Alertmanager refuses an alert that begins in its future, and keeps one that ends there.
-  const ahead = Date.now() - Date.parse(response.headers.date ?? '');
+  const ahead = dateNow() - Date.parse(response.headers.date ?? '');
   if (receiver.kind === 'alertmanager' && ahead > maxAheadMilliseconds)
     response = await request(receiver, earlierBy(ahead, notification), settings);
   const { statusCode = 0 } = response;

@@ -1,7 +1,7 @@
 /** Starts the addon `alerts`. One node watches the site, and every node watches itself. */
 
-import { randomUUID } from 'node:crypto';
 import type { ClusterStatus } from '../../admin/protocol.ts';
+import { randomUUID } from '../../base/host/random.ts';
 import { headed, problemOf, sentencesOf } from '../../base/problems/problem.ts';
 import { listedProblems } from '../../base/problems/sentences.ts';
 import { within } from '../../base/within.ts';

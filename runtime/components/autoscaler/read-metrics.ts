@@ -1,4 +1,6 @@
 /** Reads one metric from `metrics.k8s.io`, `custom.metrics.k8s.io` or `external.metrics.k8s.io`. */
+
+import { timeoutSignal } from '../../base/host/time.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { listAt, objectAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type {
@@ -99,7 +101,7 @@ async function listItems(
   const path = ['', 'apis', group, version, 'namespaces', namespace, ...parts]
     .map(encodeURIComponent)
     .join('/');
-  const signal = AbortSignal.timeout(limitMilliseconds);
+  const signal = timeoutSignal(limitMilliseconds);
   return listAt(await client.document(path, 'application/json', { query, signal }), 'items');
 }
 

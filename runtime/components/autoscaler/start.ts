@@ -3,6 +3,8 @@
  * the lease `workloads`. It finishes its start only when an autoscaler exists, so other clusters hold no
  * election.
  */
+
+import { randomFraction } from '../../base/host/random.ts';
 import { openInformers } from '../../kubernetes/client/machinery/informers.ts';
 import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
@@ -19,7 +21,7 @@ function untilAutoscalerExists({ server, clock, log, signal: stopping }: Compone
   const found = new AbortController();
   const signal = AbortSignal.any([stopping, found.signal]);
   const client = clientAs({ server }, masterUser);
-  const informers = openInformers({ client, clock, random: Math.random, log, signal });
+  const informers = openInformers({ client, clock, random: randomFraction, log, signal });
   informers.of(autoscalers, { metadataOnly: true }).listen(() => found.abort());
   return new Promise((resolve) => signal.addEventListener('abort', resolve));
 }

@@ -1,10 +1,11 @@
 /** Saves and restores the volumes of this node. It is always on, because `trivet backup` needs no addon. */
 
-import { existsSync } from 'node:fs';
 import * as z from 'zod';
 import { checkParams } from '../../admin/check-params.ts';
 import type { AdminHandlers } from '../../admin/server.ts';
 import { pause } from '../../base/clock.ts';
+import { existsSync } from '../../base/host/files.ts';
+import { setInterval } from '../../base/host/time.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { listedProblems } from '../../base/problems/sentences.ts';
 import { repeat } from '../../base/repeat.ts';

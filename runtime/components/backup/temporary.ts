@@ -1,7 +1,7 @@
 /** Temporary directories that do not pile up when the agent is killed. */
-import { mkdirSync, mkdtempSync } from 'node:fs';
-import { readdir, rm } from 'node:fs/promises';
 import path from 'node:path';
+import { readdir, rm } from '../../base/host/async-files.ts';
+import { mkdirSync, mkdtempSync } from '../../base/host/files.ts';
 
 const inUse = new Set<string>();
 

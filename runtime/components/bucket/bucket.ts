@@ -1,6 +1,6 @@
 /** Reads and writes files in an S3 bucket, or on a web server that accepts PUT. */
 
-import http, { type IncomingHttpHeaders } from 'node:http';
+import { type IncomingHttpHeaders, STATUS_CODES } from 'node:http';
 import * as z from 'zod';
 import { type Clock, realClock } from '../../base/clock.ts';
 import type { TlsSession } from '../../base/http/connect.ts';
@@ -202,7 +202,7 @@ export function contentOf(answer: BucketAnswer): Buffer {
       ? 'the address and the region'
       : 'the server';
   throw new DownloadError(
-    `${showUrl(url)} answers ${status} ${codeOf(answer) ?? http.STATUS_CODES[status]}: check ${advice}.${regionNote(answer)}`,
+    `${showUrl(url)} answers ${status} ${codeOf(answer) ?? STATUS_CODES[status]}: check ${advice}.${regionNote(answer)}`,
     retryMillisecondsOf(headers),
   );
 }

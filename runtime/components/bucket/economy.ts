@@ -2,8 +2,8 @@
  * Saves a site's traffic, most of which would be TLS handshakes and unchanged files. The polls of a round
  * take turns on one connection, which resumes the last TLS session.
  */
-import { setImmediate } from 'node:timers/promises';
 import type { MonotonicClock } from '../../base/clock.ts';
+import { nextTurn } from '../../base/host/time.ts';
 import type { TlsSession } from '../../base/http/connect.ts';
 import { within } from '../../base/within.ts';
 import type { BucketAnswer, BucketEconomy, BucketRequest } from './bucket.ts';
@@ -41,7 +41,7 @@ export class Economy implements BucketEconomy {
     if (!/^(orders|reports)\//.test(request.path ?? '')) return send(request);
     const answer = within(turnMilliseconds, this.#turn).then(() => this.#sendUnlessKnown(request, send));
     // A connection is free only in the next turn of the event loop.
-    this.#turn = answer.catch(() => {}).then(() => setImmediate());
+    this.#turn = answer.catch(() => {}).then(() => nextTurn());
     return answer;
   }
 

@@ -2,6 +2,7 @@
 
 import { backoff } from '../../base/backoff.ts';
 import type { MonotonicClock } from '../../base/clock.ts';
+import { randomFraction } from '../../base/host/random.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { requestedPause } from '../downloads/download-error.ts';
 
@@ -62,7 +63,7 @@ export class Pace {
   #roundOf(subject: object): Round {
     const [now, last] = [this.#clock.now(), rounds.get(subject)];
     if (last !== undefined && now - last.at < this.#intervalSeconds() * 1_000 * last.jitter) return last;
-    const round = { at: now, jitter: 0.935 + Math.random() * 0.04 };
+    const round = { at: now, jitter: 0.935 + randomFraction() * 0.04 };
     rounds.set(subject, round);
     return round;
   }

@@ -1,5 +1,7 @@
 /** Decides whether certificates may rely on the cluster's time of day. */
-import { existsSync } from 'node:fs';
+
+import { existsSync } from '../../base/host/files.ts';
+import { dateNow } from '../../base/host/time.ts';
 import { correctionOf } from '../../cluster/agreed-time.ts';
 
 /** systemd-timesyncd creates this file when a time server has answered. */
@@ -7,5 +9,5 @@ const synchronizedFile = '/run/systemd/timesync/synchronized';
 
 /** A time server sets only this machine's clock. The members' agreed time follows later, if at all. */
 export function isClockSet(agreedMilliseconds: number, file = synchronizedFile): boolean {
-  return existsSync(file) && correctionOf(agreedMilliseconds, Date.now()) === 0;
+  return existsSync(file) && correctionOf(agreedMilliseconds, dateNow()) === 0;
 }

@@ -2,7 +2,8 @@
  * The objects of the addon in `kube-system`: the CA of the site, the ACME account, challenges and problems.
  */
 
-import { createPrivateKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
+import { createPrivateKey, type KeyObject } from 'node:crypto';
+import { generateKeyPairSync } from '../../base/host/random.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';

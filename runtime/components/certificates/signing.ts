@@ -1,11 +1,13 @@
 /**
  * Makes the keys, certificates and requests of the site, all in PEM. Runs on a thread that ends when idle.
  */
-import { createPrivateKey, KeyObject, randomBytes, webcrypto } from 'node:crypto';
+import { createPrivateKey, KeyObject } from 'node:crypto';
 import { isIP } from 'node:net';
 // The dependency container of the certificate library needs this import once, before the library is loaded.
 import 'reflect-metadata';
 import * as x509 from '@peculiar/x509';
+import { webcrypto } from '../../base/host/async-crypto.ts';
+import { randomBytes } from '../../base/host/random.ts';
 import { lastingDates } from '../../config/lasting-dates.ts';
 import { type KeyPair, onlyCertificates, type Validity } from './tls-secret.ts';
 

@@ -1,9 +1,9 @@
 /** Decides whether this machine runs containers, and starts the node agent if it does. */
 
-import { existsSync, statfsSync } from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
 import { minDiskMegabytes, minMemoryMegabytes } from '../../base/container-needs.ts';
+import { existsSync, statfsSync } from '../../base/host/files.ts';
+import { os } from '../../base/host/system.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { problemOf, thisNode } from '../../base/problems/problem.ts';

@@ -1,6 +1,7 @@
 /** Random tokens that expire, for links and sessions. They exist only in the memory of this node. */
-import { hash, randomBytes } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { MonotonicClock } from '../../base/clock.ts';
+import { randomBytes } from '../../base/host/random.ts';
 import type { UserInfo } from '../../kubernetes/api/user.ts';
 
 export interface Grant {

@@ -1,5 +1,5 @@
 /** Sends HTTP requests to the sources of updates and manifests, through the machine's proxy. */
-import http, { type IncomingMessage } from 'node:http';
+import { type IncomingMessage, STATUS_CODES } from 'node:http';
 import { follow } from '../../base/http/follow.ts';
 import { codeOf } from '../../base/http/http-error.ts';
 import { readBody as readLimited } from '../../base/http/read-body.ts';
@@ -78,7 +78,7 @@ export function refuse({ server, asked, url, status, response }: Answer, loginAd
     429: 'the request is repeated later',
     511: 'the network demands a login',
   };
-  const answer = `${status} ${http.STATUS_CODES[status] ?? ''}`.trim();
+  const answer = `${status} ${STATUS_CODES[status] ?? ''}`.trim();
   return new DownloadError(
     `${showUrl(asked)} answers ${answer}: ${advice[status] ?? 'check the server'}.`,
     retryMillisecondsOf(response.headers),

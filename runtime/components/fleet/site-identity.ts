@@ -3,10 +3,10 @@
  * the machine can report after a restart without a quorum. A newer key goes into both places.
  */
 
-import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { readTextIfPresent, wipeFile } from '../../base/files/durable.ts';
+import { existsSync } from '../../base/host/files.ts';
 import { within } from '../../base/within.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import { siteKeyFile } from '../../config/member-file.ts';

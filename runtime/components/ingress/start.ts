@@ -1,9 +1,9 @@
 /** The addon `ingress`: the controller of this node's HAProxy. */
 
-import { generateKeyPairSync } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
+import { existsSync } from '../../base/host/files.ts';
+import { generateKeyPairSync } from '../../base/host/random.ts';
+import { os } from '../../base/host/system.ts';
 import { listedProblems } from '../../base/problems/sentences.ts';
 import { certificateThread } from '../../cluster/certificates/thread.ts';
 import { gauge } from '../../kubernetes/apiserver/metrics/metric-page.ts';

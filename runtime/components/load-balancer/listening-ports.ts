@@ -1,5 +1,5 @@
 /** Finds the TCP ports at which programs of the host listen on all addresses, without connecting to them. */
-import { open } from 'node:fs/promises';
+import { open } from '../../base/host/async-files.ts';
 
 export async function readListeningPorts(): Promise<ReadonlySet<number>> {
   const text = (await Promise.all(['/proc/net/tcp', '/proc/net/tcp6'].map(readListeners))).join('\n');

@@ -4,6 +4,7 @@
  */
 
 import type { Worker } from 'node:worker_threads';
+import { clearTimeout, setTimeout } from '../../base/host/time.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { JobThread } from '../../base/threads/job-thread.ts';
 import type * as fetching from './fetch/fetch-source.ts';

@@ -3,10 +3,10 @@
  * on a machine that has a different image. So a machine with the newest image stores a copy in the cluster.
  */
 
-import { existsSync, statSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
 import * as z from 'zod';
 import { type Clock, pause } from '../../base/clock.ts';
+import { existsSync, statSync } from '../../base/host/files.ts';
 import type { Log } from '../../base/logging/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { type ManifestSource, sourcesSchema } from '../../config/manifests-schema.ts';

@@ -3,7 +3,7 @@
  * (image/build/recipe/read-manifests.ts).
  */
 import { createHash } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from '../../base/host/files.ts';
 import type { ManifestSource } from '../../config/manifests-schema.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { listAt } from '../../kubernetes/api/objects/read-path.ts';

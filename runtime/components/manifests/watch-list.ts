@@ -1,6 +1,6 @@
 /** Notices at once when `trivet up` replaces the file of manifests on a running node. */
-import { existsSync, watch } from 'node:fs';
 import path from 'node:path';
+import { existsSync, watch } from '../../base/host/files.ts';
 
 /** Returns a function whose signal aborts at the next change of the file, or together with `signal`. */
 export function watchList(file: string, signal: AbortSignal): () => AbortSignal {

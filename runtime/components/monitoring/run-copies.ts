@@ -1,5 +1,6 @@
 /** Keeps the addon's objects as `planCopies` wants them. Runs on the leading node. */
-import { randomBytes } from 'node:crypto';
+
+import { randomBytes } from '../../base/host/random.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { ApiError } from '../../kubernetes/api/status.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';

@@ -5,6 +5,7 @@
 import { isIP } from 'node:net';
 import type { ClusterStatus, NodeStatus } from '../../admin/protocol.ts';
 import { addressIn, serviceNumbers } from '../../base/cluster-network.ts';
+import { clearInterval, dateNow, monotonicNow, setInterval } from '../../base/host/time.ts';
 import { type ToldTime, timeSince } from '../../cluster/agreed-time.ts';
 import type { KubernetesService } from '../../kubernetes/controllers/bootstrap/kubernetes-service.ts';
 import type { Member } from '../../kubernetes/controllers/nodes/watch-nodes.ts';
@@ -111,7 +112,7 @@ export function followMembers(
     // feature is never switched off.
     features = seen.features ?? features;
     // Without a leader the time is unknown, so keep the last answer.
-    if (seen.time) told = { agreed: seen.time, own: Date.now(), atMilliseconds: performance.now() };
+    if (seen.time) told = { agreed: seen.time, own: dateNow(), atMilliseconds: monotonicNow() };
     const online = nodes.filter((node) => node.online && !node.isWitness).flatMap(addressesOf);
     if (online.length > 0) addresses = online;
   };
@@ -167,7 +168,7 @@ export function followMembers(
     nodeName: async (id) => (await view()).nodes.find((node) => node.id === id)?.name ?? null,
     hasFeature: (name) => features.includes(name),
     nowMilliseconds: () =>
-      told === null ? Date.now() : timeSince(told, performance.now() - told.atMilliseconds, Date.now()),
+      told === null ? dateNow() : timeSince(told, monotonicNow() - told.atMilliseconds, dateNow()),
     isTimeAgreed: () => isTimeAgreed,
     close: () => clearInterval(timer),
   };

@@ -1,6 +1,8 @@
 /** The routes for blobs and their uploads. An upload belongs to the node at which it has begun. */
-import { randomUUID } from 'node:crypto';
-import { createReadStream } from 'node:fs';
+
+import { createReadStream } from '../../base/host/files.ts';
+import { randomUUID } from '../../base/host/random.ts';
+import { setTimeout } from '../../base/host/time.ts';
 import type { HttpAnswer } from '../../kubernetes/apiserver/http/exchange.ts';
 import { streamOf } from '../../kubernetes/apiserver/outgoing/pass-on.ts';
 import { digestPattern } from '../../kubernetes/node/registries/reference.ts';

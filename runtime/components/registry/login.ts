@@ -1,5 +1,6 @@
 /** The registry's only account. It is a Secret, which the addon creates unless the user has done so. */
-import { hash, randomBytes, timingSafeEqual } from 'node:crypto';
+import { hash, timingSafeEqual } from 'node:crypto';
+import { randomBytes } from '../../base/host/random.ts';
 import { sharedResults } from '../../base/shared-results.ts';
 import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';

@@ -1,5 +1,6 @@
 /** The routes for manifests, and the lists of tags and repositories. */
-import { randomUUID } from 'node:crypto';
+
+import { randomUUID } from '../../base/host/random.ts';
 import type { HttpAnswer } from '../../kubernetes/apiserver/http/exchange.ts';
 import { jsonAnswer } from '../../kubernetes/apiserver/http/plain-answers.ts';
 import { isReference, nameWithDigest, parseReference } from '../../kubernetes/node/registries/reference.ts';

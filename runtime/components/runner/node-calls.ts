@@ -5,6 +5,7 @@
 
 import { addAbortListener, once } from 'node:events';
 import { PassThrough } from 'node:stream';
+import { setInterval } from '../../base/host/time.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { UserInfo } from '../../kubernetes/api/user.ts';
 import type { HttpAnswer, HttpRequest, Stream } from '../../kubernetes/apiserver/http/exchange.ts';

@@ -2,8 +2,10 @@
  * Sends one request to a metadata server, with limits on size and time, without redirects or a proxy. The
  * caller must validate the answer.
  */
-import { randomInt } from 'node:crypto';
-import { type IncomingMessage, request } from 'node:http';
+import type { IncomingMessage } from 'node:http';
+import { httpRequest } from '../../base/host/http.ts';
+import { randomInt } from '../../base/host/random.ts';
+import { clearTimeout, setTimeout, timeoutSignal } from '../../base/host/time.ts';
 import { MetadataError } from './metadata-error.ts';
 
 const requestMilliseconds = 5_000;
@@ -44,7 +46,7 @@ export interface Question {
 export async function askMetadata(server: MetadataServer, question: Question): Promise<Buffer | null> {
   const fail = (what: string, isTemporary: boolean): MetadataError =>
     new MetadataError(`${server.name}: ${what} for ${question.path.replace(/\?.*/, '')}`, isTemporary);
-  const limit = AbortSignal.any([server.signal, AbortSignal.timeout(requestMilliseconds)]);
+  const limit = AbortSignal.any([server.signal, timeoutSignal(requestMilliseconds)]);
   let answer: { message: IncomingMessage; body: Buffer | null };
   try {
     answer = await exchange(server.base, question, limit);
@@ -82,7 +84,7 @@ function exchange(
 ): Promise<{ message: IncomingMessage; body: Buffer | null }> {
   const { hostname, port } = new URL(base);
   return new Promise((resolve, reject) => {
-    const sent = request({
+    const sent = httpRequest({
       host: hostname,
       port: port || 80,
       method,

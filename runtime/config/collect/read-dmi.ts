@@ -1,6 +1,6 @@
 /** Reads the names that the firmware gives the machine. */
-import { readFileSync } from 'node:fs';
 import path from 'node:path';
+import { readFileSync } from '../../base/host/files.ts';
 import { type Dmi, dmiFields } from './cloud.ts';
 
 export function readDmi(directory: string): Dmi {

@@ -2,8 +2,8 @@
  * Reads the result of `trivet config machine` for the agent. The settings are in force already. The agent
  * uses only the section `node` and the host name, and reports problems with the file.
  */
-import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
+import { existsSync, readdirSync } from '../../base/host/files.ts';
 import type { ObservedSource } from '../layers.ts';
 import { nodeNameFile } from '../member-file.ts';
 import { dnsLabelSchema } from '../schema.ts';

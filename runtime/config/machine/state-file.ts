@@ -2,9 +2,9 @@
  * The result of `trivet config machine`, a file for the agent. It has secrets, such as the password of a
  * Wi-Fi network, so only root can read it.
  */
-import { readFileSync } from 'node:fs';
-import { hostname } from 'node:os';
 import * as z from 'zod';
+import { readFileSync } from '../../base/host/files.ts';
+import { os } from '../../base/host/system.ts';
 
 export const machineStateFile = '/run/trivet/config/machine.json';
 
@@ -43,5 +43,5 @@ export function readMachineState(file: string): MachineState | null {
 
 /** Returns the host name that this machine has without a `machine.yaml`. */
 export function imageHostName(): string {
-  return readMachineState(machineStateFile)?.imageHostName ?? hostname();
+  return readMachineState(machineStateFile)?.imageHostName ?? os.hostname();
 }

@@ -2,8 +2,10 @@
  * The file operations that the log needs, as an interface. The real implementation uses Node's thread pool.
  * Tests use another implementation that can lose unsynced data, tear writes and fill the disk.
  */
-import { close, constants, open as openDescriptor, write } from 'node:fs';
-import { type FileHandle, mkdir, open, readdir, rename, rm } from 'node:fs/promises';
+import { constants } from 'node:fs';
+import type { FileHandle } from 'node:fs/promises';
+import { mkdir, open, readdir, rename, rm } from '../../base/host/async-files.ts';
+import { close, open as openDescriptor, write } from '../../base/host/files.ts';
 
 export interface LogFile {
   size(): Promise<number>;

@@ -4,7 +4,7 @@
  * that its value is stored only once. `meta.appliedIndex` is written in the same transaction as the applied
  * entries.
  */
-import Database from 'better-sqlite3';
+import { Database } from '../../base/host/database.ts';
 
 /** A connection that may write. While a node runs, only its state machine changes data. */
 export type Writer = Database.Database & { readonly __writer?: true };

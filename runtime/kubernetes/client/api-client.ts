@@ -3,6 +3,7 @@
  * requests come from `user`. Every method rejects with `ApiError` if the server refuses the request.
  */
 
+import { monotonicNow } from '../../base/host/time.ts';
 import type { ApiObject, ObjectLike, Typed } from '../api/objects/object-bytes.ts';
 import { stringifyJson } from '../api/schemas/json-text.ts';
 import { ApiError } from '../api/status.ts';
@@ -159,7 +160,7 @@ async function ask(
 ): Promise<HttpAnswer> {
   const words = Object.entries(query).map(([name, value]): [string, string] => [name, String(value)]);
   const headers = { accept, 'user-agent': userAgent, 'content-type': contentType };
-  const began = performance.now();
+  const began = monotonicNow();
   const answer = await server.handleAs(
     user,
     localRequest({
@@ -171,7 +172,7 @@ async function ask(
       readBody: async () => Buffer.from(body === undefined ? '' : stringifyJson(body)),
     }),
   );
-  countRequest(userAgent, method, answer.code, (performance.now() - began) / 1000);
+  countRequest(userAgent, method, answer.code, (monotonicNow() - began) / 1000);
   if (answer.code >= 400) throw errorOf(await whole(answer, signal));
   return query.watch === undefined ? await whole(answer, signal) : answer;
 }

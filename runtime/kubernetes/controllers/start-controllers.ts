@@ -3,6 +3,7 @@
  * another node takes over. (cmd/kube-controller-manager)
  */
 import { type Clock, pause, realClock } from '../../base/clock.ts';
+import { randomFraction } from '../../base/host/random.ts';
 import { since } from '../../base/kubernetes-release.ts';
 import type { Log } from '../../base/logging/log.ts';
 import type { ApiServer } from '../apiserver/http/api-server.ts';
@@ -97,7 +98,7 @@ export interface Controllers {
 const defaultsMilliseconds = 30_000;
 
 export function startControllers(options: ControllersOptions): Controllers {
-  const { clock = realClock, random = Math.random, log, identity } = options;
+  const { clock = realClock, random = randomFraction, log, identity } = options;
   const stopping = new AbortController();
   const { signal } = stopping;
   const client = clientAs(options, masterUser);

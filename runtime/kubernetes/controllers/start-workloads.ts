@@ -6,6 +6,7 @@
  */
 
 import { type Clock, pause, realClock } from '../../base/clock.ts';
+import { randomFraction } from '../../base/host/random.ts';
 import type { Log } from '../../base/logging/log.ts';
 import type { QueueMeter } from '../apiserver/metrics/queue-metrics.ts';
 import type { ApiClient } from '../client/api-client.ts';
@@ -65,7 +66,7 @@ const lease = { namespace: 'kube-system', name: 'trivet-workloads' };
 const retryMilliseconds = 500;
 
 export function startWorkloads(options: WorkloadsOptions): Controllers {
-  const { clock = realClock, random = Math.random, log, identity, claim, runMore } = options;
+  const { clock = realClock, random = randomFraction, log, identity, claim, runMore } = options;
   const stopping = new AbortController();
   const client = clientAs(options, masterUser);
   let leading = false;

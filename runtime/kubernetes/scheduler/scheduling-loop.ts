@@ -3,8 +3,8 @@
  * The API server runs in the same process, so the loop regularly yields to the event loop.
  */
 
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Clock } from '../../base/clock.ts';
+import { nextTurn } from '../../base/host/time.ts';
 import type { Log } from '../../base/logging/log.ts';
 import { ApiError } from '../api/status.ts';
 import { isNamespaceTerminating } from '../client/answers.ts';

@@ -1,5 +1,5 @@
 /** Tells what a disk holds, from its first and last bytes. */
-import { closeSync, openSync, readSync } from 'node:fs';
+import { closeSync, openSync, readSync } from '../../base/host/files.ts';
 
 export type DiskContent =
   | { readonly kind: 'empty' | 'other' | 'unreadable' }

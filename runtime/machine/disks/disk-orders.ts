@@ -1,11 +1,11 @@
 /** The files in which the agent learns of unused disks, and leaves an operator's orders about them. */
 
-import { rmSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
 import { readCheckedJson } from '../../base/files/checked-json.ts';
 import { readDiskRecords } from '../../base/files/disk-records.ts';
 import { syncDirectory, writeFileDurably } from '../../base/files/durable.ts';
+import { rmSync } from '../../base/host/files.ts';
 import type { DiskPaths } from './disk-paths.ts';
 
 const unusedSchema = z.object({

@@ -1,6 +1,14 @@
 /** Lists the disks that the setting `node.disks` can select, from sysfs. */
-import { closeSync, constants, existsSync, openSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
+import { constants } from 'node:fs';
 import path from 'node:path';
+import {
+  closeSync,
+  existsSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+} from '../../base/host/files.ts';
 import type { DiskKind } from '../../config/disks-schema.ts';
 import { isInstaller } from '../installer/medium.ts';
 import { updatePartitionName } from '../updates/format.ts';

@@ -1,6 +1,6 @@
 /** Warns about further disks with a Trivet system, such as a card that was forgotten beside an SSD. */
-import { readFileSync } from 'node:fs';
 import path from 'node:path';
+import { readFileSync } from '../../base/host/files.ts';
 import { listSystemDisks } from './list-disks.ts';
 
 /** @param root for tests */

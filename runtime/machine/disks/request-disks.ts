@@ -2,10 +2,10 @@
  * The agent's side. It has no access to devices, so it leaves its settings in files, and reports the results.
  */
 
-import { closeSync, existsSync, openSync, rmSync, statfsSync } from 'node:fs';
 import path from 'node:path';
 import { diskDirectory, diskMark, isDiskMounted, readDiskRecords } from '../../base/files/disk-records.ts';
 import { writeFileDurably } from '../../base/files/durable.ts';
+import { closeSync, existsSync, openSync, rmSync, statfsSync } from '../../base/host/files.ts';
 import { fileSlots } from '../../base/local-node.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { NodeSettings } from '../../config/node-schema.ts';

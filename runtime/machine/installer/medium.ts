@@ -1,8 +1,8 @@
 /** The files of an installer's medium. Only the version that has built a medium reads them. */
 import { createHash } from 'node:crypto';
-import { open } from 'node:fs/promises';
 import { readGeometry, usedRanges } from '../../base/formats/fat/used.ts';
 import type { PartitionTable } from '../../base/formats/gpt/gpt.ts';
+import { open } from '../../base/host/async-files.ts';
 import type { SystemDiskRule } from '../../config/disks-schema.ts';
 import { readBytes } from '../disks/disk-content.ts';
 

@@ -2,9 +2,9 @@
  * Follows the logs of this machine's containers, for syslog. Their files are the queue. The cursor is the
  * time before which all lines were read, so it stays short for any number of containers.
  */
-import { glob, open, stat } from 'node:fs/promises';
 import path from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { glob, open, stat } from '../../base/host/async-files.ts';
+import { dateNow, sleep } from '../../base/host/time.ts';
 import type { JournalEntry } from './follow-journal.ts';
 
 export interface ContainerLogs {
@@ -29,7 +29,7 @@ export async function* followContainers(
   let notBefore = Number(cursor.slice(2));
   let offsets = new Map<string, number>();
   for (;;) {
-    const [next, reached] = [`t=${Date.now()}`, new Map<string, number>()];
+    const [next, reached] = [`t=${dateNow()}`, new Map<string, number>()];
     let held: object | null = null;
     for (const file of await listLogs(directory)) {
       const known = offsets.get(file.id) ?? (file.mtimeMs < notBefore - 1_000 ? file.size : 0);

@@ -1,5 +1,5 @@
 /** Follows systemd's journal with `journalctl`, which waits while nobody takes its messages. */
-import { spawn } from 'node:child_process';
+import { spawn } from '../../base/host/programs.ts';
 
 /** A field is an array if it has bytes that are not printable, or several values. */
 export type JournalEntry = Readonly<Record<string, unknown>> & { readonly __CURSOR: string };

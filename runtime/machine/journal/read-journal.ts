@@ -1,6 +1,6 @@
 /** Reads systemd's journal with `journalctl`. On a device, the journal is in memory and begins at boot. */
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { spawn } from '../../base/host/programs.ts';
 
 /** The logs that `trivet logs` can show, each with the `journalctl` options that select its messages. */
 export const logUnits = {

@@ -2,8 +2,8 @@
  * Takes the journal's place on a local node with slots. Each unit has a file, and `start` has a cursor with
  * the sizes that the files had when this boot began.
  */
-import { open, readFile } from 'node:fs/promises';
 import path from 'node:path';
+import { open, readFile } from '../../base/host/async-files.ts';
 import type { JournalOptions, JournalPart } from './read-journal.ts';
 
 /** The unit of each file. */

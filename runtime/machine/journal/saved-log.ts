@@ -6,9 +6,17 @@
  * The cursor also contains the ID of the boot in which the messages were written.
  */
 
-import { closeSync, fdatasyncSync, mkdirSync, openSync, readFileSync, renameSync, writeSync } from 'node:fs';
 import path from 'node:path';
 import { readBootId } from '../../base/boot-id.ts';
+import {
+  closeSync,
+  fdatasyncSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  writeSync,
+} from '../../base/host/files.ts';
 import { cursorPattern, importantMessages, type ReadJournal } from './read-journal.ts';
 
 const fileBytes = 512 * 1024;

@@ -1,9 +1,10 @@
 /** Connects to a syslog server by UDP (RFC 5426), TCP (RFC 6587) or TLS (RFC 5425). */
-import { createSocket } from 'node:dgram';
-import { lookup } from 'node:dns/promises';
 import { addAbortListener, once } from 'node:events';
-import net from 'node:net';
-import tls from 'node:tls';
+import type net from 'node:net';
+import { isIP } from 'node:net';
+import { createSocket, lookup } from '../../base/host/names.ts';
+import { connect } from '../../base/host/sockets.ts';
+import { connectTls } from '../../base/host/tls.ts';
 import { parseSyslogServer, type SyslogServer, type SyslogSettings } from '../../config/syslog-schema.ts';
 
 export interface SyslogConnection {
@@ -51,8 +52,8 @@ async function connectStream(
   const { signal } = life;
   const isTls = protocol === 'tls';
   const socket: net.Socket = isTls
-    ? tls.connect({ host, port, ca, ...(net.isIP(host) ? {} : { servername: host }) })
-    : net.connect({ host, port });
+    ? connectTls({ host, port, ca, ...(isIP(host) ? {} : { servername: host }) })
+    : connect({ host, port });
   addAbortListener(signal, () => socket.destroy());
   socket.on('error', (error) => life.abort(error));
   socket.on('end', () => life.abort(new Error('it has closed the connection')));

@@ -2,10 +2,10 @@
  * Sends the journal to a syslog server. The journal itself is the queue: it has a fixed size, and never waits
  * for a reader. The forwarder keeps only a cursor, and reads nothing while the server is away.
  */
-import { readFile, writeFile } from 'node:fs/promises';
-import { hostname } from 'node:os';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { backoff } from '../../base/backoff.ts';
+import { readFile, writeFile } from '../../base/host/async-files.ts';
+import { os } from '../../base/host/system.ts';
+import { clearInterval, setInterval, sleep } from '../../base/host/time.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { SyslogSettings } from '../../config/syslog-schema.ts';
 import { countBetween, followJournal, type JournalEntry } from './follow-journal.ts';
@@ -87,7 +87,7 @@ export class SyslogForwarder {
       for await (const entry of this.#options.follow(sent, signal, maxMessageBytes)) {
         for (const one of [...lossNotices(sent, entry), entry]) {
           signal.throwIfAborted();
-          await send(formatSyslog(one, hostname(), maxMessageBytes));
+          await send(formatSyslog(one, os.hostname(), maxMessageBytes));
         }
         sent = entry.__CURSOR;
         count += 1;

@@ -1,4 +1,6 @@
 /** Checks the board itself: its model, watchdog, clock and sensors. */
+
+import { dateNow } from '../../../base/host/time.ts';
 import { version } from '../../../base/version.ts';
 import { readThermalZones } from '../../../kubernetes/node/stats/machine-load.ts';
 import { fieldsOf, numberOf, type SystemFiles } from '../../../kubernetes/node/stats/system-files.ts';
@@ -44,7 +46,7 @@ export function checkWatchdog({ read, list }: SystemFiles): readonly Finding[] {
 export function checkClock({ read, list }: SystemFiles): readonly Finding[] {
   const chip = read('/sys/class/rtc/rtc0/name');
   const source = read('/sys/devices/system/clocksource/clocksource0/current_clocksource') || 'unknown';
-  const time = `${new Date().toISOString()}, counted by ${source}`;
+  const time = `${new Date(dateNow()).toISOString()}, counted by ${source}`;
   return [
     chip
       ? judge('clock', `hardware clock ${chip}`, false)

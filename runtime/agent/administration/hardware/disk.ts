@@ -1,6 +1,7 @@
 /** Measures how long the datastore's disk takes to make a small write durable. */
-import { open, rm } from 'node:fs/promises';
 import path from 'node:path';
+import { open, rm } from '../../../base/host/async-files.ts';
+import { monotonicNow } from '../../../base/host/time.ts';
 import { within } from '../../../base/within.ts';
 import { syncsPerElection } from '../../../datastore/election-timing.ts';
 import { type Finding, judge } from './finding.ts';
@@ -45,13 +46,13 @@ async function measureSyncs(name: string): Promise<readonly number[]> {
     // Without a name, the file also disappears if the power fails.
     await rm(name);
     const samples: number[] = [];
-    const deadline = performance.now() + measuringMilliseconds;
+    const deadline = monotonicNow() + measuringMilliseconds;
     do {
       await file.write(Buffer.alloc(4096, 1));
-      const start = performance.now();
+      const start = monotonicNow();
       await file.datasync();
-      samples.push(performance.now() - start);
-    } while (samples.length < maxSyncs && performance.now() < deadline);
+      samples.push(monotonicNow() - start);
+    } while (samples.length < maxSyncs && monotonicNow() < deadline);
     return samples;
   } finally {
     await file.close();

@@ -1,7 +1,7 @@
 /** Sends the audit log to the server in `api.audit.syslog`. While that is away, the files are the queue. */
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
+import { dateNow, sleep } from '../../../base/host/time.ts';
 import type { Config } from '../../../config/schema.ts';
 import { shortenEvent } from '../../../kubernetes/apiserver/audit/shorten-event.ts';
 import type { JournalEntry } from '../../../machine/journal/follow-journal.ts';
@@ -56,7 +56,7 @@ async function* followEvents(
         MESSAGE: fitLine(line, maxBytes),
         // After a failure, the whole batch is sent again.
         __CURSOR: index === lines.length - 1 ? cursor : before,
-        __REALTIME_TIMESTAMP: Date.now() * 1000,
+        __REALTIME_TIMESTAMP: dateNow() * 1000,
         SYSLOG_FACILITY: auditFacility,
         SYSLOG_IDENTIFIER: 'trivet-audit',
       };

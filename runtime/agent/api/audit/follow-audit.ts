@@ -1,7 +1,8 @@
 /** Audits requests as the setting `api.audit` says at the moment. */
 
-import { statfsSync } from 'node:fs';
 import { derived } from '../../../base/derived.ts';
+import { statfsSync } from '../../../base/host/files.ts';
+import { monotonicNow } from '../../../base/host/time.ts';
 import type { Log } from '../../../base/logging/log.ts';
 import { defaultAuditPolicy } from '../../../config/audit-schema.ts';
 import type { ConfigInForce } from '../../../config/cluster-settings.ts';
@@ -23,8 +24,8 @@ export function followAudit(
 ): Audit & { warnings: () => readonly string[] } {
   const gaps = new Map<'disk' | 'share', { readonly text: string; readonly untilMilliseconds: number }>();
   const report = (cause: 'disk' | 'share', text: string): void => {
-    if (performance.now() >= (gaps.get(cause)?.untilMilliseconds ?? 0)) options.log.error(text);
-    gaps.set(cause, { text, untilMilliseconds: performance.now() + reportedMilliseconds });
+    if (monotonicNow() >= (gaps.get(cause)?.untilMilliseconds ?? 0)) options.log.error(text);
+    gaps.set(cause, { text, untilMilliseconds: monotonicNow() + reportedMilliseconds });
   };
   const onFault = (sentence: string): void =>
     report('disk', `The audit log has gaps: ${sentence}. Check api.audit.file, and this machine’s disk.`);
@@ -46,9 +47,7 @@ export function followAudit(
     around: (asked, run) => current()?.around(asked, run) ?? run(asked.request),
     warnings: () =>
       current()
-        ? [...gaps.values()]
-            .filter((gap) => performance.now() < gap.untilMilliseconds)
-            .map(({ text }) => text)
+        ? [...gaps.values()].filter((gap) => monotonicNow() < gap.untilMilliseconds).map(({ text }) => text)
         : [],
     close: async () => await latest?.close(),
   };

@@ -4,12 +4,13 @@
  */
 
 import { hash } from 'node:crypto';
-import { type FileHandle, open } from 'node:fs/promises';
+import type { FileHandle } from 'node:fs/promises';
 import path from 'node:path';
 import * as z from 'zod';
 import { checkParams } from '../../../admin/check-params.ts';
 import type { LogsAnswer } from '../../../admin/protocol.ts';
 import { AdminRefusal } from '../../../admin/server.ts';
+import { open } from '../../../base/host/async-files.ts';
 import type { Config } from '../../../config/schema.ts';
 
 /** One answer has at most this size. A longer event is split. */

@@ -1,6 +1,6 @@
 /** Reads all built-in objects, and lists those that the newest release of Kubernetes treats more strictly. */
 
-import { setImmediate as yieldTurn } from 'node:timers/promises';
+import { nextTurn } from '../../../base/host/time.ts';
 import { newestRelease, servedRelease } from '../../../base/kubernetes-release.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { booleanAt, listAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
@@ -78,6 +78,6 @@ async function* objectsOf(client: ApiClient, resource: Resource): AsyncGenerator
     );
     yield* page.items;
     next = page.continue;
-    await yieldTurn();
+    await nextTurn();
   } while (next);
 }

@@ -10,9 +10,9 @@ import {
   createPublicKey,
   diffieHellman,
   hkdfSync,
-  randomBytes,
   scryptSync,
 } from 'node:crypto';
+import { randomBytes } from '../../../base/host/random.ts';
 
 /** `keys` are X25519 keys: public ones to write, and private ones to read. A passphrase excludes them. */
 export interface AgeKeys {

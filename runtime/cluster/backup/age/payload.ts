@@ -2,7 +2,8 @@
  * Encrypts and decrypts a file in the format age. Its chunks are sealed one by one, so any part can be read
  * without a clear copy on the disk.
  */
-import { randomBytes } from 'node:crypto';
+
+import { randomBytes } from '../../../base/host/random.ts';
 import type { ByteSink, ByteSource } from '../byte-file.ts';
 import {
   type AgeKeys,

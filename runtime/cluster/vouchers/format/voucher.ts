@@ -4,8 +4,9 @@
  * key's signature over it, and the voucher's own private key. A machine shows only the first three parts to
  * others. It signs its own statements with the private key, which never leaves the machine.
  */
-import { createHash, generateKeyPairSync, type KeyObject, sign, verify } from 'node:crypto';
+import { createHash, type KeyObject, sign, verify } from 'node:crypto';
 import * as z from 'zod';
+import { generateKeyPairSync } from '../../../base/host/random.ts';
 import {
   exactBase64,
   fingerprintOf,

@@ -3,8 +3,8 @@
  * is saved encrypted, so that the port has it after a restart without a quorum.
  */
 import { X509Certificate } from 'node:crypto';
-import { createSecureContext } from 'node:tls';
 import type { DashboardLinks } from '../../../admin/dashboard.ts';
+import { createSecureContext } from '../../../base/host/tls.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { addonSettings } from '../../../config/addons/list.ts';
 import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';

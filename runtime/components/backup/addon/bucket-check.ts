@@ -4,6 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { backoff } from '../../../base/backoff.ts';
+import { timeoutSignal } from '../../../base/host/time.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { addonSettings } from '../../../config/addons/list.ts';
 import { exitCodes, ResticError } from '../restic/output.ts';
@@ -46,7 +47,7 @@ export class BucketCheck {
 
 /** Only reads. A missing repository is no fault, because the next backup creates it. */
 async function tryBucket(site: BackupContext, signal: AbortSignal): Promise<string> {
-  const timeout = AbortSignal.timeout(limitMilliseconds);
+  const timeout = timeoutSignal(limitMilliseconds);
   try {
     const { repository } = await readRepository(site);
     await using session = await openSession(site, repository, AbortSignal.any([signal, timeout]));

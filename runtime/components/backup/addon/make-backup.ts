@@ -1,10 +1,10 @@
 /** The jobs that change the addon's repository. They run on one node, one at a time. */
 
-import { writeFile } from 'node:fs/promises';
-import { hostname } from 'node:os';
 import path from 'node:path';
 import { connectAdmin } from '../../../admin/client.ts';
 import { timeOf } from '../../../base/clock.ts';
+import { writeFile } from '../../../base/host/async-files.ts';
+import { os } from '../../../base/host/system.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { claimKey, type Manifest } from '../../../cluster/backup/manifest.ts';
 import type { StoredBackup } from '../../../cluster/backup/repository.ts';
@@ -125,7 +125,7 @@ export async function openForUpkeep(site: BackupContext, signal: AbortSignal): P
 function unlock({ members, clock }: BackupContext, session: Session): Promise<void> {
   return removeStaleLocks(
     session,
-    [hostname(), ...(members.known() ?? []).map(({ name }) => name)],
+    [os.hostname(), ...(members.known() ?? []).map(({ name }) => name)],
     clock.wallNow(),
   );
 }

@@ -1,5 +1,6 @@
 /** The objects of the addon in `kube-system`: the repository's key, the bucket's key, and the last run. */
-import { randomBytes } from 'node:crypto';
+
+import { randomBytes } from '../../../base/host/random.ts';
 import { type Repository, repositorySchema } from '../../../cluster/backup/repository.ts';
 import { parseDisk } from '../../../config/addons/backup.ts';
 import { addonSettings } from '../../../config/addons/list.ts';

@@ -1,7 +1,7 @@
 /** Backs up the blobs of the loaded images into one snapshot. Their records are in the datastore. */
 
-import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { writeFile } from '../../../base/host/async-files.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { Manifest } from '../../../cluster/backup/manifest.ts';
 import type { Repository } from '../../../cluster/backup/repository.ts';

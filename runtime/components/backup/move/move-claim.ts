@@ -3,8 +3,8 @@
  * `../replace/` does the work.
  */
 
-import { randomBytes, randomUUID } from 'node:crypto';
 import { checkParams } from '../../../admin/check-params.ts';
+import { randomBytes, randomUUID } from '../../../base/host/random.ts';
 import { claimKey, megabytes } from '../../../cluster/backup/manifest.ts';
 import type { Destination } from '../../../cluster/backup/methods.ts';
 import { repositorySchema } from '../../../cluster/backup/repository.ts';

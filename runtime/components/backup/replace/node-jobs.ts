@@ -1,10 +1,10 @@
 /** The work of a replacement on the nodes that have the old and the new volume. */
 
-import { randomUUID } from 'node:crypto';
 import path from 'node:path';
 import { readDiskRecords } from '../../../base/files/disk-records.ts';
 import { readDiskSpace } from '../../../base/files/disk-space.ts';
 import { makeDirectoryDurably } from '../../../base/files/durable.ts';
+import { randomUUID } from '../../../base/host/random.ts';
 import type { SavedVolume } from '../../../cluster/backup/manifest.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { annotationOf } from '../../../kubernetes/controllers/volumes/local-state.ts';

@@ -1,6 +1,7 @@
 /** Takes replacements through their steps. Runs on one node. While there are none, it sends no requests. */
 
 import { pause } from '../../../base/clock.ts';
+import { setInterval } from '../../../base/host/time.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { repeat } from '../../../base/repeat.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';

@@ -4,7 +4,7 @@
  */
 import { isUtf8 } from 'node:buffer';
 import { hash } from 'node:crypto';
-import { setImmediate } from 'node:timers/promises';
+import { nextTurn } from '../../../base/host/time.ts';
 import { runRestic } from '../restic/run-restic.ts';
 import type { Session } from '../restic/session.ts';
 import type { SmallFiles } from '../stores/small-files.ts';
@@ -44,7 +44,7 @@ async function flipBack(bytes: Buffer, digest: string): Promise<boolean> {
       if (hash('sha256', bytes) === digest) return true;
     }
     bytes[index] = byte;
-    await setImmediate();
+    await nextTurn();
   }
   return false;
 }

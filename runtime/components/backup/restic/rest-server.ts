@@ -3,8 +3,9 @@
  * the file of `trivet backup`, through the connections that the cluster already has.
  */
 import { once } from 'node:events';
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
+import { createHttpServer } from '../../../base/host/http.ts';
 import { maxPieceBytes, type RepositoryFiles } from '../../../cluster/backup/repository.ts';
 
 /** @param onFailure called if `files` fails, but not if restic drops a request */
@@ -18,7 +19,7 @@ export async function serveRest(
       onFailure(error);
       throw error;
     });
-  const server = createServer({ requestTimeout: 0, keepAliveTimeout: 0 }, (request, response) => {
+  const server = createHttpServer({ requestTimeout: 0, keepAliveTimeout: 0 }, (request, response) => {
     answer(watched, request, response).then(
       () => response.end(),
       () => response.destroy(),

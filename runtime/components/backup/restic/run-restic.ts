@@ -2,11 +2,11 @@
  * Runs restic as a child of the agent, in its sandbox. This works on a blank machine too. The files of
  * volumes need more rights: see `volume-container.ts`.
  */
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
-import { setPriority } from 'node:os';
 import { text } from 'node:stream/consumers';
+import { writeFileSync } from '../../../base/host/files.ts';
+import { spawn } from '../../../base/host/programs.ts';
+import { os } from '../../../base/host/system.ts';
 import { exitCodes, findFailedDownload, noSpace, ResticError } from './output.ts';
 import type { Session } from './session.ts';
 
@@ -56,7 +56,7 @@ export async function runRestic(session: Session, words: readonly string[], cwd 
 function yieldToOthers(pid: number): void {
   try {
     writeFileSync(`/proc/${pid}/oom_score_adj`, '1000');
-    setPriority(pid, 10);
+    os.setPriority(pid, 10);
   } catch {
     // The process has already ended.
   }

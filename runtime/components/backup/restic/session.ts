@@ -1,9 +1,9 @@
 /** Prepares what restic needs to reach one repository: its environment, its files, and a REST server. */
 
-import { existsSync, globSync, mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { getCACertificates } from 'node:tls';
 import { addonImageName } from '../../../base/addon-images.ts';
+import { existsSync, globSync, mkdirSync, writeFileSync } from '../../../base/host/files.ts';
 import type { FileRequest, Repository, RepositoryFiles } from '../../../cluster/backup/repository.ts';
 import type { Config } from '../../../config/schema.ts';
 import { explainMissingPrograms } from '../../addons/missing-programs.ts';

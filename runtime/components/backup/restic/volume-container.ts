@@ -1,8 +1,9 @@
 /**
  * Runs restic in a container that sees only the volumes of one job, and has only the rights that it needs.
  */
-import os from 'node:os';
 import { addonImageReference } from '../../../base/addon-images.ts';
+import { os } from '../../../base/host/system.ts';
+import { setInterval } from '../../../base/host/time.ts';
 import type { CriClient } from '../../../kubernetes/node/engine/cri-client.ts';
 import { cri } from '../../../kubernetes/node/engine/cri-messages.ts';
 import { ResticError } from './output.ts';

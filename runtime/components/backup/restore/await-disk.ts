@@ -1,7 +1,7 @@
 /** Has a blank machine mount the further disk with the backups. By itself, only a member mounts its disks. */
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { setTimeout as pause } from 'node:timers/promises';
 import { diskDirectory, isDiskMounted, readDiskRecords } from '../../../base/files/disk-records.ts';
+import { mkdirSync, writeFileSync } from '../../../base/host/files.ts';
+import { sleep } from '../../../base/host/time.ts';
 import type { Config } from '../../../config/schema.ts';
 import { requestDisks } from '../../../machine/disks/request-disks.ts';
 import { backupPaths } from '../paths.ts';
@@ -21,6 +21,6 @@ export async function awaitDisk(config: Config, directory: string, signal: Abort
   for (let second = 0; second < limitSeconds && !isDiskMounted(pods, name); second += 1) {
     const problem = readDiskRecords(pods).find((record) => record.name === name)?.problem;
     if (problem) throw new Error(`The disk "${name}" cannot be used: ${problem}`);
-    await pause(1_000, null, { signal });
+    await sleep(1_000, null, { signal });
   }
 }

@@ -4,11 +4,11 @@
  * order.
  */
 
-import { randomUUID } from 'node:crypto';
 import * as z from 'zod';
 import { checkParams } from '../../../admin/check-params.ts';
 import { AdminRefusal } from '../../../admin/server.ts';
 import { pause } from '../../../base/clock.ts';
+import { randomUUID } from '../../../base/host/random.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { SavedVolume, SourceFacts } from '../../../cluster/backup/manifest.ts';
 import { claimKey, describeSource, megabytes } from '../../../cluster/backup/manifest.ts';

@@ -1,5 +1,6 @@
 /** Turns the plan of `plan-site.ts` into changes of the datastore's keys. */
 import { timeOf } from '../../../base/clock.ts';
+import { dateNow } from '../../../base/host/time.ts';
 import type { ApiKeys } from '../../../cluster/keys/api-keys.ts';
 import { prefixEnd } from '../../../datastore/state-machine/model.ts';
 import type { StateView } from '../../../datastore/state-machine/reading.ts';
@@ -68,7 +69,7 @@ export function siteChanges(
     ...always,
     ...removed.map(storedKeyOf).map((key) => ({ key, value: null })),
     ...written.map((object) => {
-      const { uid = restore.newUid(), creationTimestamp = timeOf(Date.now()) } = object.metadata;
+      const { uid = restore.newUid(), creationTimestamp = timeOf(dateNow()) } = object.metadata;
       const key = storedKeyOf(object);
       const plain = encodeForStore({ ...object, metadata: { ...object.metadata, uid, creationTimestamp } });
       return {

@@ -1,8 +1,9 @@
 /** Keeps repositories in a directory, in restic's own layout. So restic can also read them directly. */
 import { createHash } from 'node:crypto';
-import { createReadStream } from 'node:fs';
-import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
+import { mkdir, open, readdir, rename, rm, stat } from '../../../base/host/async-files.ts';
+import { createReadStream } from '../../../base/host/files.ts';
+import { dateNow } from '../../../base/host/time.ts';
 import type { FileAnswer, FileRequest } from '../../../cluster/backup/repository.ts';
 
 const suffix = '.part';
@@ -75,7 +76,7 @@ async function list(directory: string, dropsPartial = false): Promise<FileAnswer
     const status = await stat(file).catch(nullIfMissing);
     if (!status?.isFile()) continue;
     if (!entry.endsWith(suffix)) files.push({ name: path.basename(entry), size: status.size });
-    else if (dropsPartial || Math.abs(Date.now() - status.mtimeMs) > abandonedMilliseconds)
+    else if (dropsPartial || Math.abs(dateNow() - status.mtimeMs) > abandonedMilliseconds)
       await rm(file, { force: true });
   }
   return { files };

@@ -1,10 +1,13 @@
 /** Answers requests for the repositories on this machine: on its disks, and from uploaded backup files. */
-import { hash, randomUUID } from 'node:crypto';
-import { access, constants, readdir, rm } from 'node:fs/promises';
+import { hash } from 'node:crypto';
+import { constants } from 'node:fs/promises';
 import path from 'node:path';
 import { diskDirectory, isDiskMounted } from '../../../base/files/disk-records.ts';
 import { readDiskSpace } from '../../../base/files/disk-space.ts';
 import { askHelper } from '../../../base/helper.ts';
+import { access, readdir, rm } from '../../../base/host/async-files.ts';
+import { randomUUID } from '../../../base/host/random.ts';
+import { clearTimeout, setTimeout } from '../../../base/host/time.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { FileAnswer, FileRequest } from '../../../cluster/backup/repository.ts';
 import { backupPaths } from '../paths.ts';

@@ -1,7 +1,8 @@
 /** Passes requests for a repository's files to the `trivet backup` that writes them into its file. */
-import { randomUUID } from 'node:crypto';
 import { EventEmitter, once } from 'node:events';
 import type { AdminCall } from '../../../admin/server.ts';
+import { randomUUID } from '../../../base/host/random.ts';
+import { clearTimeout, setTimeout } from '../../../base/host/time.ts';
 import type { FileAnswer, FileRequest } from '../../../cluster/backup/repository.ts';
 
 /** A client that stays silent for this long is given up, because it would block all other backups. */

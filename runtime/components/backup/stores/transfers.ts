@@ -3,9 +3,9 @@
  * volumes.
  */
 
-import { readdir, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { readDiskSpace } from '../../../base/files/disk-space.ts';
+import { readdir, rm } from '../../../base/host/async-files.ts';
 import type { FileAnswer, FileRequest } from '../../../cluster/backup/repository.ts';
 import { mountedDisks } from '../../../kubernetes/node/volumes/volume-data.ts';
 import { answerFromDirectory } from './directory-files.ts';

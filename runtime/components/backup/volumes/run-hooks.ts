@@ -2,9 +2,9 @@
  * Runs the commands of pods before and after their backup. A command that is still owed is noted in a file,
  * so that a database is unlocked even if the agent restarts in between.
  */
-import { rmSync } from 'node:fs';
 import path from 'node:path';
 import { readTextIfPresent, writeFileDurably } from '../../../base/files/durable.ts';
+import { rmSync } from '../../../base/host/files.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { CriClient } from '../../../kubernetes/node/engine/cri-client.ts';

@@ -3,17 +3,10 @@
  * Ed25519 signature of both. The line names the file's kind and site, so that no file can stand in for
  * another.
  */
-import {
-  createCipheriv,
-  createDecipheriv,
-  createSecretKey,
-  type KeyObject,
-  randomBytes,
-  sign,
-  verify,
-} from 'node:crypto';
+import { createCipheriv, createDecipheriv, createSecretKey, type KeyObject, sign, verify } from 'node:crypto';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import * as z from 'zod';
+import { randomBytes } from '../../../base/host/random.ts';
 import { FleetError } from '../../../machine/updates/source/fleet-error.ts';
 import { idOf, makeReaderKey, type ReaderKey, sharedKey, verifyingKey } from './keys.ts';
 import { type FileKind, maxContentBytes, maxFileBytes } from './layout.ts';

@@ -3,9 +3,10 @@
  * such a blob too, and has the keys of the others. A signed configuration has the digest and the key of the
  * index.
  */
-import { createCipheriv, createDecipheriv, hash, randomBytes } from 'node:crypto';
+import { createCipheriv, createDecipheriv, hash } from 'node:crypto';
 import { zstdCompressSync, zstdDecompressSync } from 'node:zlib';
 import * as z from 'zod';
+import { randomBytes } from '../../../base/host/random.ts';
 import { isReference } from '../../../kubernetes/node/registries/reference.ts';
 import { blobSchema, digestSchema, maxDocumentBytes } from '../../images/manifest.ts';
 

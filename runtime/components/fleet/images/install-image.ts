@@ -1,5 +1,6 @@
 /** Makes an image of the fleet a loaded image of the site, and copies it to all nodes that can run pods. */
 
+import { randomUUID } from '../../../base/host/random.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { Node } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { isWitnessNode } from '../../../kubernetes/api/witness-node.ts';
@@ -98,7 +99,7 @@ async function download(
     manifests: [...new Set(chosen.flatMap(({ manifests }) => manifests))],
     blobs: distinct(blobs),
     platforms: chosen.map(({ platform }) => platform),
-    loadId: crypto.randomUUID(),
+    loadId: randomUUID(),
     fleet: markOf(image, platforms),
   };
 }

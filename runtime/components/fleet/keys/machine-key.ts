@@ -1,7 +1,7 @@
 /** The key with which a machine opens handovers. It is in no bundle, Secret or backup. */
-import { randomBytes } from 'node:crypto';
 import path from 'node:path';
 import { readTextIfPresent, writeFileDurably } from '../../../base/files/durable.ts';
+import { randomBytes } from '../../../base/host/random.ts';
 import type { KeyState } from '../format/handover.ts';
 import { deriveReaderKey, type ReaderKey } from '../format/keys.ts';
 

@@ -4,6 +4,7 @@
  * still arrive without a quorum, with a leader of version 0.3.0, and if the leader cannot reach the bucket.
  */
 
+import { timeoutSignal } from '../../../base/host/time.ts';
 import { Pace } from '../../bucket/pace.ts';
 import type { NodeCall, NodeServices } from '../../component.ts';
 import type { SiteAccess } from '../site-identity.ts';
@@ -73,7 +74,7 @@ export class RequestPoller {
     const { members, nodeName, clock } = this.#services;
     const others = (members.known() ?? []).filter(({ name }) => name !== nodeName());
     const tell = async ({ name }: { readonly name: string }): Promise<void> => {
-      const limit = AbortSignal.timeout(callMilliseconds);
+      const limit = timeoutSignal(callMilliseconds);
       const rest = await pollCalls.send(this.#services, name, 'fleet.polled', notice, limit).catch(() => 0);
       this.#othersQuickUntil = Math.max(this.#othersQuickUntil, clock.now() + rest);
     };

@@ -3,6 +3,7 @@
 import { asOperator } from '../../../admin/as-operator.ts';
 import type { AdminClient } from '../../../admin/client.ts';
 import { collectParts, packBundle } from '../../../admin/support-bundle.ts';
+import { timeoutSignal } from '../../../base/host/time.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { within } from '../../../base/within.ts';
 import { faultsOf } from '../../../cluster/backup/manifest.ts';
@@ -57,7 +58,7 @@ async function askApi(services: ActionServices, order: Order, action: ApiAction)
   if (!services.hasQuorum()) throw new Error(`The machine reaches no quorum. Find out why: ${advice}`);
   const { server } = services;
   const client = clientAs({ server, userAgent: 'trivet-fleet-request/1' }, masterUser);
-  const api = { server, client, time: order.time, signal: AbortSignal.timeout(apiMilliseconds) };
+  const api = { server, client, time: order.time, signal: timeoutSignal(apiMilliseconds) };
   const shown = await within(apiMilliseconds, action(api, order.parameters ?? {}));
   if (shown === null) throw new Error(`The site’s API has not answered in time. Find out why: ${advice}`);
   const { output, text } = shown;

@@ -1,5 +1,7 @@
 /** Copies blobs from other nodes into this node's store. A broken copy continues where it has stopped. */
 
+import { randomFraction } from '../../../base/host/random.ts';
+import { setTimeout, timeoutSignal } from '../../../base/host/time.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { CallName, CallParams, CallResult } from '../../runner/call-table.ts';
 import { imageCalls } from '../calls.ts';
@@ -22,7 +24,7 @@ export function askNode<Name extends CallName<typeof imageCalls>>(
   call: Name,
   params: CallParams<typeof imageCalls, Name>,
 ): Promise<CallResult<typeof imageCalls, Name>> {
-  return imageCalls.send(site, node, call, params, AbortSignal.timeout(answerMilliseconds));
+  return imageCalls.send(site, node, call, params, timeoutSignal(answerMilliseconds));
 }
 
 /**
@@ -32,7 +34,7 @@ export function askNode<Name extends CallName<typeof imageCalls>>(
 export async function findHolders(site: ImageSite, digests: readonly string[], host?: string) {
   const ask = async (node: string) => ({
     node,
-    order: Math.random(),
+    order: randomFraction(),
     found: new Set(await askNode(site, node, 'images.find', { digests, host }).catch(() => [])),
   });
   const nodes = digests.length === 0 ? [] : [site.nodeName() ?? '', ...onlinePeers(site)];

@@ -1,6 +1,6 @@
 /** Answers the calls of other nodes. Blobs come from this node's store, or from its containerd. */
 
-import { createReadStream, existsSync } from 'node:fs';
+import { createReadStream, existsSync } from '../../../base/host/files.ts';
 import type { Stream } from '../../../kubernetes/apiserver/http/exchange.ts';
 import { withClient } from '../../../kubernetes/node/engine/containerd-api.ts';
 import { sourceLabel } from '../../../kubernetes/node/engine/pull-progress.ts';

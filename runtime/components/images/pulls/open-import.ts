@@ -1,5 +1,6 @@
 /** Prepares containerd for blobs from this node's store. */
-import { randomUUID } from 'node:crypto';
+
+import { randomUUID } from '../../../base/host/random.ts';
 import { ContainerdApi } from '../../../kubernetes/node/engine/containerd-api.ts';
 import { unless } from '../../../kubernetes/node/engine/cri-error.ts';
 import { ImageError } from '../image-error.ts';

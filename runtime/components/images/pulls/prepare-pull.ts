@@ -2,9 +2,10 @@
  * Puts the layers that other nodes have into containerd before it pulls an image. containerd then asks the
  * registry as always, and downloads only the rest. So any failure here leaves an ordinary pull.
  */
-import { randomUUID } from 'node:crypto';
-import { existsSync } from 'node:fs';
 import { pause } from '../../../base/clock.ts';
+import { existsSync } from '../../../base/host/files.ts';
+import { randomUUID } from '../../../base/host/random.ts';
+import { setInterval, setTimeout } from '../../../base/host/time.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { unless } from '../../../kubernetes/node/engine/cri-error.ts';
 import type { PreparedPull, PullRequest } from '../../../kubernetes/node/images/site-source.ts';

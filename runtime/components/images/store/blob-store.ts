@@ -2,11 +2,11 @@
  * The parts of images on this node's disk. A file in `blobs/` was verified and synced before it got its name.
  * A file in `uploads/` is unfinished, and may contain anything after a power cut.
  */
-import { existsSync, statSync } from 'node:fs';
-import { open, readFile, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 import type { DiskSpace } from '../../../base/files/disk-space.ts';
 import { makeDirectoryDurably, syncDirectory } from '../../../base/files/durable.ts';
+import { open, readFile, rename, rm } from '../../../base/host/async-files.ts';
+import { existsSync, statSync } from '../../../base/host/files.ts';
 import { spareBytesOf } from '../../../kubernetes/node/images/plentiful-disk.ts';
 import { namesIn } from '../../../kubernetes/node/logs/log-files.ts';
 import { hasDigest } from '../../../kubernetes/node/repair/image-record.ts';

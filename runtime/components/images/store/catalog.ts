@@ -1,6 +1,7 @@
 /** Follows the records of the site's images. A file has the loaded ones for a start without a quorum. */
 import * as z from 'zod';
 import { RecordFile } from '../../../base/files/record-file.ts';
+import { randomFraction } from '../../../base/host/random.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import {
   type Informer,
@@ -28,7 +29,7 @@ export class Catalog {
   constructor(file: string, options: Omit<InformerOptions, 'of' | 'random'>) {
     this.#client = options.client;
     this.#file = new RecordFile(file, z.array(recordSchema));
-    this.informer = openInformer({ ...options, of: allRecords, random: Math.random });
+    this.informer = openInformer({ ...options, of: allRecords, random: randomFraction });
     this.informer.listen(({ old, next }) => {
       if (next === null) this.#records.delete(old?.metadata.name ?? '');
       else this.#records.set(next.metadata.name ?? '', recordIn(next));

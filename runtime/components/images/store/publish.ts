@@ -1,5 +1,6 @@
 /** Gives an uploaded image its name. The record is written last, so a cut-off upload changes nothing. */
 
+import { randomUUID } from '../../../base/host/random.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
@@ -26,7 +27,7 @@ export interface Publication {
 export async function publish(site: ImageSite, { name, digest, force }: Publication, signal: AbortSignal) {
   const { blobs, catalog } = site;
   requireQuorum(site);
-  const image: SiteImage = { name, loadId: crypto.randomUUID(), ...(await listParts(blobs.read, digest)) };
+  const image: SiteImage = { name, loadId: randomUUID(), ...(await listParts(blobs.read, digest)) };
   const others = catalog.known().filter((other) => isLoaded(other) && other.name !== name);
   if (others.length >= maxImages)
     throw new ImageError('full', `The site has ${maxImages} images: remove some with "trivet image remove".`);

@@ -4,6 +4,7 @@
  */
 
 import { pause } from '../../../base/clock.ts';
+import { randomFraction } from '../../../base/host/random.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
@@ -32,7 +33,7 @@ export async function runSharing(
     clock,
     log,
     signal,
-    random: Math.random,
+    random: randomFraction,
   });
   const wanting = [trials, ...workloadResources.map((resource) => informers.of(resource))];
   const nodes = informers.of(resources.nodes);

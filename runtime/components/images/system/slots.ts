@@ -1,10 +1,10 @@
 /** Lists the container images in this machine's two slots. The helper reads the other slot. */
 
-import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import * as z from 'zod';
 import { type HelperError, type HelperRead, readFromHelper, type VeritySlot } from '../../../base/helper.ts';
+import { existsSync } from '../../../base/host/files.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { earlierImagesOf, listingOf, readRootImages } from '../../../kubernetes/node/engine/root-images.ts';
 import type { SlotState } from '../../../machine/updates/boot-state.ts';

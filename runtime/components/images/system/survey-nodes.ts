@@ -1,5 +1,6 @@
 /** Asks all online members which of some images they have in their slots and copies. */
 
+import { timeoutSignal } from '../../../base/host/time.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { NodeServices } from '../../component.ts';
@@ -57,7 +58,7 @@ async function askInventory(
   question: Question,
   { object, records }: { readonly object: ApiObject | null; readonly records: readonly SiteImage[] },
 ): Promise<SurveyedNode | null> {
-  const limit = () => AbortSignal.timeout(answerMilliseconds);
+  const limit = () => timeoutSignal(answerMilliseconds);
   const info = (field: string) => stringAt(object, 'status', 'nodeInfo', field);
   const platform = `linux/${info('architecture')}`;
   const shared = records.filter(({ system, platforms }) => system && platforms.includes(platform));

@@ -1,7 +1,7 @@
 /** Talks to a running HAProxy through the sockets of its master and its current worker. */
-import net from 'node:net';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
+import { connect } from '../../../base/host/sockets.ts';
 import type { RunningServers, ServerState } from './servers.ts';
 
 const timeoutMilliseconds = 30_000;
@@ -89,7 +89,7 @@ export class ProxyControl {
   }
 
   #ask(who: 'master' | 'worker', line: string): Promise<string> {
-    const socket = net.connect(path.join(this.#directory, `${who}.sock`));
+    const socket = connect(path.join(this.#directory, `${who}.sock`));
     socket.setTimeout(timeoutMilliseconds, () =>
       socket.destroy(new Error(`HAProxy's ${who} does not answer`)),
     );

@@ -1,4 +1,5 @@
 /** HAProxy's directory. The system runs HAProxy while `haproxy.cfg` exists (trivet-ingress.path). */
+import path from 'node:path';
 import {
   chmodSync,
   existsSync,
@@ -8,8 +9,7 @@ import {
   renameSync,
   rmSync,
   writeFileSync,
-} from 'node:fs';
-import path from 'node:path';
+} from '../../../base/host/files.ts';
 import type { ProxyConfig } from './plan-config.ts';
 
 export class ProxyFiles {

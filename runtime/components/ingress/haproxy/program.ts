@@ -1,7 +1,7 @@
 /** Asks the program `haproxy` for its version, and whether it accepts a configuration. */
-import { execFile } from 'node:child_process';
-import { existsSync } from 'node:fs';
 import { promisify } from 'node:util';
+import { existsSync } from '../../../base/host/files.ts';
+import { execFile } from '../../../base/host/programs.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { type Route, type RoutingTable, withFilters } from '../routes/route.ts';
 

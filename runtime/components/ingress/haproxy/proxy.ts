@@ -3,8 +3,8 @@
  * of them can restart without the other.
  */
 
-import { readFile } from 'node:fs/promises';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { readFile } from '../../../base/host/async-files.ts';
+import { monotonicNow, sleep } from '../../../base/host/time.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { type RoutingTable, type Scheme, schemes } from '../routes/route.ts';
 import { ProxyControl, type ProxyLoad } from './control.ts';
@@ -159,10 +159,10 @@ export class Haproxy {
   /** Returns false if the last reload is too recent. */
   async #reload(oldPid: number): Promise<boolean> {
     const workers = await this.#control.countWorkers();
-    if (performance.now() - this.#reloadedAt < workers * pausePerWorkerMilliseconds) return false;
+    if (monotonicNow() - this.#reloadedAt < workers * pausePerWorkerMilliseconds) return false;
     await this.#control.reload();
     const isReplaced = await poll(async () => ((await this.#control.worker())?.pid || oldPid) !== oldPid);
-    this.#reloadedAt = performance.now();
+    this.#reloadedAt = monotonicNow();
     if (!isReplaced) throw new Error('HAProxy has not loaded the new routes');
     return true;
   }

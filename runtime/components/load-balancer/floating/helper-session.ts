@@ -1,6 +1,7 @@
 /** The lasting connection for the helper's operation `floatAddresses` (image/build/native/README.md). */
-import { connect, type Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
+import { connect } from '../../../base/host/sockets.ts';
 import type { Decision, Report } from './decide.ts';
 import type { Group, Timing } from './timing.ts';
 

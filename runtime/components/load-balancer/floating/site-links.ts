@@ -1,7 +1,7 @@
 /** Finds the interface on which this machine can hold a floating address. */
-import { readFileSync } from 'node:fs';
-import { networkInterfaces } from 'node:os';
 import { addressText, machineInterfaces, readAddressRange } from '../../../base/cluster-network.ts';
+import { readFileSync } from '../../../base/host/files.ts';
+import { os } from '../../../base/host/system.ts';
 import { isInRange } from '../../../config/addons/address-pool.ts';
 
 export interface SiteLink {
@@ -19,7 +19,7 @@ export type Placement =
 
 /** Returns the IPv4 networks of the interfaces that have a carrier and a MAC. */
 export function readSiteLinks(): readonly SiteLink[] {
-  return Object.entries(machineInterfaces(networkInterfaces())).flatMap(([label, addresses]) => {
+  return Object.entries(machineInterfaces(os.networkInterfaces())).flatMap(([label, addresses]) => {
     const [name = ''] = label.split(':');
     return addresses.flatMap(({ family, internal, cidr, mac }) => {
       if (family !== 'IPv4' || internal || cidr === null || mac === '00:00:00:00:00:00') return [];

@@ -1,6 +1,8 @@
 /** Makes passwords and private keys. */
-import { generateKeyPair, type KeyObject, randomBytes, randomInt, randomUUID } from 'node:crypto';
+import type { KeyObject } from 'node:crypto';
 import { promisify } from 'node:util';
+import { generateKeyPair } from '../../../base/host/async-crypto.ts';
+import { randomBytes, randomInt, randomUUID } from '../../../base/host/random.ts';
 import type { ValueRule } from '../../../config/secrets-schema.ts';
 
 const [lower, digits] = ['abcdefghijklmnopqrstuvwxyz', '0123456789'];

@@ -1,5 +1,6 @@
 /** Sends requests with the key to one copy, through the API's proxy. */
 
+import { timeoutSignal } from '../../../base/host/time.ts';
 import { localRequest, readPieces } from '../../../kubernetes/apiserver/http/local-request.ts';
 import { masterUser } from '../../../kubernetes/client/open-context.ts';
 import type { Server } from '../../component.ts';
@@ -22,7 +23,7 @@ export function openCopy(
   { pod, key }: { readonly pod: string; readonly key: string },
 ): AskCopy {
   return async (path, body = '') => {
-    const signal = AbortSignal.timeout(limitMilliseconds);
+    const signal = timeoutSignal(limitMilliseconds);
     const bytes = Buffer.from(String(body));
     const headers = {
       [keyHeader.toLowerCase()]: key,

@@ -3,7 +3,8 @@
  * a dead receiver cannot hold up the history.
  */
 import { X509Certificate } from 'node:crypto';
-import { createSecureContext, getCACertificates } from 'node:tls';
+import { getCACertificates } from 'node:tls';
+import { createSecureContext } from '../../../base/host/tls.ts';
 import type { Secret } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { namespace, type Settings } from '../names.ts';
 import { commonFlags, passwordFlags, senderAddress, storeAddress, storeUser } from './programs.ts';

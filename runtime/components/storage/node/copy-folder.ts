@@ -1,8 +1,8 @@
 /** The files of one copy: `data`, DRBD's `metadata`, and `copy.json`, which is written last. */
-import { mkdirSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Decision } from '../../../base/erase-decision.ts';
 import { readTextIfPresent, syncDirectory, writeFileDurablySoon } from '../../../base/files/durable.ts';
+import { mkdirSync, statSync, writeFileSync } from '../../../base/host/files.ts';
 import type { Copy, VolumeRecord } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import { eraseItem, moveToTrash, type TrashContext } from '../../../kubernetes/node/volumes/trash.ts';
 import {

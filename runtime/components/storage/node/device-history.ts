@@ -1,7 +1,7 @@
 /** Remembers what one look at a device cannot show: for how long, and how often. */
-import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { writeFileDurably } from '../../../base/files/durable.ts';
+import { existsSync, mkdirSync, rmSync } from '../../../base/host/files.ts';
 import { type Device, isDetached, isMirrored } from '../device.ts';
 
 /** Each report of progress is a write to the datastore. */

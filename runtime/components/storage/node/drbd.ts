@@ -1,10 +1,10 @@
 /** Configures the DRBD device of one copy through the helper. Each method can be repeated after a crash. */
 import { createHash } from 'node:crypto';
-import { rmSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { readTextIfPresent } from '../../../base/files/durable.ts';
 import type { AskHelper } from '../../../base/helper.ts';
+import { rmSync, statSync, writeFileSync } from '../../../base/host/files.ts';
+import { sleep } from '../../../base/host/time.ts';
 import { type Device, isDetached, readDevice } from '../device.ts';
 import { mebibyte } from '../volume-object.ts';
 

@@ -1,6 +1,6 @@
 /** The folders of replicated volumes, below the pods' directory. */
-import { readdirSync } from 'node:fs';
 import path from 'node:path';
+import { readdirSync } from '../../../base/host/files.ts';
 
 /** Has a folder for each copy, or a link to that folder on a further disk. */
 export const copiesFolder = 'replicas';

@@ -1,7 +1,7 @@
 /** How much of a disk the copies of volumes may reserve. */
 
-import { statfsSync, statSync } from 'node:fs';
 import { diskDirectory, imagesDiskOf } from '../../../base/files/disk-records.ts';
+import { statfsSync, statSync } from '../../../base/host/files.ts';
 import { spareBytesOf } from '../../../kubernetes/node/images/plentiful-disk.ts';
 import { makeRoom, trashBytes } from '../../../kubernetes/node/volumes/empty-trash.ts';
 import type { TrashContext } from '../../../kubernetes/node/volumes/trash.ts';

@@ -1,10 +1,10 @@
 /**
  * Answers the questions of the kernel, which `drbd-handler` passes on. An answer is the handler's exit code.
  */
-import { rmSync } from 'node:fs';
-import { createServer } from 'node:net';
 import path from 'node:path';
 import { pause } from '../../../base/clock.ts';
+import { rmSync } from '../../../base/host/files.ts';
+import { createServer } from '../../../base/host/sockets.ts';
 import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import { answerKernel, type KernelQuestion } from '../arbiter.ts';
 import { originOf } from '../volume-object.ts';

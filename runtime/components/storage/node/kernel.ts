@@ -1,6 +1,6 @@
 /** Checks whether this machine can keep copies. */
-import { existsSync } from 'node:fs';
 import { readTextIfPresent } from '../../../base/files/durable.ts';
+import { existsSync } from '../../../base/host/files.ts';
 
 /** Its creation makes systemd load DRBD. The kernel's handler expects its socket there. */
 export const runDirectory = '/run/trivet/storage';

@@ -3,7 +3,8 @@
  * encrypts them. Pods reach these addresses too, and DRBD accepts any sender. So a secret and a filter guard
  * the ports.
  */
-import { createHmac, randomBytes } from 'node:crypto';
+import { createHmac } from 'node:crypto';
+import { randomBytes } from '../../../base/host/random.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';

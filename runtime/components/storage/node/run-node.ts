@@ -1,7 +1,8 @@
 /** Starts this node's work for replicated volumes. The devices keep running when it ends. */
-import { mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { pause } from '../../../base/clock.ts';
+import { mkdirSync } from '../../../base/host/files.ts';
+import { randomFraction } from '../../../base/host/random.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { openInformers } from '../../../kubernetes/client/machinery/informers.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
@@ -40,7 +41,7 @@ export async function runNode(
   const pods = path.join(config().dataDirectory, 'pods');
   const quorum = new Quorum(context.serving, clock, signal);
   const client = quorum.guard(api);
-  const informers = openInformers({ client, clock, random: Math.random, log, signal });
+  const informers = openInformers({ client, clock, random: randomFraction, log, signal });
   const volumes = informers.of(resources.persistentVolumes);
   const own = informers.of(resources.nodes, { fieldSelector: `metadata.name=${name}` });
   const links = new Links(network, client, clusterId);

@@ -1,9 +1,9 @@
 /** The mounted file system of one volume, and the pods that have it. Nothing here reads the device. */
 
-import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { readTextIfPresent } from '../../../base/files/durable.ts';
 import type { AskHelper } from '../../../base/helper.ts';
+import { existsSync, readFileSync, statSync, writeFileSync } from '../../../base/host/files.ts';
 import { namesIn } from '../../../kubernetes/node/logs/log-files.ts';
 import { localVolumePath } from '../../../kubernetes/node/volumes/kubelet-layout.ts';
 import { mountsFolder } from './folders.ts';

@@ -2,6 +2,7 @@
 
 import path from 'node:path';
 import { pause } from '../../../base/clock.ts';
+import { timeoutSignal } from '../../../base/host/time.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import type { NodeServices } from '../../component.ts';
@@ -30,7 +31,7 @@ export async function awaitOffers(
   using _warning = { [Symbol.dispose]: () => warn([]) };
   const locked = new Set<string>();
   const ask = async (name: string): Promise<void> => {
-    const limited = AbortSignal.any([signal, AbortSignal.timeout(limitMilliseconds)]);
+    const limited = AbortSignal.any([signal, timeoutSignal(limitMilliseconds)]);
     const { isLocked } = await diskCalls.send(services, name, 'volumes.look', {}, limited);
     if (isLocked) locked.add(name);
     else locked.delete(name);
@@ -73,7 +74,7 @@ async function anyMayOffer(services: NodeServices, term: ControllerContext): Pro
   const { members, config, nodeName } = services;
   const { clock, signal } = term;
   if (mayOffer(services)) return true;
-  const limited = AbortSignal.any([signal, AbortSignal.timeout(askingMilliseconds)]);
+  const limited = AbortSignal.any([signal, timeoutSignal(askingMilliseconds)]);
   const ask = (name: string) =>
     offerCalls
       .send(services, name, 'volumes.mayOffer', {}, limited)

@@ -1,8 +1,8 @@
 /** Answers an operator's requests about the disks of Trivet that this machine has, but does not use. */
-import { statSync } from 'node:fs';
 import * as z from 'zod';
 import { checkParams } from '../../../admin/check-params.ts';
 import { AdminRefusal } from '../../../admin/server.ts';
+import { statSync } from '../../../base/host/files.ts';
 import { addOrder, readUnusedDisks, type UnusedDisk } from '../../../machine/disks/disk-orders.ts';
 import { diskPaths } from '../../../machine/disks/disk-paths.ts';
 import type { Acceptance } from '../../storage/accept.ts';

@@ -1,6 +1,6 @@
 /** Carries out the steps of `plan-entry.ts`. */
 
-import { existsSync } from 'node:fs';
+import { existsSync } from '../../../base/host/files.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { hasEnded } from '../../../kubernetes/client/machinery/pod-state.ts';

@@ -1,5 +1,6 @@
 /** Looks after the volumes on this node's disks, one task at a time, and answers other nodes about them. */
 
+import { randomFraction } from '../../../base/host/random.ts';
 import type { Informer } from '../../../kubernetes/client/machinery/informer.ts';
 import { openInformers } from '../../../kubernetes/client/machinery/informers.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
@@ -91,7 +92,7 @@ export class DiskKeeper {
 
   async #informer({ client, clock, log, signal }: DiskNode): Promise<Informer> {
     if (this.#volumes === null) {
-      this.#volumes = openInformers({ client, clock, random: Math.random, log, signal }).of(
+      this.#volumes = openInformers({ client, clock, random: randomFraction, log, signal }).of(
         resources.persistentVolumes,
       );
       this.#volumes.listen(() => {

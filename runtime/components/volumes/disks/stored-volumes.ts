@@ -1,9 +1,10 @@
 /** Lists, revives and erases the volumes of one node that are in the trash, or have no PersistentVolume. */
 
-import { createHash, randomUUID } from 'node:crypto';
-import { existsSync } from 'node:fs';
+import { createHash } from 'node:crypto';
 import path from 'node:path';
 import { makeDirectoryDurably } from '../../../base/files/durable.ts';
+import { existsSync } from '../../../base/host/files.ts';
+import { randomUUID } from '../../../base/host/random.ts';
 import { within } from '../../../base/within.ts';
 import { minutesLeft } from '../../../kubernetes/node/volumes/empty-trash.ts';
 import {

@@ -2,6 +2,8 @@
  * Checks whether the server of a group-version responds. Sends several requests at the same time; one good
  * response is enough.
  */
+
+import { timeoutSignal } from '../../../base/host/time.ts';
 import { aggregatorUser } from './remote-discovery.ts';
 import type { RemoteService } from './remote-services.ts';
 import type { ServiceCaller } from './service-caller.ts';
@@ -31,7 +33,7 @@ async function askOnce(
   url: string,
   over: AbortSignal,
 ): Promise<void> {
-  const late = AbortSignal.timeout(timeoutMilliseconds);
+  const late = timeoutSignal(timeoutMilliseconds);
   const request = {
     method: 'GET',
     path: new URL(url).pathname,

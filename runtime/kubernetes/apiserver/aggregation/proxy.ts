@@ -4,6 +4,7 @@
  * extension server would trust them. (k8s.io/kube-aggregator/pkg/apiserver/handler_proxy.go)
  */
 
+import { clearTimeout, setTimeout } from '../../../base/host/time.ts';
 import { ApiError } from '../../api/status.ts';
 import type { UserInfo } from '../../api/user.ts';
 import type { HttpAnswer, HttpRequest } from '../http/exchange.ts';

@@ -4,6 +4,7 @@
  * (k8s.io/kube-aggregator/pkg/apiserver/handler_discovery.go)
  */
 import { isDeepStrictEqual } from 'node:util';
+import { clearTimeout, setTimeout, timeoutSignal } from '../../../base/host/time.ts';
 import { listAt, objectAt, stringAt } from '../../api/objects/read-path.ts';
 import { parseJson } from '../../api/schemas/json-text.ts';
 import type { UserInfo } from '../../api/user.ts';
@@ -133,7 +134,7 @@ async function ask(
   { stop: { signal: stop }, swagger: known }: Known,
 ) {
   const read = async (path: string, accept: string): Promise<unknown> => {
-    const signal = AbortSignal.any([stop, AbortSignal.timeout(timeoutMilliseconds)]);
+    const signal = AbortSignal.any([stop, timeoutSignal(timeoutMilliseconds)]);
     const headers = ['Accept', accept];
     const request = { method: 'GET', path, headers, user: aggregatorUser, signal };
     const response = await caller.call(service, request);

@@ -4,8 +4,8 @@
  * this check off. Connections are reused.
  */
 import type { IncomingMessage } from 'node:http';
-import https from 'node:https';
 import type { Readable } from 'node:stream';
+import { HttpsAgent } from '../../../base/host/http.ts';
 import type { UserInfo } from '../../api/user.ts';
 import { writeProxyHeaders } from '../authentication/front-proxy.ts';
 import { toHeaderText } from '../authentication/headers.ts';
@@ -60,14 +60,14 @@ const idleMilliseconds = 60_000;
 const maxIdleConnections = 8;
 
 export function openServiceCaller({ resolve, identity }: ServiceCallerOptions): ServiceCaller {
-  const agents = new Map<string, { readonly of: string; readonly agent: https.Agent }>();
-  const agentOf = (service: RemoteService): https.Agent => {
+  const agents = new Map<string, { readonly of: string; readonly agent: HttpsAgent }>();
+  const agentOf = (service: RemoteService): HttpsAgent => {
     const key = `${service.version}.${service.group}`;
     const of = JSON.stringify([service.authorities, service.skipsVerification, identity()]);
     const known = agents.get(key);
     if (known?.of === of) return known.agent;
     if (known !== undefined) retire(known.agent);
-    const agent = new https.Agent({
+    const agent = new HttpsAgent({
       keepAlive: true,
       maxFreeSockets: maxIdleConnections,
       timeout: idleMilliseconds,
@@ -107,7 +107,7 @@ export function openServiceCaller({ resolve, identity }: ServiceCallerOptions): 
 }
 
 /** Closes the idle connections now, and each busy one at the end of its request. */
-function retire(agent: https.Agent): void {
+function retire(agent: HttpsAgent): void {
   agent.maxFreeSockets = 0;
   for (const socket of Object.values(agent.freeSockets).flat()) socket?.destroy();
 }

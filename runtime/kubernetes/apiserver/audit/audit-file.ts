@@ -2,8 +2,8 @@
  * Writes lines to a file in the background. Lines are dropped and counted if the disk is too slow or fails. A
  * full file is rotated (renamed). If there are then too many old files, the oldest is deleted.
  */
-import { appendFile, mkdir, rename, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
+import { appendFile, mkdir, rename, rm, stat } from '../../../base/host/async-files.ts';
 
 export interface AuditFileOptions {
   readonly file: string;

@@ -5,6 +5,7 @@
  * because each write is based on the current object, and nothing is written if nothing changes.
  */
 
+import { clearTimeout, setTimeout } from '../../../base/host/time.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import type { CustomResourceDefinition } from '../../api/schemas/generated/types/apiextensions-v1.ts';
 import { ApiError } from '../../api/status.ts';

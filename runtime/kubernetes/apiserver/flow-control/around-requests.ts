@@ -3,6 +3,7 @@
  * (k8s.io/apiserver/pkg/server/filters/priority-and-fairness.go)
  */
 
+import { clearTimeout, setTimeout } from '../../../base/host/time.ts';
 import type { Around } from '../http/around.ts';
 import type { HttpAnswer, Stream } from '../http/exchange.ts';
 import { textAnswer } from '../http/plain-answers.ts';

@@ -1,3 +1,5 @@
+import { getRandomValues, randomFraction, randomUUID } from '../../../base/host/random.ts';
+import { dateNow } from '../../../base/host/time.ts';
 import type { UserInfo } from '../../api/user.ts';
 import type { Admission } from './admission.ts';
 
@@ -18,11 +20,11 @@ export interface WriteDependencies {
 const suffixAlphabet = 'bcdfghjklmnpqrstvwxz2456789';
 
 export const realDependencies: WriteDependencies = {
-  now: () => `${new Date().toISOString().slice(0, 19)}Z`,
-  makeUid: () => crypto.randomUUID(),
-  random: Math.random,
+  now: () => `${new Date(dateNow()).toISOString().slice(0, 19)}Z`,
+  makeUid: () => randomUUID(),
+  random: randomFraction,
   makeSuffix: () => {
-    const numbers = crypto.getRandomValues(new Uint32Array(5));
+    const numbers = getRandomValues(new Uint32Array(5));
     return [...numbers].map((number) => suffixAlphabet.charAt(number % suffixAlphabet.length)).join('');
   },
 };

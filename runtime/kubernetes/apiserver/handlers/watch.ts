@@ -2,6 +2,8 @@
  * Serves a watch: existing objects, then events and bookmarks, until the client disconnects or the time is
  * over. (k8s.io/apiserver/pkg/endpoints/handlers/watch.go)
  */
+
+import { clearInterval, clearTimeout, setInterval, setTimeout } from '../../../base/host/time.ts';
 import { since } from '../../../base/kubernetes-release.ts';
 import type { Store } from '../../../datastore/store.ts';
 import { ApiError } from '../../api/status.ts';

@@ -2,6 +2,8 @@
  * Handles a request: authentication, impersonation, authorization, then the answer.
  * (k8s.io/apiserver/pkg/server/config.go, DefaultBuildHandlerChain)
  */
+
+import { randomUUID } from '../../../base/host/random.ts';
 import { since } from '../../../base/kubernetes-release.ts';
 import type { Store } from '../../../datastore/store.ts';
 import { ApiError } from '../../api/status.ts';
@@ -102,7 +104,7 @@ export function apiServer(options: ApiServerOptions): ApiServer {
       const answer = await answered(request, () =>
         answerFor(options, request, infoOf(request), { user, annotations: {} }),
       );
-      return identified(crypto.randomUUID(), answer);
+      return identified(randomUUID(), answer);
     },
     handle: async (asked) => {
       const auditId = auditIdOf(asked);
@@ -135,7 +137,7 @@ export function apiServer(options: ApiServerOptions): ApiServer {
  */
 function auditIdOf({ headers }: HttpRequest): string {
   const given = headers['audit-id'];
-  return typeof given === 'string' && given !== '' ? given : crypto.randomUUID();
+  return typeof given === 'string' && given !== '' ? given : randomUUID();
 }
 
 /** Adds the audit ID to the headers, so that a server to which the request is forwarded uses the same ID. */

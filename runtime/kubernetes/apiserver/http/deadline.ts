@@ -3,6 +3,7 @@
  * (k8s.io/apiserver/pkg/endpoints/filters/request_deadline.go, server/filters/timeout.go)
  */
 
+import { clearTimeout, setTimeout } from '../../../base/host/time.ts';
 import { parseDuration } from '../../api/schemas/protobuf/times.ts';
 import { ApiError } from '../../api/status.ts';
 import type { RequestInfo } from '../request/request-info.ts';

@@ -5,10 +5,11 @@
  */
 
 import type { X509Certificate } from 'node:crypto';
-import https from 'node:https';
+import type https from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
-import { totalmem } from 'node:os';
 import type { TLSSocket } from 'node:tls';
+import { createHttpsServer } from '../../../base/host/http.ts';
+import { os } from '../../../base/host/system.ts';
 import type { Http2Connection } from '../http2/connection.ts';
 import { readConnection } from './client-connection.ts';
 import { budgetBytesFor, connectionBytes, http1Limits } from './connection-limits.ts';
@@ -64,10 +65,10 @@ export async function openListener({
   certificate,
   handle,
   upgrades,
-  budgetBytes = budgetBytesFor(totalmem()),
+  budgetBytes = budgetBytesFor(os.totalmem()),
   onEvicted,
 }: ListenerOptions): Promise<Listener> {
-  const server = https.createServer({
+  const server = createHttpsServer({
     ...contextOf(certificate),
     ALPNProtocols: ['h2', 'http/1.1'],
     requestCert: certificate.caCertificate !== '',

@@ -1,6 +1,7 @@
 /** Reads the body of a request, with limits for its size and time. */
 import type { Readable } from 'node:stream';
 import { GrowingBuffer } from '../../../base/encoding/growing-buffer.ts';
+import { clearTimeout, setTimeout } from '../../../base/host/time.ts';
 import { ApiError } from '../../api/status.ts';
 import type { RequestBody } from '../http2/request-body.ts';
 import type { RequestHeaders } from './exchange.ts';

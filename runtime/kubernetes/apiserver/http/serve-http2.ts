@@ -1,6 +1,7 @@
 /** Serves the requests of an HTTP/2 connection. `../http2/` implements the protocol. */
 
 import type { TLSSocket } from 'node:tls';
+import { setImmediate } from '../../../base/host/time.ts';
 import { Http2Connection } from '../http2/connection.ts';
 import { Http2Error } from '../http2/frames.ts';
 import type { RequestHead } from '../http2/request-head.ts';

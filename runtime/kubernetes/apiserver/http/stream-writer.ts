@@ -2,18 +2,19 @@
  * Writes the pieces of a stream, such as the events of a watch, at the end of the event loop's turn. So the
  * answer to a write is sent before the watches' copies of it, and events of one turn share one write.
  */
+
+import { threadState } from '../../../base/host/thread-state.ts';
+import { setImmediate } from '../../../base/host/time.ts';
 import { sendBytes, type Writable } from './send-bytes.ts';
 
 /** If this much is waiting, it is written at once, so that a slow client stops the stream in time. */
 const maxWaitingBytes = 16 * 1024;
 
 /** The writers with waiting pieces. They share one timer, because one change can reach thousands. */
-let due: StreamWriter[] = [];
+const due = threadState((): StreamWriter[] => []);
 
 function flushDue(): void {
-  const writers = due;
-  due = [];
-  for (const writer of writers) writer.flush();
+  for (const writer of due().splice(0)) writer.flush();
 }
 
 export class StreamWriter {
@@ -38,7 +39,7 @@ export class StreamWriter {
     this.#waiting.push(bytes);
     this.#waitingBytes += bytes.length;
     if (this.#blocked !== null || this.#waitingBytes >= maxWaitingBytes) return this.#untilWritten();
-    if (this.#waiting.length === 1 && due.push(this) === 1) setImmediate(flushDue);
+    if (this.#waiting.length === 1 && due().push(this) === 1) setImmediate(flushDue);
   }
 
   /** Resolves when all pieces are written. Rejects if the client is gone before that. */

@@ -1,5 +1,6 @@
 /** The server's end of an HTTP/2 connection. It opens and closes streams, and passes frames to them. */
 import type { Duplex } from 'node:stream';
+import { clearTimeout, setTimeout } from '../../../base/host/time.ts';
 import type { Account } from '../http/peer-budget.ts';
 import { FrameReader } from './frame-reader.ts';
 import {

@@ -3,6 +3,8 @@
  * the reset of its stream, so its user would not see why an upload was refused. Java 17 hangs if the reset
  * interrupts its upload, so a client that goes on sending may finish. Its bytes are discarded.
  */
+
+import { clearTimeout, setTimeout } from '../../../base/host/time.ts';
 import type { Account } from '../http/peer-budget.ts';
 import { type ErrorCode, resetFrame, windowUpdateFrame } from './frames.ts';
 import type { Sender } from './sender.ts';

@@ -1,4 +1,6 @@
 /** One request and its answer. The answer is sent as the client's windows allow. (RFC 9113, 5 and 8.1) */
+
+import { clearTimeout, setTimeout } from '../../../base/host/time.ts';
 import {
   type ErrorCode,
   frameFlags,

@@ -2,7 +2,8 @@
  * Pages of metrics that are measured for each request, in Prometheus' text format. They do not use the
  * library of `write-metrics.ts`, because it cannot write timestamps, which metrics-server needs.
  */
-import { setImmediate } from 'node:timers/promises';
+
+import { nextTurn } from '../../../base/host/time.ts';
 import type { HttpAnswer } from '../http/exchange.ts';
 import type { Metric, Sample } from './metric-types.ts';
 
@@ -40,7 +41,7 @@ export async function formatMetrics(metrics: readonly Metric[]): Promise<readonl
     for (const sample of samples) {
       if (lines.push(lineOf(name, sample)) < linesPerTurn) continue;
       pieces.push(Buffer.from(lines.splice(0).join('')));
-      await setImmediate();
+      await nextTurn();
     }
   }
   return [...pieces, Buffer.from(lines.join(''))];

@@ -3,6 +3,7 @@
  * The answer has a size limit and a time limit. (k8s.io/apiserver/pkg/util/webhook)
  */
 
+import { timeoutSignal } from '../../../base/host/time.ts';
 import { send } from '../../../base/http/send.ts';
 import { portOf } from '../../../base/http/url-parts.ts';
 import { isNestedDeeper } from '../../api/objects/nesting.ts';
@@ -57,7 +58,7 @@ export async function askWebhook(
       trust: { only: Buffer.from(String(caBundle ?? ''), 'base64').toString() },
       headers: { 'content-type': 'application/json', accept: 'application/json' },
       body: stringifyJson(review),
-      signal: AbortSignal.timeout(options.timeoutSeconds * 1_000),
+      signal: timeoutSignal(options.timeoutSeconds * 1_000),
     });
     const bytes = await readAnswer(response, options.maxBytes);
     const { statusCode = 0 } = response;

@@ -1,7 +1,10 @@
 /** Sends a request to another server, and returns its answer as soon as the headers have arrived. */
-import http, { type IncomingMessage } from 'node:http';
-import https from 'node:https';
+import type http from 'node:http';
+import type { IncomingMessage } from 'node:http';
+import type https from 'node:https';
 import type { Duplex, Readable } from 'node:stream';
+import { httpRequest, httpsRequest } from '../../../base/host/http.ts';
+import { clearTimeout, setTimeout } from '../../../base/host/time.ts';
 
 export interface OutgoingRequest {
   readonly method: string;
@@ -83,7 +86,7 @@ function open(
   request: Pick<http.RequestOptions, 'method' | 'path' | 'signal'>,
   headers: readonly string[],
 ): http.ClientRequest {
-  const { request: start } = to.protocol === 'http:' ? http : https;
+  const start = to.protocol === 'http:' ? httpRequest : httpsRequest;
   const opened = start({ ...to, ...request, setHost: false });
   for (const [name, values] of grouped(headers)) opened.setHeader(name, values);
   opened.once('socket', (socket) => {

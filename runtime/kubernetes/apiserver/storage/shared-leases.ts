@@ -3,6 +3,8 @@
  * share a lease, so that a busy cluster does not write a lease for each object.
  * (k8s.io/apiserver/pkg/storage/etcd3/lease_manager.go)
  */
+
+import { monotonicNow } from '../../../base/host/time.ts';
 import type { Store } from '../../../datastore/store.ts';
 
 const sharedMilliseconds = 60_000;
@@ -16,7 +18,7 @@ const maxObjects = 1_000;
 export function sharedLeases(store: Pick<Store, 'grantLease'>, seconds: number): () => Promise<number> {
   let current: { readonly id: Promise<number>; readonly until: number; objects: number } | null = null;
   return () => {
-    const now = performance.now();
+    const now = monotonicNow();
     if (current === null || now > current.until || current.objects >= maxObjects) {
       const id = store.grantLease(0, seconds + sharedMilliseconds / 1000).then((lease) => lease.id);
       const granted = { id, until: now + sharedMilliseconds, objects: 0 };

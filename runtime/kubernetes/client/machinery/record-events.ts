@@ -3,8 +3,8 @@
  * existing one. Events only inform people, so a failed write is logged and usually not repeated.
  * (k8s.io/client-go/tools/record)
  */
-import { randomBytes } from 'node:crypto';
 import { type Clock, pause, timeOf } from '../../../base/clock.ts';
+import { randomBytes } from '../../../base/host/random.ts';
 import type { Log } from '../../../base/logging/log.ts';
 import type { ApiObject, ObjectMetadata } from '../../api/objects/object-bytes.ts';
 import type { Event } from '../../api/schemas/generated/types/api-core-v1.ts';

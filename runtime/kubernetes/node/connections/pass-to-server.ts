@@ -4,10 +4,11 @@
  */
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
-import net from 'node:net';
 import { type Duplex, pipeline, type Readable, Transform } from 'node:stream';
-import tls from 'node:tls';
 import zlib from 'node:zlib';
+import { connect as connectSocket } from '../../../base/host/sockets.ts';
+import { clearTimeout, setTimeout } from '../../../base/host/time.ts';
+import { connectTls } from '../../../base/host/tls.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { ApiError } from '../../api/status.ts';
 import type { HttpAnswer, HttpRequest } from '../../apiserver/http/exchange.ts';
@@ -96,7 +97,7 @@ async function connect(server: Server, dial: Dial, signal: AbortSignal): Promise
   });
   if (scheme === 'http') return plain;
   // Like upstream, do not check the certificate, because pods rarely have one for their address.
-  const secured = tls.connect({ socket: plain, rejectUnauthorized: false });
+  const secured = connectTls({ socket: plain, rejectUnauthorized: false });
   try {
     // A server that never answers must not keep the connection after the client has left.
     await once(
@@ -126,7 +127,7 @@ function escaped(path: string): string {
 
 const dialTcp: Dial = (host, port, signal) =>
   new Promise((resolve, reject) => {
-    const socket = net.connect({ host, port });
+    const socket = connectSocket({ host, port });
     const stop = (error: Error): void => void socket.destroy(error);
     const late = new Error(`no connection within ${connectMilliseconds / 1000} s`);
     const timer = setTimeout(stop, connectMilliseconds, late);

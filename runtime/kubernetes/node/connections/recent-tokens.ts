@@ -4,6 +4,7 @@
  * accepted.
  */
 import { hash } from 'node:crypto';
+import { monotonicNow } from '../../../base/host/time.ts';
 import type { Identity } from '../../apiserver/authentication/authenticate.ts';
 import type { Access } from '../../apiserver/http/api-server.ts';
 
@@ -16,7 +17,7 @@ const maxTokens = 64;
 export function withRecentTokens(
   authenticate: Access['authenticate'],
   hasQuorum: () => boolean,
-  now = () => performance.now(),
+  now = () => monotonicNow(),
 ): Access['authenticate'] {
   const recent = new Map<string, { readonly identity: Identity; readonly atMilliseconds: number }>();
   return async (request) => {

@@ -1,5 +1,6 @@
 /** Limits the processes of pods, so that a fork bomb leaves room for other pods and for the system. */
-import { readFileSync } from 'node:fs';
+
+import { readFileSync } from '../../../base/host/files.ts';
 import type { PodGroup } from './pod-groups.ts';
 import type { Machine } from './resources.ts';
 

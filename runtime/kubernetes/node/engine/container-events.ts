@@ -2,7 +2,8 @@
  * Follows containerd's events about containers. containerd queues its events, so the caller also receives
  * events that happened before the call.
  */
-import { setTimeout } from 'node:timers/promises';
+
+import { sleep } from '../../../base/host/time.ts';
 import { type CriMessage, criCodec } from './cri-messages.ts';
 import type { GrpcSocket, Method } from './grpc-socket.ts';
 
@@ -45,6 +46,6 @@ export async function* followContainers(
       }
     }
     // Without this pause, the loop would use a whole CPU while containerd refuses connections or calls.
-    await setTimeout(pauseMilliseconds, undefined, { signal }).catch(() => {});
+    await sleep(pauseMilliseconds, undefined, { signal }).catch(() => {});
   }
 }

@@ -4,6 +4,7 @@
  */
 import type { Socket } from 'node:net';
 import type * as grpc from '@grpc/grpc-js';
+import { dateNow, setImmediate } from '../../../base/host/time.ts';
 import { CriError, toCriError } from './cri-error.ts';
 
 /** A gRPC method with the codecs of its messages. */
@@ -123,7 +124,7 @@ export class GrpcSocket {
   async isConnected(limitMilliseconds: number): Promise<boolean> {
     const { client } = await this.#opened();
     return new Promise((resolve) => {
-      client.waitForReady(Date.now() + limitMilliseconds, (error) => resolve(!error));
+      client.waitForReady(dateNow() + limitMilliseconds, (error) => resolve(!error));
     });
   }
 
@@ -194,7 +195,7 @@ function metadataOf(library: typeof grpc, { headers }: CallOptions): grpc.Metada
 }
 
 function deadlineOf({ limitMilliseconds }: CallOptions): number {
-  return Date.now() + (limitMilliseconds ?? Number.POSITIVE_INFINITY);
+  return dateNow() + (limitMilliseconds ?? Number.POSITIVE_INFINITY);
 }
 
 function nameOf(method: { readonly path: string }): string {

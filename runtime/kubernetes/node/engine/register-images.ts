@@ -3,10 +3,10 @@
  * files of each layer in a directory, the snapshot. For a registered image, the snapshot is a symbolic link
  * to the image's directory in the root file system.
  */
-import { readlinkSync, rmSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
-import { setTimeout } from 'node:timers/promises';
 import { syncDirectory } from '../../../base/files/durable.ts';
+import { readlinkSync, rmSync, symlinkSync } from '../../../base/host/files.ts';
+import { sleep } from '../../../base/host/time.ts';
 import { ContainerdApi, snapshotter } from './containerd-api.ts';
 import { openCriClient } from './cri-client.ts';
 import { unless } from './cri-error.ts';
@@ -135,7 +135,7 @@ export async function untilKnown(socket: string, images: readonly Expected[]): P
       for (let polls = 0; polls < maxPolls; polls += 1) {
         const status = await client.imageStatus({ image: { image } });
         if ((status.image?.id ?? null) === id) break;
-        await setTimeout(pollMilliseconds);
+        await sleep(pollMilliseconds);
       }
     }
   } finally {

@@ -8,8 +8,8 @@
  *   with the digests that it had in its registry.
  */
 import { createHash } from 'node:crypto';
-import { readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
+import { readdirSync, readFileSync, statSync } from '../../../base/host/files.ts';
 import { messageOf } from '../../../base/message-of.ts';
 
 export interface RootImage {

@@ -6,12 +6,14 @@
  * `websocket-translation.ts` translates newer WebSocket protocols.
  */
 
-import http, { type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
-import net from 'node:net';
+import type http from 'node:http';
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { acceptKey } from '../../../base/encoding/websocket.ts';
 import type { Hold } from '../../../base/encoding/websocket-peer.ts';
+import { httpRequest } from '../../../base/host/http.ts';
+import { connect } from '../../../base/host/sockets.ts';
 import { CriError } from './cri-error.ts';
 import { joinStreams } from './join-streams.ts';
 import { type CommandStreams, translateChannels, unwrapSpdy } from './websocket-translation.ts';
@@ -112,7 +114,7 @@ function upgrade(
 ): Promise<Upgraded> {
   const place = new URL(url);
   return new Promise((resolve, reject) => {
-    const request = http.request(place, { method, headers, createConnection: () => connect(place) });
+    const request = httpRequest(place, { method, headers, createConnection: () => connect(place) });
     request.on('error', (cause) => {
       reject(new CriError('unavailable', `containerd's stream server: ${cause.message}`, { cause }));
     });
@@ -128,7 +130,7 @@ function upgrade(
 }
 
 function connectByTcp({ hostname, port }: URL): Duplex {
-  return net.connect({ port: Number(port), host: hostname, noDelay: true });
+  return connect({ port: Number(port), host: hostname, noDelay: true });
 }
 
 async function refusal(response: IncomingMessage): Promise<StreamAnswer> {

@@ -2,11 +2,12 @@
  * Stores the records of the local copy, each in an encrypted file of its own. So a change writes only one
  * small file, and a damaged file loses only one record. The README describes the format.
  */
-import { createCipheriv, createDecipheriv, createHmac, hash, hkdfSync, randomBytes } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
-import { mkdir, open, rename, rm, writeFile } from 'node:fs/promises';
+import { createCipheriv, createDecipheriv, createHmac, hash, hkdfSync } from 'node:crypto';
 import path from 'node:path';
 import { wipeFile, writeFileDurablySoon } from '../../../base/files/durable.ts';
+import { mkdir, open, rename, rm, writeFile } from '../../../base/host/async-files.ts';
+import { existsSync, readFileSync } from '../../../base/host/files.ts';
+import { randomBytes } from '../../../base/host/random.ts';
 import { parseJson, stringifyJson } from '../../api/schemas/json-text.ts';
 import { namesIn } from '../logs/log-files.ts';
 

@@ -1,6 +1,6 @@
 /** Finds the position in a container's log for `--tail` or `--since`. */
-import { statSync } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
+import { statSync } from '../../../base/host/files.ts';
 import { fullFiles } from './log-files.ts';
 import { readLogLine } from './log-line.ts';
 import { LogReader } from './log-reader.ts';

@@ -3,8 +3,8 @@
  * to `0.log.1` the first time, to `0.log.2` the second time, and so on. So the full file with the highest
  * number is the newest, even if the clock was changed.
  */
-import { readdirSync } from 'node:fs';
 import path from 'node:path';
+import { readdirSync } from '../../../base/host/files.ts';
 
 /** Returns the numbers of the full files, the oldest first. */
 export function fullFiles(file: string): readonly number[] {

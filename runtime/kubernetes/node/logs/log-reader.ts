@@ -2,8 +2,9 @@
  * Reads the files of a container's log one after the other, even while they are renamed. The reader
  * recognizes a file by its inode, because the name changes.
  */
-import { statSync } from 'node:fs';
-import { type FileHandle, open } from 'node:fs/promises';
+import type { FileHandle } from 'node:fs/promises';
+import { open } from '../../../base/host/async-files.ts';
+import { statSync } from '../../../base/host/files.ts';
 import { fullFiles } from './log-files.ts';
 
 interface Part {

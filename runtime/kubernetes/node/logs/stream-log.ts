@@ -1,5 +1,6 @@
 /** Sends the log of a container to a client such as `kubectl logs`. (pkg/kubelet/kuberuntime/logs) */
-import { setTimeout as pause } from 'node:timers/promises';
+
+import { sleep } from '../../../base/host/time.ts';
 import { openAtTail, openSince } from './find-start.ts';
 import { readLogLine } from './log-line.ts';
 import { LogReader } from './log-reader.ts';
@@ -42,7 +43,7 @@ export async function streamLog(
     : sinceMilliseconds !== null
       ? openSince(file, sinceMilliseconds)
       : LogReader.open(file));
-  const wait = () => pause(pollMilliseconds, undefined, { signal }).catch(() => {});
+  const wait = () => sleep(pollMilliseconds, undefined, { signal }).catch(() => {});
   try {
     const writer = new LogWriter(options, sink);
     const block = Buffer.alloc(blockBytes);

@@ -1,6 +1,8 @@
 /**
  * Answers authorized requests for NodeMetrics and PodMetrics. It asks only the nodes that a request concerns.
  */
+
+import { timeoutSignal } from '../../../base/host/time.ts';
 import { sharedResults } from '../../../base/shared-results.ts';
 import { within } from '../../../base/within.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
@@ -68,7 +70,7 @@ export function metricsHandler(options: MetricsApiOptions): MetricsHandler {
 function askNode({ client, limitMilliseconds = 4_000 }: MetricsApiOptions, name: string) {
   const path = `${pathOf(resources.nodes, { namespace: '', name, subresource: 'proxy' })}/stats/usage`;
   const asking = client.document(path, 'application/json', {
-    signal: AbortSignal.timeout(limitMilliseconds),
+    signal: timeoutSignal(limitMilliseconds),
   });
   return within(limitMilliseconds, asking.then(nodeUsageSchema.parse)).catch(() => null);
 }

@@ -1,5 +1,5 @@
 /** Asks systemd whether the whole machine is shutting down, and not only this program. */
-import { execFile } from 'node:child_process';
+import { execFile } from '../../../base/host/programs.ts';
 
 /** systemd is busy during a shutdown. Without its answer, pods would be killed without a warning. */
 const limitMilliseconds = 10_000;

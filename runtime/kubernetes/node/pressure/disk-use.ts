@@ -2,8 +2,8 @@
  * Measures the disk space of directories that this agent may read, such as those with logs. The agent is not
  * allowed to read volumes, so the helper measures them (`measure` in `base/helper.ts`).
  */
-import { lstat, readdir } from 'node:fs/promises';
 import path from 'node:path';
+import { lstat, readdir } from '../../../base/host/async-files.ts';
 
 const blockBytes = 512;
 /**

@@ -1,5 +1,5 @@
 /** Reads the use of memory and processes from /proc and from cgroups v2. Missing values count as 0. */
-import { readFileSync } from 'node:fs';
+import { readFileSync } from '../../../base/host/files.ts';
 
 /** Returns '' if the file cannot be read. */
 export type ReadText = (file: string) => string;

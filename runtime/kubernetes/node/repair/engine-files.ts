@@ -2,9 +2,9 @@
  * The files by which the agent and the script `run-engine` work together. Only a containerd that this script
  * has started is Trivet's own, and may be repaired.
  */
-import { existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { readTextIfPresent } from '../../../base/files/durable.ts';
+import { existsSync, writeFileSync } from '../../../base/host/files.ts';
 import { namesIn } from '../logs/log-files.ts';
 
 export interface OwnEngine {

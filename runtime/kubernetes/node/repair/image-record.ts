@@ -1,7 +1,7 @@
 /** Describes a pulled image with everything that a new import needs, except the blobs of its layers. */
 import { createHash } from 'node:crypto';
-import { open, readFile } from 'node:fs/promises';
 import * as z from 'zod';
+import { open, readFile } from '../../../base/host/async-files.ts';
 import { blobFile, type OwnEngine } from './engine-files.ts';
 import { nullIfDamaged } from './layer-checksums.ts';
 

@@ -1,10 +1,12 @@
 /** Takes images out of containerd, and imports images from verified blobs. */
 
-import { existsSync, linkSync, mkdirSync, rmSync } from 'node:fs';
-import { constants, copyFile, open, rename, rm } from 'node:fs/promises';
+import { constants } from 'node:fs/promises';
 import path from 'node:path';
 import { readDiskSpace } from '../../../base/files/disk-space.ts';
 import { syncDirectory } from '../../../base/files/durable.ts';
+import { copyFile, open, rename, rm } from '../../../base/host/async-files.ts';
+import { existsSync, linkSync, mkdirSync, rmSync } from '../../../base/host/files.ts';
+import { randomUUID } from '../../../base/host/random.ts';
 import { type ContainerdApi, snapshotter } from '../engine/containerd-api.ts';
 import type { CriClient } from '../engine/cri-client.ts';
 import { unless } from '../engine/cri-error.ts';
@@ -60,7 +62,7 @@ export async function importImage(
     const hasBlob = (isNew || keepsBlobs) && (await importBlob(api, engine, blob));
     if (isNew) {
       if (!hasBlob) return false;
-      const key = `import-${crypto.randomUUID()}`;
+      const key = `import-${randomUUID()}`;
       const { mounts } = await api.call('prepareSnapshot', { snapshotter, key, parent });
       const request = { diff: blob, mounts, syncFs: true };
       const { applied } = await api.call('applyDiff', request, { limitMilliseconds: null, signal });

@@ -2,8 +2,8 @@
  * Computes checksums of an unpacked layer. The agent has no capabilities, so files and directories that are
  * private to other users count only with their names and sizes.
  */
-import { lstat, open, readdir, readlink } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
+import { lstat, open, readdir, readlink } from '../../../base/host/async-files.ts';
 
 export interface LayerChecksums {
   /** Covers names, modes, sizes and the targets of links. */

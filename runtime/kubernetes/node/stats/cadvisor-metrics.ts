@@ -2,7 +2,8 @@
  * The page `/metrics/cadvisor`. Queries tell its levels apart by labels: only containers have `container`,
  * and only containers and the network of pods have `image`.
  */
-import { setImmediate } from 'node:timers/promises';
+
+import { nextTurn } from '../../../base/host/time.ts';
 import { gauge } from '../../apiserver/metrics/metric-page.ts';
 import type { Metric, Sample } from '../../apiserver/metrics/metric-types.ts';
 import { bytesOf, milliOf, quotaOf, quotaPeriod, sharesOf } from '../container/resources.ts';
@@ -38,7 +39,7 @@ export async function cadvisorMetrics(
   const outer = [...(node ? [node] : []), ...system].map((one) => labelled(one));
   const groups: DetailedGroup[] = [];
   for (const row of [...outer, ...pods.map((pod) => labelled(pod, podLabels(pod))), ...containers])
-    if (groups.push({ ...row, ...cgroups.details(row.group) }) % groupsPerTurn === 0) await setImmediate();
+    if (groups.push({ ...row, ...cgroups.details(row.group) }) % groupsPerTurn === 0) await nextTurn();
   return [
     ...groupMetrics(groups),
     ...containerMetrics(containers, cgroups, snapshot.timeMilliseconds),

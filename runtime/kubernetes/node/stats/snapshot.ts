@@ -1,6 +1,6 @@
 /** Measures the processor time and memory of the node, its services, its pods and their containers. */
-import { setImmediate } from 'node:timers/promises';
 import { type Clock, pause } from '../../../base/clock.ts';
+import { nextTurn } from '../../../base/host/time.ts';
 import type { Container, Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { cgroupOf } from '../container/pod-groups.ts';
 import { allContainersOf, type ObservedContainer } from '../plan/observed.ts';
@@ -54,7 +54,7 @@ export function openSnapshots(cgroups: Cgroups, running: PodRecords['running'], 
     const first = take();
     if (groupsOf(first).every(({ group }) => first.rates.has(group))) return first;
     // Timers count from the start of the current turn, which was before the first snapshot.
-    await setImmediate();
+    await nextTurn();
     await pause(clock, minWindowMilliseconds * 1.1, never);
     return take();
   };

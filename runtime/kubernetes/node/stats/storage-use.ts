@@ -1,7 +1,7 @@
 /** Measures file systems, volumes and logs, in the form of a kubelet's summary. */
 
-import { readdir, statfs } from 'node:fs/promises';
 import { type Clock, timeOf } from '../../../base/clock.ts';
+import { readdir, statfs } from '../../../base/host/async-files.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { podPathsOf } from '../pods/paths.ts';
 import { diskUse } from '../pressure/disk-use.ts';

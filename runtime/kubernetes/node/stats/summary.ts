@@ -1,5 +1,6 @@
 /** The page `/stats/summary`. (k8s.io/kubelet/pkg/apis/stats/v1alpha1) */
 import { timeOf } from '../../../base/clock.ts';
+import { dateNow } from '../../../base/host/time.ts';
 import { memoryLimitOf } from '../container/pod-groups.ts';
 import { bytesOf } from '../container/resources.ts';
 import type { CriMessage } from '../engine/cri-messages.ts';
@@ -65,7 +66,7 @@ function nodeStats({ nodeName, snapshot, sources, files }: SummaryContext) {
   const startTime = timeOf((fieldsOf(files.read('/proc/stat')).btime ?? 0) * 1000);
   const systemContainers = snapshot.system.map((one) => ({
     name: one.name,
-    startTime: one.name === 'kubelet' ? timeOf(Date.now() - process.uptime() * 1000) : startTime,
+    startTime: one.name === 'kubelet' ? timeOf(dateNow() - process.uptime() * 1000) : startTime,
     ...groupStats(snapshot, one, one.name === 'pods' ? bytesOf(sources?.allocatable().memory) : 0),
   }));
   const { MemTotal = 0 } = fieldsOf(files.read('/proc/meminfo'));

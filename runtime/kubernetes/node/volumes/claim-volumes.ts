@@ -4,8 +4,8 @@
  * (pkg/volume/local)
  */
 
-import { statSync } from 'node:fs';
 import { HelperError } from '../../../base/helper.ts';
+import { statSync } from '../../../base/host/files.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { PersistentVolume, Volume } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { resources } from '../../client/object-ref.ts';

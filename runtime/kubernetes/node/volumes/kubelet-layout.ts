@@ -3,9 +3,9 @@
  * Backup tools such as Velero read and restore them there. These paths are only bind mounts. The data stays
  * in the pods' directory, where earlier versions of Trivet find it after a rollback.
  */
-import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { AskHelper } from '../../../base/helper.ts';
+import { existsSync } from '../../../base/host/files.ts';
 import type { Volume } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { namesIn } from '../logs/log-files.ts';
 import type { PodPaths } from '../pods/paths.ts';

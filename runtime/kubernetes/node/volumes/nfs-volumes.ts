@@ -2,11 +2,12 @@
  * Mounts an NFS export for a pod, at the kubelet's path. The agent never touches the mount: with a server
  * that does not answer, even `stat` would block its thread for ever. (pkg/volume/nfs)
  */
-import { lookup } from 'node:dns/promises';
-import { readFileSync } from 'node:fs';
-import { connect, isIP, isIPv6 } from 'node:net';
+import { isIP, isIPv6 } from 'node:net';
 import path from 'node:path';
 import { HelperError } from '../../../base/helper.ts';
+import { readFileSync } from '../../../base/host/files.ts';
+import { lookup } from '../../../base/host/names.ts';
+import { connect } from '../../../base/host/sockets.ts';
 import type { NFSVolumeSource } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { resources } from '../../client/object-ref.ts';
 import { ConfigError } from '../container/config-error.ts';

@@ -3,8 +3,6 @@
  * folder with `item.json`, which records the decision, and the files in `data`. `empty-trash.ts` decides when
  * items are erased.
  */
-import { randomBytes } from 'node:crypto';
-import { existsSync, renameSync, rmdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
 import { eraseFiles } from '../../../base/erase.ts';
@@ -12,6 +10,9 @@ import { type Decision, decisionSchema } from '../../../base/erase-decision.ts';
 import { readCheckedJson } from '../../../base/files/checked-json.ts';
 import { makeDirectoryDurably, syncDirectory, writeFileDurably } from '../../../base/files/durable.ts';
 import type { AskHelper } from '../../../base/helper.ts';
+import { existsSync, renameSync, rmdirSync, rmSync } from '../../../base/host/files.ts';
+import { randomBytes } from '../../../base/host/random.ts';
+import { dateNow } from '../../../base/host/time.ts';
 import type { Log } from '../../../base/logging/log.ts';
 import { namesIn } from '../logs/log-files.ts';
 import { diskTopOf, forgetVolumeData } from './volume-data.ts';
@@ -70,7 +71,7 @@ export async function moveToTrash(context: TrashContext, discarded: Discarded): 
 async function addItem({ ask, log }: TrashContext, top: string, discarded: Discarded): Promise<TrashItem> {
   const { path: source, ...facts } = discarded;
   const { bytes = 0 } = await ask({ operation: 'measure', path: source }).catch(() => ({ bytes: 0 }));
-  const item = { ...facts, bytes, minutes: readTrashClock(top), date: new Date().toISOString() };
+  const item = { ...facts, bytes, minutes: readTrashClock(top), date: new Date(dateNow()).toISOString() };
   // The names keep the order of arrival, whatever the clocks say.
   const number = Number.parseInt(path.basename(itemFolders(top).at(-1) ?? '0'), 10) + 1;
   const name = `${String(number).padStart(9, '0')}-${randomBytes(4).toString('hex')}`;

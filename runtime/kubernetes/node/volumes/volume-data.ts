@@ -6,6 +6,9 @@
  * disk holds, and version 0.2, whose helper follows no link, cannot give a pod an empty directory instead.
  */
 
+import path from 'node:path';
+import { diskDirectory, isDiskMounted, readDiskRecords } from '../../../base/files/disk-records.ts';
+import { syncDirectory } from '../../../base/files/durable.ts';
 import {
   existsSync,
   lstatSync,
@@ -15,10 +18,7 @@ import {
   statfsSync,
   symlinkSync,
   unlinkSync,
-} from 'node:fs';
-import path from 'node:path';
-import { diskDirectory, isDiskMounted, readDiskRecords } from '../../../base/files/disk-records.ts';
-import { syncDirectory } from '../../../base/files/durable.ts';
+} from '../../../base/host/files.ts';
 import { ConfigError } from '../container/config-error.ts';
 import { namesIn } from '../logs/log-files.ts';
 import { removeLabel } from './volume-labels.ts';

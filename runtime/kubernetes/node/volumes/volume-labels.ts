@@ -2,11 +2,11 @@
  * A label says whose data a volume has, so that the volume outlives its node and its cluster. The label of
  * `claims/NAME` is the file `labels/claims/NAME` on the same disk, where no pod can change it.
  */
-import { rmSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
 import { readCheckedJson } from '../../../base/files/checked-json.ts';
 import { makeDirectoryDurably, readTextIfPresent, writeFileDurably } from '../../../base/files/durable.ts';
+import { rmSync } from '../../../base/host/files.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { claimOf, volumeSpecOf } from '../../controllers/volumes/find-volume.ts';
 import { annotationOf, limitAnnotation } from '../../controllers/volumes/local-state.ts';

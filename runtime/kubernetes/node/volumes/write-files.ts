@@ -6,6 +6,7 @@
  * it. (pkg/volume/util/atomic_writer.go)
  */
 import { createHash } from 'node:crypto';
+import path from 'node:path';
 import {
   chmodSync,
   existsSync,
@@ -19,8 +20,7 @@ import {
   symlinkSync,
   unlinkSync,
   writeFileSync,
-} from 'node:fs';
-import path from 'node:path';
+} from '../../../base/host/files.ts';
 import type { PlannedFiles } from './plan-files.ts';
 
 const dataLink = '..data';

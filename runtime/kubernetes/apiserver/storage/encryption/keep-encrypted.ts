@@ -5,6 +5,7 @@
  */
 
 import { realClock } from '../../../../base/clock.ts';
+import { monotonicNow } from '../../../../base/host/time.ts';
 import { repeat } from '../../../../base/repeat.ts';
 import type { Store } from '../../../../datastore/store.ts';
 import { cipherInForce } from './encrypting-store.ts';
@@ -44,13 +45,13 @@ export function keepEncrypted(options: KeepEncryptedOptions): () => Promise<void
   const look = async (): Promise<void> => {
     const now = cipher();
     const isNew = last?.key !== now.current;
-    if (!isOurTurn() || (!isNew && performance.now() < (last?.dueMilliseconds ?? 0))) return;
+    if (!isOurTurn() || (!isNew && monotonicNow() < (last?.dueMilliseconds ?? 0))) return;
     const done = await reencrypt(store, prefixes, now, closed.signal);
     if (done.written + done.unreadable > 0) onDone(done, now.current);
     const isCalm = !isNew && done.written + done.missed === 0;
     last = {
       key: now.current,
-      dueMilliseconds: performance.now() + (isCalm ? calmMilliseconds : againMilliseconds),
+      dueMilliseconds: monotonicNow() + (isCalm ? calmMilliseconds : againMilliseconds),
     };
   };
   // If the store does not answer, the next round tries again.

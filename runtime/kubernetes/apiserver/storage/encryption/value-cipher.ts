@@ -6,7 +6,8 @@
  * cannot be decrypted. (k8s.io/apiserver/pkg/storage/value/encrypt/aes/aes.go,
  * pkg/storage/value/transformer.go)
  */
-import { createCipheriv, createDecipheriv, createSecretKey, type KeyObject, randomBytes } from 'node:crypto';
+import { createCipheriv, createDecipheriv, createSecretKey, type KeyObject } from 'node:crypto';
+import { randomBytes } from '../../../../base/host/random.ts';
 
 export interface EncryptionKey {
   /** Written in front of every encrypted value. Must not contain a colon. */

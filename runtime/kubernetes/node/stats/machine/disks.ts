@@ -1,6 +1,6 @@
 /** Disks and file systems, under the names of Prometheus' node exporter, and the wear of the data disk. */
-import { statfs } from 'node:fs/promises';
 import path from 'node:path';
+import { statfs } from '../../../../base/host/async-files.ts';
 import { counter, gauge } from '../../../apiserver/metrics/metric-page.ts';
 import type { Metric } from '../../../apiserver/metrics/metric-types.ts';
 import { seriesOf } from '../series.ts';

@@ -1,5 +1,7 @@
 /** Processors, memory and processes, under the names of Prometheus' node exporter. */
-import os from 'node:os';
+
+import { os } from '../../../../base/host/system.ts';
+import { dateNow } from '../../../../base/host/time.ts';
 import { counter, gauge } from '../../../apiserver/metrics/metric-page.ts';
 import type { Metric } from '../../../apiserver/metrics/metric-types.ts';
 import { info } from '../series.ts';
@@ -23,7 +25,7 @@ export function kernelMetrics(files: SystemFiles): readonly Metric[] {
     gauge('node_filefd_allocated', 'Open files.', numberOf(openFiles)),
     gauge('node_filefd_maximum', 'Limit of open files.', numberOf(maxFiles)),
     gauge('node_entropy_available_bits', 'Entropy.', numberOf(read('/proc/sys/kernel/random/entropy_avail'))),
-    gauge('node_time_seconds', "The machine's clock, since 1970.", Date.now() / 1000),
+    gauge('node_time_seconds', "The machine's clock, since 1970.", dateNow() / 1000),
     info('node_uname_info', 'The kernel and the host name.', {
       machine: os.machine(),
       nodename: os.hostname(),

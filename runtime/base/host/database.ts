@@ -1,0 +1,2 @@
+/** The host's SQLite files. */
+export { default as Database } from 'better-sqlite3';

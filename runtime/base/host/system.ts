@@ -1,0 +1,2 @@
+/** The host's name, hardware and load. */
+export { default as os } from 'node:os';

@@ -1,0 +1,2 @@
+/** The threads of this process. */
+export { MessageChannel, Worker } from 'node:worker_threads';
