@@ -6,7 +6,7 @@ export const randomFraction = (): number => Math.random();
 
 export const randomBytes = (length: number) => crypto.randomBytes(length);
 
-export const randomInt = (limit: number): number => crypto.randomInt(limit);
+export const randomInt = (min: number, limit: number): number => crypto.randomInt(min, limit);
 
 export const randomUUID = (): string => crypto.randomUUID();
 

@@ -1,2 +1,5 @@
 /** The host's name, hardware and load. */
-export { default as os } from 'node:os';
+import system from 'node:os';
+
+// The bundles of the executable cannot pass a default import on with `export from`.
+export const os = system;

@@ -46,7 +46,7 @@ export async function randomValue({ generate, length, characters, format }: Valu
 function password(groups: readonly string[], length = 32): string {
   const alphabet = groups.join('');
   for (;;) {
-    const chosen = Array.from({ length }, () => alphabet[randomInt(alphabet.length)]!);
+    const chosen = Array.from({ length }, () => alphabet[randomInt(0, alphabet.length)]!);
     if (groups.every((group) => chosen.some((one) => group.includes(one)))) return chosen.join('');
   }
 }
