@@ -119,11 +119,7 @@ export interface SystemStatus {
   /** The slot that runs; null if it is unknown. */
   readonly slot: 'a' | 'b' | null;
   readonly state: 'good' | 'trial' | 'unknown';
-  readonly other: {
-    readonly slot: 'a' | 'b';
-    readonly state: 'empty' | 'good' | 'trial' | 'failed';
-    readonly version: string | null;
-  } | null;
+  readonly other: OtherSlot | null;
   /** The result of the last attempt to install an update since the machine started. */
   readonly lastUpdate: { readonly ok: boolean; readonly message: string } | null;
   /** Why the boot loader was or was not replaced since the machine started. Left out if it was up to date. */
@@ -131,6 +127,27 @@ export interface SystemStatus {
   /** Names the fields above that could not be read, and why. */
   readonly problem: string | null;
 }
+
+/** The slot that is not running. */
+export interface OtherSlot {
+  readonly slot: 'a' | 'b';
+  /** `staged`: a rollout has installed the version, but no restart tries it yet. */
+  readonly state: 'empty' | 'good' | 'staged' | 'trial' | 'failed';
+  readonly version: string | null;
+  /** Set if the version awaits its trial, and no operator has installed it. */
+  readonly isOfRollout?: boolean;
+  /** Left out if the trial has recorded none, as after panics or power cuts. */
+  readonly failure?: TrialFailure;
+}
+
+/** `reason` is a sentence. */
+export type TrialFailure =
+  | { readonly kind: 'unhealthy'; readonly reason: string }
+  | {
+      readonly kind: 'noContact';
+      readonly reason: string;
+      readonly lost: readonly ('peer' | 'source' | 'router')[];
+    };
 
 /** The answer to `update.rollout`: the updates of the whole cluster. */
 export interface RolloutAnswer {

@@ -11,6 +11,8 @@ export interface RepeatOptions<Result> {
   readonly signal: AbortSignal;
   /** The pause between two rounds. A function gets the last round's result, or undefined if there is none. */
   readonly everyMilliseconds: number | ((result: Result | undefined) => number);
+  /** Replaces the pause, for example by one that an event ends early. It must end when the signal aborts. */
+  readonly pause?: (milliseconds: number) => Promise<void>;
   /** Begin with a pause. By default, the first round begins within the call. */
   readonly waitsFirst?: boolean;
   /** Without it, an error counts as a bug: it ends the loop, and `repeat` rejects. */
@@ -33,7 +35,8 @@ export async function repeat<Result>(
   round: () => Result | Promise<Result>,
 ): Promise<void> {
   const { clock, signal, everyMilliseconds: every, failure } = options;
-  const wait = (result?: Result) => pause(clock, typeof every === 'number' ? every : every(result), signal);
+  const rest = options.pause ?? ((milliseconds: number) => pause(clock, milliseconds, signal));
+  const wait = (result?: Result) => rest(typeof every === 'number' ? every : every(result));
   let report: ((error: unknown) => void) | null = null;
   if (options.waitsFirst) await wait();
   while (!signal.aborted) {

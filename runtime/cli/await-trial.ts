@@ -24,7 +24,7 @@ export async function awaitTrial(
     const isOld = now?.version === before.version;
     if (isOld && now.other?.state === 'failed')
       throw new CommandError(
-        `Version ${now.other.version} has failed its trial, and the machine runs ${now.version} again: see trivet logs --previous`,
+        `${now.other.failure?.reason ?? ''} Version ${now.other.version} has failed its trial, and the machine runs ${now.version} again: see trivet logs --previous`.trimStart(),
       );
     if (now?.state === 'good' && now.other?.state !== 'trial') return now;
     if (performance.now() >= deadline)

@@ -9,6 +9,7 @@ const runningStates: Readonly<Record<SystemStatus['state'], string>> = {
 const otherStates = {
   empty: 'empty',
   good: 'good, kept for trivet update rollback',
+  staged: 'installed, starts only in its turn of a rollout',
   trial: 'to be tried at the next start',
   failed: 'failed its trial',
 } as const;
@@ -21,6 +22,7 @@ export function formatSystem(system: SystemStatus): readonly string[] {
     ...(other === null
       ? []
       : [`slot ${other.slot}:    ${[other.version, otherStates[other.state]].filter(Boolean).join(', ')}`]),
+    ...(other?.failure ? [`trial:     ${other.failure.reason}`] : []),
     ...(lastUpdate === null ? [] : [`update:    ${lastUpdate.message}`]),
     ...(bootLoader === undefined ? [] : [`loader:    ${bootLoader.message}`]),
     ...(problem === null ? [] : [`problem:   ${problem}`]),

@@ -11,13 +11,15 @@ import type { RolloutAnswer, SystemStatus } from '../admin/protocol.ts';
 import { describeVerdict } from '../components/manifests/trial/describe-verdict.ts';
 import { selfContainedComponents } from '../components/needs.ts';
 import { workingAddons } from '../machine/updates/addon-health.ts';
-import { askAgent, askContainers } from '../machine/updates/ask-agent.ts';
+import { armSlot, disarmSlot } from '../machine/updates/arm-slot.ts';
+import { askAgent, askContacts, askContainers } from '../machine/updates/ask-agent.ts';
 import { updateBootLoader } from '../machine/updates/boot-loader/update-loader.ts';
 import { confirmUpdate } from '../machine/updates/confirm.ts';
+import { contactsToKeep } from '../machine/updates/contacts.ts';
 import { type DevicePaths, readDevice, readImageFacts } from '../machine/updates/device.ts';
 import { updatePartitionName } from '../machine/updates/format.ts';
 import { type InstallOutcome, installUpdate } from '../machine/updates/install.ts';
-import { countNetworkDevices, noteBefore, noteOutcome } from '../machine/updates/notes.ts';
+import { countNetworkDevices, noteBefore, noteOutcome, readBefore } from '../machine/updates/notes.ts';
 import { OfferedUpdate } from '../machine/updates/offered-update.ts';
 import { acceptedKeys } from '../machine/updates/open-update.ts';
 import { keepImagesBefore } from '../machine/updates/other-slot/keep-images.ts';
@@ -48,6 +50,7 @@ interface Order {
   /** The name of the update in messages. */
   readonly name: string;
   readonly retry: boolean;
+  readonly isStaged?: boolean | undefined;
   /**
    * Root documents of the update source. These can name signing keys other than the key of the running image.
    */
@@ -101,7 +104,16 @@ export async function updateCommand(
  */
 async function receive(): Promise<void> {
   const offered = await OfferedUpdate.receive(new Socket({ fd: 0, readable: true, writable: true }));
-  const { name, retry, roots, back, force = false, restart: isRestartWanted } = offered.offer;
+  const {
+    name,
+    retry,
+    roots,
+    back,
+    arming,
+    isStaged,
+    force = false,
+    restart: isRestartWanted,
+  } = offered.offer;
   const tellBoth = (sentence: string): void => {
     tell(sentence);
     offered.tell(sentence);
@@ -109,11 +121,17 @@ async function receive(): Promise<void> {
   try {
     let willRestart = back?.step === 'switch';
     if (back !== undefined) await returnToPrevious(readDevice(), back);
+    else if (arming?.step === 'arm') await armSlot(readDevice(), arming.version, noteContacts);
+    else if (arming?.step === 'disarm') await disarmSlot(readDevice(), arming.version);
     else {
-      const version = await install({ place: offered, name, retry, roots, tell: tellBoth }, ownSocket);
+      const version = await install(
+        { place: offered, name, retry, roots, isStaged, tell: tellBoth },
+        ownSocket,
+      );
       willRestart = version !== null && isRestartWanted;
       if (version !== null && willRestart)
         await prepareRestart(ownSocket, { version, force, isUnattended: false, tell: tellBoth });
+      if (willRestart && !force) await noteContacts();
     }
     await offered.end(true, willRestart ? 'The machine restarts.' : 'The machine does not restart now.');
     if (willRestart) restart(tell);
@@ -125,7 +143,7 @@ async function receive(): Promise<void> {
 
 /** Returns the version that the next start tries; null if it runs already. */
 async function install(
-  { place, name, retry, roots, tell: say }: Order,
+  { place, name, retry, roots, isStaged, tell: say }: Order,
   socket: string,
 ): Promise<string | null> {
   const device = readDevice();
@@ -134,6 +152,7 @@ async function install(
   try {
     outcome = await installUpdate(place, device, {
       retry,
+      isStaged,
       publicKeys: acceptedKeys(device.image, roots),
       tell: say,
       isAddonEnabled,
@@ -181,7 +200,21 @@ async function noteCondition(paths: DevicePaths, socket: string): Promise<void> 
   }
 }
 
+/** Adds the contacts to the saved condition. Only those from just before the restart say something. */
+async function noteContacts(): Promise<void> {
+  const { paths } = readDevice();
+  const contacts = contactsToKeep(await askContacts(ownSocket));
+  try {
+    const before = readBefore(paths) ?? { wasMember: false, networkDevices: 0 };
+    noteBefore(paths, { ...before, contacts });
+  } catch (error) {
+    tell(`The machine's contacts could not be saved: ${(error as Error).message}`);
+  }
+}
+
 function messageOf({ kind, version }: InstallOutcome): string {
+  if (kind === 'staged')
+    return `Version ${version} is installed. It starts when the rollout restarts the machine.`;
   return kind === 'running'
     ? `Version ${version} runs already: there is nothing to do.`
     : `Version ${version} is installed. The next start tries it.`;
@@ -239,6 +272,7 @@ async function confirm(socket: string): Promise<void> {
   await confirmUpdate(device, {
     look: async () => ({ agent: await askAgent(socket), networkDevices: countNetworkDevices(device.paths) }),
     selfContained: selfContainedComponents,
+    probeContacts: () => askContacts(socket),
     checkContainers: () => askContainers(socket),
     now: () => performance.now() / 1000,
     pause: (seconds) => pause(seconds * 1000),

@@ -1,7 +1,8 @@
 import { appendFileSync, existsSync, globSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import t from 'tap';
+import { armSlot, disarmSlot } from '../../../runtime/machine/updates/arm-slot.ts';
 import { readBootState } from '../../../runtime/machine/updates/boot-state.ts';
-import { planSteps } from '../../../runtime/machine/updates/install.ts';
+import { installUpdate, planSteps } from '../../../runtime/machine/updates/install.ts';
 import { openUpdate } from '../../../runtime/machine/updates/open-update.ts';
 import { configFile } from '../../../runtime/machine/updates/pi-firmware/trial-state.ts';
 import { checkFirmwareFiles } from '../../media/verify/firmware-check.ts';
@@ -48,6 +49,23 @@ t.test('a power cut before or during a trial postpones it, and the third ends it
     t.equal(board.restart(), next);
   }
   t.equal(otherState(board), 'failed');
+});
+
+t.test('a staged version starts only at the restart after it is armed', async (t) => {
+  const board = await PiBoard.open(t);
+  const arm = () => armSlot(board.device, '2.0', async () => {});
+  await installUpdate(await board.updateFile('2.0'), board.device, {
+    retry: true,
+    isStaged: true,
+    tell: () => {},
+  });
+  t.same([board.restart(), board.cutPower(), otherState(board)], ['1.0', '1.0', 'staged']);
+  await arm();
+  await disarmSlot(board.device, '2.0');
+  t.equal(board.restart(), '1.0');
+  await arm();
+  t.equal(board.restart(), '2.0');
+  t.equal(await board.confirm(), true);
 });
 
 t.test('the board starts after a power cut in any step, even with an earlier update waiting', async (t) => {

@@ -287,7 +287,7 @@ export const recipeFields = z.strictObject({
         .max(maxHealthSeconds)
         .default(300)
         .describe(
-          'The time limit for a new version to prove that it works. After up to three starts that each miss it, the device rolls back to the old version. The checks of containers and addons can add 480 seconds to each start.',
+          'The time limit for a new version to prove that it works. After up to three starts that each miss it, the device rolls back to the old version. The checks of the network, containers and addons can add 540 seconds to each start.',
         ),
     })
     .prefault({})

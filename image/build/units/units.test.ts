@@ -6,7 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
 import { cloudNames, clouds } from '../../../runtime/config/collect/clouds.ts';
-import { addonsSeconds, containersSeconds } from '../../../runtime/machine/updates/confirm.ts';
+import { extraTrialSeconds } from '../../../runtime/machine/updates/judge-trial.ts';
 import { maxHealthSeconds } from '../recipe/schema.ts';
 
 const read = (name: string): string => readFileSync(path.join(import.meta.dirname, name), 'utf8');
@@ -23,7 +23,7 @@ t.test('a slow machine waits five minutes for each partition that it mounts', as
 
 t.test('systemd lets the health check use all the time that a recipe can give it', async (t) => {
   const limit = Number(/^TimeoutStartSec=(\d+)$/m.exec(read('system/trivet-health.service'))?.[1]);
-  t.ok(limit > maxHealthSeconds + containersSeconds + addonsSeconds);
+  t.ok(limit > maxHealthSeconds + extraTrialSeconds);
 });
 
 t.test('no other process sees the mount with which the data partition is checked', async (t) => {

@@ -64,6 +64,8 @@ export class SimulatedSite {
         closedWindow: null,
         hasWindows: false,
         phaseMilliseconds: 0,
+        health: [],
+        verdicts: [],
         podsLeft: 0,
         refusal: null,
         rules: { drainMilliseconds: 0, isStrict: false, settleMilliseconds: 0 },

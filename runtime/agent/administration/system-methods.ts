@@ -8,6 +8,7 @@ import * as z from 'zod';
 import type { AdminResult } from '../../admin/methods.ts';
 import type { ClusterStatus, ResetAnswer } from '../../admin/protocol.ts';
 import { type AdminHandlers, AdminRefusal } from '../../admin/server.ts';
+import { realClock } from '../../base/clock.ts';
 import { writeFileDurably } from '../../base/files/durable.ts';
 import { writeFileSync } from '../../base/host/files.ts';
 import { isLocalNode } from '../../base/local-node.ts';
@@ -57,6 +58,11 @@ export class SystemMethods {
       withLogs === true && role === 'full' ? await this.status() : withoutLogs(await this.status()),
     'config.show': () => this.#config.report(),
     'update.status': () => readSystemStatus(this.#paths),
+    'update.contacts': async () => {
+      this.#requireImage('A check of the contacts');
+      const { probeContacts } = await import('../../components/rollout/probe-contacts.ts');
+      return await probeContacts(this.#askStatus, realClock);
+    },
     'system.reset': (params) => this.#reset(resetParams.safeParse(params).data?.confirm ?? null),
     'system.power': (params) => this.#changePower(powerParams.safeParse(params).data ?? null),
     'system.services': () => listServices(),

@@ -98,7 +98,11 @@ export function statusMetrics(status: ClusterStatus): readonly Metric[] {
 function updateMetrics({ name, version, slot, state, other, lastUpdate }: SystemStatus): readonly Metric[] {
   return [
     info('trivet_system_info', 'The image that runs.', { name, version, slot: slot ?? '' }),
-    gauge('trivet_update_pending', '1 if an update waits for a reboot.', Number(other?.state === 'trial')),
+    gauge(
+      'trivet_update_pending',
+      '1 if an update waits for a reboot.',
+      Number(other?.state === 'trial' || other?.state === 'staged'),
+    ),
     gauge('trivet_update_on_trial', '1 while this version may roll back.', Number(state === 'trial')),
     gauge(
       'trivet_update_failed',

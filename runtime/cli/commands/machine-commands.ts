@@ -156,7 +156,7 @@ export const machineCommands: readonly Command[] = [
       ),
       ...onlyFor(
         ['install'],
-        withRule(['--force', 'Restart even if this stops the cluster or a volume'], {
+        withRule(['--force', 'Restart even if this stops the cluster or a volume, or loses the network'], {
           excludes: ['--all', '--no-restart'],
         }),
       ),

@@ -20,6 +20,14 @@ const sourceSchema = z.object({
 });
 export type SourceFacts = z.infer<typeof sourceSchema>;
 
+/**
+ * Why a machine has fallen back. `unhealthy`: its trial has recorded a failure. `interrupted`: the tries were
+ * used up without a record. `network`: the new version lacked a contact that the old one has again. `outage`:
+ * the old one lacks it too.
+ */
+export const fallbackSchema = z.enum(['unhealthy', 'interrupted', 'network', 'outage']).catch('unhealthy');
+export type Fallback = z.infer<typeof fallbackSchema>;
+
 const factsSchema = z.object({
   name: z.string(),
   architecture: z.string(),
@@ -27,10 +35,17 @@ const factsSchema = z.object({
   version: z.string(),
   state: z.enum(['good', 'trial', 'unknown']),
   /**
-   * The version in the inactive slot. State `trial`: the next boot tries it. State `failed`: its trial
+   * The version in the inactive slot. State `trial`: it awaits its trial. State `failed`: its trial
    * failed.
    */
   other: z.object({ version: z.string().nullable(), state: z.string() }).nullable(),
+  /**
+   * Set if a rollout has installed the version that awaits its trial. It is no state of `other`, because
+   * leaders before 0.5.0 restart a machine only for the state `trial`.
+   */
+  arming: z.enum(['staged', 'armed']).optional(),
+  /** Set if `other` has failed. Versions before 0.5.0 name no cause. */
+  fallback: fallbackSchema.optional(),
   /**
    * Why the machine cannot install the version that the rollout assigned to it; null if there is no problem.
    */
@@ -56,12 +71,23 @@ export function factsOf(
   system: SystemStatus,
   more: Pick<
     SystemFacts,
-    'problem' | 'holds' | 'source' | 'manifests' | 'canReturn' | 'noReturn' | 'isWitness'
+    'problem' | 'holds' | 'source' | 'manifests' | 'canReturn' | 'noReturn' | 'isWitness' | 'fallback'
   >,
 ): SystemFacts {
   const { name, architecture, target, version, state, other } = system;
-  const slot = other === null ? null : { version: other.version, state: other.state };
-  return { name, architecture, target, version, state, other: slot, ...more };
+  const isStaged = other?.state === 'staged';
+  const slot = other === null ? null : { version: other.version, state: isStaged ? 'trial' : other.state };
+  const arming = isStaged ? 'staged' : 'armed';
+  return {
+    name,
+    architecture,
+    target,
+    version,
+    state,
+    other: slot,
+    ...(other?.isOfRollout && { arming }),
+    ...more,
+  };
 }
 
 /** Returns null if the Node has no facts that this version can parse. Such a machine is not updated. */
@@ -76,4 +102,8 @@ export function factsIn(node: ApiObject | null): SystemFacts | null {
 
 export function hasFailed(system: Pick<SystemFacts, 'other'> | null, version: string): boolean {
   return system?.other?.version === version && system.other.state === 'failed';
+}
+
+export function hasInstalled(system: SystemFacts | null, version: string): boolean {
+  return system?.other?.version === version && system.other.state === 'trial';
 }

@@ -16,7 +16,7 @@ import {
 } from '../../kubernetes/controllers/testing/open-cluster.ts';
 import { clock, openVirtualCluster, until } from '../../kubernetes/controllers/testing/virtual-time.ts';
 import { endSurges, movePods, observeDrain } from './run-drain.ts';
-import type { Return } from './state.ts';
+import { type Drain, newDrain } from './turn.ts';
 
 const rules = { drainMilliseconds: 900_000, isStrict: false, settleMilliseconds: 0 };
 
@@ -70,7 +70,7 @@ async function openDrain(
   };
   await until('the pods exist', async () => (await list()).length === spec.replicas);
   await startOn('a');
-  const departure: Return = { node: 'a', version: '2', phase: 'drain' };
+  const departure: Drain = { node: 'a', version: '2', before: 'unknown', ...newDrain };
   /**
    * Drains as far as possible. Returns the nodes of the pods, with `-` for a new one, and whether it is over.
    */
@@ -109,7 +109,7 @@ t.test('pods move one at a time, and the restart waits for the last replacement'
 t.test('a Deployment with Recreate never has two pods, and a broken one is not waited for', async (t) => {
   const { drain, departure } = await openDrain(t, { replicas: 1, strategy: { type: 'Recreate' } });
   t.equal(await drain(), '- waits');
-  departure.before = { baseline: { 'Deployment d/web': 'warning' }, offline: [] };
+  departure.before = { baseline: { 'Deployment d/web': 'warning' }, offline: [], foreign: {} };
   t.equal(await drain(), '- done');
 });
 

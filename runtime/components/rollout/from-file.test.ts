@@ -114,8 +114,7 @@ t.test(
     t.equal(await ask('n1', all, { waitedSeconds: 1_300 }), 'now', 'a broken rollout holds up no repair');
     t.equal(await ask('n2', all), 'wait');
     await serveRollout(client, { action: 'pause' });
-    for (const one of machines)
-      one.system = { ...one.system, other: { slot: 'b', state: 'trial', version: '2' } };
+    for (const one of machines) one.slots.installByHand('2');
     lead();
     await until('a machine has restarted', () => started.length > 0);
     t.strictSame(started, ['n1 2']);
@@ -125,7 +124,7 @@ t.test(
 t.test('a machine discards an installed version that has failed on another one', async (t) => {
   const { machines, lead, judge, started } = await openOffline(t);
   const machine = machines[0]!;
-  machine.system = { ...machine.system, other: { slot: 'b', state: 'trial', version: '2' } };
+  machine.slots.installByHand('2');
   await judge('stopped');
   lead();
   await until('the slot has failed', () => machine.system.other?.state === 'failed');

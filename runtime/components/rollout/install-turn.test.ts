@@ -7,8 +7,9 @@ import path from 'node:path';
 import t, { type Test } from 'tap';
 import { OfferedUpdate } from '../../machine/updates/offered-update.ts';
 import { openInstaller } from './install-turn.ts';
-import { firstState, type Turn } from './state.ts';
+import { firstState } from './state.ts';
 import { serve } from './testing/serve.ts';
+import type { Turn } from './turn.ts';
 
 function fileOf(content: string): Turn['file'] {
   const sha256 = createHash('sha256').update(content).digest('hex');
@@ -19,6 +20,9 @@ const turn: Turn = {
   node: 'n1',
   version: '2',
   phase: 'install',
+  isFresh: true,
+  isByHand: false,
+  before: 'unknown',
   file: fileOf('whole'),
   patch: fileOf('patch'),
 };

@@ -10,7 +10,8 @@ import { offerUpdate } from '../../machine/updates/offered-update.ts';
 import { FleetError, TemporaryError } from '../../machine/updates/source/fleet-error.ts';
 import { completeDownload, downloadUpdate, type OpenBytes, removeOldDownloads } from './download.ts';
 import { openDownload } from './source-files.ts';
-import type { RolloutState, Turn } from './state.ts';
+import type { RolloutState } from './state.ts';
+import type { Turn } from './turn.ts';
 
 export interface InstallerOptions {
   readonly url: string;
@@ -90,7 +91,7 @@ async function installFile(
   try {
     const { ok, message } = await offerUpdate(
       connection,
-      { name: version, sizeBytes: file.sizeBytes, retry: true, restart: false, roots },
+      { name: version, sizeBytes: file.sizeBytes, retry: true, restart: false, isStaged: true, roots },
       async (offset, length) => {
         const { buffer, bytesRead } = await handle.read(Buffer.allocUnsafe(length), 0, length, offset);
         return buffer.subarray(0, bytesRead);

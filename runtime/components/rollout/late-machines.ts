@@ -1,54 +1,89 @@
-/** Plans what follows when a machine tries a version after its turn has ended. Pure. */
+/**
+ * Plans what follows when a machine reports after its turn has ended. It was probably without power or
+ * network for a long time, so the rollout goes on as it would have after a short time. Pure.
+ */
 
-import { hasFailed } from '../nodes/system-facts.ts';
+import { compareVersions } from '../../base/version-order.ts';
+import { hasFailed, hasInstalled } from '../nodes/system-facts.ts';
 import type { RolloutObservation } from './observation.ts';
-import { fallbackReason } from './plan-turn.ts';
-import { noFile, type Skip, type Turn } from './state.ts';
-import { describeTurn, fail, type Step } from './step.ts';
+import { planFallback } from './plan-fallback.ts';
+import type { RolloutState } from './state.ts';
+import { describeTurn, type Step } from './step.ts';
+import { type Before, type Failure, inPhase, noFile, type Skip, type Turn } from './turn.ts';
 
-/**
- * A skipped machine may have lost power just after its installation, and then tries the version when it
- * returns. Its failure also ends the turn of the next machine, unless that one has begun to restart.
- */
-export function failSkipped({ state, machines }: RolloutObservation): Step | null {
-  const { turn } = state;
-  const skip = state.skipped.find(({ node, version, isFresh }) =>
-    machines.some(({ name, system }) => isFresh && name === node && hasFailed(system, version)),
-  );
-  if (skip === undefined) return null;
-  if (turn !== null && !precedesRestart(turn, skip.version)) return null;
-  return fail({ ...state, skipped: state.skipped.filter((one) => one !== skip) }, skip, fallbackReason);
-}
+/** A version that this many other machines with pods run has also proved that it works beside itself. */
+const provingMachines = 2;
 
-/**
- * Continues the turn of a machine that was skipped or counted as failed, but now runs the version after all.
- * Such a machine was without power or network for a long time, so the version is not the cause.
- * If it is the first with that version, the next machine waits, and the site must work as well as before.
- */
-export function resume({ state, machines }: RolloutObservation): Step | null {
-  const current = state.turn;
-  const ended: readonly Skip[] = [...state.failures, ...state.skipped];
-  for (const failure of ended) {
-    const { node, version, before } = failure;
-    const { isOnline, system } = machines.find(({ name }) => name === node) ?? {};
-    if (!isOnline || system?.version !== version || system.state !== 'good') continue;
-    const isFirst = machines.every((one) => one.name === node || one.system?.version !== version);
-    if (current !== null && (!isFirst || current.isByHand || !precedesRestart(current, version))) continue;
-    const turn: Turn = {
-      node,
-      version,
-      file: noFile,
-      patch: null,
-      phase: 'settle',
-      ...(isFirst && before && { before }),
-    };
-    const failures = state.failures.filter((one) => one !== failure);
-    const skipped = state.skipped.filter((one) => one !== failure);
-    return { state: { ...state, turn, failures, skipped }, text: describeTurn(turn) };
+/** Returns null if no such machine has news. The step can end the turn of the next machine. */
+export function planLateMachines(observation: RolloutObservation): Step | null {
+  const { failures, skipped, returning } = observation.state;
+  if (returning !== null) return null;
+  for (const ending of [...failures, ...skipped]) {
+    const step = planLateMachine(observation, ending);
+    if (step !== null) return step;
   }
   return null;
 }
 
-function precedesRestart(turn: Turn, version: string): boolean {
-  return turn.version === version && (turn.phase === 'install' || turn.phase === 'drain');
+function planLateMachine(observation: RolloutObservation, ending: Failure | Skip): Step | null {
+  const { node, version } = ending;
+  const { isOnline, system } = observation.machines.find(({ name }) => name === node) ?? {};
+  if (!isOnline || system?.state !== 'good' || !givesWay(observation.state.turn, version)) return null;
+  const state = without(observation.state, ending);
+  if (system.version === version) {
+    const before = baselineFor(observation, ending);
+    const turn = inPhase({ node, version, file: noFile, patch: null, isByHand: false, before }, 'settle');
+    return { state: { ...state, turn }, text: describeTurn(turn) };
+  }
+  if (ending.kind !== 'absent' && ending.kind !== 'notInstalled') return null;
+  // Version 0.4.0 stores `isFresh` only for skipped machines.
+  const isFresh = ending.isFresh || observation.state.failures.some((one) => one === ending);
+  if (isFresh && hasFailed(system, version))
+    return planFallback(state, { node, version, isByHand: false }, system.fallback);
+  // The facts of an armed slot may be from before the machine's restart.
+  const isArmed = hasInstalled(system, version) && system.arming !== 'staged';
+  return ending.kind === 'absent' && !isArmed
+    ? { state, text: `${node} is back, and gets another turn.` }
+    : null;
+}
+
+function givesWay(turn: Turn | null, version: string): boolean {
+  if (turn === null) return true;
+  return !turn.isByHand && turn.version === version && (turn.phase === 'install' || turn.phase === 'drain');
+}
+
+function without(state: RolloutState, ending: Failure | Skip): RolloutState {
+  const isRequested = ending.kind === 'absent' && ending.wasRequested && !state.paused;
+  return {
+    ...state,
+    failures: state.failures.filter((one) => one !== ending),
+    skipped: state.skipped.filter((one) => one !== ending),
+    startedByOperator: state.startedByOperator || isRequested,
+  };
+}
+
+/** A baseline can be months old. It must not undo a version with which the site has gone on since. */
+function baselineFor({ state, machines }: RolloutObservation, ending: Failure | Skip): Before {
+  if (ending.kind !== 'absent') return 'unknown';
+  const updated = machines.filter(
+    ({ name, isWitness, system }) =>
+      name !== ending.node &&
+      !isWitness &&
+      system !== null &&
+      compareVersions(system.version, ending.version) >= 0,
+  );
+  const isOutdated = state.skipped.includes(ending) && updated.length >= provingMachines;
+  return isOutdated ? 'unknown' : ending.before;
+}
+
+/** Whether the rollout goes on with this entry's version when its machine returns. */
+export function isAwaited(
+  { machines }: RolloutObservation,
+  { kind, node, version }: Failure | Skip,
+): boolean {
+  return (
+    kind === 'absent' &&
+    machines.some(({ name }) => name === node) &&
+    machines.every(({ system }) => system === null || compareVersions(system.version, version) <= 0)
+  );
 }

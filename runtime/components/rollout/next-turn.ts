@@ -6,8 +6,9 @@ import { hasFailed, type SystemFacts } from '../nodes/system-facts.ts';
 import { compareTurns, findObstacle, type RolloutMachine, type RolloutObservation } from './observation.ts';
 import { recordBefore } from './plan-departure.ts';
 import { explainUnproven, siteFailureOf } from './site-failures.ts';
-import type { Offered, RolloutState, Turn } from './state.ts';
+import type { Offered, RolloutState } from './state.ts';
 import { describeTurn, type Step } from './step.ts';
+import type { Turn } from './turn.ts';
 import { pinFor } from './witness-turn.ts';
 
 /** Returns null if none of these machines needs an update, and the same state if none may begin now. */
@@ -15,12 +16,15 @@ export function beginTurn(observation: RolloutObservation, machines: readonly Ro
   const { state } = observation;
   const isBroken = ({ system }: RolloutMachine) =>
     Number(siteFailureOf(state, system?.version) !== undefined);
+  // A doubtful version stays with the machine that has tried it.
+  const hasSetback = ({ name, system }: RolloutMachine) =>
+    Number(state.setbacks.some(({ node, version }) => node === name && version === system?.other?.version));
   const isWorkerDue = observation.machines.some(
     (one) => one.isOnline && !one.isWitness && (fromFile(observation, one) ?? fromSource(observation, one)),
   );
   const ordered = machines
     .filter(({ isOnline, isWitness }) => isOnline && !(isWitness && isWorkerDue))
-    .toSorted((a, b) => isBroken(b) - isBroken(a) || compareTurns(a, b));
+    .toSorted((a, b) => isBroken(b) - isBroken(a) || hasSetback(b) - hasSetback(a) || compareTurns(a, b));
   let waiting: Step | null = null;
   for (const choose of [fromFile, fromSource]) {
     for (const machine of ordered) {
@@ -32,7 +36,8 @@ export function beginTurn(observation: RolloutObservation, machines: readonly Ro
         ...update,
         isFresh,
         phase: 'install',
-        ...recordBefore(observation),
+        isByHand: false,
+        before: recordBefore(observation),
       };
       const release = { name: machine.system?.name ?? '', version: turn.version };
       const obstacle = findObstacle(observation, turn) ?? explainUnproven(observation, release);

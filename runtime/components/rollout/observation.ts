@@ -6,8 +6,8 @@ import type { NamedSite } from '../../machine/updates/source/choose-update.ts';
 import type { Verdict } from '../manifests/trial/verdicts.ts';
 import type { RolloutMember } from '../nodes/rollout-cluster.ts';
 import type { SystemFacts } from '../nodes/system-facts.ts';
-import type { RolloutState } from './state.ts';
-import { type Times, type Turn, wholeSite } from './state.ts';
+import type { RolloutState, Times } from './state.ts';
+import { type Turn, wholeSite } from './turn.ts';
 
 export interface RolloutMachine extends RolloutMember {
   /** Null if the machine does not run an image of Trivet, or runs a version without rollouts. */
@@ -48,9 +48,9 @@ export interface RolloutObservation {
   /** Whether floating addresses can move to another machine. */
   readonly hasAddresses?: boolean;
   /** The verdicts of the application's trial. */
-  readonly verdicts?: readonly Verdict[];
+  readonly verdicts: readonly Verdict[];
   /** The problems that visitors can notice; null while they are not known. */
-  readonly health?: readonly Problem[] | null;
+  readonly health: readonly Problem[] | null;
   /** The generations of the workloads that do not come from the image, by subject. */
   readonly foreign?: Readonly<Record<string, number>>;
   /** The time that the release's rules give its pods to start. */

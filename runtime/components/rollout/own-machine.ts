@@ -3,29 +3,25 @@
  * turn comes, it downloads and installs the new version, and restarts.
  */
 
-import type { ClusterStatus, SystemStatus } from '../../admin/protocol.ts';
+import type { ClusterStatus } from '../../admin/protocol.ts';
 import { backoff } from '../../base/backoff.ts';
 import { type Clock, pause } from '../../base/clock.ts';
 import type { Log } from '../../base/logging/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
-import type { ReturnRequest } from '../../machine/updates/offered-update.ts';
+import { awaitContacts, noContacts } from '../../machine/updates/contacts.ts';
+import type { SlotStep } from '../../machine/updates/offered-update.ts';
 import { requestedPause } from '../downloads/download-error.ts';
-import {
-  factsOf,
-  hasFailed,
-  type SourceFacts,
-  type SystemFacts,
-  systemAnnotation,
-} from '../nodes/system-facts.ts';
-import { fallbackReason } from './plan-turn.ts';
+import { factsOf, type SourceFacts, type SystemFacts, systemAnnotation } from '../nodes/system-facts.ts';
+import type { UpdatedMachine } from './machine.ts';
+import { fallbackOf, planOwnSlot, type SlotAction } from './plan-own-slot.ts';
 import { uncordon } from './run-drain.ts';
-import { siteFailureOf } from './site-failures.ts';
 import { publishedSource } from './source-credentials.ts';
-import type { RolloutState, Turn } from './state.ts';
-import { departureOf, firstState, type Return } from './state.ts';
+import { departureOf, type RolloutState } from './state.ts';
+import { followStateChanges } from './state-changes.ts';
 import { readStored } from './stored-state.ts';
+import type { Return } from './turn.ts';
 
 export interface OwnMachineOptions {
   readonly client: ApiClient;
@@ -33,26 +29,12 @@ export interface OwnMachineOptions {
   readonly log: Log;
   /** The name of this machine's Node; null while the machine is not a member. */
   readonly nodeName: () => string | null;
-  /** Null if this machine does not run an image of Trivet. */
-  readonly readSystem: () => SystemStatus | null;
+  readonly machine: Omit<UpdatedMachine, 'image' | 'directory' | 'readSource'>;
   /** The update source that the image names; null if it names none. */
   readonly source: SourceFacts | null;
   /** Default: the whole URL of the source is published. */
   readonly readStatus?: () => Promise<ClusterStatus>;
-  /** A hash of the manifests in the image. Default: the image has none. */
-  readonly manifests?: string | null;
   readonly isWitness?: boolean | undefined;
-  /** Downloads the update and writes it into the inactive slot. Rejects with the reason. */
-  readonly install: (turn: Turn, state: RolloutState) => Promise<void>;
-  /** Returns the SHA-256 of an update that other machines can copy from this one; null if there is none. */
-  readonly holds: () => string | null;
-  /** Deletes downloads that no machine needs any more. */
-  readonly tidy: (turn: Turn | null) => void;
-  readonly restart: () => void;
-  /**
-   * Does a step of the return to the other slot; `switch` also restarts. Returns a clause if it is refused.
-   */
-  readonly goBack: (step: ReturnRequest['step'], from: string) => Promise<string | null>;
   /** Says what a restart would stop right now; null if nothing. */
   readonly findLoss: () => Promise<string | null>;
 }
@@ -61,8 +43,11 @@ const restMilliseconds = 15_000;
 const busyMilliseconds = 3_000;
 /**
  * After an installation by hand, the installing service gets this long to answer the operator and restart.
+ * After a power cut, the leader gets this long to call off a restart that was planned before.
  */
-const byHandMilliseconds = 30_000;
+const restartDelayMilliseconds = 60_000;
+/** After a fallback, this version gets this long to regain a contact that the new one had lost. */
+const contactSeconds = 120;
 const firstRetryMilliseconds = 60_000;
 const maxRetryMilliseconds = 1_800_000;
 
@@ -71,92 +56,112 @@ export function startOwnMachine(options: OwnMachineOptions): {
   readonly publish: () => Promise<void>;
 } {
   const stopping = new AbortController();
-  const machine = new OwnMachine(options);
-  void keepUp(machine, options, stopping.signal);
+  const machine = new OwnMachine(options, stopping.signal);
+  // A machine without an image of Trivet is never updated.
+  if (options.machine.readSystem() !== null) void keepUp(machine, options, stopping.signal);
   return { stop: () => stopping.abort(), publish: () => machine.publish() };
 }
 
 async function keepUp(machine: OwnMachine, options: OwnMachineOptions, signal: AbortSignal): Promise<void> {
-  const { clock, log } = options;
+  const { client, clock, log } = options;
+  const pauseUntilChange = followStateChanges(client, { clock, log, signal });
   while (!signal.aborted) {
     const isBusy = await machine.step().catch((error: unknown) => {
       log.debug({ error: messageOf(error) }, 'the state of the updates cannot be read now');
       machine.publishAgain();
       return false;
     });
-    if (isBusy === null) return;
-    await pause(clock, isBusy ? busyMilliseconds : restMilliseconds, signal);
+    await pauseUntilChange(isBusy ? busyMilliseconds : restMilliseconds);
   }
+}
+
+/** Whether this version reaches a contact for whose loss the machine has fallen back. */
+async function regainsContact({ machine, clock }: OwnMachineOptions, signal: AbortSignal): Promise<boolean> {
+  const failure = machine.readSystem()?.other?.failure;
+  if (failure?.kind !== 'noContact') return false;
+  const now = (): number => (signal.aborted ? Infinity : clock.now() / 1_000);
+  const missing = await awaitContacts(failure.lost, now() + contactSeconds, {
+    probeContacts: () => machine.probeContacts().catch(() => noContacts),
+    now,
+    pause: (seconds) => pause(clock, seconds * 1_000, signal),
+  });
+  return missing.length < failure.lost.length;
 }
 
 class OwnMachine {
   readonly #options: OwnMachineOptions;
-  #system: SystemStatus | null = null;
+  readonly #signal: AbortSignal;
+  readonly #hasRegained: Promise<boolean>;
   /** The system facts (see `system-facts.ts`) that were last written to the Node. */
   #published = '';
   #problem: string | null = null;
-  #retry = { version: '', afterMilliseconds: 0, failures: 0 };
+  #retry = { key: '', afterMilliseconds: 0, failures: 0 };
   #hasRestarted = false;
-  #keptVersion = '';
-  /** The version of this machine's last turn, unless an operator has installed it. */
-  #rolledOut: string | null = null;
   #restartAtMilliseconds: number | null = null;
   #noReturn: SystemFacts['noReturn'];
 
-  constructor(options: OwnMachineOptions) {
+  constructor(options: OwnMachineOptions, signal: AbortSignal) {
     this.#options = options;
+    this.#signal = signal;
+    this.#hasRegained = regainsContact(options, signal);
   }
 
-  /**
-   * Returns whether this machine is being updated. Returns null if the machine runs no image of Trivet,
-   * because such a machine is never updated.
-   */
-  async step(): Promise<boolean | null> {
-    const { client, nodeName, readSystem, tidy } = this.#options;
-    this.#system = readSystem();
-    if (this.#system === null) return null;
+  /** Returns whether this machine is being updated. */
+  async step(): Promise<boolean> {
+    const { client, nodeName, machine, clock } = this.#options;
     const name = nodeName();
-    if (name === null) return false;
+    if (name === null || this.#hasRestarted) return false;
+    // The leader learns of an armed slot before this machine reads whether it may still restart.
     await this.publish();
-    const { state } = (await readStored(client)) ?? { state: firstState };
+    const state = (await readStored(client))?.state;
+    const system = machine.readSystem();
+    if (state === undefined || system === null || this.#signal.aborted) return false;
     const { turn, returning, offered } = state;
-    if (offered === null) tidy(turn);
-    if (turn?.node === name) await this.#takeTurn(turn, state);
-    else await this.#rest(state);
-    if (returning?.node === name && returning.version === this.#system?.version)
-      await this.#return(returning);
-    else this.#noReturn = undefined;
-    await this.publish();
+    if (offered === null) machine.tidy(turn);
+    const isDue = turn?.node === name && turn.phase === 'restart';
+    if (isDue) this.#restartAtMilliseconds ??= clock.now() + restartDelayMilliseconds;
+    else this.#restartAtMilliseconds = turn?.isByHand ? null : -Infinity;
+    await this.#perform(planOwnSlot(state, name, system), state, system.other?.version ?? '');
+    if (returning?.node !== name || returning.version !== system.version) this.#noReturn = undefined;
+    else if (system.state === 'good') await this.#return(returning);
+    if (!this.#hasRestarted) await this.publish();
     return departureOf(state)?.node === name;
   }
 
-  /** A version may fail elsewhere after its installation here. The next power cut must not start it. */
-  async #rest(state: RolloutState): Promise<void> {
-    [this.#problem, this.#restartAtMilliseconds] = [null, null];
-    const other = this.#system?.other;
-    if (other?.state !== 'trial') {
-      this.#rolledOut = null;
-      return;
+  /** @param version the one in the other slot */
+  async #perform(action: SlotAction, state: RolloutState, version: string): Promise<void> {
+    const { machine, findLoss, clock, log } = this.#options;
+    const { turn } = state;
+    const change = (step: SlotStep) =>
+      this.#attempt(step, version, async () => {
+        const refusal = await machine.changeSlots(step, version);
+        if (refusal !== null) throw new Error(`${refusal}.`);
+      });
+    switch (action) {
+      case 'none':
+        this.#problem = null;
+        return;
+      case 'install':
+        if (turn !== null) await this.#attempt(action, turn.version, () => machine.install(turn, state));
+        return;
+      case 'disarm':
+      case 'discard':
+        return await change(action);
+      case 'arm':
+      case 'restart':
+        if (clock.now() < (this.#restartAtMilliseconds ?? Infinity) || (await findLoss()) !== null) return;
+        if (action === 'arm') return await change(action);
+        log.warn({ version }, 'this machine restarts with a new version of the system');
+        machine.restart();
+        this.#hasRestarted = true;
     }
-    // An operator may try a version that has failed only on another machine.
-    const failure =
-      siteFailureOf(state, other.version ?? '') ??
-      state.failures.find(
-        ({ version, reason }) =>
-          version === other.version && version === this.#rolledOut && reason === fallbackReason,
-      );
-    if (!failure || this.#keptVersion === failure.version) return;
-    // After a refusal, the service is not started again and again.
-    if ((await this.#options.goBack('discard', failure.version)) !== null)
-      this.#keptVersion = failure.version;
   }
 
   async #return({ node, version, phase }: Return): Promise<void> {
-    const { client, goBack, findLoss, log } = this.#options;
-    if (this.#hasRestarted || this.#system?.state !== 'good') return;
+    const { client, machine, findLoss, log } = this.#options;
     if (this.#noReturn === undefined) {
       // This takes a while, so the state must be read again afterwards.
-      this.#noReturn = await goBack('verify', version);
+      this.#noReturn = await machine.changeSlots('verify', version);
       return;
     }
     if (phase !== 'restart' || this.#noReturn !== null || (await findLoss()) !== null) return;
@@ -166,32 +171,18 @@ class OwnMachine {
       { version },
       'this machine leaves a version that has failed, and restarts with the previous one',
     );
-    this.#noReturn = await goBack('switch', version);
+    this.#noReturn = await machine.changeSlots('switch', version);
     this.#hasRestarted = this.#noReturn === null;
   }
 
-  async #takeTurn(turn: Turn, state: RolloutState): Promise<void> {
-    const { restart, findLoss, clock, log } = this.#options;
-    this.#rolledOut = turn.isByHand ? null : turn.version;
-    if (turn.isFresh && hasFailed(this.#system, turn.version)) return;
-    const isInstalled = this.#system?.other?.version === turn.version && this.#system.other.state === 'trial';
-    if (turn.phase === 'install' && !isInstalled && !turn.isByHand && this.#system?.version !== turn.version)
-      await this.#install(turn, state);
-    if (turn.phase !== 'restart' || !isInstalled || this.#hasRestarted) return;
-    this.#restartAtMilliseconds ??= clock.now() + (turn.isByHand ? byHandMilliseconds : 0);
-    if (clock.now() < this.#restartAtMilliseconds || (await findLoss()) !== null) return;
-    this.#hasRestarted = true;
-    log.warn({ version: turn.version }, 'this machine restarts with a new version of the system');
-    restart();
-  }
-
-  async #install(turn: Turn, state: RolloutState): Promise<void> {
-    const { clock, install, log, readSystem } = this.#options;
-    if (this.#retry.version !== turn.version)
-      this.#retry = { version: turn.version, afterMilliseconds: 0, failures: 0 };
+  /** A failed action is published as the machine's problem, and repeated after growing pauses. */
+  async #attempt(action: SlotAction | SlotStep, version: string, work: () => Promise<void>): Promise<void> {
+    const { clock, log } = this.#options;
+    const key = `${action} ${version}`;
+    if (this.#retry.key !== key) this.#retry = { key, afterMilliseconds: 0, failures: 0 };
     if (clock.now() < this.#retry.afterMilliseconds) return;
     try {
-      await install(turn, state);
+      await work();
       this.#problem = null;
     } catch (error) {
       this.#problem = messageOf(error);
@@ -200,17 +191,13 @@ class OwnMachine {
         first: firstRetryMilliseconds,
         max: maxRetryMilliseconds,
       });
-      this.#retry = {
-        version: turn.version,
-        afterMilliseconds: clock.now() + Math.max(waitMilliseconds, requestedPause(error)),
-        failures: failures + 1,
-      };
+      const afterMilliseconds = clock.now() + Math.max(waitMilliseconds, requestedPause(error));
+      this.#retry = { key, afterMilliseconds, failures: failures + 1 };
       log.warn(
-        { version: turn.version },
-        `the new version of the system was not installed: ${this.#problem}`,
+        { version },
+        `the machine could not ${action} the new version of the system: ${this.#problem}`,
       );
     }
-    this.#system = readSystem();
   }
 
   /** A machine that was cut off may have been retired, and then gets a new Node without its facts. */
@@ -219,10 +206,14 @@ class OwnMachine {
   }
 
   async publish(): Promise<void> {
-    const name = this.#options.nodeName();
-    if (this.#system === null || name === null) return;
-    const { source, readStatus, holds, isWitness, manifests = null } = this.#options;
-    const facts: SystemFacts = factsOf(this.#system, {
+    const { nodeName, machine, source, readStatus, isWitness } = this.#options;
+    const { holds, manifests } = machine;
+    const hasRegained = await this.#hasRegained;
+    const name = nodeName();
+    const system = machine.readSystem();
+    if (system === null || name === null || this.#signal.aborted) return;
+    const facts: SystemFacts = factsOf(system, {
+      fallback: fallbackOf(system.other, hasRegained),
       problem: this.#problem,
       holds: holds(),
       canReturn: true,

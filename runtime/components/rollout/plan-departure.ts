@@ -3,18 +3,21 @@
 import { baselineOf } from '../problems/regressions.ts';
 import type { RolloutObservation } from './observation.ts';
 import { findLoss, type RolloutMachine } from './observation.ts';
-import type { Before, Departure } from './state.ts';
+import type { Before, Departure, Drain } from './turn.ts';
 
 /** The ingress closes idle connections after 30 s. */
 const connectionsMilliseconds = 35_000;
 const addressesMilliseconds = 15_000;
 
-/** Returns the next form of a turn or return whose phase is `drain`, and sentences about the pods. */
-export function planDeparture<One extends Departure>(
+/**
+ * Returns the next form of a turn or return, and sentences about the pods.
+ * @param gone its form after the drain
+ */
+export function planDeparture<One extends Drain, Gone extends Departure>(
   { podsLeft, refusal, phaseMilliseconds, rules, hasAddresses, machines }: RolloutObservation,
   one: One,
-): { readonly next: One; readonly details: string } {
-  const gone = { ...one, phase: 'restart' };
+  gone: Gone,
+): { readonly next: One | Gone; readonly details: string } {
   if (machines.some(({ name, isWitness }) => name === one.node && isWitness))
     return { next: gone, details: '' };
   if (one.isLeaving) return { next: phaseMilliseconds < addressesMilliseconds ? one : gone, details: '' };
@@ -25,12 +28,9 @@ export function planDeparture<One extends Departure>(
   return { next: phaseMilliseconds < connectionsMilliseconds ? one : { ...one, isLeaving: true }, details };
 }
 
-/** Returns the field `before` of a turn or return. It is left out while the health is not known. */
-export function recordBefore({ health = [], foreign, machines }: RolloutObservation): {
-  readonly before?: Before;
-} {
+export function recordBefore({ health, foreign = {}, machines }: RolloutObservation): Before {
   const offline = machines.filter(({ isOnline }) => !isOnline).map(({ name }) => name);
-  return health === null ? {} : { before: { baseline: baselineOf(health), offline, foreign } };
+  return health === null ? 'unknown' : { baseline: baselineOf(health), offline, foreign };
 }
 
 /** A machine that has begun to restart goes offline within this time. */

@@ -2,7 +2,8 @@
 import type { RestartAnswer } from '../../admin/updates.ts';
 import { findLoss, type RolloutObservation } from './observation.ts';
 import { siteFailureOf } from './site-failures.ts';
-import { departureOf, noFile, type RolloutState } from './state.ts';
+import { departureOf, type RolloutState } from './state.ts';
+import { noFile, type Turn } from './turn.ts';
 
 export interface RestartObservation
   extends Pick<RolloutObservation, 'state' | 'machines' | 'onlyCopies' | 'rules'> {
@@ -42,11 +43,20 @@ export function planRestart(seen: RestartObservation): RestartAnswer & { readonl
     (current?.node !== node && (current?.phase === 'drain' || isQueued(state)))
   )
     return { kind: isOverdue ? 'risk' : 'wait', text: `${current?.node} is about to restart.` };
-  const turn = { node, version, file: noFile, patch: null, phase: 'install', isByHand: true } as const;
+  const turn: Turn = {
+    node,
+    version,
+    file: noFile,
+    patch: null,
+    before: 'unknown',
+    phase: 'install',
+    isByHand: true,
+    isFresh: false,
+  };
   const text = `${node} hands its work over to the other machines.`;
   return isOverdue ? { kind: 'now' } : { kind: 'wait', text, state: { ...state, turn, returning: null } };
 }
 
 function isQueued({ turn }: RolloutState): boolean {
-  return turn?.phase === 'install' && turn.isByHand === true;
+  return turn?.phase === 'install' && turn.isByHand;
 }

@@ -7,8 +7,9 @@ import { compareVersions } from '../../base/version-order.ts';
 import { compareTurns, findRisk, type RolloutMachine, type RolloutObservation } from './observation.ts';
 import { isHeldBack, planDeparture, recordBefore } from './plan-departure.ts';
 import { isUndone } from './site-failures.ts';
-import type { Failure, Return, RolloutState } from './state.ts';
+import type { RolloutState } from './state.ts';
 import { returnLimitMilliseconds, type Step } from './step.ts';
+import { type Ending, newDrain, type Return, type Subject } from './turn.ts';
 
 /** The returned machine gets this long to start its addons, before it must take the next one's work. */
 const settleMilliseconds = 60_000;
@@ -59,12 +60,12 @@ export function planReturn(observation: RolloutObservation, one: Return): Step {
 
 function prepare(observation: RolloutObservation, one: Return, { system }: RolloutMachine): Step {
   const { state } = observation;
-  if (one.phase === 'verify')
-    return enter(
-      state,
-      system?.noReturn === null ? { ...one, ...recordBefore(observation), phase: 'drain' } : one,
-    );
-  const { next, details } = planDeparture(observation, one);
+  const { node, version } = one;
+  if (one.phase !== 'drain') {
+    const isVerified = one.phase === 'verify' && system?.noReturn === null;
+    return enter(state, isVerified ? { node, version, ...newDrain, before: recordBefore(observation) } : one);
+  }
+  const { next, details } = planDeparture(observation, one, { node, version, phase: 'restart' });
   return { ...enter(state, next), text: describeReturn(next) + details };
 }
 
@@ -75,7 +76,7 @@ function enter(state: RolloutState, returning: Return): Step {
   };
 }
 
-function strand(state: RolloutState, { node, version }: Omit<Failure, 'reason'>, reason: string): Step {
+function strand(state: RolloutState, { node, version }: Subject, reason: string): Step {
   const one = { node, version, reason };
   return {
     state: { ...state, returning: null, stranded: [...state.stranded, one] },
@@ -83,7 +84,7 @@ function strand(state: RolloutState, { node, version }: Omit<Failure, 'reason'>,
   };
 }
 
-export function explainStranded({ node, version, reason }: Failure): string {
+export function explainStranded({ node, version, reason }: Ending): string {
   return `${node} cannot leave the failed version ${version}, because ${reason}. Install a repaired version with a higher number.`;
 }
 

@@ -7,8 +7,9 @@ import type { SystemFacts } from '../nodes/system-facts.ts';
 import type { RolloutMachine, RolloutObservation } from './observation.ts';
 import { planRollout, type RolloutPlan } from './plan-rollout.ts';
 import { installLimitMilliseconds } from './plan-turn.ts';
-import { firstState, noFile, type RolloutState, readState } from './state.ts';
+import { encodeState, firstState, type RolloutState, readState } from './state.ts';
 import { returnLimitMilliseconds } from './step.ts';
+import { inPhase, noFile, turnSchema } from './turn.ts';
 
 const hash = 'a'.repeat(64);
 const image = { name: 'kitchen', architecture: 'x86_64', target: 'cloud' };
@@ -46,6 +47,7 @@ const machine = (name: string, change: Partial<RolloutMachine> = {}): RolloutMac
   isCordoned: false,
   ...change,
 });
+const allWell = { baseline: {}, offline: [], foreign: {} };
 const rules = { drainMilliseconds: 900_000, isStrict: false, settleMilliseconds: 600_000 };
 const usual: RolloutObservation = {
   state: firstState,
@@ -56,6 +58,8 @@ const usual: RolloutObservation = {
   closedWindow: null,
   hasWindows: false,
   phaseMilliseconds: 0,
+  health: [],
+  verdicts: [],
   podsLeft: 0,
   refusal: null,
   rules,
@@ -66,7 +70,7 @@ const during = (
   system: SystemFacts,
   change: Partial<RolloutObservation> = {},
 ): RolloutPlan => {
-  const turn = { node: 'b', version: '2', file: indexOf('2').versions[0]!.file, patch: null, phase };
+  const turn = turnSchema.parse({ node: 'b', version: '2', file: noFile, phase, before: allWell });
   const machines = [machine('a'), machine('b', { system, isCordoned: phase !== 'install' }), machine('c')];
   return plan({ state: { ...firstState, turn }, machines, ...change });
 };
@@ -315,7 +319,7 @@ t.test('a lasting regression fails the version, unless something else may be its
   const subject = 'Deployment d/web';
   const down = problemOf('ApplicationDown', subject, { title: 'It is down.', namespace: 'd' });
   const before = { baseline: {}, offline: [], foreign: { [subject]: 1 } };
-  const turn = { node: 'b', version: '2', file: noFile, patch: null, phase: 'settle', before } as const;
+  const turn = turnSchema.parse({ node: 'b', version: '2', file: noFile, phase: 'settle' });
   const machines = [machine('a'), machine('b', { system: facts('2') }), machine('c')];
   const seen = { machines, health: [down], foreign: before.foreign, times: { regressed: 900_000 } };
   const after = (change: Partial<RolloutObservation>) =>
@@ -378,6 +382,8 @@ const turnOfB = {
   patch: null,
   phase: 'install',
   isFresh: true,
+  isByHand: false,
+  before: allWell,
 } as const;
 const withB = (change: Partial<RolloutMachine>): RolloutObservation => ({
   ...usual,
@@ -405,17 +411,20 @@ t.test('the trial of a skipped machine counts when that machine returns', async 
     t.equal(planRollout({ ...fellBack, state }).state.turn, null);
   }
   const retried = planRollout({ ...fellBack, state: skip(false) });
-  t.equal(retried.text, 'c installs version 2.', 'a failure from before the turn does not count');
+  t.equal(
+    planRollout({ ...fellBack, state: retried.state }).text,
+    'b installs version 2.',
+    'a failure from before the turn does not count',
+  );
   const { state } = planRollout({ ...withB({ system: facts('2') }), state: skip(true) });
   t.has(state.turn, { node: 'b', phase: 'settle' });
   t.strictSame(state.skipped, []);
 });
 
-t.test('a skipped machine that returns as the first with a version must prove it', async (t) => {
-  const before = { baseline: {}, offline: [] };
+t.test('a skipped machine that returns with a version must prove it', async (t) => {
   const { state: skipped } = planRollout({
     ...withB({ isOnline: false }),
-    state: { ...firstState, turn: { ...turnOfB, before } },
+    state: { ...firstState, turn: turnOfB },
     phaseMilliseconds: installLimitMilliseconds + 1,
   });
   const health = [
@@ -423,7 +432,7 @@ t.test('a skipped machine that returns as the first with a version must prove it
   ];
   const returned = { ...withB({ system: facts('2') }), health };
   const turnOfC = { ...turnOfB, node: 'c' };
-  for (const turn of [null, turnOfC, { ...turnOfC, phase: 'drain' } as const]) {
+  for (const turn of [null, turnOfC, inPhase(turnOfC, 'drain')]) {
     const { state } = planRollout({ ...returned, state: { ...skipped, turn } });
     t.match(planRollout({ ...returned, state }).text, /^b runs version 2. The shop is down/);
   }
@@ -431,7 +440,10 @@ t.test('a skipped machine that returns as the first with a version must prove it
     t.equal(planRollout({ ...returned, state: { ...skipped, turn } }).state.turn?.node, 'c');
   const machines = returned.machines.with(2, machine('c', { system: facts('2') }));
   const { turn } = planRollout({ ...returned, machines, state: skipped }).state;
-  t.strictSame([turn?.node, turn?.before], ['b', undefined], 'an old baseline undoes no proven version');
+  t.strictSame([turn?.node, turn?.before], ['b', allWell], 'also as the second one');
+  const all = machines.with(0, machine('a', { system: facts('2') }));
+  const { state } = planRollout({ ...returned, machines: all, state: skipped });
+  t.equal(state.turn?.before, 'unknown', 'an old baseline undoes no proven version');
 });
 
 for (const [phase, version] of [
@@ -443,7 +455,7 @@ for (const [phase, version] of [
     async (t) => {
       const { state: failed } = planRollout({
         ...withB({ isOnline: false, system: facts(version) }),
-        state: { ...firstState, turn: { ...turnOfB, phase, before: { baseline: {}, offline: [] } } },
+        state: { ...firstState, turn: inPhase(turnOfB, phase) },
         phaseMilliseconds: returnLimitMilliseconds + 1,
         times: { offline: returnLimitMilliseconds + 1 },
       });
@@ -452,7 +464,24 @@ for (const [phase, version] of [
         problemOf('ApplicationDown', 'Deployment d/shop', { title: 'The shop is down.', namespace: 'd' }),
       ];
       const returned = { ...withB({ system: facts('2') }), health };
-      const { state } = planRollout({ ...returned, state: readState(JSON.stringify(failed))! });
+      const { state } = planRollout({ ...returned, state: readState(encodeState(failed))! });
       t.match(planRollout({ ...returned, state }).text, /^b runs version 2. The shop is down/);
     },
   );
+
+t.test('trivet update now goes on when a machine returns after hours', async (t) => {
+  const away = { ...withB({ isOnline: false }), phaseMilliseconds: returnLimitMilliseconds + 1 };
+  const requested = { ...firstState, startedByOperator: true, turn: inPhase(turnOfB, 'restart') };
+  const failed = planRollout({ ...away, state: requested }).state;
+  const { state } = planRollout({ ...away, state: failed });
+  t.equal(state.startedByOperator, false, 'meanwhile, other versions keep to the windows');
+  t.equal(planRollout({ ...withB({ system: facts('2') }), state }).state.startedByOperator, true);
+});
+
+t.test('a restart is called off until the machine has armed its slot', async (t) => {
+  const phaseWith = (arming: SystemFacts['arming'], change: Partial<RolloutObservation>) =>
+    during('restart', facts('1', { other: { version: '2', state: 'trial' }, arming }), change).state.turn
+      ?.phase;
+  for (const change of [{ index: { ...usual.index!, withdrawn: ['2'] } }, { closedWindow: 'closed' }])
+    t.strictSame([phaseWith('staged', change), phaseWith('armed', change)], ['install', 'restart']);
+});

@@ -6,14 +6,15 @@
 
 import { compareVersions } from '../../base/version-order.ts';
 import type { TrialRequest } from '../manifests/trial/verdicts.ts';
-import { failSkipped, resume } from './late-machines.ts';
+import { isAwaited, planLateMachines } from './late-machines.ts';
 import { beginTurn, fromFile } from './next-turn.ts';
 import type { RolloutObservation } from './observation.ts';
 import { beginReturn, planReturn } from './plan-return.ts';
 import { planTurn } from './plan-turn.ts';
 import { isOvertaken, undoRequest, verdictOn, withVerdicts } from './site-failures.ts';
-import { departureOf, type Failure, type RolloutState, type Turn, wholeSite } from './state.ts';
+import { departureOf, type RolloutState } from './state.ts';
 import { returnLimitMilliseconds, type Step } from './step.ts';
+import { type Failure, type Skip, type Turn, wholeSite } from './turn.ts';
 import { explainLaggingWitness } from './witness-turn.ts';
 
 export interface RolloutPlan extends Step {
@@ -43,19 +44,19 @@ export function planRollout(seen: RolloutObservation): RolloutPlan {
 function planStep(observation: RolloutObservation): Step {
   const { state, machines } = observation;
   const { turn, returning } = state;
-  const failed = failSkipped(observation);
-  if (failed !== null) return failed;
+  const late = planLateMachines(observation);
+  if (late !== null) return late;
   if (turn !== null) {
-    const step = resume(observation) ?? planTurn(observation, turn);
+    const step = planTurn(observation, turn);
     return (step.state === state && overtake(observation, turn)) || step;
   }
   if (returning !== null) return planReturn(observation, returning);
   if (state.retrying !== null) return { state, text: 'The application’s trial forgets the failed versions.' };
   // A return goes first, because an installation would overwrite the last good version.
-  const steps = [resume(observation), beginReturn(observation), beginTurn(observation, machines)];
+  const steps = [beginReturn(observation), beginTurn(observation, machines)];
   const acting = steps.find((step) => step !== null && step.state !== state);
   if (acting) return acting;
-  const [, waitingReturn, waitingTurn] = steps;
+  const [waitingReturn, waitingTurn] = steps;
   const idle = waitingTurn ?? rest(observation);
   return { ...idle, text: waitingReturn?.text ?? idle.text };
 }
@@ -78,16 +79,21 @@ function overtake(observation: RolloutObservation, turn: Turn): Step | null {
 function rest(observation: RolloutObservation): Step {
   const { state, index, machines, withoutIndex } = observation;
   const absent = machines.find((machine) => fromFile(observation, machine) !== null);
+  const awaited = [...state.failures, ...state.skipped].find(
+    (one) => one.version === state.offered?.version && isAwaited(observation, one),
+  );
   const isWaiting = index === null ? withoutIndex === undefined : index.paused;
   const next: RolloutState = {
     ...withoutOldProblems(observation),
-    offered: absent ? state.offered : null,
+    offered: absent || awaited ? state.offered : null,
     startedByOperator: state.startedByOperator && isWaiting,
   };
   const say = (text: string): Step => ({
     state: JSON.stringify(next) === JSON.stringify(state) ? state : next,
     text,
   });
+  if (awaited)
+    return say(`The update to version ${awaited.version} waits for ${awaited.node}. ${awaited.reason}`);
   if (absent)
     return say(`${absent.name} is offline, and gets version ${state.offered?.version} when it returns.`);
   const isHeld = isWaiting || withoutIndex || next.failures.length + next.skipped.length > 0;
@@ -101,16 +107,20 @@ function rest(observation: RolloutObservation): Step {
  * Forgets the problems of a version that all machines have passed, so that `status` does not show them for
  * ever.
  */
-function withoutOldProblems({ state, machines }: RolloutObservation): RolloutState {
-  const isOpen = ({ version, node }: Failure): boolean =>
-    node === wholeSite
-      ? !isOvertaken(machines, version)
-      : machines.some(({ system }) => system !== null && compareVersions(system.version, version) < 0);
+function withoutOldProblems(observation: RolloutObservation): RolloutState {
+  const { state, machines } = observation;
+  const isLacking = (version: string) =>
+    machines.some(({ system }) => system !== null && compareVersions(system.version, version) < 0);
+  const isOpen = (one: Failure | Skip): boolean =>
+    one.node === wholeSite
+      ? !isOvertaken(machines, one.version)
+      : isLacking(one.version) || isAwaited(observation, one);
+  const setbacks = state.setbacks.filter(({ version }) => !isOvertaken(machines, version));
   const failures = state.failures.filter(isOpen);
   const stranded = state.stranded.filter(
     ({ node, version }) =>
       failures.some((one) => one.version === version) &&
       machines.some(({ name, system }) => name === node && system?.version === version),
   );
-  return { ...state, failures, stranded, skipped: state.skipped.filter(isOpen) };
+  return { ...state, failures, stranded, setbacks, skipped: state.skipped.filter(isOpen) };
 }

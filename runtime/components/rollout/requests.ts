@@ -13,11 +13,13 @@ import { showUrl } from '../downloads/download-error.ts';
 import { imageInventory } from '../manifests/inventory.ts';
 import { sendRequest, trialRef, verdictsIn } from '../manifests/trial/verdicts.ts';
 import { factsIn } from '../nodes/system-facts.ts';
+import { explainSetback, setbacksOf } from './plan-fallback.ts';
 import { explainStranded } from './plan-return.ts';
 import { explainUnproven } from './site-failures.ts';
-import { type Failure, type RolloutState, wholeSite } from './state.ts';
+import type { RolloutState } from './state.ts';
 import { explainFailure } from './step.ts';
-import { changeStored, laterVersion, readStored, type StoredState } from './stored-state.ts';
+import { changeStored, readStored, type StoredState, unreadableState } from './stored-state.ts';
+import type { Subject } from './turn.ts';
 
 export const rolloutParams = z.discriminatedUnion('action', [
   z.object({ action: z.enum(['status', 'pause', 'resume', 'unpin']) }),
@@ -43,12 +45,13 @@ export async function retryVersions(
   const origin = release === null ? '' : `${release.name} ${release.version}`;
   if ((await client.find(trialRef(imageInventory))) !== null)
     await sendRequest(client, imageInventory, { id: randomUUID(), action: 'retry', origin, reason: '' });
-  const isKept = ({ version }: Failure): boolean => release !== null && version !== release.version;
+  const isKept = ({ version }: Subject): boolean => release !== null && version !== release.version;
   await changeStored(client, ({ state }) => ({
     state: {
       ...state,
       failures: state.failures.filter(isKept),
       skipped: state.skipped.filter(isKept),
+      setbacks: state.setbacks.filter(isKept),
       stranded: state.stranded.filter(isKept),
       retrying: release?.version ?? '',
       requestNumber: state.requestNumber + 1,
@@ -61,7 +64,7 @@ function changed(state: RolloutState, params: RolloutParams): RolloutState {
     case 'pause':
       return { ...state, paused: true, startedByOperator: false };
     case 'resume':
-      return { ...state, paused: false };
+      return { ...state, paused: false, turn: isHeld(state) && !state.paused ? null : state.turn };
     case 'pin':
       return { ...state, pin: params.version };
     case 'unpin':
@@ -73,6 +76,10 @@ function changed(state: RolloutState, params: RolloutParams): RolloutState {
     case 'status':
       return state;
   }
+}
+
+function isHeld({ turn }: RolloutState): boolean {
+  return turn?.phase === 'settle' && turn.isHeld;
 }
 
 async function describe(client: ApiClient): Promise<RolloutAnswer> {
@@ -90,7 +97,7 @@ async function describe(client: ApiClient): Promise<RolloutAnswer> {
     sources: [...sources].map(showSource),
     paused: state?.paused ?? false,
     pin: state?.pin ?? null,
-    text: stored === null ? laterVersion : stored.text,
+    text: stored === null ? unreadableState : stored.text,
     problems: problemsIn(stored).map(sentencesOf),
     machines: machines.map(({ name, facts }) => ({
       name,
@@ -100,10 +107,11 @@ async function describe(client: ApiClient): Promise<RolloutAnswer> {
     })),
     verdicts,
     hasEarlierVersions: machines.some(({ facts }) => facts !== null && !facts.canReturn),
-    failures: [
-      ...(state?.failures ?? []).map(({ before: _, ...failure }) => failure),
-      ...(state?.skipped ?? []).map(({ version, node, reason }) => ({ version, node, reason })),
-    ],
+    failures: [...(state?.failures ?? []), ...(state?.skipped ?? [])].map(({ version, node, reason }) => ({
+      version,
+      node,
+      reason,
+    })),
     offered: state?.offered?.version ?? null,
   };
 }
@@ -114,22 +122,28 @@ export async function readProblems(client: ApiClient): Promise<readonly Problem[
 }
 
 function problemsIn(stored: StoredState | null): readonly Problem[] {
-  if (stored === null) return [];
-  const { problem, state } = stored;
+  if (stored === null) return [problemOf('UpdateHeld', 'Cluster', unreadableState)];
+  const { problem, state, text } = stored;
+  const { turn } = state;
+  const setbacks = turn === null || turn.phase === 'settle' ? [] : setbacksOf(state, turn).slice(-1);
   return [
+    ...(isHeld(state)
+      ? [problemOf('UpdateHeld', 'Cluster', { title: 'The rollout waits for a decision.', advice: text })]
+      : []),
+    ...setbacks.map((one) => problemOf('UpdatePostponed', `Version ${one.version}`, explainSetback(one))),
     ...(problem
       ? [problemOf('UpdateSourceUnusable', 'UpdateSource', { ...headed(problem), isOfUplink: true })]
       : []),
     // The application's trial reports its own verdicts.
     ...state.failures
-      .filter(({ node, undoId }) => node !== wholeSite || undoId)
+      .filter(({ kind }) => kind !== 'rejected')
       .map((one) => problemOf('UpdateFailed', `Version ${one.version}`, explainFailure(one))),
     ...state.stranded.map((one) => problemOf('UpdateNotUndone', `Node ${one.node}`, explainStranded(one))),
-    ...state.skipped.map(({ node, version, reason }) =>
+    ...state.skipped.map(({ kind, node, version, reason }) =>
       problemOf(
         'UpdateSkipped',
         `Node ${node}`,
-        `${node} could not install version ${version}, and waits for the next version. ${reason}`,
+        `${node} could not install version ${version}, and ${kind === 'absent' ? 'gets it when it returns' : 'waits for the next version'}. ${reason}`,
       ),
     ),
   ];

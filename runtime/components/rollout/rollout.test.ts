@@ -1,12 +1,13 @@
 import t from 'tap';
+import { problemOf } from '../../base/problems/problem.ts';
 import { isSet } from '../../kubernetes/api/objects/read-path.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { until } from '../../testing/until.ts';
-import { fallbackReason } from './plan-turn.ts';
 import { readProblems, serveRollout } from './requests.ts';
-import { firstState, noFile } from './state.ts';
-import { changeStored, readStored } from './stored-state.ts';
+import { firstState } from './state.ts';
+import { changeStored, readStored, stateRef } from './stored-state.ts';
 import { openSite } from './testing/open-site.ts';
+import { noFile, turnSchema } from './turn.ts';
 
 // The time limit is long, because the simulated machines wait for many minutes on their faster clock.
 t.setTimeout(300_000);
@@ -125,15 +126,59 @@ t.test('the leader stores the number of the index again if its write was lost', 
   t.equal(source.countReads(), 1);
 });
 
-t.test('a machine discards what the rollout has installed if a skipped machine falls back', async (t) => {
-  const { client, machines } = await openSite(t, () => true);
+t.test('a machine without a turn disarms what a rollout has armed, and nothing else', async (t) => {
+  const { machines } = await openSite(t, () => true);
   const [ofOperator, ofRollout] = [machines[0]!, machines[1]!];
-  ofOperator.system = { ...ofOperator.system, other: { slot: 'b', state: 'trial', version: '2' } };
-  const turn = { node: 'n2', version: '2', file: noFile, patch: null, phase: 'install' } as const;
-  const failures = [{ node: 'n3', version: '2', reason: fallbackReason }];
-  await changeStored(client, ({ state }) => ({ state: { ...state, turn, failures } }));
-  await until('the version is installed', () => ofRollout.system.other?.state === 'trial');
-  await changeStored(client, ({ state }) => ({ state: { ...state, turn: null } }));
-  await until('the version is discarded', () => ofRollout.system.other?.state === 'failed');
+  ofOperator.slots.installByHand('2');
+  ofRollout.slots.stage('2');
+  ofRollout.slots.change('arm', '2');
+  await until('the version is disarmed', () => ofRollout.system.other?.state === 'staged');
   t.equal(ofOperator.system.other?.state, 'trial', 'an installation by hand stays');
+});
+
+t.test('a version without contact fails only if the old one has contact, twice', async (t) => {
+  let hasUplink = false;
+  const isConnected = (version: string) => hasUplink && version === '1';
+  const { client, source, started, lead } = await openSite(t, () => true, 1_000, { isConnected });
+  const reported = (wanted: string) =>
+    until(wanted, async () => (await readProblems(client)).find(({ code }) => code === wanted), 120);
+  source.publish('2');
+  lead();
+  t.match((await reported('UpdatePostponed')).advice, /but so did the old one/);
+  hasUplink = true;
+  t.match((await reported('UpdateFailed')).advice, /check the recipe’s network settings/);
+  t.strictSame(started, ['n2 2', 'n2 2', 'n2 2']);
+});
+
+t.test('a damaged state is reported with its remedy, and does not count as a new one', async (t) => {
+  const { client } = await openSite(t, () => true);
+  await serveRollout(client, { action: 'pin', version: '1' });
+  for (const state of ['{"format":1,"pin":"1"', '{"format":1,"failures":3}', null]) {
+    await client.patch(stateRef, { kind: 'merge', body: { data: { state } } });
+    t.equal(await readStored(client), null);
+    t.match(await readProblems(client), [{ code: 'UpdateHeld', advice: /kubectl delete configmap/ }]);
+    await t.rejects(serveRollout(client, { action: 'resume' }), /cannot be read/);
+  }
+  await client.remove(stateRef);
+  t.strictSame(await readProblems(client), []);
+});
+
+t.test('a turn without a baseline waits for an operator while the site has a problem', async (t) => {
+  const { client, machines, source, problems, started, lead } = await openSite(t, () => true, 1_000);
+  const { slots } = machines[1]!;
+  slots.installByHand('2');
+  slots.boot();
+  slots.conclude({ kind: 'good', why: '' });
+  problems.push(problemOf('ApplicationDown', 'Deployment d/web', 'The shop is down.'));
+  const turn = turnSchema.parse({ node: 'n2', version: '2', file: noFile, phase: 'restart' });
+  await changeStored(client, ({ state }) => ({ state: { ...state, turn } }));
+  source.publish('2');
+  lead();
+  t.match(await until('the rollout is held', async () => (await readProblems(client))[0]), {
+    code: 'UpdateHeld',
+    advice: /The shop is down.*trivet update resume/,
+  });
+  t.strictSame(started, []);
+  await serveRollout(client, { action: 'resume' });
+  await until('the next machine follows', () => started.length > 0);
 });

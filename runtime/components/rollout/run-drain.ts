@@ -25,13 +25,13 @@ import { type DrainPlan, planDrain } from './drain.ts';
 import { evict, evictTogether } from './evict.ts';
 import type { RolloutObservation } from './observation.ts';
 import { sharingGroups } from './shared-volumes.ts';
-import type { Departure } from './state.ts';
+import type { Drain } from './turn.ts';
 
 type Informers = ControllerContext['informers'];
 
 export async function observeDrain(
   informers: Informers,
-  { node, moved = {}, before }: Departure,
+  { node, moved, before }: Drain,
   { rules, phaseMilliseconds }: Pick<RolloutObservation, 'rules' | 'phaseMilliseconds'>,
 ): Promise<DrainPlan> {
   const pods = informers.of(resources.pods);
@@ -70,7 +70,8 @@ export async function observeDrain(
     canMove: (pod) => !hasLocalData(pod) && (rules.isStrict || canMove(pod, placement)),
     canSurge: (pod) => claimsOf(pod).length === 0 && allowsSurge(parentOf(parentOf(pod, sets), deployments)),
     isAwaited: (pod) =>
-      phaseMilliseconds < rules.drainMilliseconds && before?.baseline[idOf(ownerOf(pod))] === undefined,
+      phaseMilliseconds < rules.drainMilliseconds &&
+      (before === 'unknown' || before.baseline[idOf(ownerOf(pod))] === undefined),
   });
 }
 
@@ -106,9 +107,9 @@ function markPod(client: ApiClient, pod: ApiObject, value: string | null): Promi
 }
 
 /** A node that an operator has cordoned is left alone. */
-export async function cordon(client: ApiClient, node: ApiObject | null, departure: Departure): Promise<void> {
+export async function cordon(client: ApiClient, node: ApiObject | null, departure: Drain): Promise<void> {
   if (node === null) return;
-  const { version, isLeaving: mustLeave = false } = departure;
+  const { version, isLeaving: mustLeave } = departure;
   if (isSet(node.spec as object, 'unschedulable') && (!isDraining(node) || isLeaving(node) === mustLeave))
     return;
   const annotations = { [cordonAnnotation]: version, [leavingAnnotation]: mustLeave ? version : null };

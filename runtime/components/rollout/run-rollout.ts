@@ -5,6 +5,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
+import { pause } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { repeat } from '../../base/repeat.ts';
 import { compareVersions } from '../../base/version-order.ts';
@@ -29,6 +30,7 @@ import { planRollout, type RolloutPlan } from './plan-rollout.ts';
 import { cordon, endSurges, movePods, observeDrain, uncordon } from './run-drain.ts';
 import type { ReadSource } from './source.ts';
 import { departureOf, forSource, type RolloutState } from './state.ts';
+import { followStateChanges } from './state-changes.ts';
 import { Stopwatch } from './stopwatch.ts';
 import { readStored, type StoredState, writeStored } from './stored-state.ts';
 import { explainClosed, type Windows } from './window.ts';
@@ -65,8 +67,9 @@ export async function runRollout(context: ControllerContext, options: RolloutOpt
   const { signal, clock, log } = context;
   const rollout = new Rollout(context, options);
   const everyMilliseconds = (isBusy = true) => (isBusy ? busyMilliseconds : restMilliseconds);
+  const pause = (milliseconds: number) => rollout.pause(milliseconds);
   const failure = { log, message: 'the update of the cluster waits for the next attempt' };
-  await repeat({ clock, signal, everyMilliseconds, failure }, () => rollout.step());
+  await repeat({ clock, signal, everyMilliseconds, failure, pause }, () => rollout.step());
 }
 
 class Rollout {
@@ -87,10 +90,17 @@ class Rollout {
   /** Why a pod was not evicted in the last step; null if no eviction was refused. */
   #refusal: string | null = null;
   readonly #stopwatch = new Stopwatch();
+  /** Set once a machine runs an image of Trivet, because other clusters need no watch. */
+  #pauseUntilChange: ((milliseconds: number) => Promise<void>) | null = null;
 
   constructor(context: ControllerContext, options: RolloutOptions) {
     this.#context = context;
     this.#options = options;
+  }
+
+  pause(milliseconds: number): Promise<void> {
+    const { clock, signal } = this.#context;
+    return this.#pauseUntilChange?.(milliseconds) ?? pause(clock, milliseconds, signal);
   }
 
   /** Returns whether a machine is being updated. */
@@ -102,6 +112,7 @@ class Rollout {
     const systems = nodes.lister.all().flatMap((node) => factsIn(node) ?? []);
     const stored = systems.length === 0 ? null : await readStored(client);
     if (stored === null) return false;
+    this.#pauseUntilChange ??= followStateChanges(client, this.#context);
     const source = newestSource(systems);
     const known = source?.hasCredentials ? forSource(stored.state, source) : stored.state;
     // The step that has read the index may have failed before its write.
@@ -128,6 +139,9 @@ class Rollout {
       text: plan.text,
       problem,
     });
+    // The index may be an hour old, and the publisher may have withdrawn the version since.
+    if (state.turn?.phase === 'install' && plan.drain !== null && this.#problem === null)
+      this.#waitMilliseconds = 0;
     if (plan.request !== null && plan.request.id !== requestIn(trial)?.id)
       await sendRequest(client, imageInventory, plan.request);
     await this.#move(plan, drain);
@@ -163,6 +177,7 @@ class Rollout {
         hasAddresses && members.filter(({ isOnline, isWitness }) => isOnline && !isWitness).length > 1,
       closedWindow: explainClosed(windows, clock.wallNow()),
       hasWindows: windows.windows.length > 0,
+      health: null,
       verdicts: verdictsIn(trial),
       hasJustStarted: clock.now() - this.#options.startedAtMilliseconds < startMilliseconds,
       phaseMilliseconds: 0,

@@ -4,7 +4,8 @@ import { chooseList } from '../manifests/choose-list.ts';
 import type { TrialRequest, Verdict } from '../manifests/trial/verdicts.ts';
 import type { SystemFacts } from '../nodes/system-facts.ts';
 import type { RolloutObservation } from './observation.ts';
-import { type Failure, type RolloutState, wholeSite } from './state.ts';
+import type { RolloutState } from './state.ts';
+import { type Failure, wholeSite } from './turn.ts';
 
 type Release = Pick<SystemFacts, 'name' | 'version'>;
 interface Seen extends Pick<RolloutObservation, 'state' | 'verdicts'> {
@@ -15,7 +16,7 @@ interface Seen extends Pick<RolloutObservation, 'state' | 'verdicts'> {
 const retryMilliseconds = 120_000;
 
 export function verdictOn(verdicts: Seen['verdicts'], { name, version }: Release): Verdict | undefined {
-  return verdicts?.find(({ origin }) => origin === `${name} ${version}`);
+  return verdicts.find(({ origin }) => origin === `${name} ${version}`);
 }
 
 function isFailure({ outcome }: Verdict): boolean {
@@ -28,7 +29,7 @@ export function siteFailureOf({ failures }: RolloutState, version: string | unde
 
 /** The trial keeps only its last verdicts, so a failure stays in the state when its verdict disappears. */
 export function withVerdicts(observation: RolloutObservation): RolloutState {
-  const { state, machines, verdicts = [], times } = observation;
+  const { state, machines, verdicts, times } = observation;
   const ofImages = verdicts.flatMap((verdict) => {
     const [name, version = ''] = verdict.origin.split(' ');
     return machines.some(({ system }) => system?.name === name) ? { ...verdict, version } : [];
@@ -45,10 +46,10 @@ export function withVerdicts(observation: RolloutObservation): RolloutState {
     const { version, reason } = verdict;
     const known = siteFailureOf(state, version);
     const others = failures.filter((one) => one.node !== wholeSite || one.version !== version);
-    const isAnswered = known !== undefined && !known.undoId;
+    const isAnswered = known?.kind === 'rejected';
     if (!isFailure(verdict) && isAnswered) failures = others;
     if (isFailure(verdict) && !isOvertaken(machines, version) && !(isAnswered && known.reason === reason))
-      failures = others.concat({ version, node: wholeSite, reason });
+      failures = others.concat({ kind: 'rejected', version, node: wholeSite, reason });
   }
   return failures === state.failures ? state : { ...state, failures };
 }
@@ -78,7 +79,9 @@ export function isUndone({ state, verdicts }: Seen, system: SystemFacts): boolea
   const failure = siteFailureOf(state, system.version);
   if (failure === undefined) return false;
   const verdict = verdictOn(verdicts, system);
-  return verdict ? verdict.outcome === 'undone' : !!failure.undoId && system.manifests === undefined;
+  return verdict
+    ? verdict.outcome === 'undone'
+    : failure.kind === 'regressed' && system.manifests === undefined;
 }
 
 /** Returns the request for a regression that the rollout has found, until the trial has answered it. */
@@ -86,7 +89,7 @@ export function undoRequest({ state, machines, verdicts }: Seen): TrialRequest |
   for (const { system } of machines) {
     const failure = siteFailureOf(state, system?.version);
     const verdict = system && verdictOn(verdicts, system);
-    if (failure?.undoId && verdict)
+    if (failure?.kind === 'regressed' && verdict)
       return { id: failure.undoId, action: 'undo', origin: verdict.origin, reason: failure.reason };
   }
   return null;

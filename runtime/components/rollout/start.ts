@@ -1,7 +1,3 @@
-/** This node's part in the updates of the cluster. */
-
-import { writeFileSync } from 'node:fs';
-import path from 'node:path';
 import type { RolloutAnswer } from '../../admin/protocol.ts';
 import { AdminRefusal } from '../../admin/server.ts';
 import { messageOf } from '../../base/message-of.ts';
@@ -10,23 +6,19 @@ import type { LiveConfig } from '../../config/live-config.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
-import { featureFormats } from '../../machine/updates/data-formats.ts';
-import { devicePaths, type ImageFacts, readImageFactsIfValid } from '../../machine/updates/device.ts';
-import { readSystemStatus } from '../../machine/updates/status.ts';
+import type { ImageFacts } from '../../machine/updates/device.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
-import { hashOfManifests, manifestsFile } from '../manifests/manifest-list.ts';
-import { factsIn, type SourceFacts } from '../nodes/system-facts.ts';
+import type { SourceFacts } from '../nodes/system-facts.ts';
 import { rolloutCalls } from './calls.ts';
 import { followCountedHealth } from './counted-health.ts';
-import { openInstaller } from './install-turn.ts';
+import type { UpdatedMachine } from './machine.ts';
 import { findLoss } from './observation.ts';
 import { startOwnMachine } from './own-machine.ts';
-import { requestReturn } from './own-return.ts';
+import { realMachine } from './real-machine.ts';
 import { readProblems, rolloutParams, serveRollout } from './requests.ts';
 import { type RolloutSettings, runRollout } from './run-rollout.ts';
 import { type RestartSite, readMachines, serveRestart } from './serve-restart.ts';
-import { openSharedUpdate, serveSharedUpdate } from './shared-update.ts';
-import { readSource } from './source.ts';
+import { serveSharedUpdate } from './shared-update.ts';
 import { wholeUrl } from './source-credentials.ts';
 import { Upload } from './upload.ts';
 
@@ -34,50 +26,35 @@ const userAgent = 'trivet-updates/1';
 const minuteMilliseconds = 60_000;
 
 export function start(context: ComponentContext): RunningComponent {
+  return startRollout(
+    context,
+    realMachine(context, clientAs({ server: context.server, userAgent }, masterUser)),
+  );
+}
+
+export function startRollout(context: ComponentContext, machine: UpdatedMachine): RunningComponent {
   const { server, config, members, nodeName, clock, log } = context;
-  const { admin, dataDirectory, base } = config();
+  const { image, directory, readSource } = machine;
   const client = clientAs({ server, userAgent }, masterUser);
-  const image = readImageFactsIfValid();
   const source = sourceOf(image);
-  const socket = path.join(path.dirname(admin.socket), 'update.sock');
   const startedAtMilliseconds = clock.now();
   const site = (): RestartSite => {
     const [cluster, node] = [members.cluster(), nodeName()];
     if (cluster === null || node === null) throw new Error('The cluster has no leader: try again.');
     return { client, node, members: cluster.members, rules: settingsOf(config()).rules };
   };
-  const installer = openInstaller({
-    url: source?.url ?? '',
-    socket,
-    dataDirectory,
-    openShared: async (sha256, offset) => {
-      const { items } = await client.list({ ...resources.nodes, namespace: '' });
-      const holder = items.find((node) => {
-        const { name = '' } = node.metadata;
-        return name !== nodeName() && members.isOnline(name) && factsIn(node)?.holds === sha256;
-      });
-      const name = holder?.metadata.name;
-      return name === undefined ? null : await openSharedUpdate(server, name, sha256, offset);
-    },
-    tell: (sentence) => log.info(sentence),
-  });
   const own = startOwnMachine({
     client,
     clock,
     log,
     nodeName,
-    readSystem: readSystemStatus,
+    machine,
     source,
     readStatus: context.status,
-    manifests: image && hashOfManifests(manifestsFile, base.manifests.sources),
     isWitness: config().node.witness,
-    ...installer,
-    restart: () => writeFileSync(devicePaths.powerRequests.reboot, ''),
-    goBack: (step, from) =>
-      requestReturn(socket, { step, from, features: featureFormats.filter(members.hasFeature) }),
     findLoss: async () => findLoss(await readMachines(client, site().members), site().node),
   });
-  const upload = new Upload({ client, image, directory: installer.directory, publish: own.publish });
+  const upload = new Upload({ client, image, directory, publish: own.publish });
   const ownUrl = async (): Promise<string> => source?.url ?? '';
   const askUrl = (node: string): Promise<string> =>
     node === nodeName()
@@ -112,7 +89,7 @@ export function start(context: ComponentContext): RunningComponent {
       'update.offer': (params) => refusing(() => upload.offer(params)),
     },
     clusterProblems: async () => (image === null ? [] : await readProblems(client)),
-    pages: { updates: (name, query) => serveSharedUpdate(installer.directory, name, query) },
+    pages: { updates: (name, query) => serveSharedUpdate(directory, name, query) },
     stop: own.stop,
   };
 }

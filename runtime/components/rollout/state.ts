@@ -1,81 +1,25 @@
 /**
  * The state of the cluster's updates. It is stored in a ConfigMap, so that any node can continue after a
  * power loss or a change of the leader. A change is refused if another node has changed the ConfigMap
- * meanwhile. Versions before 0.4.0 drop the fields that they do not know, so each of those is optional. Pure.
+ * meanwhile. Earlier versions drop the fields that they do not know, so each of those has a default. Pure.
  */
 
 import * as z from 'zod';
 import { signedDocumentSchema } from '../../machine/updates/source/signed-document.ts';
 import { withoutCredentials } from './source-credentials.ts';
+import {
+  type Departure,
+  endingSchema,
+  failureSchema,
+  fileSchema,
+  returnSchema,
+  setbackSchema,
+  skipSchema,
+  turnSchema,
+} from './turn.ts';
 
 /** The ConfigMap with the state, in the namespace `kube-system`. */
 export const stateName = 'trivet-updates';
-
-const fileSchema = z.object({ path: z.string(), sizeBytes: z.int(), sha256: z.string() });
-/** The file of a turn that installs nothing. */
-export const noFile = { path: '', sizeBytes: 0, sha256: '' };
-
-/** The problems of the site, and its offline machines, before a machine was disturbed. */
-const beforeSchema = z.object({
-  baseline: z.record(z.string(), z.enum(['critical', 'warning'])),
-  offline: z.array(z.string()),
-  /** See `RolloutObservation`. */
-  foreign: z.record(z.string(), z.number()).optional(),
-});
-export type Before = z.infer<typeof beforeSchema>;
-
-const departureSchema = z.object({
-  /** The machine that restarts. */
-  node: z.string(),
-  /** The version that a turn installs, or that a return leaves. */
-  version: z.string(),
-  before: beforeSchema.optional(),
-  /** See `DrainPlan`. */
-  moved: z.record(z.string(), z.int()).optional(),
-  /** The last part of the phase `drain`: the floating addresses move. */
-  isLeaving: z.boolean().optional(),
-});
-
-const turnSchema = departureSchema.extend({
-  /** An operator has installed the version on this one machine. */
-  isByHand: z.boolean().optional(),
-  /** The other slot has no failure of this version from before the turn. */
-  isFresh: z.boolean().optional(),
-  /** The full update file in the update source. */
-  file: fileSchema,
-  /** The patch from the version that the machine runs; null if the source has none. */
-  patch: fileSchema.nullable().default(null),
-  /**
-   * `install`: the machine writes the version into the inactive slot. `drain`: its pods move to other
-   * machines. `restart`: it starts the new version. `settle`: it must stay healthy for a while.
-   */
-  phase: z.enum(['install', 'drain', 'restart', 'settle']),
-});
-export type Turn = z.infer<typeof turnSchema>;
-
-const returnSchema = departureSchema.extend({ phase: z.enum(['verify', 'drain', 'restart', 'settle']) });
-export type Return = z.infer<typeof returnSchema>;
-export type Departure = Turn | Return;
-
-/**
- * The `node` of a version that has started, but has broken something. It is no machine's name, because
- * earlier versions forget the failure of a machine that runs the version.
- */
-export const wholeSite = 'this site';
-
-const failureSchema = z.object({
-  version: z.string(),
-  node: z.string(),
-  reason: z.string(),
-  /** The id of the rollout's request to undo the version, until the application's trial has answered. */
-  undoId: z.string().optional(),
-  /** The baseline of a machine that may still return with the version. */
-  before: beforeSchema.optional(),
-});
-export type Failure = z.infer<typeof failureSchema>;
-
-const skipSchema = failureSchema.extend(turnSchema.pick({ isFresh: true }).shape);
-export type Skip = z.infer<typeof skipSchema>;
 
 const offeredSchema = z.object({
   name: z.string(),
@@ -118,10 +62,11 @@ const stateSchema = z.object({
   failures: z.array(failureSchema).default([]),
   /** Machines that could not install a version. The rollout skips them until there is another version. */
   skipped: z.array(skipSchema).default([]),
+  setbacks: z.array(setbackSchema).default([]),
   /** The machine that returns to its other slot. It is not a turn, which earlier versions would carry out. */
   returning: returnSchema.nullable().default(null),
   /** Machines that cannot return. Each reason is a clause. */
-  stranded: z.array(failureSchema).default([]),
+  stranded: z.array(endingSchema).default([]),
   /** The file of `trivet update install --all`. */
   offered: offeredSchema.nullable().default(null),
   /**
@@ -138,14 +83,18 @@ export function departureOf({ turn, returning }: RolloutState): Departure | null
   return turn ?? returning;
 }
 
-/** Returns null if a later version of Trivet has written the state in another format. */
-export function readState(text: string | undefined): RolloutState | null {
-  if (text === undefined) return firstState;
+/** Returns null if the text is damaged, or has the format of a later version. */
+export function readState(text: string): RolloutState | null {
   try {
-    return stateSchema.safeParse(JSON.parse(text)).data ?? null;
+    return stateSchema.parse(JSON.parse(text));
   } catch {
-    return firstState;
+    return null;
   }
+}
+
+/** Leaves an unknown `before` out, which is how version 0.4.0 stores it. */
+export function encodeState(state: RolloutState): string {
+  return JSON.stringify(state, (key, value) => (key === 'before' && value === 'unknown' ? undefined : value));
 }
 
 /**

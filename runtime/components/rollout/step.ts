@@ -1,5 +1,6 @@
 /** One decision of the rollout, and the sentences that describe it. Pure. */
-import type { Before, Failure, RolloutState, Turn } from './state.ts';
+import type { RolloutState } from './state.ts';
+import type { Absence, Failure, Turn } from './turn.ts';
 
 export interface Step {
   /** The same object as before if nothing changes. */
@@ -11,18 +12,21 @@ export interface Step {
 /** A machine counts as failed if it is not back within this time after its restart. */
 export const returnLimitMilliseconds = 3_600_000;
 
-/** @param before see `Failure` */
-export function fail(
-  state: RolloutState,
-  { version, node, undoId }: Omit<Failure, 'reason' | 'before'>,
-  reason: string,
-  before?: Before,
-): Step {
-  const failure = { version, node, reason, ...(undoId && { undoId }), ...(before && { before }) };
+export function fail(state: RolloutState, failure: Failure): Step {
   return {
     state: { ...state, turn: null, failures: [...state.failures, failure] },
     text: explainFailure(failure),
   };
+}
+
+export function absenceOf({ startedByOperator }: RolloutState, turn: Turn, reason: string): Absence {
+  const { node, version, before } = turn;
+  const isFresh = turn.phase !== 'install' || turn.isFresh;
+  return { kind: 'absent', node, version, reason, before, isFresh, wasRequested: startedByOperator };
+}
+
+export function endTurn(state: RolloutState, text: string): Step {
+  return { state: { ...state, turn: null }, text };
 }
 
 export function explainFailure({ version, node, reason }: Failure): string {

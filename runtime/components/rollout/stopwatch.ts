@@ -41,7 +41,9 @@ export class Stopwatch {
 }
 
 function keyOf(state: RolloutState): string {
-  const { node, version, phase, isLeaving } = departureOf(state) ?? {};
+  const departure = departureOf(state);
+  const { node, version, phase } = departure ?? {};
+  const isLeaving = (departure?.phase === 'drain' && departure.isLeaving) || '';
   return [node, version, phase, isLeaving, state.turn === null, state.retrying !== null].join();
 }
 
@@ -54,7 +56,9 @@ function advance(before: Times, gap: number, observation: RolloutObservation): T
   };
   if (state.turn?.phase !== 'settle') return times;
   const { kind } = conditionOf(observation, state.turn);
-  const change = { regressed: gap, healthy: -gap, unknown: 0, excused: -regressed, offline: 0 }[kind];
+  const change = { regressed: gap, healthy: -gap, pending: 0, unknown: 0, excused: -regressed, offline: 0 }[
+    kind
+  ];
   return {
     ...times,
     healthy: kind === 'offline' || kind === 'excused' ? 0 : healthy + (kind === 'healthy' ? gap : 0),

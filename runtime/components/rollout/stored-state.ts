@@ -5,7 +5,7 @@ import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import { ApiError } from '../../kubernetes/api/status.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
-import { type RolloutState, readState, stateName } from './state.ts';
+import { encodeState, firstState, type RolloutState, readState, stateName } from './state.ts';
 
 export interface StoredState {
   readonly state: RolloutState;
@@ -19,14 +19,14 @@ export interface StoredState {
 
 export const stateRef = { ...resources.configMaps, namespace: 'kube-system', name: stateName };
 
-/** Returns null if a later version of Trivet has written the state. */
+/** Returns null if the state is damaged, or if a later version of Trivet has written it. */
 export async function readStored(client: Pick<ApiClient, 'find'>): Promise<StoredState | null> {
   return stateOf(await client.find(stateRef));
 }
 
 export function stateOf(object: ApiObject | null): StoredState | null {
   const data = (object?.data ?? {}) as Readonly<Record<string, string>>;
-  const state = readState(data.state);
+  const state = object === null ? firstState : readState(data.state ?? '');
   if (state === null) return null;
   return { state, text: stringAt(object, 'data', 'status'), problem: data.problem ?? null, object };
 }
@@ -41,7 +41,7 @@ export async function writeStored(
   next: Pick<StoredState, 'state' | 'text' | 'problem'>,
 ): Promise<void> {
   const data = {
-    state: JSON.stringify(next.state),
+    state: encodeState(next.state),
     status: next.text,
     ...(next.problem === null ? {} : { problem: next.problem }),
   };
@@ -60,8 +60,7 @@ function sorted(data: object): readonly [string, unknown][] {
 }
 
 const maxAttempts = 5;
-export const laterVersion =
-  'A newer version of Trivet manages the updates of this cluster: send the command to a machine that runs it.';
+export const unreadableState = `The state of the updates cannot be read. If a machine runs a newer version of Trivet, send the command to that one. Otherwise delete the state, which forgets the pause, the pin and the failed versions: kubectl delete configmap -n kube-system ${stateName}`;
 
 /** Applies a change, and tries again if another node was faster. Rejects with an `ApiError`. */
 export async function changeStored(
@@ -70,7 +69,7 @@ export async function changeStored(
 ): Promise<void> {
   for (let attempt = 1; ; attempt += 1) {
     const stored = await readStored(client);
-    if (stored === null) throw new ApiError('Conflict', laterVersion);
+    if (stored === null) throw new ApiError('Conflict', unreadableState);
     try {
       return await writeStored(client, stored, { ...stored, ...change(stored) });
     } catch (error) {

@@ -16,8 +16,8 @@ import { factsIn, type SystemFacts } from '../nodes/system-facts.ts';
 import { finishDownload, prepareDownload, unfinishedFile } from './download.ts';
 import { isFor } from './next-turn.ts';
 import { retryVersions } from './requests.ts';
-import { firstState, type Offered, type RolloutState } from './state.ts';
-import { changeStored, readStored } from './stored-state.ts';
+import type { Offered, RolloutState } from './state.ts';
+import { changeStored, readStored, unreadableState } from './stored-state.ts';
 
 type Params = Readonly<Record<string, unknown>>;
 
@@ -48,7 +48,8 @@ export class Upload {
     const { sha256, sizeBytes, head, retry } = checkParams(beginParams, params);
     if (image === null)
       throw new Error('This machine does not run a Trivet image: name another with --node.');
-    const state = (await readStored(client))?.state ?? firstState;
+    const state = (await readStored(client))?.state;
+    if (state === undefined) throw new Error(unreadableState);
     const keys = acceptedKeys(image, state.roots);
     const { manifest, fromVersion } = await readUpdateHead(Buffer.from(head, 'base64'), keys);
     const { name, architecture, target, version } = manifest;
@@ -84,7 +85,9 @@ export class Upload {
     await publish();
     if (retry) await retryVersions(client, offered);
     await changeStored(client, ({ state }) => {
-      const skipped = state.skipped.filter(({ version }) => version !== offered.version);
+      const skipped = state.skipped.filter(
+        ({ kind, version }) => kind === 'absent' || version !== offered.version,
+      );
       // The file of an earlier offer has just been deleted.
       const isReplaced = state.turn?.phase === 'install' && state.turn.file.sha256 !== offered.file.sha256;
       const turn = isReplaced ? null : state.turn;

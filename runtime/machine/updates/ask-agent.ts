@@ -5,11 +5,13 @@
 
 import { askAgent as askOnce, connectAdmin } from '../../admin/client.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { type Contacts, noContacts } from './contacts.ts';
 import type { ContainerCheck, HealthLook } from './health.ts';
 
 declare module '../../admin/methods.ts' {
   interface AdminMethods {
     'containers.check': { params: Empty; result: ContainerCheck };
+    'update.contacts': { params: Empty; result: Contacts };
   }
 }
 
@@ -51,4 +53,9 @@ export async function askContainers(socket: string): Promise<ContainerCheck> {
   } catch (error) {
     return { kind: 'failed', problem: messageOf(error) };
   }
+}
+
+/** The agent probes, because the units for updates have no network. Without its answer, all count as lost. */
+export function askContacts(socket: string): Promise<Contacts> {
+  return askOnce(socket, 'update.contacts', {}, patience).catch(() => noContacts);
 }

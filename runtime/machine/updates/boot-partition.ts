@@ -89,7 +89,8 @@ export async function moveKernelImage(device: Device, slot: Slot, name: string):
     syncDirectory(entriesDirectory(device));
     return;
   }
-  removeDurably([present]);
+  // A power cut during an earlier move may have left a further copy.
+  removeDurably(kernelImagesOf(device, slot).filter((file) => file !== target));
 }
 
 /**

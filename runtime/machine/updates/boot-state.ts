@@ -5,18 +5,22 @@
 
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
+import type { OtherSlot } from '../../admin/protocol.ts';
 import { readBiosTries } from './bios/bios-tries.ts';
 import { decodeEnvironment } from './boot-environment.ts';
 import { type Device, otherSlot, type Slot } from './device.ts';
 import { isStartable, readImageVersion } from './kernel-image.ts';
+import { readSlotNote } from './notes.ts';
 import { stateBySelection } from './pi-firmware/trial-state.ts';
+import { withNote } from './slot-note.ts';
 import { UpdateError } from './update-error.ts';
 
 /**
  * `empty`: the slot has nothing that can be started. `good`: the slot has passed its trial, or was never on
  * trial. `trial`: the slot is being tried, now or at the next start. `failed`: all its tries are used up.
+ * `staged`: it has got no tries yet.
  */
-export type SlotState = 'empty' | 'good' | 'trial' | 'failed';
+export type SlotState = OtherSlot['state'];
 
 export interface SlotStatus {
   readonly slot: Slot;
@@ -27,7 +31,7 @@ export interface SlotStatus {
 
 export interface BootState {
   readonly running: SlotStatus;
-  readonly other: SlotStatus;
+  readonly other: OtherSlot;
 }
 
 export const maxTries = 3;
@@ -78,7 +82,8 @@ export function readBootState(device: Device): BootState {
         : stateByEnvironment(environments, slot, isRunning);
     return { slot, state, version };
   };
-  return { running: decide(device.slot, true), other: decide(otherSlot(device.slot), false) };
+  const other = withNote(decide(otherSlot(device.slot), false), readSlotNote(device.paths));
+  return { running: decide(device.slot, true), other };
 }
 
 function readEntries(device: Device): readonly Entry[] {

@@ -86,6 +86,7 @@ async function confirmScenario(
   const confirm = () =>
     confirmUpdate(device, {
       look: async () => looks[Math.min(seconds, looks.length - 1)]!,
+      probeContacts: async () => ({}),
       selfContained: ['ingress'],
       checkContainers: async () => containers?.(seconds) ?? noEngine,
       now: () => seconds,
@@ -191,6 +192,7 @@ t.test('if the boot partition is missing, confirmUpdate fails only during a tria
   rmSync(device.paths.bootPartition, { recursive: true });
   const options = {
     look: async () => lookOf({}),
+    probeContacts: async () => ({}),
     selfContained: ['ingress'],
     checkContainers: async () => noEngine,
     now: () => 0,

@@ -1,10 +1,11 @@
 /**
  * Judges whether a version on trial is good, based on observations of the agent (a pure function). A problem
  * counts against the version only if the version could have caused it. An unreachable cluster may be the
- * network's fault, and the older version would not reach it either.
+ * network's fault: `contacts.ts` tells the two apart.
  */
 
 import type { ClusterStatus } from '../../admin/protocol.ts';
+import type { Contact } from './contacts.ts';
 
 /** One observation of the agent. */
 export interface HealthLook {
@@ -31,6 +32,8 @@ export interface HealthBefore {
   readonly ranContainers?: boolean | undefined;
   /** The addons that worked. Versions before 0.4.0 do not record them. */
   readonly addons?: readonly string[] | undefined;
+  /** Recorded only just before a planned restart, and not by versions before 0.5.0. */
+  readonly contacts?: readonly Contact[] | undefined;
   readonly networkDevices: number;
 }
 
@@ -50,7 +53,7 @@ export type HealthVerdict =
   | { readonly kind: 'notToBlame'; readonly why: string };
 
 /**
- * Judges the machine from one observation. `confirmUpdate` waits until the verdict is `healthy`. When the
+ * Judges the machine from one observation. `judgeTrial` waits until the verdict is `healthy`. When the
  * time limit expires, it accepts `notToBlame` too.
  */
 export function decideHealth(look: HealthLook, before: HealthBefore | null): HealthVerdict {

@@ -25,6 +25,7 @@ import { type Device, otherSlot, partitionFile, type Slot } from './device.ts';
 import { partOf, type UpdatePart } from './format.ts';
 import { readingFile } from './kernel-image.ts';
 import { requireAddons } from './lacking-addons.ts';
+import { replaceSlotNote, writeSlotNote } from './notes.ts';
 import { type OpenedUpdate, openUpdate } from './open-update.ts';
 import { claimOtherSlot } from './other-slot/claim-slot.ts';
 import type { UpdateStep } from './other-slot/keep-images.ts';
@@ -33,11 +34,14 @@ import { requireNextBootCount } from './pi-firmware/trial-state.ts';
 import { unpackedFiles } from './pi-firmware/unpack-kernel.ts';
 import { requireQuotaSupport } from './quota-support.ts';
 import { sha256OfStart, sizeOfDevice, writeDifferences } from './slot-writer.ts';
+import { markStaged, stagedName } from './switch-slot.ts';
 import { UpdateError } from './update-error.ts';
 import type { UpdateSource } from './update-file.ts';
 
 export interface InstallOptions {
   readonly retry: boolean;
+  /** Give the version no tries yet (`arm-slot.ts`). */
+  readonly isStaged?: boolean | undefined;
   /** The keys in PEM, one of which must have signed the update. Default: the key of the running image. */
   readonly publicKeys?: readonly string[];
   /** Asked for each addon whose programs the update lacks. Default: none is enabled. */
@@ -50,12 +54,12 @@ export interface InstallOptions {
    * Saves what the trial compares with. It is called before the slot can start, because from then on a power
    * cut begins the trial. Must not reject.
    */
-  readonly noteCondition?: () => Promise<void>;
+  readonly noteCondition?: (() => Promise<void>) | undefined;
 }
 
 export interface InstallOutcome {
   /** `running`: the version already runs, so nothing was done. `installed`: the next start tries it. */
-  readonly kind: 'running' | 'installed';
+  readonly kind: 'running' | 'installed' | 'staged';
   readonly version: string;
 }
 
@@ -77,6 +81,7 @@ export async function installUpdate(
   device: Device,
   {
     retry,
+    isStaged = false,
     tell,
     before,
     noteCondition,
@@ -89,7 +94,11 @@ export async function installUpdate(
     const { version } = update.manifest;
     const decision = decideInstall(update.manifest, await observe(device, retry));
     if (decision.kind === 'running') return { kind: 'running', version };
-    if (decision.kind === 'pending') return { kind: 'installed', version };
+    if (decision.kind === 'pending') {
+      // The installation is the operator's now, so no rollout may disarm it.
+      replaceSlotNote(device.paths, null);
+      return { kind: 'installed', version };
+    }
     if (device.image.bootChain === 'pi-firmware') requireNextBootCount(device);
     tell(`Version ${version} is for this machine. Reading it once before anything is changed.`);
     await update.checkWhole();
@@ -98,10 +107,10 @@ export async function installUpdate(
     await before?.('overwrite');
     await using claim = await claimOtherSlot(device);
     tell(`Writing version ${version} to slot ${otherSlot(device.slot)}.`);
-    for (const step of planSteps(device, update, noteCondition)) await step.run();
+    for (const step of planSteps(device, update, { noteCondition, isStaged })) await step.run();
     await claim.close();
     await before?.('restart');
-    return { kind: 'installed', version };
+    return { kind: isStaged ? 'staged' : 'installed', version };
   } finally {
     await update.close();
   }
@@ -133,7 +142,7 @@ function bootFilesOf(device: Device, slot: Slot): readonly string[] {
 export function planSteps(
   device: Device,
   update: OpenedUpdate,
-  noteCondition = async (): Promise<void> => {},
+  { noteCondition = async () => {}, isStaged }: Pick<InstallOptions, 'noteCondition' | 'isStaged'> = {},
 ): readonly InstallStep[] {
   const slot = otherSlot(device.slot);
   const { manifest } = update;
@@ -149,13 +158,21 @@ export function planSteps(
   const filesDirectory = bootFilesDirectory(device, slot);
   const onBootPartition = (work: () => Promise<void> | void) => () => withWritableBootPartition(device, work);
   const isCounted = device.image.bootChain === 'systemd-boot';
-  const image = path.join(entries, isCounted ? `trivet-${slot}+${tries}.efi` : `trivet-${slot}.efi`);
+  const countedName = isStaged ? stagedName(slot) : `trivet-${slot}+${tries}.efi`;
+  const image = path.join(entries, isCounted ? countedName : `trivet-${slot}.efi`);
   let firstSector: Uint8Array = new Uint8Array();
   const steps: InstallStep[] = [
     {
       name: 'remove the kernel image of the slot',
       run: () =>
         withSecondAttempt(device, () => removeDurably([...kernelImagesOf(device, slot), filesDirectory])),
+    },
+    {
+      name: 'replace the note about the slot',
+      run: async () =>
+        isStaged
+          ? writeSlotNote(device.paths, { kind: 'staged', version: manifest.version })
+          : replaceSlotNote(device.paths, null),
     },
     {
       name: 'write the root',
@@ -201,10 +218,13 @@ export function planSteps(
       run: onBootPartition(() => makeStartable(image, firstSector)),
     },
   ];
+  const stage = { name: 'take the tries away', run: () => markStaged(device, slot) };
   switch (device.image.bootChain) {
     case 'systemd-boot':
       return steps;
     case 'u-boot': {
+      // An earlier trial may have tries left, which must be gone before the kernel image can start.
+      if (isStaged) return steps.toSpliced(-1, 0, stage);
       const begin = () => writeSlots(device, { good: device.slot, trial: slot, id: randomUUID() });
       return [...steps, { name: 'begin the trial', run: onBootPartition(begin) }];
     }
@@ -216,7 +236,7 @@ export function planSteps(
           name: 'unpack the kernel image',
           run: onBootPartition(() => unpack(device, image, filesDirectory)),
         },
-        { name: 'begin the trial', run: () => beginTrial(device) },
+        isStaged ? stage : { name: 'begin the trial', run: () => beginTrial(device) },
       ];
   }
 }

@@ -2,18 +2,21 @@
  * Stores notes for the next version on the data partition. Stores the results of the last installation and
  * of the boot loader's update in /run, where `status.ts` reads them.
  */
-import { existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
-import { readTextIfPresent, writeFileDurably } from '../../base/files/durable.ts';
+import { readTextIfPresent, syncDirectory, writeFileDurably } from '../../base/files/durable.ts';
+import { contactKinds } from './contacts.ts';
 import type { DevicePaths } from './device.ts';
 import type { HealthBefore } from './health.ts';
+import { type SlotNote, slotNoteSchema } from './slot-note.ts';
 
 const beforeSchema = z.object({
   wasMember: z.boolean(),
   networkDevices: z.int(),
   ranContainers: z.boolean().optional(),
   addons: z.array(z.string()).optional(),
+  contacts: z.array(z.enum(contactKinds)).optional(),
 });
 const outcomeSchema = z.object({ ok: z.boolean(), message: z.string() });
 
@@ -57,6 +60,32 @@ export function readLeftVersion(paths: DevicePaths): string | null {
     readJson(path.join(paths.notes, 'before.json'), z.object({ leftVersion: z.string() }))?.leftVersion ??
     null
   );
+}
+
+export function writeSlotNote(paths: DevicePaths, note: SlotNote): void {
+  mkdirSync(paths.notes, { recursive: true, mode: 0o700 });
+  writeFileDurably(slotNoteFile(paths), JSON.stringify(note));
+}
+
+/** Null if it is missing or damaged. A slot without tries then counts as failed, for an unknown cause. */
+export function readSlotNote(paths: DevicePaths): SlotNote | null {
+  return readJson(slotNoteFile(paths), slotNoteSchema);
+}
+
+/** For a step that must go on even if the data partition is full or read-only. Null removes the note. */
+export function replaceSlotNote(paths: DevicePaths, note: SlotNote | null): void {
+  try {
+    // Removing needs no room, so a full disk keeps no outdated note.
+    rmSync(slotNoteFile(paths), { force: true });
+    if (note === null) syncDirectory(paths.notes);
+    else writeSlotNote(paths, note);
+  } catch {
+    // See `readSlotNote`.
+  }
+}
+
+function slotNoteFile({ notes }: DevicePaths): string {
+  return path.join(notes, 'slot.json');
 }
 
 export function noteOutcome(paths: DevicePaths, outcome: LastOutcome): void {

@@ -38,10 +38,15 @@ const offerSchema = z.object({
   force: z.boolean().optional(),
   /** Instead of reading a file, the machine returns to its other slot. */
   back: returnSchema.optional(),
+  /** Install the version without arming it (`arm-slot.ts`). */
+  isStaged: z.boolean().optional(),
+  /** Instead of reading a file, the machine arms or disarms the version in its other slot. */
+  arming: z.object({ step: z.enum(['arm', 'disarm']), version: z.string().max(64) }).optional(),
   /** The root documents of the update source that are newer than the root document in the image. */
   roots: z.array(signedDocumentSchema).max(100).optional(),
 });
 export type Offer = z.infer<typeof offerSchema>;
+export type SlotStep = NonNullable<Offer['back' | 'arming']>['step'];
 
 const readSchema = z.object({ offset: z.int().min(0), length: z.int().min(0) });
 const deviceLineSchema = z.union([

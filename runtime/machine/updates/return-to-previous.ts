@@ -7,7 +7,7 @@ import { compareVersions } from '../../base/version-order.ts';
 import { readBootState } from './boot-state.ts';
 import { explainUnreadableData } from './data-formats.ts';
 import type { Device } from './device.ts';
-import { noteLeftVersion, readLeftVersion } from './notes.ts';
+import { noteLeftVersion, readLeftVersion, replaceSlotNote } from './notes.ts';
 import type { ReturnRequest } from './offered-update.ts';
 import { findOtherRoot } from './other-slot/find-root.ts';
 import { SlotBlocks } from './repair/slot-blocks.ts';
@@ -41,8 +41,9 @@ function isOtherSlotIntact(device: Device): boolean {
 
 async function discard(device: Device, version: string): Promise<void> {
   const { running, other } = readBootState(device);
-  if (running.state === 'good' && other.state === 'trial' && other.version === version)
-    await markFailed(device, other.slot);
+  if (running.state !== 'good' || other.version !== version) return;
+  if (other.state === 'trial') await markFailed(device, other.slot);
+  if (other.isOfRollout) replaceSlotNote(device.paths, null);
 }
 
 /** Returns a clause on why the machine must stay with its version; null if it may return. */

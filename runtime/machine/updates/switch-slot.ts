@@ -40,7 +40,21 @@ export function markFailed(device: Device, slot: Slot): Promise<void> {
   });
 }
 
-/** Gives a slot that counts as failed its tries again. */
+/**
+ * The name differs from that after the last try. A power cut can leave this file beside its armed copy, and
+ * systemd-boot must still be able to rename that copy.
+ */
+export function stagedName(slot: Slot): string {
+  return `trivet-${slot}+0.efi`;
+}
+
+/** Takes a slot's tries away. Boot chains and earlier versions then treat it as failed. */
+export function markStaged(device: Device, slot: Slot): Promise<void> {
+  if (device.image.bootChain !== 'systemd-boot') return markFailed(device, slot);
+  return withSecondAttempt(device, () => moveKernelImage(device, slot, stagedName(slot)));
+}
+
+/** Gives a staged or failed slot its tries. */
 export function markForTrial(device: Device, slot: Slot): Promise<void> {
   if (device.image.bootChain === 'pi-firmware') return beginTrial(device);
   return withSecondAttempt(device, async () => {

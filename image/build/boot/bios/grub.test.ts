@@ -8,7 +8,7 @@ import { biosTriesFile, encodeNoTries } from '../../../../runtime/machine/update
 import { markGood } from '../../../../runtime/machine/updates/boot-partition.ts';
 import { entriesDirectory, readBootState } from '../../../../runtime/machine/updates/boot-state.ts';
 import { installUpdate } from '../../../../runtime/machine/updates/install.ts';
-import { markFailed, markForTrial } from '../../../../runtime/machine/updates/switch-slot.ts';
+import { markFailed, markForTrial, markStaged } from '../../../../runtime/machine/updates/switch-slot.ts';
 import { makeContent, makeDevice, makeUpdate } from '../../../../runtime/machine/updates/testing/update.ts';
 import { loaderCommand } from '../../tools/tools.ts';
 import { openBiosDisk } from './testing/bios-disk.ts';
@@ -53,6 +53,9 @@ t.test('GRUB tries a version three times, and keeps one that is marked good', { 
   t.equal(otherState(), 'failed');
   await t.rejects(install('1.10'), { code: 'failedBefore' });
   await install('1.11');
+  await markStaged(device, 'b');
+  t.equal(await boot(), old, 'a staged version does not start');
+  await markForTrial(device, 'b');
   t.equal(await boot(), 'version=1.11 trivet.bios=trial');
   await markGood(device, 'b');
   t.equal(await boot(), 'version=1.11 trivet.bios=good');

@@ -69,6 +69,7 @@ export class PiBoard {
     let seconds = 0;
     return confirmUpdate(this.device, {
       look: async () => ({ agent: isHealthy ? healthy : null, networkDevices: 1 }),
+      probeContacts: async () => ({}),
       selfContained: [],
       checkContainers: async () => ({ kind: 'started' }),
       now: () => seconds++,

@@ -7,8 +7,8 @@ import { closeSync, existsSync, openSync, writeFileSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
 import { localVariables } from '../../../../runtime/base/local-node.ts';
 import { type PrivateHost, runScript } from '../../../../runtime/base/private-host/private-host.ts';
-import { addonsSeconds, containersSeconds } from '../../../../runtime/machine/updates/confirm.ts';
 import { devicePaths } from '../../../../runtime/machine/updates/device.ts';
+import { extraTrialSeconds } from '../../../../runtime/machine/updates/judge-trial.ts';
 import { agentDirectory } from '../cluster-plan.ts';
 import { type Boot, type SlotDisk, slotsFolder } from './slot-disk.ts';
 
@@ -49,7 +49,7 @@ export class MachineUnits implements Disposable {
   }
 
   async #confirm({ healthSeconds }: Boot): Promise<void> {
-    const limitSeconds = healthSeconds + containersSeconds + addonsSeconds + watchdogSeconds;
+    const limitSeconds = healthSeconds + extraTrialSeconds + watchdogSeconds;
     using _watchdog = setTimeout(() => this.#request('watchdog'), limitSeconds * 1000);
     if (!(await this.#run('confirm', 'ignore'))) this.#request('reboot');
   }

@@ -10,6 +10,14 @@ export const updateCodes = {
     command: 'trivet update status',
     help: 'A version has failed, so no further machine installs it. Install a repaired version with a higher number. If the cause was elsewhere, repeat the update with `--retry`.',
   },
+  UpdatePostponed: {
+    command: 'trivet update status',
+    help: 'A machine has fallen back, but the power or the network may be the cause. It [tries the version again](updates.md#new-trials) by itself. To prevent that, withdraw the version or pause the updates.',
+  },
+  UpdateHeld: {
+    command: 'trivet update status',
+    help: 'The rollout cannot read its state, or [cannot judge an updated machine](updates.md#when-a-version-fails). The message names the command that lets it go on.',
+  },
   UpdateSkipped: {
     command: 'trivet update status',
     help: 'A machine could not install a version within two hours. Correct the cause in the message, and repeat the update with `--retry`.',

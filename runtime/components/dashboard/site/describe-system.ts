@@ -64,7 +64,8 @@ function describeSlots({ name, version, state, other }: SystemStatus): { text: s
   const text = `${name} ${version}${other?.version ? `, with ${other.version} in the other slot` : ''}`;
   if (state === 'trial') return { text, state: { tone: 'warning', text: 'On trial' } };
   if (other?.state === 'failed') return { text, state: { tone: 'warning', text: 'Rolled back' } };
-  if (other?.state === 'trial') return { text, state: { tone: 'neutral', text: 'Waits for a restart' } };
+  if (other?.state === 'trial' || other?.state === 'staged')
+    return { text, state: { tone: 'neutral', text: 'Waits for a restart' } };
   return {
     text,
     state: state === 'good' ? { tone: 'good', text: 'Good' } : { tone: 'neutral', text: 'Unknown' },

@@ -142,7 +142,7 @@ async function readUpdates(client: ApiClient, channel: string | null): Promise<R
   const stored = await readStored(client);
   if (stored === null) return null;
   const { paused, pin, failures, skipped } = stored.state;
-  const reported = (all: typeof failures) =>
+  const reported = (all: typeof failures | typeof skipped) =>
     all.map(({ version, node, reason }) => ({ version, node, reason }));
   return {
     channel,

@@ -131,7 +131,7 @@ export class SystemImages {
   /** Frees the copies that nobody wants, and those that the running system has too. */
   async tidy(wanted: readonly string[]): Promise<void> {
     const { kept, clock } = this.site;
-    const isLeaving = (await this.slots.other()).state === 'trial';
+    const isLeaving = ['staged', 'trial'].includes((await this.slots.other()).state);
     const isNeeded = (name: string) =>
       wanted.includes(name) && (isLeaving || !this.slots.running().images.has(name));
     for (const [name, { id }] of this.#failures)

@@ -6,60 +6,50 @@
 import assert from 'node:assert/strict';
 import { problemOf } from '../../../base/problems/problem.ts';
 import type { Verdict } from '../../manifests/trial/verdicts.ts';
-import { hasFailed } from '../../nodes/system-facts.ts';
 import { findLoss, type RolloutObservation } from '../observation.ts';
+import { planOwnSlot } from '../plan-own-slot.ts';
 import { planRollout } from '../plan-rollout.ts';
-import { departureOf, firstState, noFile, type RolloutState, readState } from '../state.ts';
+import { encodeState, firstState, type RolloutState, readState } from '../state.ts';
 import { Stopwatch } from '../stopwatch.ts';
+import { noFile } from '../turn.ts';
+import { type Flaw, image, ModelMachine, witnessImage } from './model-machine.ts';
 
-/** The flaw of version 2. `late`: it breaks a route once the second machine runs it. */
-export type Flaw = 'none' | 'boot' | 'undone' | 'stopped' | 'postponed' | 'late' | 'damagedSlot';
-
-interface Machine {
-  readonly name: string;
-  readonly isWitness: boolean;
-  version: string;
-  other: { version: string; state: string } | null;
-  /** Steps since its start; negative while it is off. */
-  age: number;
-  state: 'good' | 'trial';
-  isCordoned: boolean;
-  noReturn?: string | null | undefined;
-  /** The versions that it has started, without repeats in a row. */
-  readonly history: string[];
+export interface SiteOptions {
+  /** A witness is the third machine. Its site gets the versions from a source. */
+  readonly hasWitness?: boolean;
+  /** The machines arm a slot when they install, as those before 0.5.0 do. */
+  readonly armsAtOnce?: boolean;
+  /** Returns the decisions of the leader of this term. Default: today's. */
+  readonly leaderOf?: (term: number) => Leader;
 }
+
+export const currentLeader = { planRollout, Stopwatch, readState };
+export type Leader = typeof currentLeader;
 
 const stepMilliseconds = 30_000;
 /** After a start, pods and copies need this many steps. */
 const recoverySteps = 3;
-const image = { name: 'shop', architecture: 'x86_64', target: 'cloud' };
-const witnessImage = { name: 'shop', architecture: 'arm64', target: 'raspberry-pi' };
 
 export class ModelSite {
-  readonly machines: readonly Machine[];
+  readonly machines: readonly ModelMachine[];
   state: RolloutState = firstState;
+  /** The uplink is down for this many further steps. */
+  outageSteps = 0;
   readonly #flaw: Flaw;
+  readonly #options: SiteOptions;
   readonly #trials = new Map<string, { steps: number; outcome: Verdict['outcome'] }>();
-  #stopwatch = new Stopwatch();
+  #stopwatch: Stopwatch | null = null;
   #nowMilliseconds = 0;
   #term = 0;
   #index: RolloutObservation['index'] = null;
 
-  /** A witness is the third machine. Its site gets the versions from a source. */
-  constructor(count: number, flaw: Flaw, hasWitness = false) {
+  constructor(count: number, flaw: Flaw, options: SiteOptions = {}) {
     this.#flaw = flaw;
-    this.machines = Array.from({ length: count }, (_, i) => {
-      return {
-        name: `n${i}`,
-        isWitness: hasWitness && i === 2,
-        version: '1',
-        other: null,
-        age: 100,
-        state: 'good',
-        isCordoned: false,
-        history: ['1'],
-      };
-    });
+    this.#options = options;
+    this.machines = Array.from(
+      { length: count },
+      (_, i) => new ModelMachine(`n${i}`, flaw, !!options.hasWitness && i === 2),
+    );
   }
 
   offer(version: string): void {
@@ -85,42 +75,46 @@ export class ModelSite {
     };
   }
 
+  /** Changes the index of a site with a source. */
+  publish(change: { readonly withdrawn?: string[]; readonly paused?: boolean }): void {
+    this.#index = { ...(this.#index ?? assert.fail('the site has no source')), ...change };
+  }
+
   /** The next leader knows only the stored state, and has another clock. */
   changeLeader(): void {
     this.#term += 1;
-    this.#stopwatch = new Stopwatch();
+    this.#stopwatch = null;
     this.#nowMilliseconds = this.#term % 2 === 0 ? 0 : 1e12;
-    this.state = readState(JSON.stringify(this.state)) ?? assert.fail('the state cannot be read');
+    this.state = storeAndRead(this.state, currentLeader);
   }
 
-  cutPower(machine: Machine, steps = 2): void {
+  cutPower(machine: ModelMachine, steps = 2): void {
     if (machine === this.#leader()) this.changeLeader();
-    [machine.age, machine.noReturn] = [-steps, undefined];
+    machine.age = -steps;
   }
 
   step(): void {
     this.#nowMilliseconds += stepMilliseconds;
-    for (const machine of this.machines) this.#run(machine);
+    this.outageSteps -= 1;
+    for (const machine of this.machines) if (machine.run(this.outageSteps < 0)) this.cutPower(machine);
+    if (!this.#hasQuorum()) return;
+    for (const machine of this.machines) if (machine.age >= 0) this.#act(machine);
     if (!this.#hasQuorum()) return;
     this.#tryApplications();
-    this.#act();
-    if (!this.#hasQuorum()) return;
-    const plan = planRollout(this.#stopwatch.measure(this.#observe(), this.#nowMilliseconds));
-    this.state = this.#stopwatch.record(plan.state);
+    this.#lead(this.#options.leaderOf?.(this.#term) ?? currentLeader);
+  }
+
+  #lead(leader: Leader): void {
+    const isCurrent = leader === currentLeader;
+    const state = isCurrent ? this.state : storeAndRead(this.state, leader);
+    this.#stopwatch ??= new leader.Stopwatch();
+    const plan = leader.planRollout(this.#stopwatch.measure(this.#observe(state), this.#nowMilliseconds));
+    const next = this.#stopwatch.record(plan.state);
+    this.state = isCurrent ? next : storeAndRead(next, currentLeader);
     if (plan.request) this.#trials.set(plan.request.origin, { steps: 9, outcome: 'undone' });
     for (const one of this.machines)
       one.isCordoned = plan.drain === one.name || (one.isCordoned && !plan.uncordon.includes(one.name));
     assert.ok(this.machines.filter(({ isCordoned }) => isCordoned).length <= 1, 'two machines are drained');
-  }
-
-  #run(machine: Machine): void {
-    machine.age += 1;
-    if (machine.age === 0 && machine.other?.state === 'trial') swap(machine, 'trial', 'good');
-    if (machine.age !== 2 || machine.state !== 'trial') return;
-    machine.state = 'good';
-    if (this.#flaw !== 'boot' || machine.version !== '2') return;
-    swap(machine, 'good', 'failed');
-    this.cutPower(machine);
   }
 
   #tryApplications(): void {
@@ -130,7 +124,9 @@ export class ModelSite {
       stopped: 'stopped',
       postponed: 'postponed',
     };
-    for (const { version } of this.machines.filter(({ state }) => state === 'good')) {
+    for (const { version } of this.machines
+      .map(({ facts }) => facts)
+      .filter(({ state }) => state === 'good')) {
       const trial = this.#trials.get(`shop ${version}`) ?? { steps: 0, outcome: 'trial' };
       this.#trials.set(`shop ${version}`, trial);
       trial.steps += 1;
@@ -139,23 +135,30 @@ export class ModelSite {
   }
 
   /** Does what `own-machine.ts` does. */
-  #act(): void {
-    const { node, version = '', phase } = departureOf(this.state) ?? {};
-    const own = this.machines.find(({ name, age, state }) => name === node && age >= 0 && state === 'good');
-    const isReturn = this.state.turn === null;
-    if (own === undefined || isReturn !== (own.version === version)) return;
-    if (this.state.turn?.isFresh && hasFailed(own, version)) return;
-    if (phase === 'install') this.#install(own, version);
+  #act(own: ModelMachine): void {
+    const { turn, returning } = this.state;
+    const system = own.slots.status();
+    const action = planOwnSlot(this.state, own.name, system);
+    const mayRestart = () => findLoss(this.#observe(this.state), own.name) === null;
+    if (action === 'install') this.#install(own, turn!.version);
+    if (action === 'arm') own.hadUplink = this.outageSteps < 0;
+    if (action === 'disarm' || action === 'discard' || (action === 'arm' && mayRestart()))
+      assert.equal(own.slots.change(action, system.other.version!), null);
+    const isReturn = returning?.node === own.name && returning.version === own.version;
+    own.noReturn = undefined;
     if (isReturn) own.noReturn = this.#flaw === 'damagedSlot' ? 'the other slot is damaged' : null;
-    if (phase !== 'restart' || own.other?.state === 'failed' || findLoss(this.#observe(), own.name)) return;
+    own.facts = own.readFacts();
+    const isDue = action === 'restart' || (isReturn && returning.phase === 'restart');
+    if (!isDue || !mayRestart()) return;
     assert.ok(own.isCordoned, 'a machine restarts without a drain');
-    if (isReturn) swap(own, 'good', 'failed');
+    if (isReturn) assert.equal(own.slots.change('switch', own.version), null);
     this.cutPower(own);
     assert.ok(this.machines.length < 3 || this.#hasQuorum(), 'a restart ends the quorum');
   }
 
-  #install(own: Machine, version: string): void {
-    own.other = { version, state: 'trial' };
+  #install(own: ModelMachine, version: string): void {
+    if (this.#options.armsAtOnce) own.slots.installByHand(version);
+    else own.slots.stage(version);
     if (!own.isWitness) return;
     assert.equal(this.state.turn?.file.path, witnessImage.target);
     assert.equal(this.#trials.get(`shop ${version}`)?.outcome, 'passed', 'the trial begins on the witness');
@@ -165,37 +168,25 @@ export class ModelSite {
     );
   }
 
-  #observe(): Omit<RolloutObservation, 'phaseMilliseconds'> {
+  #observe(state: RolloutState): Omit<RolloutObservation, 'phaseMilliseconds'> {
     const { machines } = this;
     const copies = machines.slice(0, 2).filter(({ age }) => age >= recoverySteps);
     const isIncomplete = machines.length > 1 && copies.length === 1;
     const updated = machines.filter(({ version }) => version === '2').length;
     const down = (subject: string) => problemOf('ApplicationDown', subject, `${subject} is down.`);
     return {
-      state: this.state,
+      state,
       index: this.#index,
       withoutIndex: '',
       clusterId: 'c',
-      machines: machines.map(({ name, age, isCordoned, version, state, other, noReturn, isWitness }, i) => ({
+      machines: machines.map(({ name, age, isCordoned, facts, isWitness }, i) => ({
         name,
         isWitness,
         isOnline: age >= 0,
         role: i < 3 ? 'voter' : 'standby',
         isLeader: name === this.#leader()?.name,
         isCordoned,
-        system: {
-          ...(isWitness ? witnessImage : image),
-          isWitness,
-          version,
-          state,
-          other,
-          noReturn,
-          canReturn: true,
-          manifests: version,
-          problem: null,
-          holds: null,
-          source: null,
-        },
+        system: facts,
       })),
       isHighlyAvailable: machines.length >= 3 && machines.slice(0, 3).every(({ age }) => age >= 0),
       incompleteVolume: isIncomplete ? 'The volume has one copy.' : null,
@@ -221,7 +212,7 @@ export class ModelSite {
     };
   }
 
-  #leader(): Machine | undefined {
+  #leader(): ModelMachine | undefined {
     const online = this.machines.filter(({ age }) => age >= 0);
     return online[this.#term % online.length];
   }
@@ -232,8 +223,6 @@ export class ModelSite {
   }
 }
 
-function swap(machine: Machine, state: Machine['state'], left: string): void {
-  const version = machine.other?.version ?? assert.fail('the other slot is empty');
-  Object.assign(machine, { version, state, other: { version: machine.version, state: left } });
-  machine.history.push(version);
+function storeAndRead(state: RolloutState, reader: Leader): RolloutState {
+  return reader.readState(encodeState(state)) ?? assert.fail('the state cannot be read');
 }

@@ -3,6 +3,8 @@ import type { SystemStatus } from '../../../admin/protocol.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/logging/log.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
+import type { TrialVerdict } from '../../../machine/updates/judge-trial.ts';
+import { ModelSlots } from '../../../machine/updates/testing/model-slots.ts';
 import type { SourceFacts } from '../../nodes/system-facts.ts';
 import { startOwnMachine } from '../own-machine.ts';
 
@@ -16,6 +18,8 @@ export interface MachineOptions {
   readonly manifests?: string | null;
   /** Whether this version becomes healthy. */
   readonly isGood: (version: string) => boolean;
+  /** Whether this version reaches the source. Default: all do. */
+  readonly isConnected?: (version: string) => boolean;
   /** Called when the machine starts a version. */
   readonly onStart: (version: string) => void;
 }
@@ -25,18 +29,7 @@ const restartMilliseconds = 60_000;
 export class SimulatedMachine {
   readonly name: string;
   isOnline = true;
-  system: SystemStatus = {
-    name: 'kitchen',
-    version: '1',
-    architecture: 'x86_64',
-    target: 'cloud',
-    keys: 'operator',
-    slot: 'a',
-    state: 'good',
-    other: { slot: 'b', state: 'empty', version: null },
-    lastUpdate: null,
-    problem: null,
-  };
+  readonly slots = new ModelSlots({ name: 'kitchen', version: '1', architecture: 'x86_64', target: 'cloud' });
   readonly #options: MachineOptions;
   #agent: { readonly stop: () => void };
 
@@ -44,6 +37,10 @@ export class SimulatedMachine {
     this.name = options.name;
     this.#options = options;
     this.#agent = this.#start();
+  }
+
+  get system(): SystemStatus {
+    return this.slots.status();
   }
 
   stop(): void {
@@ -63,12 +60,17 @@ export class SimulatedMachine {
   }
 
   #boot(): void {
-    const { other, version } = this.system;
-    if (other?.state !== 'trial' || other.version === null) return;
-    this.#options.onStart(other.version);
-    this.system = this.#options.isGood(other.version)
-      ? { ...this.system, version: other.version, other: { slot: 'a', state: 'good', version } }
-      : { ...this.system, other: { ...other, state: 'failed' } };
+    const { isGood, onStart, isConnected } = this.#options;
+    const left = this.system.version;
+    const version = this.slots.boot();
+    if (version !== left) onStart(version);
+    while (this.system.state === 'trial') {
+      let verdict: TrialVerdict = isGood(version)
+        ? { kind: 'good', why: '' }
+        : { kind: 'unhealthy', reason: '' };
+      if (isConnected?.(version) === false) verdict = { kind: 'noContact', reason: '', lost: ['source'] };
+      if (this.slots.conclude(verdict)) this.slots.boot();
+    }
   }
 
   #start(): { readonly stop: () => void } {
@@ -78,25 +80,21 @@ export class SimulatedMachine {
       clock,
       log,
       source,
-      manifests: this.#options.manifests ?? null,
       nodeName: () => this.name,
-      readSystem: () => this.system,
-      install: async ({ version }) => {
-        this.system = { ...this.system, other: { slot: 'b', state: 'trial', version } };
-      },
-      holds: () => null,
-      tidy: () => {},
-      restart: () => this.restart(),
       findLoss: async () => null,
-      goBack: async (step, from) => {
-        if (step === 'discard')
-          this.system = { ...this.system, other: { slot: 'b', state: 'failed', version: from } };
-        if (step !== 'switch') return null;
-        const version = this.system.other?.version ?? '';
-        this.#options.onStart(version);
-        this.restart();
-        this.system = { ...this.system, version, other: { slot: 'b', state: 'failed', version: from } };
-        return null;
+      machine: {
+        manifests: this.#options.manifests ?? null,
+        readSystem: () => this.system,
+        install: async ({ version }) => this.slots.stage(version),
+        holds: () => null,
+        tidy: () => {},
+        restart: () => this.restart(),
+        probeContacts: async () => ({ source: this.#options.isConnected?.(this.system.version) ?? true }),
+        changeSlots: async (step, version) => {
+          const refusal = this.slots.change(step, version);
+          if (step === 'switch' && refusal === null) this.restart();
+          return refusal;
+        },
       },
     });
   }

@@ -9,6 +9,7 @@ import * as z from 'zod';
 import { readTextIfPresent } from '../../../base/files/durable.ts';
 import type { VeritySlot } from '../../../base/helper.ts';
 import { type Device, otherSlot, type Slot } from '../device.ts';
+import { replaceSlotNote } from '../notes.ts';
 import { claimOtherSlot } from '../other-slot/claim-slot.ts';
 import { findOtherRoot, verityIn } from '../other-slot/find-root.ts';
 import { markForTrial } from '../switch-slot.ts';
@@ -124,6 +125,7 @@ async function returnTo(
   mkdirSync(device.paths.notes, { recursive: true, mode: 0o700 });
   appendFileSync(note, `${verity.rootHash}\n`, { flush: true });
   await noteCondition();
+  replaceSlotNote(device.paths, null);
   await markForTrial(device, slot);
   clearStarts(verity);
   return { slots: [checked] };

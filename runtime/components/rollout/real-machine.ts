@@ -1,0 +1,72 @@
+/** The machine on which the agent runs. The agent may not write to the slots, so it asks a service. */
+import { writeFileSync } from 'node:fs';
+import net from 'node:net';
+import path from 'node:path';
+import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import { resources } from '../../kubernetes/client/object-ref.ts';
+import { featureFormats } from '../../machine/updates/data-formats.ts';
+import { devicePaths, readImageFactsIfValid } from '../../machine/updates/device.ts';
+import { type Offer, offerUpdate } from '../../machine/updates/offered-update.ts';
+import { readSystemStatus } from '../../machine/updates/status.ts';
+import type { ComponentContext } from '../component.ts';
+import { hashOfManifests, manifestsFile } from '../manifests/manifest-list.ts';
+import { factsIn } from '../nodes/system-facts.ts';
+import { openInstaller } from './install-turn.ts';
+import type { UpdatedMachine } from './machine.ts';
+import { probeContacts } from './probe-contacts.ts';
+import { openSharedUpdate } from './shared-update.ts';
+import { readSource } from './source.ts';
+
+export function realMachine(context: ComponentContext, client: ApiClient): UpdatedMachine {
+  const { server, config, members, nodeName, status, clock, log } = context;
+  const { admin, dataDirectory, base } = config();
+  const image = readImageFactsIfValid();
+  const socket = path.join(path.dirname(admin.socket), 'update.sock');
+  const installer = openInstaller({
+    url: image?.updateSource ?? '',
+    socket,
+    dataDirectory,
+    openShared: async (sha256, offset) => {
+      const { items } = await client.list({ ...resources.nodes, namespace: '' });
+      const holder = items.find((node) => {
+        const { name = '' } = node.metadata;
+        return name !== nodeName() && members.isOnline(name) && factsIn(node)?.holds === sha256;
+      });
+      const name = holder?.metadata.name;
+      return name === undefined ? null : await openSharedUpdate(server, name, sha256, offset);
+    },
+    tell: (sentence) => log.info(sentence),
+  });
+  return {
+    ...installer,
+    image,
+    manifests: image && hashOfManifests(manifestsFile, base.manifests.sources),
+    readSystem: readSystemStatus,
+    changeSlots: (step, version) =>
+      step === 'arm' || step === 'disarm'
+        ? askService(socket, { arming: { step, version } })
+        : askService(socket, {
+            back: { step, from: version, features: featureFormats.filter(members.hasFeature) },
+          }),
+    restart: () => writeFileSync(devicePaths.powerRequests.reboot, ''),
+    probeContacts: () => probeContacts(status, clock),
+    readSource,
+  };
+}
+
+/** Returns a clause if the service refuses, and null if it has done the step. */
+async function askService(socket: string, request: Pick<Offer, 'back' | 'arming'>): Promise<string | null> {
+  const connection = net.connect(socket);
+  try {
+    const offer = { name: '', sizeBytes: 0, retry: false, restart: false, ...request };
+    const { ok, message } = await offerUpdate(
+      connection,
+      offer,
+      async () => new Uint8Array(),
+      () => {},
+    );
+    return ok ? null : message.replace(/\.$/, '');
+  } finally {
+    connection.destroy();
+  }
+}
