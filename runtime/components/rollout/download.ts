@@ -4,10 +4,19 @@
  */
 
 import { createHash } from 'node:crypto';
-import { createReadStream, existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
-import { open, statfs } from 'node:fs/promises';
 import path from 'node:path';
 import { syncDirectory } from '../../base/files/durable.ts';
+import { open, statfs } from '../../base/host/async-files.ts';
+import {
+  createReadStream,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+} from '../../base/host/files.ts';
+import { dateNow } from '../../base/host/time.ts';
 import { spentBuffers } from '../../base/spent-buffers.ts';
 import { spareBytesOf } from '../../kubernetes/node/images/plentiful-disk.ts';
 import type { FileEntry } from '../../machine/updates/source/channel-index.ts';
@@ -78,7 +87,7 @@ export function removeOldDownloads(directory: string, milliseconds: number): voi
   if (!existsSync(directory)) return;
   for (const name of readdirSync(directory)) {
     const file = path.join(directory, name);
-    if (Math.abs(Date.now() - statSync(file).mtimeMs) > milliseconds) rmSync(file, { force: true });
+    if (Math.abs(dateNow() - statSync(file).mtimeMs) > milliseconds) rmSync(file, { force: true });
   }
 }
 

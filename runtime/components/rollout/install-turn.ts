@@ -2,9 +2,9 @@
  * When it is this machine's turn to update, downloads the update, and offers it to the service that installs
  * updates. The agent itself may not write to the slots.
  */
-import { open } from 'node:fs/promises';
-import net from 'node:net';
 import path from 'node:path';
+import { open } from '../../base/host/async-files.ts';
+import { connect } from '../../base/host/sockets.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { offerUpdate } from '../../machine/updates/offered-update.ts';
 import { FleetError, TemporaryError } from '../../machine/updates/source/fleet-error.ts';
@@ -87,7 +87,7 @@ async function installFile(
     return shared ?? (await openDownload(url, file.path, offset));
   };
   await using handle = await open(await downloadUpdate(directory, file, openBytes));
-  const connection = net.connect(socket);
+  const connection = connect(socket);
   try {
     const { ok, message } = await offerUpdate(
       connection,

@@ -1,7 +1,7 @@
 /** The machine on which the agent runs. The agent may not write to the slots, so it asks a service. */
-import { writeFileSync } from 'node:fs';
-import net from 'node:net';
 import path from 'node:path';
+import { writeFileSync } from '../../base/host/files.ts';
+import { connect } from '../../base/host/sockets.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { featureFormats } from '../../machine/updates/data-formats.ts';
@@ -56,7 +56,7 @@ export function realMachine(context: ComponentContext, client: ApiClient): Updat
 
 /** Returns a clause if the service refuses, and null if it has done the step. */
 async function askService(socket: string, request: Pick<Offer, 'back' | 'arming'>): Promise<string | null> {
-  const connection = net.connect(socket);
+  const connection = connect(socket);
   try {
     const offer = { name: '', sizeBytes: 0, retry: false, restart: false, ...request };
     const { ok, message } = await offerUpdate(

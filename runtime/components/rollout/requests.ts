@@ -3,9 +3,9 @@
  * `pin`). Any node can answer these requests.
  */
 
-import { randomUUID } from 'node:crypto';
 import * as z from 'zod';
 import type { RolloutAnswer } from '../../admin/protocol.ts';
+import { randomUUID } from '../../base/host/random.ts';
 import { headed, type Problem, problemOf, sentencesOf } from '../../base/problems/problem.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';

@@ -3,10 +3,10 @@
  * node agent of the machine with the update serves the file (`/api/v1/nodes/NAME/proxy/updates/SHA256`).
  */
 import { once } from 'node:events';
-import { createReadStream, existsSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { PassThrough } from 'node:stream';
-import { setTimeout as pause } from 'node:timers/promises';
+import { createReadStream, existsSync, statSync } from '../../base/host/files.ts';
+import { sleep } from '../../base/host/time.ts';
 import type { ApiServer } from '../../kubernetes/apiserver/http/api-server.ts';
 import type { HttpAnswer } from '../../kubernetes/apiserver/http/exchange.ts';
 import { localRequest } from '../../kubernetes/apiserver/http/local-request.ts';
@@ -32,7 +32,7 @@ export function serveSharedUpdate(directory: string, sha256: string, query: URLS
     body: async (sink, signal) => {
       for await (const piece of createReadStream(file, { start, highWaterMark: pieceBytes, signal })) {
         await sink(piece as Buffer);
-        await pause(((piece as Buffer).length / bytesPerSecond) * 1_000);
+        await sleep(((piece as Buffer).length / bytesPerSecond) * 1_000);
       }
     },
   };

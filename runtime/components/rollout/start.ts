@@ -1,5 +1,6 @@
 import type { RolloutAnswer } from '../../admin/protocol.ts';
 import { AdminRefusal } from '../../admin/server.ts';
+import { timeoutSignal } from '../../base/host/time.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { fleetSiteOf } from '../../config/addons/fleet.ts';
 import type { LiveConfig } from '../../config/live-config.ts';
@@ -59,7 +60,7 @@ export function startRollout(context: ComponentContext, machine: UpdatedMachine)
   const askUrl = (node: string): Promise<string> =>
     node === nodeName()
       ? ownUrl()
-      : rolloutCalls.send(context, node, 'updates.source', {}, AbortSignal.timeout(minuteMilliseconds));
+      : rolloutCalls.send(context, node, 'updates.source', {}, timeoutSignal(minuteMilliseconds));
   return {
     calls: rolloutCalls.serve({ 'updates.source': ownUrl }),
     lead: (term, tracked) =>

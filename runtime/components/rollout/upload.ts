@@ -2,11 +2,11 @@
  * Receives the file of `trivet update install --all`, and offers it to the cluster. The other machines copy
  * it from this one. Its signature is checked here only to refuse early: each machine checks it again as root.
  */
-import { statSync } from 'node:fs';
-import { appendFile } from 'node:fs/promises';
 import * as z from 'zod';
 import { checkParams } from '../../admin/check-params.ts';
 import { updatePieceBytes } from '../../admin/updates.ts';
+import { appendFile } from '../../base/host/async-files.ts';
+import { statSync } from '../../base/host/files.ts';
 import { compareVersions } from '../../base/version-order.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';

@@ -3,12 +3,13 @@
  * source.
  */
 
-import { existsSync } from 'node:fs';
-import net from 'node:net';
 import path from 'node:path';
 import { json } from 'node:stream/consumers';
 import { backoff } from '../../base/backoff.ts';
 import { pause } from '../../base/clock.ts';
+import { existsSync } from '../../base/host/files.ts';
+import { connect } from '../../base/host/sockets.ts';
+import { timeoutSignal } from '../../base/host/time.ts';
 import type { SlotAnswer, SlotRequest } from '../../machine/updates/repair/serve-slots.ts';
 import { readSystemStatus } from '../../machine/updates/status.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
@@ -33,7 +34,7 @@ export function start(context: ComponentContext): RunningComponent {
   const fromPeer =
     (name: string): BlockSource =>
     async ({ rootHash, damaged: blocks }) => {
-      const limit = AbortSignal.any([signal, AbortSignal.timeout(5 * minuteMilliseconds)]);
+      const limit = AbortSignal.any([signal, timeoutSignal(5 * minuteMilliseconds)]);
       return (await slotCalls.send(context, name, 'slots.read', { rootHash, blocks }, limit)).blocks ?? [];
     };
   const sources = (): readonly BlockSource[] => [
@@ -75,7 +76,7 @@ async function run(context: ComponentContext, keeper: SlotKeeper, hasFailedSlot:
 }
 
 async function askService(socket: string, request: SlotRequest): Promise<SlotAnswer> {
-  const answer = (await json(net.connect(socket).end(JSON.stringify(request)))) as SlotAnswer & {
+  const answer = (await json(connect(socket).end(JSON.stringify(request)))) as SlotAnswer & {
     readonly error?: string;
   };
   if (answer.error !== undefined) throw new Error(answer.error);

@@ -3,6 +3,8 @@
  * before the next begins.
  */
 
+import path from 'node:path';
+import { syncDirectory } from '../../base/files/durable.ts';
 import {
   closeSync,
   createReadStream,
@@ -14,9 +16,7 @@ import {
   rmSync,
   statSync,
   writeSync,
-} from 'node:fs';
-import path from 'node:path';
-import { syncDirectory } from '../../base/files/durable.ts';
+} from '../../base/host/files.ts';
 import { biosTriesFile, encodeNoTries, readBiosStart } from './bios/bios-tries.ts';
 import { encodeEnvironment } from './boot-environment.ts';
 import { entriesDirectory, environmentFile, kernelImagesOf } from './boot-state.ts';

@@ -3,9 +3,9 @@
  * Supports all boot chains (updates/formats.md, "Files on the boot partition").
  */
 
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import type { OtherSlot } from '../../admin/protocol.ts';
+import { existsSync, readdirSync, readFileSync } from '../../base/host/files.ts';
 import { readBiosTries } from './bios/bios-tries.ts';
 import { decodeEnvironment } from './boot-environment.ts';
 import { type Device, otherSlot, type Slot } from './device.ts';

@@ -2,10 +2,10 @@
  * Describes the machine that is being updated: the metadata of its image, the paths of its slots, and the
  * actions needed to write the slots.
  */
-import { spawnSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
+import { readFileSync, writeFileSync } from '../../base/host/files.ts';
+import { spawnSync } from '../../base/host/programs.ts';
 import { fileSlots } from '../../base/local-node.ts';
 import { signedDocumentSchema } from './source/signed-document.ts';
 import { UpdateError } from './update-error.ts';

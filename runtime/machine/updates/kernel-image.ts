@@ -2,7 +2,7 @@
  * Reads the sections of a kernel image (UKI). The section `.osrel` is the os-release file of the system that
  * the image starts. If the file is damaged, `readImageVersion` returns null.
  */
-import { closeSync, openSync, readSync } from 'node:fs';
+import { closeSync, openSync, readSync } from '../../base/host/files.ts';
 
 /**
  * The layout of a PE/COFF file: the offset of the pointer to the header, the size of the header, and the size

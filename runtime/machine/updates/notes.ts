@@ -2,10 +2,17 @@
  * Stores notes for the next version on the data partition. Stores the results of the last installation and
  * of the boot loader's update in /run, where `status.ts` reads them.
  */
-import { existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
 import { readTextIfPresent, syncDirectory, writeFileDurably } from '../../base/files/durable.ts';
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from '../../base/host/files.ts';
 import { contactKinds } from './contacts.ts';
 import type { DevicePaths } from './device.ts';
 import type { HealthBefore } from './health.ts';

@@ -1,7 +1,8 @@
 /** Finds out whether a default router answers ARP, which routers do even if they ignore a ping. */
-import { createSocket } from 'node:dgram';
-import { readFileSync } from 'node:fs';
-import { setTimeout as pause } from 'node:timers/promises';
+
+import { readFileSync } from '../../base/host/files.ts';
+import { createSocket } from '../../base/host/names.ts';
+import { sleep } from '../../base/host/time.ts';
 
 const discardPort = 9;
 const answerMilliseconds = 1_000;
@@ -17,7 +18,7 @@ export async function probeRouter(): Promise<boolean> {
   // The datagram only makes the kernel ask for the address. If it cannot be sent, the table shows that.
   await using socket = createSocket('udp4').on('error', () => {});
   for (const router of routers) socket.send('', discardPort, router);
-  await pause(answerMilliseconds);
+  await sleep(answerMilliseconds);
   return isResolved();
 }
 

@@ -4,7 +4,7 @@
  * apart.
  */
 
-import { createReadStream, existsSync } from 'node:fs';
+import { createReadStream, existsSync } from '../../base/host/files.ts';
 import { removeDurably, withWritableBootPartition } from './boot-partition.ts';
 import { kernelImagesOf, readBootState } from './boot-state.ts';
 import { type Device, otherSlot } from './device.ts';

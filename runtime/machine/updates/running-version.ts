@@ -1,9 +1,9 @@
 /**
  * Reads the running version, which is the base that a patch is applied to. The running slot is never written.
  */
-import { readFileSync } from 'node:fs';
-import { open } from 'node:fs/promises';
 import path from 'node:path';
+import { open } from '../../base/host/async-files.ts';
+import { readFileSync } from '../../base/host/files.ts';
 import { bootFilesDirectory, kernelImagesOf } from './boot-state.ts';
 import { type Device, partitionFile } from './device.ts';
 import type { UpdatePart } from './format.ts';

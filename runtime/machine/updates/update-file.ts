@@ -4,9 +4,10 @@
  */
 
 import { createHash, createPublicKey, verify } from 'node:crypto';
-import { type FileHandle, open } from 'node:fs/promises';
+import type { FileHandle } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { zstdDecompress } from 'node:zlib';
+import { open } from '../../base/host/async-files.ts';
 import { spentBuffers } from '../../base/spent-buffers.ts';
 import {
   decodeHead,

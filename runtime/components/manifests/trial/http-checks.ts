@@ -1,8 +1,9 @@
 /** Asks the pages that a release's rules name. A check never leaves the site, so it needs no uplink. */
 
 import { once } from 'node:events';
-import http, { type IncomingMessage } from 'node:http';
-import https from 'node:https';
+import type { IncomingMessage } from 'node:http';
+import { httpRequest, httpsRequest } from '../../../base/host/http.ts';
+import { timeoutSignal } from '../../../base/host/time.ts';
 import { portOf } from '../../../base/http/url-parts.ts';
 import { type Problem, problemOf } from '../../../base/problems/problem.ts';
 import { type HttpCheck, serviceIn } from '../../../config/release-schema.ts';
@@ -17,7 +18,7 @@ const maxBodyBytes = 64 * 1024;
 export async function runChecks(server: Server, checks: readonly HttpCheck[]): Promise<readonly Problem[]> {
   const results = checks.map(async (check) => {
     const url = new URL(check.url);
-    const signal = AbortSignal.timeout(limitMilliseconds);
+    const signal = timeoutSignal(limitMilliseconds);
     const advice = await ask(server, url, signal).then(
       (page) => explainPage(check, page),
       (error: unknown) =>
@@ -54,7 +55,9 @@ async function askIngress(url: URL, signal: AbortSignal): Promise<Page> {
   const headers = { host: url.host, 'user-agent': 'trivet-check' };
   // The server is this machine itself, and its certificates have their own problems.
   const options = { hostname: '127.0.0.1', headers, signal, agent: false, rejectUnauthorized: false };
-  const sent = (url.protocol === 'https:' ? https : http).get(url, options).on('error', () => {});
+  const sent = (url.protocol === 'https:' ? httpsRequest : httpRequest)(url, options)
+    .end()
+    .on('error', () => {});
   const [answer] = (await once(sent, 'response', { signal })) as [IncomingMessage];
   let body = Buffer.alloc(0);
   for await (const piece of answer) {

@@ -1,6 +1,7 @@
 /** Saves the end of a failed container's log, because an undo deletes the pod. */
 
 import { stripVTControlCharacters } from 'node:util';
+import { timeoutSignal } from '../../../base/host/time.ts';
 import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { Server } from '../../component.ts';
 import { readPage } from './read-page.ts';
@@ -28,7 +29,7 @@ export async function readLastLines(server: Server, pods: readonly Pod[]): Promi
     const request = {
       path: `/api/v1/namespaces/${namespace}/pods/${name}/log`,
       query: new URLSearchParams({ container: container.name ?? '', tailLines: String(maxLines), previous }),
-      signal: AbortSignal.timeout(limitMilliseconds),
+      signal: timeoutSignal(limitMilliseconds),
     };
     const page = await readPage(server, request, 64 * 1024).catch(() => null);
     // Control characters could take over an operator's terminal.

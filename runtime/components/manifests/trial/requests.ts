@@ -1,9 +1,9 @@
 /** Answers `trivet update rollback`, `accept` and `retry`, on any node. The leader carries them out. */
 
-import { randomUUID } from 'node:crypto';
 import * as z from 'zod';
 import { checkParams } from '../../../admin/check-params.ts';
 import { AdminRefusal } from '../../../admin/server.ts';
+import { randomUUID } from '../../../base/host/random.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { fleetInventory, imageInventory, inventoryOf } from '../inventory.ts';

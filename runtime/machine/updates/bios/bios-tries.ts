@@ -2,8 +2,8 @@
  * On a machine with a BIOS, GRUB starts systemd-boot's kernel images. It cannot rename them, so it counts the
  * tries of a trial in a file of one sector (updates/formats.md).
  */
-import { readFileSync } from 'node:fs';
 import path from 'node:path';
+import { readFileSync } from '../../../base/host/files.ts';
 import type { Device, Slot } from '../device.ts';
 import { sectorBytes } from '../kernel-image.ts';
 import { encodeGrubEnvironment } from './grub-environment.ts';

@@ -3,11 +3,11 @@
  * certificates and digests (UEFI specification, "Signature Database" and "Authorization Process").
  */
 import { createHash, X509Certificate } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { decodeDer } from '../../../base/formats/der/der.ts';
 import { guidBytes } from '../../../base/formats/gpt/gpt.ts';
 import { decodeRecord, type Layout } from '../../../base/formats/struct.ts';
+import { existsSync, readdirSync, readFileSync } from '../../../base/host/files.ts';
 import type { LoaderDescription } from './description.ts';
 
 /**

@@ -4,7 +4,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import { createReadStream, existsSync, readdirSync } from 'node:fs';
+import { createReadStream, existsSync, readdirSync } from '../../../base/host/files.ts';
 import { askSecureBoot, isSecureBootOff } from '../boot-loader/secure-boot.ts';
 import { readSignedContent } from '../boot-loader/signed-data.ts';
 import { headerPointerOffset, readingFile } from '../kernel-image.ts';

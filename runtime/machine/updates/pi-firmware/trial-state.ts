@@ -2,8 +2,8 @@
  * Reads the state of a trial on a Raspberry Pi 5. Its firmware counts the starts in eight bits, and a loss of
  * power clears the counter.
  */
-import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
+import { existsSync, readFileSync } from '../../../base/host/files.ts';
 import type { Device, Slot } from '../device.ts';
 import { UpdateError } from '../update-error.ts';
 import { decodeSelection, type SlotSelection, type Trial } from './slot-selection.ts';
