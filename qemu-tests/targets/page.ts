@@ -8,6 +8,7 @@ import { waitForCluster } from '../../image/local/qemu/lab/observe.ts';
 import { waitUntil } from '../../image/local/qemu/lab/wait.ts';
 import { openImage } from '../../image/local/qemu/machine/image.ts';
 import { requestPage } from '../../runtime/testing/page-load.ts';
+import { isTolerated, noAnswer } from '../../runtime/testing/tolerated-errors.ts';
 import { manifest, waitForPage } from '../demo/page.ts';
 import { openSite, unlessCreated } from '../demo/site.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../kubectl-command.ts';
@@ -47,13 +48,14 @@ export async function showPage(image: string, directory: string): Promise<number
       kubectl(kubeconfig, ['apply', '-f', manifest]),
     );
     await waitForPage([{ name: machine.name, port: forward.pagePort }], limitSeconds);
-    const patiently = (work: () => Promise<string>) =>
-      waitUntil({ what: 'the command succeeds', limitSeconds, report }, work);
+    const wait = { what: 'the command succeeds', limitSeconds, report };
+    const change = (work: () => Promise<string>) =>
+      waitUntil({ ...wait, tolerates: (error) => isTolerated(error, noAnswer) }, work);
     // The probes of three pods would take much of the one emulated processor.
-    await patiently(() => kubectl(kubeconfig, ['scale', 'deployment/page', '--replicas=1']));
+    await change(() => kubectl(kubeconfig, ['scale', 'deployment/page', '--replicas=1']));
     const site = await openSite(gateway, machine, {
-      trivet: (...words) => patiently(() => trivet(words)),
-      kubectl: (...words) => patiently(() => kubectl(kubeconfig, words).catch(unlessCreated)),
+      trivet: (...words) => change(() => trivet(words)),
+      kubectl: (...words) => change(() => kubectl(kubeconfig, words).catch(unlessCreated)),
     });
     const what = 'the network policy closes the node port';
     await waitUntil(

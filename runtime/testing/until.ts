@@ -1,5 +1,6 @@
 /** Waits for a condition in tests. Tests must not wait for a fixed time. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isTolerated } from './tolerated-errors.ts';
 
 /**
  * The pause between two checks. The pause grows, because some conditions start a process for each check,
@@ -9,13 +10,15 @@ const [firstPauseMilliseconds, maxPauseMilliseconds] = [5, 100];
 
 /**
  * Resolves with the first result of `condition` that is neither null, undefined nor false. If `condition`
- * throws, it is tried again. Rejects after `limitSeconds`, with a message that contains `expected` and the
- * last error.
+ * throws a tolerated error, it is tried again. Rejects after `limitSeconds`, with a message that contains
+ * `expected` and the last error.
+ * @param tolerated see `isTolerated`. Name it if the condition changes something.
  */
 export async function until<Result>(
   expected: string,
   condition: () => Result | Promise<Result>,
   limitSeconds = 60,
+  tolerated?: RegExp,
 ): Promise<Exclude<Result, null | undefined | false>> {
   const deadline = performance.now() + limitSeconds * 1000;
   let last: unknown = null;
@@ -27,6 +30,7 @@ export async function until<Result>(
         return result as Exclude<Result, null | undefined | false>;
       last = null;
     } catch (error) {
+      if (!isTolerated(error, tolerated)) throw error;
       last = error;
     }
     if (performance.now() > deadline)

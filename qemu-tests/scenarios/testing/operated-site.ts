@@ -10,6 +10,7 @@ import { readStatus, waitForHa } from '../../../image/local/qemu/lab/observe.ts'
 import { waitUntil } from '../../../image/local/qemu/lab/wait.ts';
 import type { Machine } from '../../../image/local/qemu/machine/machine.ts';
 import { messageOf } from '../../../runtime/base/message-of.ts';
+import { isTolerated } from '../../../runtime/testing/tolerated-errors.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../../kubectl-command.ts';
 import { trivet } from '../../trivet-command.ts';
 
@@ -32,9 +33,14 @@ export interface OperatedSite {
 const limitSeconds = 1_800;
 
 /** Tries until `look` returns something other than null. The pauses are long, because each look is costly. */
-export function patiently<Result>(what: string, look: () => Promise<Result | null>): Promise<Result> {
+export function patiently<Result>(
+  what: string,
+  look: () => Promise<Result | null>,
+  tolerated?: RegExp,
+): Promise<Result> {
   process.stdout.write(`# ${new Date().toISOString().slice(11, 19)} waiting until ${what}\n`);
-  return waitUntil({ what, limitSeconds, pauseMilliseconds: 5_000 }, look);
+  const tolerates = (error: unknown): boolean => isTolerated(error, tolerated);
+  return waitUntil({ what, limitSeconds, pauseMilliseconds: 5_000, tolerates }, look);
 }
 
 /** @param webPort a port of this computer's loopback, which the machines reach at http://10.77.0.2/ */

@@ -6,6 +6,7 @@ import type { AddMachineOptions } from '../../../image/local/qemu/lab/lab.ts';
 import { waitForCluster } from '../../../image/local/qemu/lab/observe.ts';
 import { openImage } from '../../../image/local/qemu/machine/image.ts';
 import type { RolloutAnswer, SystemStatus } from '../../../runtime/admin/protocol.ts';
+import { noAnswer } from '../../../runtime/testing/tolerated-errors.ts';
 import { copyOperatorKey } from '../../kubectl-command.ts';
 import { patiently, reachNode, type SiteNode } from './operated-site.ts';
 import { note, ShopVisitor } from './shop-visitor.ts';
@@ -38,7 +39,7 @@ export async function bootSite(t: Test, raw: string, count: number, options: Sit
 }
 
 export async function createClaim(node: SiteNode, directory: string, count: number): Promise<void> {
-  if (count > 1) await patiently('the storage is enabled', () => node.trivet('enable', 'storage'));
+  if (count > 1) await patiently('the storage is enabled', () => node.trivet('enable', 'storage'), noAnswer);
   const spec = {
     storageClassName: count > 1 ? 'replicated' : 'local',
     accessModes: ['ReadWriteOnce'],
@@ -49,7 +50,7 @@ export async function createClaim(node: SiteNode, directory: string, count: numb
     file,
     JSON.stringify({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'ledger' }, spec }),
   );
-  await patiently('the claim exists', () => node.kubectl('apply', '--validate=false', '-f', file));
+  await patiently('the claim exists', () => node.kubectl('apply', '--validate=false', '-f', file), noAnswer);
 }
 
 export async function expectRecords(t: Test, visitor: ShopVisitor, version: number): Promise<void> {

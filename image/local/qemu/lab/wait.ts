@@ -13,6 +13,8 @@ export interface WaitOptions {
   readonly limitSeconds: number;
   /** The time between two checks. Default 500. */
   readonly pauseMilliseconds?: number;
+  /** Whether `look` is tried again after this error. Default: after every error. */
+  readonly tolerates?: (error: unknown) => boolean;
   /** Returns text for the error message after a timeout, such as the last lines of the consoles. */
   readonly report?: () => string;
 }
@@ -24,7 +26,7 @@ export class WaitError extends Error {
 }
 
 /**
- * Calls `look` until it returns something other than null. If `look` throws, this counts as null. Rejects
+ * Calls `look` until it returns something other than null. A tolerated error counts as null. Rejects
  * with `WaitError` after the time limit. If the last call failed, the message contains its error.
  */
 export async function waitUntil<Result>(
@@ -39,6 +41,7 @@ export async function waitUntil<Result>(
       if (result !== null) return result;
       lastError = '';
     } catch (error) {
+      if (options.tolerates?.(error) === false) throw error;
       lastError = ` (last: ${messageOf(error)})`;
     }
     if (time.seconds() >= options.limitSeconds) {
