@@ -1,5 +1,5 @@
 /**
- * A site of three machines with Trivet 0.3.0 updates itself to the current version. It has an ingress,
+ * A site of three machines with Trivet 0.4.0 updates itself to the current version. It has an ingress,
  * backups in a bucket, and a replicated volume. One machine falls back once, while a visitor reads and
  * writes.
  */
@@ -28,7 +28,7 @@ const updateLimitSeconds = 10_800;
 t.setTimeout(timeout);
 
 t.test(
-  'a site of 0.3.0 loses nothing',
+  'a site of 0.4.0 loses nothing',
   { skip: needsHistory.skip || withSeaweed.skip, timeout },
   async (t) => {
     const { site, release } = await prepareSite(t);
@@ -50,8 +50,8 @@ t.test(
     const members = await readMembers();
     const backup = { id: '', records: [] as readonly string[] };
 
-    await step('version 0.3.0 serves the shop, and makes a backup', async (t) => {
-      await expectCommit(t, nodes, releasedCommits['0.3.0']);
+    await step('version 0.4.0 serves the shop, and makes a backup', async (t) => {
+      await expectCommit(t, nodes, releasedCommits['0.4.0']);
       await createClaim(node, site.lab.directory, nodes.length);
       await expectRecords(t, visitor, 1);
       visitor.start();
@@ -78,6 +78,7 @@ t.test(
       );
     });
     await step('the second attempt updates all machines', async (t) => {
+      const earlierFailures = visitor.pages.failures;
       await patiently('the update is requested', () => node.trivet('update', 'now', '--retry'));
       const wait = { what: 'all are updated', limitSeconds: updateLimitSeconds, pauseMilliseconds: 10_000 };
       await waitUntil(wait, async () => {
@@ -87,10 +88,11 @@ t.test(
       for (const [index, member] of (await readMembers()).entries())
         t.equal(member.id, members[index]!.id, 'the machine has kept its identity');
       await expectCommit(t, nodes, commit());
-      // The visitor still trusts only the CA that version 0.3.0 has made.
+      // The visitor still trusts only the CA that version 0.4.0 has made.
       await expectWrites(t, 2);
       await untilComplete(nodes);
       await untilHealthy(node);
+      t.equal(visitor.pages.failures, earlierFailures, 'no visit has failed during the update');
     });
     clearInterval(progress);
     await visitor.stop();
@@ -125,7 +127,7 @@ t.test(
 async function prepareSite(t: Test) {
   const { before, after } = writeUpgradeRecipes();
   note('building both versions');
-  const old = await buildRelease(releasedCommits['0.3.0'], before);
+  const old = await buildRelease(releasedCommits['0.4.0'], before);
   const source = await openUpdateSource(t, stageDirectory(t), await startSeaweed(t));
   const first = await source.publish(old.file);
   const { release } = await source.publish(await buildRecipe(after, { quiet: true }));

@@ -25,14 +25,14 @@ export async function buildShop(version: 1 | 2 | 3): Promise<{ raw: string; upda
 }
 
 /**
- * Writes the recipes of a shop that updates itself from the lab's router. Trivet 0.3.0 can build the first.
+ * Writes the recipes of a shop that updates itself from the lab's router. Trivet 0.4.0 can build the first.
  * @returns their paths in the checkout
  */
 export function writeUpgradeRecipes(): { readonly before: string; readonly after: string } {
   const withSource = (version: 1 | 2): string =>
     recipeOf(version).replace(/^update: \{/m, '$& source: "http://10.77.0.2/",');
   return {
-    before: path.relative('.', writeRecipe('shop-before', withSource(1).replace(/^release: .*\n/m, ''))),
+    before: path.relative('.', writeRecipe('shop-before', withSource(1))),
     after: path.relative('.', writeRecipe('shop-after', withSource(2))),
   };
 }
