@@ -26,6 +26,14 @@ export interface Failure {
 const afterWatchdog = 'start_watchdog\n\n';
 const handOver = 'exec switch_root /sysroot /usr/lib/systemd/systemd';
 
+/** Gives the version the shortest time to become healthy that a recipe allows. */
+const shortenTrial = `facts=/sysroot/usr/lib/trivet/image.json
+while read -r line; do
+  case $line in '"seconds": '*) line='"seconds": 20' ;; esac
+  printf '%s\\n' "$line"
+done <$facts >/sysroot/run/image.json
+mount -o bind /sysroot/run/image.json $facts`;
+
 /**
  * Makes the agent's systemd unit run `command` instead of the agent, as if the new version had a broken
  * agent.
@@ -37,7 +45,7 @@ function agentRuns(command: string): InitChange {
   return {
     kind: 'init',
     replace: handOver,
-    by: `mkdir -p /sysroot${directory}\nprintf '${lines}' >/sysroot${directory}/broken.conf\n${handOver}`,
+    by: `mkdir -p /sysroot${directory}\nprintf '${lines}' >/sysroot${directory}/broken.conf\n${shortenTrial}\n${handOver}`,
   };
 }
 

@@ -18,8 +18,9 @@ const help = `npm run test:rollback -- [options]
   --recipes NAMES    recipes in recipes/, separated by commas (default: all)
   --failures NAMES   one or more of ${failureNames.join(', ')}, separated by commas
                      (default: all)
-  --jobs N           number of machines that run at the same time (default: 3, because they mostly wait)
+  --jobs N           number of machines that run at the same time (default: 2)
   --cuts N           number of power cuts for each image, in each of the two tests with power cuts (default: 6)
+  --last-try         begin each failure with the version's last try, except for the panic; with systemd-boot
   --seed N           seed for the moments of the power cuts (default: random)
   --json             print the results as JSON
 `;
@@ -30,6 +31,7 @@ interface Options {
   readonly jobs: number;
   readonly cuts: number;
   readonly seed: number;
+  readonly lastTry: boolean;
   readonly json: boolean;
 }
 
@@ -37,9 +39,10 @@ function readOptions(words: readonly string[]): Options | null {
   const options = {
     recipes: { type: 'string' },
     failures: { type: 'string' },
-    jobs: { type: 'string', default: '3' },
+    jobs: { type: 'string', default: '2' },
     cuts: { type: 'string', default: '6' },
     seed: { type: 'string', default: String(randomInt(1_000_000)) },
+    'last-try': { type: 'boolean', default: false },
     json: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
   } as const;
@@ -51,6 +54,7 @@ function readOptions(words: readonly string[]): Options | null {
     jobs: readNumber('jobs', values.jobs, 1, 16),
     cuts: readNumber('cuts', values.cuts, 1, 1000),
     seed: readNumber('seed', values.seed, 0, 2 ** 31),
+    lastTry: values['last-try'],
     json: values.json,
   };
 }
@@ -120,7 +124,10 @@ async function runTask(
       const remark = `(the old version started after ${cutsByVersion.first} cuts, the new version after ${cutsByVersion.second})`;
       return { subject: subject.first.name, failure, ok: true, seconds, remark };
     }
-    const { seconds, starts } = await runCell(subject, failure, installed);
+    // The panic is the quickest failure, so it always shows that the boot loader counts three tries.
+    const lastTry =
+      options.lastTry && failure !== 'panic' && subject.first.image.bootChain === 'systemd-boot';
+    const { seconds, starts } = await runCell(subject, failure, installed, { lastTry });
     return { subject: subject.first.name, failure, ok: true, seconds, remark: `(${starts} starts)` };
   } catch (error) {
     const remark = messageOf(error);

@@ -24,11 +24,6 @@ export interface Subject {
 }
 
 export const secondVersion = '9.0.0';
-/**
- * The time limit of the health check in the second version. A good agent must start within it on a slow
- * emulator, and an unhealthy one takes this long in each of its three tries.
- */
-const healthSeconds = 240;
 
 const memoryMebibytes = 512;
 /** Long, because the machine may be emulated without KVM and shares the host with others. */
@@ -58,10 +53,7 @@ export async function addSecondVersion(first: RecipeImage, directory: string): P
   mkdirSync(own, { recursive: true });
   const secondRecipe = path.join(own, 'second.yaml');
   const below = path.relative(own, path.resolve(first.recipe));
-  writeFileSync(
-    secondRecipe,
-    `extends: ${below}\nversion: "${secondVersion}"\nupdate: { healthSeconds: ${healthSeconds} }\n`,
-  );
+  writeFileSync(secondRecipe, `extends: ${below}\nversion: "${secondVersion}"\n`);
   const second = await buildRecipe(secondRecipe, {
     architecture: first.architecture,
     outputDirectory: path.join(own, 'second'),

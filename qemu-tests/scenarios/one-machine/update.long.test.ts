@@ -1,7 +1,6 @@
 /**
  * Updates a machine from a disk: a new version (9.0.0) is installed into slot b, starts, is marked good, and
- * is kept. On copies of the machine's own disk, the new version is damaged, and the old version returns by
- * itself. `npm run test:rollback` does this with every recipe and every failure.
+ * is kept. `npm run test:rollback` tests the versions that fail.
  */
 import path from 'node:path';
 import t, { type Test } from 'tap';
@@ -9,7 +8,7 @@ import { askInfo, putKey, readStatus, waitForCluster } from '../../../image/loca
 import { startCluster } from '../../../image/local/qemu/lab/saved-machines.ts';
 import type { Machine } from '../../../image/local/qemu/machine/machine.ts';
 import type { SystemStatus } from '../../../runtime/admin/protocol.ts';
-import { copyDisk, runCell, waitForSystem } from '../../rollback/cell.ts';
+import { copyDisk, waitForSystem } from '../../rollback/cell.ts';
 import { buildSubject, imageOf, installUpdate, makeMachine } from '../../rollback/subject.ts';
 import {
   aloneRecipe,
@@ -90,17 +89,4 @@ await t.test('the new version stays after a restart', async (t) => {
   t.has(again, { version: '9.0.0', slot: 'b', state: 'good', other: { slot: 'a', state: 'good' } });
   t.match(again.lastUpdate, { ok: true, message: /9\.0\.0 runs already/ }, 'the same update changes nothing');
   await checkIdentity(t as Test, machine);
-});
-
-await t.test(
-  'the old version returns after the last try of a new version whose root file system is damaged',
-  async (t) => {
-    const { starts } = await runCell(subject, 'root-corrupted', installed, { lastTry: true });
-    t.equal(starts, 2);
-  },
-);
-
-await t.test('the old version returns after three tries of a kernel that panics', async (t) => {
-  const { starts } = await runCell(subject, 'panic', installed);
-  t.equal(starts, 4);
 });
