@@ -1,6 +1,7 @@
 /** Builds the images of a recipe with the command `trivet`: one image for each of its architectures. */
 import path from 'node:path';
 import type { ArchitectureName } from '../image/base/architecture.ts';
+import { oncePerRun } from '../image/base/cache/testing/once-per-run.ts';
 import { readRecipe } from '../image/build/recipe/parse.ts';
 import { type BootImage, openImage } from '../image/local/qemu/machine/image.ts';
 import { buildRecipe, readBuildReport } from './trivet-command.ts';
@@ -23,11 +24,16 @@ export async function buildImages(
   const base = path.basename(recipe, '.yaml');
   const images: RecipeImage[] = [];
   for (const architecture of all) {
-    const file = await buildRecipe(recipe, {
-      ...(all.length > 1 ? { architecture } : {}),
-      isMeasured,
-      quiet: true,
-    });
+    const build = () =>
+      buildRecipe(recipe, {
+        ...(all.length > 1 ? { architecture } : {}),
+        isMeasured,
+        quiet: true,
+      });
+    // Scenarios of the same run share the image by this name, and may be running it.
+    const file = await (isMeasured
+      ? build()
+      : oncePerRun(all.length > 1 ? `${recipe} ${architecture}` : recipe, build));
     const { version } = readBuildReport(path.dirname(file));
     const name = all.length > 1 ? `${base}-${architecture}` : base;
     images.push({ name, recipe, architecture, image: openImage(file), version });

@@ -1,4 +1,4 @@
-/** Lists the checks of the gate and of the rotation, with the quick kinds first. Pure. */
+/** Lists the checks of the gate and of the rotation. Pure. */
 import type { SourceFile } from '../../image/dev/sources.ts';
 
 export interface Check {
@@ -10,6 +10,8 @@ export interface Check {
   readonly source: string | null;
   /** Whether it needs two processors or the one lab, so that no other check may run beside it. */
   readonly isAlone: boolean;
+  /** Whether it is the full form of a command, of which the gate has a short one or a test file. */
+  readonly isExhaustive: boolean;
 }
 
 export interface CheckInputs {
@@ -19,31 +21,35 @@ export interface CheckInputs {
   readonly scripts: Readonly<Record<string, string>>;
 }
 
-const simulations = [
+const shortCommands = [
+  'test',
+  'simulate --seeds 200 --seed SEED',
+  'simulate --workloads --seeds 40 --seed SEED',
+  'simulate:volumes 5000 SEED',
+  'simulate:volumes 1 22978',
+  'simulate:volumes 1 32472',
+  'faults --runs 5',
+  'faults:volumes --each',
+  // The demo runs the addons on x86_64.
+  'demo',
+  'test:targets --recipes raspberry-pi-4 --ways page,card',
+  'test:targets --recipes usb-x86_64,cloud-arm64 --ways alone',
+  // Most failures happen after the boot loader, and are the same with u-boot.
+  'test:rollback --recipes cloud-x86_64 --last-try --cuts 2',
+  'test:rollback --recipes raspberry-pi-4 --failures good,panic',
+];
+
+const exhaustiveCommands = [
   'simulate --seeds 1000 --seed SEED',
   'simulate --mutations',
   'simulate --workloads --seeds 200 --seed SEED',
   'simulate --workloads --mutations',
-  'simulate:volumes 10000 SEED',
-  'simulate:volumes 1 22978',
-  'simulate:volumes 1 32472',
   'faults --runs 20',
-  'faults:volumes --each',
+  'powercut --cuts 20 --jobs 2',
 ];
 
-const rotation = [
-  // Soak tests, and tests of the simulations themselves
-  /\/(long-lived|at-rest|small-disk|busy-hour|old-faults)\.long|--mutations$/,
-  // The gate keeps one recipe for each architecture and boot loader.
-  /--recipes (?!(cloud-x86_64|raspberry-pi-4)$)/,
-  // Clusters with members before 0.4.0. `released-site` stays, as the booted update of three.
-  /\/(\w+-released|team-upgrade|scenarios\/self-update)\.long/,
-];
-
-/** Each release needs the checks of the gate. The others run in rotation. */
-export function isInGate({ name }: Check): boolean {
-  return !rotation.some((pattern) => pattern.test(name));
-}
+/** These keep one processor busy, and leave the other to the next check. */
+const smallCommand = /^(simulate:volumes|test:targets .*--ways)/;
 
 export function listChecks({ longFiles, recipes, scripts }: CheckInputs): Check[] {
   const ofCommand = (line: string): Check => {
@@ -55,29 +61,29 @@ export function listChecks({ longFiles, recipes, scripts }: CheckInputs): Check[
       name: `npm run ${line.replace(' ', ' -- ')}`,
       words: [program, ...options],
       source: null,
-      isAlone: true,
+      isAlone: !smallCommand.test(line),
+      isExhaustive: !shortCommands.includes(line),
     };
   };
-  const { onHost = [], onMachines = [] } = Object.groupBy(longFiles.map(ofFile), ({ name }) =>
-    name.startsWith('qemu-tests/') ? 'onMachines' : 'onHost',
-  );
   const forRecipes = (script: string) => recipes.map((recipe) => `${script} --recipes ${recipe}`);
-  const booted = [
-    'demo',
-    'powercut --cuts 20 --jobs 2',
+  const commands = [
+    ...shortCommands,
+    ...exhaustiveCommands,
     ...forRecipes('test:targets'),
     ...forRecipes('test:rollback'),
   ];
-  return [
-    ofCommand('test'),
-    ...onHost,
-    ...simulations.map(ofCommand),
-    ...onMachines,
-    ...booted.map(ofCommand),
-  ];
+  return [...commands.map(ofCommand), ...longFiles.map(ofFile)].sort((a, b) => rankOf(a) - rankOf(b));
+}
+
+/** Quick kinds come first. Small checks follow each other, because a large one waits until all have ended. */
+function rankOf({ name, isAlone }: Check): number {
+  if (name === 'npm run test') return 0;
+  const bootsMachines = /^qemu-tests\/|^npm run (demo|powercut|test:|faults:volumes)/.test(name);
+  if (bootsMachines) return isAlone ? 4 : 3;
+  return isAlone ? 1 : 2;
 }
 
 function ofFile({ path, text }: SourceFile): Check {
-  const isAlone = /^qemu-tests\/(volumes\/|scenarios\/(?!one-machine\/))/.test(path);
-  return { name: path, words: [path], source: text, isAlone };
+  const isAlone = /^qemu-tests\/(volumes\/|scenarios\/(?!one-machine\/|tutorial))|slow-machines/.test(path);
+  return { name: path, words: [path], source: text, isAlone, isExhaustive: false };
 }

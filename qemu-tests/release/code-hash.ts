@@ -4,8 +4,8 @@ import { hash } from 'node:crypto';
 import { lstatSync, readFileSync, readlinkSync } from 'node:fs';
 import path from 'node:path';
 
-/** The known faults belong to the record: naming one does not change what has run. */
-const uncounted = /\.md$|^docs\/|^qemu-tests\/release\/(results\/|known-faults\.ts$)/;
+/** Known faults and levels belong to the record: they do not change what a check runs. */
+const uncounted = /\.md$|^docs\/|^qemu-tests\/release\/(results\/|(known-faults|levels)\.ts$)/;
 
 /** Also counts changes and new files that are not committed. */
 export function hashOfCode(cwd: string): string {

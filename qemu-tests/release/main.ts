@@ -10,12 +10,13 @@ import { prepareLongRun, prepareRun } from '../../image/dev/runner/prepare-run.t
 import { runNode } from '../../image/dev/runner/run-job.ts';
 import { readSources } from '../../image/dev/sources.ts';
 import { readNumber, readWords, recipeNames, runCommand } from '../long-command.ts';
-import { type Check, isInGate, listChecks } from './checks.ts';
+import { type Check, listChecks } from './checks.ts';
 import { hashOfCode } from './code-hash.ts';
 import { judge } from './judge.ts';
 import { knownFaults } from './known-faults.ts';
+import { isInGate } from './levels.ts';
 import { requirePackagedQemu } from './packaged-qemu.ts';
-import { addResult, readRecord } from './record.ts';
+import { addResult, elapsedSeconds, readRecord } from './record.ts';
 import { chooseChecks, runChecks } from './schedule.ts';
 import { decideVerdict, states, type Verdict } from './verdict.ts';
 
@@ -27,7 +28,7 @@ const help = `npm run release:check -- [options]
   --only TEXTS   the checks whose name contains one of these texts, separated by commas
   --rotation     the checks outside the gate, beginning with those that have waited longest
   --again        also run the checks that have a result; an earlier failure still counts
-  --jobs N       the number of small checks that run at a time (default: 1)
+  --jobs N       the number of small checks that run at a time (default: 2)
   --minutes N    start no check after this time
   --shard K/N    run one of N parts, for several computers
   --allow-skipped
@@ -46,7 +47,7 @@ async function main(): Promise<void> {
     'allow-skipped': flag,
     help: flag,
     only: { type: 'string' },
-    jobs: { type: 'string', default: '1' },
+    jobs: { type: 'string', default: '2' },
     minutes: { type: 'string', default: '100000' },
     shard: { type: 'string', default: '1/1' },
   });
@@ -59,11 +60,14 @@ async function main(): Promise<void> {
   const longFiles = readSources(checkout).filter((file) => belongsToRun(file, true));
   const { scripts } = JSON.parse(readFileSync('package.json', 'utf8'));
   const all = listChecks({ longFiles, recipes: recipeNames(), scripts });
-  const ofLevel = all.filter((check) => isInGate(check) !== values.rotation);
-  const chosen = chooseChecks(ofLevel, values.only?.split(',') ?? [], values.shard);
   const code = hashOfCode(checkout);
   let record = readRecord(recordFile);
   const verdictOf = ({ name }: Check): Verdict => decideVerdict({ check: name, code }, record, knownFaults);
+  // A failure in the rotation also stops a release of that code.
+  const ofLevel = all.filter((check) =>
+    values.rotation ? !isInGate(check) : isInGate(check) || verdictOf(check).state === 'failed',
+  );
+  const chosen = chooseChecks(ofLevel, values.only?.split(',') ?? [], values.shard);
   const due = chosen.filter(
     (check) => values.again || ['not run', 'skipped'].includes(verdictOf(check).state),
   );
@@ -76,7 +80,8 @@ async function main(): Promise<void> {
     if (values.list || !['passed', 'not run'].includes(verdict.state))
       console.log(describe(check.name, verdict));
   }
-  console.log(`code ${code}: ${summarize(chosen.map(verdictOf))}`);
+  const runs = record.filter((run) => run.code === code && chosen.some(({ name }) => name === run.check));
+  console.log(`code ${code}: ${summarize(chosen.map(verdictOf), elapsedSeconds(runs))}`);
   const accepted = ['passed', 'known', ...(values['allow-skipped'] ? ['skipped'] : [])];
   process.exitCode = chosen.every((check) => accepted.includes(verdictOf(check).state)) ? 0 : 1;
 }
@@ -102,7 +107,11 @@ async function runDue(
     requireUnchanged(code);
     const log = path.join(logDirectory, `${name.replace(/[^\w.]+/g, '-')}-${seed}.log`);
     // An image that was built earlier would not belong to this code.
-    const environment = { ...(source !== null && ofTests), TRIVET_IMAGE_IS_BUILT: '' };
+    const environment = {
+      ...(source !== null && ofTests),
+      TRIVET_TEST_RUN: shared.path,
+      TRIVET_IMAGE_IS_BUILT: '',
+    };
     writeFileSync(log, `# ${name} on ${code}, TRIVET_SEED=${seed}\n`);
     console.log(`started ${name}`);
     const onText = (text: string): void => appendFileSync(log, text);
@@ -144,10 +153,10 @@ function describe(name: string, { state, seconds, remark }: Verdict): string {
   return `${state.padEnd(8)}${name}  ${state === 'not run' ? '' : `${Math.round(seconds)} s`}  ${remark}`.trimEnd();
 }
 
-function summarize(verdicts: readonly Verdict[]): string {
+function summarize(verdicts: readonly Verdict[], elapsed: number): string {
   const counts = states.map((state) => `${verdicts.filter((one) => one.state === state).length} ${state}`);
   const minutes = verdicts.reduce((sum, { seconds }) => sum + seconds / 60, 0);
-  return `${counts.join(', ')}; together they took ${Math.round(minutes)} minutes`;
+  return `${counts.join(', ')}; ${Math.round(elapsed / 60)} minutes on the clock, ${Math.round(minutes)} as the sum of the checks`;
 }
 
 runCommand('release:check', main);

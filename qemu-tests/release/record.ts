@@ -84,3 +84,18 @@ function readRows(file: string): string[][] {
 function checksumOf(cells: readonly string[]): string {
   return hash('sha256', cells.join('\t')).slice(0, 12);
 }
+
+/** The time in which at least one of these checks ran. Pauses between runs do not count. */
+export function elapsedSeconds(results: readonly Result[]): number {
+  const spans = results.map(({ date, seconds }) => {
+    const end = Date.parse(date) / 1000;
+    return { start: end - seconds, end };
+  });
+  let elapsed = 0;
+  let countedUntil = 0;
+  for (const { start, end } of spans.sort((a, b) => a.start - b.start)) {
+    elapsed += Math.max(0, end - Math.max(start, countedUntil));
+    countedUntil = Math.max(countedUntil, end);
+  }
+  return elapsed;
+}

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { appendFileSync, chmodSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, chmodSync, existsSync, globSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import t from 'tap';
@@ -8,8 +8,10 @@ import { type Check, listChecks } from './checks.ts';
 import { hashOfCode } from './code-hash.ts';
 import { judge } from './judge.ts';
 import type { KnownFault } from './known-faults.ts';
+import { rotatingEndings } from './levels.ts';
 import { requirePackagedQemu } from './packaged-qemu.ts';
-import { addResult, type Result, readRecord } from './record.ts';
+import { addResult, elapsedSeconds, type Result, readRecord } from './record.ts';
+import { replacements } from './replacements.ts';
 import { chooseChecks, runChecks } from './schedule.ts';
 import { decideVerdict } from './verdict.ts';
 
@@ -18,6 +20,7 @@ const checks: Check[] = ['a', 'ab', 'c', 'ALONE', 'e'].map((name) => ({
   words: [],
   source: null,
   isAlone: name === 'ALONE',
+  isExhaustive: false,
 }));
 
 t.test('listChecks has every script that tests, and finds its program', async (t) => {
@@ -128,4 +131,32 @@ t.test('runChecks limits the jobs, leaves a large check alone, and can be stoppe
   };
   t.equal(await traceOf(99), '+a +ab -a +c -ab -c +ALONE -ALONE +e -e');
   t.equal(await traceOf(2), '+a +ab -a -ab');
+});
+
+t.test('elapsedSeconds counts checks beside each other once, and no pause', async (t) => {
+  const ran = (start: number, end: number) => ({
+    ...passed,
+    date: new Date(end * 1000).toISOString(),
+    seconds: end - start,
+  });
+  t.equal(elapsedSeconds([ran(2, 4), ran(0, 10), ran(5, 12), ran(100, 103)]), 15);
+});
+
+t.test('each name in the rotation means one file, and no replacement is among them', async (t) => {
+  const files = globSync('{image,runtime,qemu-tests}/**/*.long.test.ts', { cwd: checkout });
+  for (const ending of rotatingEndings)
+    t.equal(files.filter((file) => file.endsWith(ending)).length, 1, ending);
+  for (const {
+    test,
+    edit: [file, right],
+  } of replacements) {
+    t.notOk(
+      rotatingEndings.some((ending) => test.endsWith(ending)),
+      `${test} is in the gate`,
+    );
+    t.ok(
+      readFileSync(path.join(checkout, 'runtime', file), 'utf8').includes(right),
+      `${file} can get its fault`,
+    );
+  }
 });

@@ -20,7 +20,7 @@ t.setTimeout(7_200_000);
 
 /**
  * Three emulated machines on two cores cannot start pods while each gets the demo's 20 requests a second.
- * `runtime/tests/integration/rolling-update.test.ts` tests that load without emulation.
+ * `runtime/tests/integration/rolling-update.long.test.ts` tests that load without emulation.
  */
 const requestsPerSecond = 2;
 /** An emulated machine that starts a pod can take seconds to answer. */

@@ -1,9 +1,8 @@
 /** Puts faults of version 0.3.0 back into a copy of the sources. `operator-steps` must find each of them. */
-import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import path from 'node:path';
+import { spawnSync } from 'node:child_process';
+import { rmSync } from 'node:fs';
 import t from 'tap';
-import { checkout } from '../../base/checkout.ts';
+import { copyWithFault } from '../../base/testing/faulty-copy.ts';
 import { withNodes } from './testing/up-cluster.ts';
 
 const faults = [
@@ -27,34 +26,14 @@ const faults = [
       ['components/volumes/disks/follow-entries.ts', 'await take(node, entry, step)', ''],
     ],
   },
-];
+] as const;
 
 const timeout = 1_200_000;
 t.setTimeout(faults.length * timeout);
 
 for (const { name, steps, edits } of faults)
   t.test(name, { ...withNodes, timeout }, async (t) => {
-    const copy = mkdtempSync(path.join(checkout, 'out/fault-'));
-    t.teardown(() => rmSync(copy, { recursive: true }));
-    execFileSync('cp', ['-al', 'node_modules', copy], { cwd: checkout });
-    const sources = [
-      'runtime',
-      'image',
-      'recipes',
-      'package.json',
-      'package-lock.json',
-      'tsconfig.json',
-      'LICENSE',
-    ];
-    execFileSync('cp', ['-a', ...sources, copy], { cwd: checkout });
-    mkdirSync(path.join(copy, 'out'));
-    symlinkSync(path.join(checkout, 'out/reference-tools'), path.join(copy, 'out/reference-tools'));
-    for (const [below = '', right = '', wrong = ''] of edits) {
-      const file = path.join(copy, 'runtime', below);
-      const text = readFileSync(file, 'utf8');
-      t.ok(text.includes(right), `${below} has the correction`);
-      writeFileSync(file, text.replace(right, wrong));
-    }
+    const copy = copyWithFault(t, edits);
     const env = { ...process.env, TRIVET_ONLY: steps, TRIVET_STEPS: '10' };
     const { stdout } = spawnSync(process.execPath, ['image/local/up/operator-steps.long.test.ts'], {
       cwd: copy,

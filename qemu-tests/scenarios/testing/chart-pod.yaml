@@ -1,4 +1,4 @@
-# A pod that uses its machine as service meshes, VPNs, log collectors and backup tools do. containers.test.ts reads its logs.
+# A pod that uses its machine as service meshes, VPNs, log collectors and backup tools do. containers.long.test.ts reads its logs.
 apiVersion: v1
 kind: Pod
 metadata: { name: chart }

@@ -1,5 +1,5 @@
 #!/usr/bin/busybox sh
-# Tests the container engine from inside the machine, and prints the results on the console. containers.test.ts reads them.
+# Tests the container engine from inside the machine, and prints the results on the console. containers.long.test.ts reads them.
 # check-containers.path starts this script.
 
 report() {
@@ -31,7 +31,7 @@ check 'pod links' ip link add check0 type veth peer name check1
 check 'WireGuard' ip link add check2 type wireguard
 check 'wg' wg show check2
 check 'rules' nft -f /usr/lib/trivet/check-containers.nft
-# containers.test.ts sets these values in machine.yaml.
+# containers.long.test.ts sets these values in machine.yaml.
 report 'host name' "$(cat /proc/sys/kernel/hostname)"
 report 'name servers' "$(busybox awk '$1 == "nameserver" { print $2 }' /run/systemd/resolve/resolv.conf)"
 report 'proxy of containerd' "$(busybox xargs -0 -n 1 </proc/$(busybox pidof containerd)/environ | busybox grep '^HTTPS_PROXY=')"

@@ -1,0 +1,69 @@
+/**
+ * Decides which checks each release needs, and which run in rotation. A new check is in the gate. This file
+ * does not count for the hash of the code, so a check that has failed with that code stays in the gate.
+ */
+import type { Check } from './checks.ts';
+import { replacements } from './replacements.ts';
+
+/** The ends of the names of long test files, without `.long.test.ts`. */
+const rotatingFiles = {
+  soakAndScale: [
+    'long-lived',
+    'at-rest',
+    'small-disk',
+    'busy-hour',
+    'operator-steps',
+    'up/restarts',
+    'kubectl-failover',
+    'load-memory',
+    'many-connections',
+    'thousand-sites',
+    'floating-cuts',
+    'postgres',
+  ],
+  testsOfTests: ['old-faults', 'volumes/mutations', 'replacements'],
+  otherHostsAndTargets: [
+    'any-linux',
+    'npm-versions',
+    'debootstrap',
+    'one-machine/local-cluster',
+    'disk-formats',
+    'installer-arm64',
+    'one-machine/raspberry-pi-5',
+  ],
+  // The gate opens the stored data of these versions, with their executables as processes.
+  membersBefore040: [
+    'images-released',
+    'manifests-released',
+    'waves-released',
+    'team-upgrade',
+    'scenarios/self-update',
+    'from-release',
+    'released-claim',
+    'released-pc',
+  ],
+  // These need charts and programs that a person must build or fetch.
+  otherProjects: ['scenarios/chart', 'csi-nfs'],
+  // The gate boots the same part of a machine in the check that each comment names.
+  furtherCases: [
+    'scenarios/update', // released-site
+    'one-machine/update', // test:rollback
+    'small-witness', // test:rollback
+    'one-machine/fleet', // released-site
+    'scenarios/power', // demo
+    'one-machine/factory-reset', // data-partition
+    'data-check', // data-partition
+    'locked-disk', // new-card, encrypted-data
+    'boot-online', // tutorial
+    'one-machine/authorities', // tutorial
+  ],
+  replaced: replacements.flatMap(({ scenarios }) => scenarios.map((name) => `scenarios/${name}`)),
+};
+
+export const rotatingEndings = Object.values(rotatingFiles)
+  .flat()
+  .map((name) => `/${name}.long.test.ts`);
+
+export function isInGate({ name, isExhaustive }: Check): boolean {
+  return !isExhaustive && !rotatingEndings.some((ending) => name.endsWith(ending));
+}
