@@ -62,11 +62,10 @@ export function planLongLanes(files: readonly SourceFile[]): Lane[] {
 
 function kindOf(path: string): keyof typeof kinds {
   if (isScenario(path)) return 'scenario';
-  if (/failover|\/process-faults\/|\/integration\/(roles|slow-machines|upgrade|api-serving)\./.test(path))
-    return 'failover';
+  if (path.includes('failover')) return 'failover';
   if (/\/(integration|up)\//.test(path)) return 'cluster';
   const hasNoTimers =
-    /^image\/(?!cli\/|media\/flash\/|local\/qemu\/)|^runtime\/(tests\/simulation|raft|kubernetes\/apiserver\/kinds)\//;
+    /^image\/(?!cli\/|media\/flash\/|local\/qemu\/)|^runtime\/(tests\/(simulation|refusals|fuzz)|raft|kubernetes\/apiserver\/kinds)\//;
   return hasNoTimers.test(path) ? 'computing' : 'unit';
 }
 

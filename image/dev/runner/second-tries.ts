@@ -4,10 +4,6 @@
  */
 export const secondTries: ReadonlyMap<string, string> = new Map([
   ['image/local/qemu/machine/machine.test.ts', 'QEMU must start within a limit, beside builds'],
-  [
-    'image/local/up/up-down.test.ts',
-    'local clusters take ports of this computer, which other tests also use',
-  ],
   ['runtime/kubernetes/node/probes/ask-probe.test.ts', 'probes have short timeouts on the real clock'],
   ['runtime/tests/addons/certificates.test.ts', 'Pebble must start within a limit'],
 ]);

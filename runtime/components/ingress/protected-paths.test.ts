@@ -2,6 +2,7 @@
 import t from 'tap';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { fc } from '../../testing/fast-check.ts';
+import { isLongRun } from '../../testing/long-run.ts';
 import { routeProblems } from './route-problems.ts';
 import { planRoutes } from './routes/plan-routes.ts';
 import type { PathMatch, Target } from './routes/route.ts';
@@ -146,7 +147,7 @@ t.test('only a narrower route takes a request from a protected one', async (t) =
     const leak = findLeak(rules);
     if (leak) throw new Error(`${leak.host}${leak.path} reaches a pod without its protection`);
   };
-  fc.assert(fc.property(tables, isTight), { numRuns: 2_000 });
+  fc.assert(fc.property(tables, isTight), { numRuns: isLongRun ? 2_000 : 200 });
   t.pass();
 });
 

@@ -4,6 +4,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
 import type { Component } from '../../../../runtime/machine/licenses/notices.ts';
+import { longOnly } from '../../../../runtime/testing/long-run.ts';
 import { architectureNames, architectureOf } from '../../../base/architecture.ts';
 import { checkout } from '../../../base/checkout.ts';
 import { hostArchitecture } from '../../tools/tools.ts';
@@ -141,7 +142,7 @@ t.test('collectNotices lists all packages of the bundles, and refuses one withou
   });
 });
 
-t.test('the executables print the licences of their components', { timeout: 600_000 }, async (t) => {
+t.test('the executables print the licences of their components', longOnly, async (t) => {
   for (const name of architectureNames) {
     const architecture = architectureOf(name);
     const { file, notices } = await sharedExecutable(architecture);

@@ -1,6 +1,6 @@
 /**
  * Tests the file that mergeExecutable returns, and the errors for parts that do not fit together.
- * executable.test.ts runs such a file.
+ * executable.long.test.ts runs such a file.
  */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';

@@ -5,15 +5,13 @@
 import t from 'tap';
 import type { AuthorityAnswer } from '../../admin/protocol.ts';
 import { untilWhole } from '../../admin/testing/cluster-waits.ts';
-import { isLongRun } from '../../testing/long-run.ts';
 import { until } from '../../testing/until.ts';
 import { loopbackCluster, makeNodes, type TestNode, untilHighlyAvailable } from './testing/test-cluster.ts';
 
 t.setTimeout(600_000);
 
 const cluster = { name: 'test', secret: 'a secret for tests, long enough', expect: 3 };
-/** `npm run test:long` waits for more renewals. */
-const renewals = isLongRun ? 20 : 8;
+const renewals = 20;
 
 function renewalsOf(node: TestNode): number {
   return node.output.split('the certificate was renewed').length - 1;

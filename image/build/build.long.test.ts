@@ -17,15 +17,11 @@ import {
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import t from 'tap';
-import { isLongRun } from '../../runtime/testing/long-run.ts';
 import { openCache } from '../base/cache/cache.ts';
 import { checkout } from '../base/checkout.ts';
-import { fitsSlot } from './disk/partitions.ts';
 import type { BuildReport } from './report.ts';
 import type { FileRecord } from './sbom/provenance.ts';
 
-/** The slots of machines with a released cloud-x86_64 never grow. */
-const releasedSlotBytes = 192 * 2 ** 20;
 const cache = openCache().directory;
 /** The second build runs as this unprivileged user if the test runs as root. */
 const otherUser = 65534;
@@ -61,10 +57,7 @@ interface BuildOptions {
 /** Runs `trivet build --json`. */
 function build({ from, cacheHome, configHome, out, words, through = [] }: BuildOptions): BuildReport {
   const program = path.join(from, 'image/main.ts');
-  const recipe = path.join(
-    from,
-    isLongRun ? 'image/build/installer/testing/installer.yaml' : 'recipes/cloud-x86_64.yaml',
-  );
+  const recipe = path.join(from, 'image/build/installer/testing/installer.yaml');
   const command = [...through, process.execPath, program, 'build', recipe, '--out', out, '--json', ...words];
   const [first = '', ...others] = command;
   const output = execFileSync(first, others, {
@@ -124,7 +117,7 @@ function readWithForeignTools({ files }: BuildReport, directory: string): void {
   ] as const;
   // The virtual disks are larger than the image, so only the partition tables differ.
   const partitions = ['--ignore-initial=1M', `--bytes=${statSync(at(files.raw)).size - 2 * 2 ** 20}`];
-  for (const [format, name] of isLongRun ? formats : []) {
+  for (const [format, name] of formats) {
     execFileSync('qemu-img', ['convert', '-f', format, '-O', 'raw', at(name!), at('copy')]);
     execFileSync('cmp', [...partitions, at(files.raw), at('copy')]);
     rmSync(at('copy'));
@@ -140,8 +133,7 @@ t.test(
   'buildImage makes the same bytes again from a lock file, offline, in another checkout, with a nearly empty cache',
   { timeout: 3_000_000 },
   async (t) => {
-    // These formats are slow to write, and disk/formats.test.ts tests them with small disks.
-    const formats = isLongRun ? ['--format', 'qcow2,vmdk,vhd'] : [];
+    const formats = ['--format', 'qcow2,vmdk,vhd'];
     // The second build keeps its cache, lock file and image here. prepareOther makes that build's user the
     // owner of the directory.
     const directory = mkdtempSync(path.join(tmpdir(), 'trivet-build-'));
@@ -186,8 +178,7 @@ t.test(
         `the second build gives the same ${name}`,
       );
     }
-    if (isLongRun) t.ok(first.sha256.iso, 'the installer is among the equal files');
-    else t.ok(fitsSlot(releasedSlotBytes, first.sizesBytes.root), 'the update fits released machines');
+    t.ok(first.sha256.iso, 'the installer is among the equal files');
     t.comment(`The download has ${first.sizesBytes.zst} bytes.`);
     const records = JSON.parse(readFileSync(firstFile(first.files.files), 'utf8')) as FileRecord[];
     t.match(

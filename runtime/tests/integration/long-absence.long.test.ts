@@ -2,7 +2,6 @@
 import { setTimeout } from 'node:timers/promises';
 import t, { type Test } from 'tap';
 import { untilWhole } from '../../admin/testing/cluster-waits.ts';
-import { isLongRun } from '../../testing/long-run.ts';
 import { until } from '../../testing/until.ts';
 import { openCalendar } from './testing/calendar.ts';
 import { firstRelease, secondRelease, thirdRelease, unpackReleasedProgram } from './testing/released.ts';
@@ -94,7 +93,7 @@ t.test('a retired machine returns after two months, unless it was removed', asyn
   t.notMatch(away.output.slice(seen), 'the certificate was renewed');
 });
 
-for (const commit of isLongRun ? [firstRelease, secondRelease, thirdRelease] : [thirdRelease]) {
+for (const commit of [firstRelease, secondRelease, thirdRelease]) {
   t.test(`a voter with the release ${commit} returns after two months`, async (t) => {
     const program = unpackReleasedProgram(t, commit, t.testdir({}));
     if (program === null) return;

@@ -5,7 +5,6 @@ import { globSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
 import { parse, stringify } from 'yaml';
-import { longOnly } from '../../../runtime/testing/long-run.ts';
 import { until } from '../../../runtime/testing/until.ts';
 import { installPackage } from '../../launch/testing/installation.ts';
 import { readRecord } from './cluster-record.ts';
@@ -143,7 +142,7 @@ t.test('a disk without room is named before anything starts', withNodes, async (
   t.match(await trivet('up', '--offline'), { code: 1, err: /has 52 MB free.*set XDG_STATE_HOME/ });
 });
 
-t.test('the installed package starts a cluster', { skip: withNodes.skip || longOnly.skip }, async (t) => {
+t.test('the installed package starts a cluster', withNodes, async (t) => {
   const { up } = openWorkstation(t, { installed: installPackage(t).package });
   const { ports } = await up(shop, '--offline', '--nodes', '2', '-p', '0:80');
   t.equal(await readPage(ports[0]?.port), 'open\n');
