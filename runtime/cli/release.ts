@@ -1,7 +1,7 @@
 /** `trivet update rollback`, `accept` and `retry`: an operator's word on the trial of a release. */
 
 import { setTimeout as pause } from 'node:timers/promises';
-import { type AgentAddress, askAgent } from '../admin/client.ts';
+import { type AgentAddress, askAgent, isAdminError } from '../admin/client.ts';
 import { describeVerdict } from '../components/manifests/trial/describe-verdict.ts';
 import type { ListReleases } from '../components/manifests/trial/requests.ts';
 import { CommandError } from './words/command-error.ts';
@@ -46,7 +46,7 @@ export async function releaseCommand(
 
 async function awaitRequest(agent: AgentAddress, name: string | undefined): Promise<ListReleases> {
   for (const end = performance.now() + limitSeconds * 1_000; performance.now() < end; await pause(1_000)) {
-    const found = (await readReleases(agent)).find(({ list }) => list === name);
+    const found = (await readReleases(agent, name))?.find(({ list }) => list === name);
     if (found && !found.isPending) return found;
   }
   throw new CommandError(
@@ -54,10 +54,10 @@ async function awaitRequest(agent: AgentAddress, name: string | undefined): Prom
   );
 }
 
-/** Returns none if the agent does not answer, or is older than 0.4.0. */
-export function readReleases(agent: AgentAddress): Promise<readonly ListReleases[]> {
-  return askAgent(agent, 'update.release', { action: 'status' }).then(
+/** Returns null if they are not known now. An agent before 0.4.0 has none. */
+export function readReleases(agent: AgentAddress, list?: string): Promise<readonly ListReleases[] | null> {
+  return askAgent(agent, 'update.release', { action: 'status', list }).then(
     ({ lists }) => lists,
-    () => [],
+    (error: unknown) => (isAdminError(error) && error.reason === 'unknownMethod' ? [] : null),
   );
 }

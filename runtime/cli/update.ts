@@ -61,6 +61,7 @@ interface Order {
 
 /** The agent's usual socket, which the services of a device use. */
 const ownSocket = '/run/trivet/trivet.sock';
+const unknownReleases = 'The releases of the application cannot be read now: see trivet status.';
 
 /** Works on this machine. For another machine, see `offer-update.ts`. */
 export async function updateCommand(
@@ -230,18 +231,27 @@ function restart(say: (sentence: string) => void): void {
 async function showStatus({ agent, json }: UpdateOptions): Promise<void> {
   const system = await askSystem(agent);
   const releases = await readReleases(agent);
-  if (system === null && releases.length === 0)
-    throw new CommandError("The agent's machine does not run a Trivet image.");
+  if (system === null && !releases?.length)
+    throw new CommandError(
+      `The agent's machine does not run a Trivet image.${releases ? '' : ` ${unknownReleases}`}`,
+    );
   const cluster = system && (await askRollout(agent));
   const lines = [
     ...(system === null ? [] : formatSystem(system)),
     ...(cluster === null ? [] : ['', ...formatRollout(cluster)]),
+    ...(releases === null ? [unknownReleases] : []),
     // The lines of the cluster have the verdicts on its images.
-    ...releases
+    ...(releases ?? [])
       .filter(({ list }) => list !== 'image' || cluster === null)
       .flatMap(({ verdicts }) => verdicts.map(describeVerdict)),
   ];
-  const text = json ? JSON.stringify({ ...system, cluster, releases }, null, 2) : lines.join('\n');
+  const text = json
+    ? JSON.stringify(
+        { ...system, cluster, releases: releases ?? [], areReleasesKnown: releases !== null },
+        null,
+        2,
+      )
+    : lines.join('\n');
   process.stdout.write(`${text}\n`);
 }
 

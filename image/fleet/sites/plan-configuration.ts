@@ -57,6 +57,12 @@ export function describeChanges(before: Content | null, after: Content): readonl
     .map((name) => `${old.has(name) ? (next.has(name) ? '~' : '-') : '+'} ${name}`);
 }
 
+/** Whether settings, images or manifests differ. */
+export function changesRelease(before: Content, after: Content): boolean {
+  const { labels, readers } = after;
+  return describeChanges({ ...before, labels, readers }, after).length > 0;
+}
+
 export function objectsOf({ manifests }: Content): readonly Manifest[] {
   return JSON.parse(manifests).items;
 }

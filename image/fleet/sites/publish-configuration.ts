@@ -87,7 +87,7 @@ export async function publishConfiguration(directory: string, options: PublishOp
   // Publishing again in each step would restart the trials for which the rollout waits.
   const isForced = force && step.observation === null;
   const due = compared.filter((one) =>
-    step.held.has(one) ? one.changes.includes(readersChange) : isForced || !one.isCurrent,
+    step.held.has(one) ? one.changesReaders : isForced || !one.isCurrent,
   );
   for (const { site } of [...due, ...step.held]) requireObeying(access, site);
   const changed = due.map((one) => ({
@@ -122,7 +122,7 @@ async function checkChanges(
     ? 'A partial object needs the annotation "trivet/patch: merge". '
     : '';
   guard(faults.join('\n'), false, `${partial}With --force, these faults are only warnings.`);
-  const fresh = compared.filter((one) => !accepted.has(one) || one.changes.includes(readersChange));
+  const fresh = compared.filter((one) => !accepted.has(one) || one.changesReaders);
   guard(
     await explainOutdated(access.fleet, fresh, history),
     overwrite,

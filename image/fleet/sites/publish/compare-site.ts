@@ -3,6 +3,7 @@
  */
 
 import { hash } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
 import {
   type Configuration,
   configurationSchema,
@@ -15,7 +16,7 @@ import { BuildError } from '../../../base/build-error.ts';
 import type { SiteEntry } from '../fleet-directory.ts';
 import { findDroppedImages } from '../images/image-list.ts';
 import { type FleetAccess, followsPeople, readOrder, sealOrder } from '../order-files.ts';
-import { type Content, describeChanges } from '../plan-configuration.ts';
+import { type Content, changesRelease, describeChanges } from '../plan-configuration.ts';
 import { findRemovals } from './find-removals.ts';
 
 export interface Comparison {
@@ -24,7 +25,9 @@ export interface Comparison {
   readonly found: number;
   /** Version 0.3.0 has published no source, so only its revision is known. */
   readonly source: NonNullable<Configuration['source']>;
+  /** Lines for people. */
   readonly changes: readonly string[];
+  readonly changesReaders: boolean;
   readonly isCurrent: boolean;
   /** Whether published settings or manifests change. Only such changes wait for a wave. */
   readonly isRelease: boolean;
@@ -47,9 +50,13 @@ export async function compareSite(
 ): Promise<Comparison> {
   const before = await readOrder(access, 'configuration', site, configurationSchema);
   checkSize(access, site, content);
-  const [found, all] = [before?.revision ?? 0, describeChanges(before, content)];
-  const hasReaders = all.includes(readersChange) && (await followsPeople(access, site));
-  const changes = hasReaders ? all.filter((one) => one !== readersChange) : all;
+  const found = before?.revision ?? 0;
+  const hasOtherReaders = before !== null && !isDeepStrictEqual(before.readers, content.readers);
+  const changesReaders = hasOtherReaders && !(await followsPeople(access, site));
+  const changes = describeChanges(
+    changesReaders ? before : before && { ...before, readers: content.readers },
+    content,
+  );
   // Without `published`, the file may be encrypted for an earlier site of this name.
   const isKnown = site.published
     ? found >= site.published.revision
@@ -61,7 +68,8 @@ export async function compareSite(
     changes,
     source: before?.source ?? { revision: found },
     isCurrent: changes.length === 0 && isKnown,
-    isRelease: before !== null && changes.some((one) => one !== readersChange && one !== '~ labels'),
+    isRelease: before !== null && changesRelease(before, content),
+    changesReaders,
     digest: hash('sha256', JSON.stringify(release), 'base64url').slice(0, 11),
     removals:
       before === null ? [] : [...findRemovals(before, content), ...findDroppedImages(before, content)],

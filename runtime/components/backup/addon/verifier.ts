@@ -49,7 +49,7 @@ export class Verifier {
         if (!this.isDamaged) return result;
       } catch (error) {
         // A damaged index fails every backup.
-        if (error instanceof ResticError && /damaged|restic has failed/.test(error.message))
+        if (error instanceof ResticError && (error.fault === 'damaged' || error.fault === 'unknown'))
           await this.#noting(() => this.verify(null));
         if (!this.isDamaged) throw error;
       }

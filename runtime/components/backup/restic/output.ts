@@ -5,7 +5,10 @@ export const exitCodes = { unreadFiles: 3, noRepository: 10, locked: 11, wrongPa
 
 export const noSpace = /no space left|quota|is full|minimum free drive|insufficient storage|cap exceeded/i;
 
-const advice: readonly (readonly [RegExp, string])[] = [
+/** `unknown`: restic has printed nothing that this file recognizes. `other`: any further known cause. */
+type ResticFault = 'damaged' | 'unknown' | 'other';
+
+const advice: readonly (readonly [RegExp, string, ResticFault?])[] = [
   [/difference between the request time/i, 'The bucket refuses this machine’s time: correct its clock'],
   [
     /signature|access key|access denied|forbidden/i,
@@ -21,6 +24,7 @@ const advice: readonly (readonly [RegExp, string])[] = [
   [
     /ciphertext verification|not found in (the )?(repository|index)|invalid data returned/,
     'The backup is damaged: use another one, and see "trivet backups check"',
+    'damaged',
   ],
 ];
 
@@ -34,28 +38,39 @@ const adviceByCode: Readonly<Record<number, string>> = {
 
 export class ResticError extends Error {
   override readonly name = 'ResticError';
+  readonly fault: ResticFault;
   readonly exitCode: number;
   readonly stdout: string;
   readonly stderr: string;
 
   constructor(exitCode: number, stderr: string, stdout = '') {
-    super(adviceByCode[exitCode] ?? explain(stderr));
+    const { fault, message } = explain(exitCode, stderr);
+    super(message);
+    this.fault = fault;
     this.exitCode = exitCode;
     this.stdout = stdout;
     this.stderr = stderr;
   }
 }
 
-function explain(stderr: string): string {
+function explain(
+  exitCode: number,
+  stderr: string,
+): { readonly fault: ResticFault; readonly message: string } {
+  const message = adviceByCode[exitCode];
+  if (message !== undefined) return { fault: 'other', message };
   const lines = stderr
     .split('\n')
     .filter((line) => line.trim() !== '')
     .map(textOf);
-  for (const [pattern, text] of advice) {
+  for (const [pattern, text, fault = 'other'] of advice) {
     const line = lines.find((one) => pattern.test(one));
-    if (line !== undefined) return `${text} (${line}).`;
+    if (line !== undefined) return { fault, message: `${text} (${line}).` };
   }
-  return `restic has failed (${[...new Set([lines[0], lines.at(-1)])].join('; ')}).`;
+  return {
+    fault: 'unknown',
+    message: `restic has failed (${[...new Set([lines[0], lines.at(-1)])].join('; ')}).`,
+  };
 }
 
 /** File names come from pods, so control characters are replaced. */
