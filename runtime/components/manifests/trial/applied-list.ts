@@ -13,7 +13,7 @@ import { reasonOf } from '../object-applier.ts';
 import type { KeepMode } from '../plan-round.ts';
 import { type Assessment, assessRelease } from './assess-release.ts';
 import { readRules } from './read-rules.ts';
-import { appliedRelease, type TrialState } from './state.ts';
+import { appliedRelease, type TrialState, unprovenOf, watchOf } from './state.ts';
 import type { TrialSite } from './trial-site.ts';
 import { containersOf, isStarting } from './workloads.ts';
 
@@ -70,16 +70,17 @@ export class AppliedList {
       tasks: await Promise.all(own.map(async (task) => ({ task, live: await client.find(task.place) }))),
       workloads,
       health: [...checked, ...health],
-      foreignBefore: state.unproven || state.trial?.phase === 'prune' ? (state.trial?.foreign ?? null) : null,
+      foreignBefore: watchOf(state)?.foreign ?? null,
       restarted: this.#findRestarted(workloads.pods),
     });
     await this.#deleteStuck(assessment.stuck);
     return assessment;
   }
 
-  async #keep({ unproven, isRestored, trial }: TrialState): Promise<Round> {
+  async #keep(state: TrialState): Promise<Round> {
+    const { isRestored, trial } = state;
     const { clock } = this.#context;
-    const mode = unproven ? 'trial' : isRestored ? 'restored' : 'proven';
+    const mode = unprovenOf(state) ? 'trial' : isRestored ? 'restored' : 'proven';
     if (this.#last?.mode === mode && clock.now() < this.dueAt) return this.#last.round;
     const round = await this.#keeper.keep(this.list, mode);
     const failures = round.isDone || round.hasAdvanced ? 0 : (this.#last?.failures ?? 0) + 1;

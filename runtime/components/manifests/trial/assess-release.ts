@@ -15,7 +15,7 @@ import { hashOf } from '../job-runs.ts';
 import type { Round } from '../manifests-keeper.ts';
 import { isAboutSecret } from '../object-key.ts';
 import { aspectOf, type Finding, type ReleaseLook } from './observation.ts';
-import type { Trial } from './state.ts';
+import type { Watch } from './state.ts';
 import { type ListedTask, type TaskState, taskState } from './tasks.ts';
 import {
   isPulling,
@@ -35,14 +35,14 @@ export interface ReleaseFacts {
   readonly tasks: readonly { readonly task: ListedTask; readonly live: ApiObject | null }[];
   readonly workloads: Workloads;
   readonly health: readonly Problem[];
-  /** `Trial.foreign`; null outside of a trial. */
-  readonly foreignBefore: Trial['foreign'] | null;
+  /** `Watch.foreign`; null outside of a trial. */
+  readonly foreignBefore: Watch['foreign'] | null;
   /** The pods with a container that has restarted since the last observation. */
   readonly restarted: readonly Pod[];
 }
 
 export interface Assessment extends ReleaseLook {
-  readonly foreign: Trial['foreign'];
+  readonly foreign: Watch['foreign'];
   readonly podsOf: ReadonlyMap<string, readonly Pod[]>;
   readonly stuck: readonly Pod[];
 }
@@ -119,7 +119,7 @@ export function foreignWorkloads(
   all: ReadonlyMap<string, Workload>,
   { pods, jobs = [] }: Workloads,
   own: ReadonlySet<string>,
-): Trial['foreign'] {
+): Watch['foreign'] {
   const named = (kind: string) => (one: Pick<Pod, 'metadata'>) =>
     [subjectOf({ ...one, kind } as ApiObject), one] as const;
   return Object.fromEntries(
@@ -132,7 +132,7 @@ export function foreignWorkloads(
 /**
  * A release is not blamed for what it drops, nor for what others have created or changed during its trial.
  */
-function excuses({ round, foreignBefore }: ReleaseFacts, foreign: Trial['foreign']) {
+function excuses({ round, foreignBefore }: ReleaseFacts, foreign: Watch['foreign']) {
   const left = new Set(round.left.map(subjectOfKey));
   return ({ code, subject, rivals = [] }: Problem): boolean =>
     // The trial has fresher facts about its own list, and the other lists have their own trials.

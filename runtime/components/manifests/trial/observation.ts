@@ -2,7 +2,7 @@
 
 import type { Problem } from '../../../base/problems/problem.ts';
 import { findRegressions } from '../../problems/regressions.ts';
-import type { ReleaseRecord, Trial, TrialState } from './state.ts';
+import type { ReleaseRecord, TrialState, Watch } from './state.ts';
 import type { TrialRequest } from './verdicts.ts';
 
 /** A problem of the site, or a part of the release that is not complete yet. */
@@ -44,7 +44,7 @@ export interface TrialObservation extends ReleaseLook {
   readonly calmSeconds: number;
   /** The machines that are offline, and the outside servers that cannot be reached. */
   readonly absent: readonly string[];
-  readonly foreign: Trial['foreign'];
+  readonly foreign: Watch['foreign'];
   /** The runs of Jobs that the inventory records. */
   readonly runs: readonly string[];
   /** In the phase `prepare`: the objects that the API would refuse. Null until they are checked. */

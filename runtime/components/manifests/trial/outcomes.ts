@@ -11,6 +11,8 @@ import {
   type ReleaseRecord,
   type Trial,
   type TrialState,
+  unprovenOf,
+  unprovenRelease,
 } from './state.ts';
 import type { TrialRequest } from './verdicts.ts';
 
@@ -23,33 +25,30 @@ interface Condemnation {
 
 const maxFailures = 5;
 
-export function enter(state: TrialState, release: ReleaseRecord, phase: Trial['phase']): TrialState {
-  const unset = { templates: '', absent: [], foreign: {}, wasInterrupted: false };
-  const trial = {
-    ...unset,
-    ...(state.unproven && state.trial),
-    release,
-    phase,
-    reason: '',
-    progress: 0,
-    succeededTasks: 0,
-  };
+export function enter(state: TrialState, trial: Trial | null): TrialState {
   return { ...state, trial, timers: noTime };
 }
 
 /** Drops the release that was being prepared, and goes on with the one that is applied. */
 export function resume(state: TrialState): TrialState {
-  const { unproven, failures } = state;
-  if (unproven === null) return { ...state, trial: null, timers: noTime };
-  const isStopped = failures.some(({ id, outcome }) => id === unproven.id && outcome === 'stopped');
-  return enter(state, unproven, isStopped ? 'stopped' : 'watch');
+  const unproven = unprovenOf(state);
+  if (unproven === null) return enter(state, null);
+  const { release } = unproven;
+  const isStopped = state.failures.some(({ id, outcome }) => id === release.id && outcome === 'stopped');
+  const watch = { ...unproven.watch, progress: 0, succeededTasks: 0 };
+  return enter(state, { phase: isStopped ? 'stopped' : 'watch', release, reason: '', watch });
 }
 
 /** Records that the applied release may have changed data, unless its rules consent to an undo. */
 export function withBarrier(state: TrialState, barrier: string | null): TrialState {
   const applied = appliedRelease(state);
   if (!barrier || applied.barrier !== null || applied.rules.undo === 'always') return state;
-  return { ...state, [state.unproven ? 'unproven' : 'good']: { ...applied, barrier } };
+  const { trial } = state;
+  const release = { ...applied, barrier };
+  const unproven = unprovenOf(state);
+  if (trial === null || unproven === null) return { ...state, good: release };
+  if (trial.phase !== 'prepare') return { ...state, trial: { ...trial, release } };
+  return { ...state, trial: { ...trial, unproven: { ...unproven, release } } };
 }
 
 function withRunningTask(state: TrialState, { runningTask }: ReleaseLook): TrialState {
@@ -63,7 +62,7 @@ export function successorOf(
   look: TrialObservation,
 ): ReleaseRecord {
   const own = release.rules.undo === 'never' ? `${release.origin} has the rule "undo: never"` : null;
-  const barrier = withRunningTask(state, look).unproven?.barrier ?? own;
+  const barrier = unprovenRelease(withRunningTask(state, look))?.barrier ?? own;
   return { ...release, barrier, earlierRuns: [...look.runs] };
 }
 
@@ -72,8 +71,7 @@ export function pass(state: TrialState, release: ReleaseRecord): TrialState {
     .filter(({ id, version }) => id !== release.id && version !== null)
     .map((failure) => ({ ...failure, isOutdated: true }));
   const previous = release.id === state.good.id ? state.previous : state.good;
-  const ended = { unproven: null, trial: null, timers: noTime };
-  return { ...state, ...ended, good: release, isRestored: false, previous, failures };
+  return { ...enter(state, null), good: release, isRestored: false, previous, failures };
 }
 
 export function fail(
@@ -92,14 +90,14 @@ export function fail(
     return resume(
       record(state, release, 'stopped', `${reason} It is not undone, because ${obstacle}.`, subjects),
     );
-  const back = state.unproven ? { unproven: null } : { good: state.previous ?? state.good, previous: null };
+  const back = unprovenOf(state) ? {} : { good: state.previous ?? state.good, previous: null };
   const undone = { ...record(state, release, outcome ?? 'undone', reason), ...back, isRestored: true };
-  return enter(undone, release, 'undo');
+  return enter(undone, { phase: 'undo', release });
 }
 
 /** Returns a clause on why the applied release cannot be undone; null if it can. */
 export function findObstacle(state: TrialState, force = false): string | null {
-  if (state.unproven === null && state.previous === null) return 'the site has no earlier release';
+  if (unprovenOf(state) === null && state.previous === null) return 'the site has no earlier release';
   return force ? null : appliedRelease(state).barrier;
 }
 

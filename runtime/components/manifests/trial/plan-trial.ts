@@ -14,7 +14,16 @@ import {
   type TrialObservation,
 } from './observation.ts';
 import { enter, fail, obey, pass, resume, successorOf, withBarrier } from './outcomes.ts';
-import { appliedRelease, noTime, type Trial, type TrialState } from './state.ts';
+import {
+  appliedRelease,
+  newWatch,
+  type PreparingTrial,
+  type TrialState,
+  unprovenOf,
+  unprovenRelease,
+  type Watch,
+  type WatchingTrial,
+} from './state.ts';
 
 /** A release that is visibly at work gets this many times its `trialSeconds`. */
 const workFactor = 6;
@@ -52,7 +61,8 @@ export function planTrial(before: TrialState, look: TrialObservation): TrialStat
 /** Returns the same state if the offer changes nothing. */
 function considerOffer(state: TrialState, look: TrialObservation): TrialState {
   const { offered } = look;
-  const { good, unproven, trial } = state;
+  const { good, trial } = state;
+  const unproven = unprovenRelease(state);
   if (trial?.phase === 'prepare') return resume(state);
   if (offered.id === good.id && unproven === null) return forgetWithdrawn(state);
   if (state.barredOffer !== null) return state;
@@ -64,7 +74,7 @@ function considerOffer(state: TrialState, look: TrialObservation): TrialState {
     if (failure.outcome !== 'postponed' || pauseSeconds === undefined || trial !== null) return state;
     if (state.timers.waited < pauseSeconds) return count(state, look, pauseSeconds);
   }
-  return enter(state, offered, 'prepare');
+  return enter(state, { phase: 'prepare', release: offered, reason: '', unproven: unprovenOf(state) });
 }
 
 /**
@@ -74,7 +84,7 @@ function isBarredFallback(state: TrialState, { offered, otherSlots }: TrialObser
   const { version, barrier } = appliedRelease(state);
   if (!version || !offered.version || compareVersions(offered.version, version) >= 0) return false;
   // A damaged slot is no reason to give months of data to an older program.
-  return barrier !== null || (state.unproven === null && otherSlots.includes(version));
+  return barrier !== null || (unprovenOf(state) === null && otherSlots.includes(version));
 }
 
 /** A source that offers the good release again has withdrawn the bad one. Machines only fall back. */
@@ -82,7 +92,7 @@ function forgetWithdrawn(state: TrialState): TrialState {
   return { ...state, failures: state.failures.filter(({ version }) => version !== null) };
 }
 
-function prepare(before: TrialState, trial: Trial, look: TrialObservation): TrialState {
+function prepare(before: TrialState, trial: PreparingTrial, look: TrialObservation): TrialState {
   const { release } = trial;
   const state = count(before, look, imagesSeconds);
   const wait = (reason: string): TrialState => ({ ...state, trial: { ...trial, reason } });
@@ -98,29 +108,25 @@ function prepare(before: TrialState, trial: Trial, look: TrialObservation): Tria
   if (look.awaitedImage !== null && state.timers.waited < imagesSeconds) return wait(look.awaitedImage);
   if (look.awaitedBackup !== null) return wait(look.awaitedBackup);
   const { absent, foreign } = look;
-  return {
-    ...state,
-    baseline,
-    unproven: successorOf(state, release, look),
-    trial: {
-      ...trial,
+  const wasInterrupted = trial.unproven?.watch.wasInterrupted ?? false;
+  return enter(
+    { ...state, baseline },
+    {
       phase: 'watch',
+      release: successorOf(state, release, look),
       reason: 'Its objects are being applied.',
-      absent: [...absent],
-      foreign,
+      watch: { ...newWatch, absent: [...absent], foreign, wasInterrupted },
     },
-    timers: noTime,
-  };
+  );
 }
 
 /**
  * A repair is compared with the good release, or one with the same fault would pass. But a stopped release
  * may have stayed for weeks, and what else has broken in that time must not hold its repair up.
  */
-function chooseBaseline(
-  { baseline, unproven, failures }: TrialState,
-  { findings }: TrialObservation,
-): Baseline {
+function chooseBaseline(state: TrialState, { findings }: TrialObservation): Baseline {
+  const { baseline, failures } = state;
+  const unproven = unprovenRelease(state);
   if (baseline === null) return baselineOf(findings);
   const stopped = failures.find(({ id, outcome }) => id === unproven?.id && outcome === 'stopped');
   if (stopped === undefined) return baseline;
@@ -130,21 +136,19 @@ function chooseBaseline(
   };
 }
 
-function watch(before: TrialState, last: Trial, look: TrialObservation): TrialState {
+function watch(before: TrialState, last: WatchingTrial, look: TrialObservation): TrialState {
   const { release } = last;
   const { trialSeconds, stableSeconds } = release.rules;
   const limitSeconds = Math.max(trialSeconds * (look.isWorking ? workFactor : 1), look.deadlineSeconds);
   const findings = countedFindings(before, release, look.findings);
-  const lost = look.absent.find((one) => !last.absent.includes(one));
+  const lost = look.absent.find((one) => !last.watch.absent.includes(one));
   const trial = {
     ...last,
-    progress: Math.max(look.templates === last.templates ? last.progress : 0, look.progress),
-    templates: look.templates,
-    succeededTasks: Math.max(last.succeededTasks, look.succeededTasks),
-    wasInterrupted: last.wasInterrupted || look.ledSeconds === 0 || lost !== undefined,
+    watch: extendWatch(last.watch, look, lost !== undefined),
     reason: findings[0]?.title ?? `It is healthy, and must stay so for ${stableSeconds} seconds.`,
   };
-  const hasAdvanced = look.succeededTasks > last.succeededTasks || trial.progress > last.progress;
+  const { progress, succeededTasks, wasInterrupted } = trial.watch;
+  const hasAdvanced = succeededTasks > last.watch.succeededTasks || progress > last.watch.progress;
   const waited = hasAdvanced ? 0 : count(before, look, 2 * limitSeconds).timers.waited;
   const healthy = findings.length === 0 ? before.timers.healthy + look.elapsedSeconds : 0;
   const passed = pass(before, appliedRelease(before));
@@ -161,10 +165,10 @@ function watch(before: TrialState, last: Trial, look: TrialObservation): TrialSt
       ? passed
       : fail(state, release, look, { reason: `${reason} ${excuse}`, outcome: 'postponed' });
   if (findings[0]?.isFinal)
-    return trial.wasInterrupted && !state.failures.some(({ id }) => id === release.id)
+    return wasInterrupted && !state.failures.some(({ id }) => id === release.id)
       ? postpone('A restart or a lost connection may be the cause.')
       : fail(state, release, look, { reason });
-  const hasRestarted = trial.wasInterrupted && look.ledSeconds < restartSeconds;
+  const hasRestarted = wasInterrupted && look.ledSeconds < restartSeconds;
   if (waited < limitSeconds * (hasRestarted ? 2 : 1)) return state;
   // While the old pods serve, an image may take as long as the uplink needs.
   if (isOnlyPulling(findings)) return { ...state, trial: { ...trial, reason } };
@@ -172,6 +176,16 @@ function watch(before: TrialState, last: Trial, look: TrialObservation): TrialSt
   return lost
     ? postpone(`The cause may be that ${lost} cannot be reached.`)
     : fail(state, release, look, { reason });
+}
+
+function extendWatch(last: Watch, look: TrialObservation, hasLoss: boolean): Watch {
+  return {
+    ...last,
+    progress: Math.max(look.templates === last.templates ? last.progress : 0, look.progress),
+    templates: look.templates,
+    succeededTasks: Math.max(last.succeededTasks, look.succeededTasks),
+    wasInterrupted: last.wasInterrupted || look.ledSeconds === 0 || hasLoss,
+  };
 }
 
 function isOnlyPulling(findings: readonly Finding[]): boolean {
@@ -184,7 +198,7 @@ function isOnlyPulling(findings: readonly Finding[]): boolean {
 function awaitUndo(before: TrialState, look: TrialObservation): TrialState {
   const state = count(before, look, undoSeconds);
   const isHealthy = countedFindings(state, state.good, look.findings).length === 0;
-  return isHealthy || state.timers.waited >= undoSeconds ? { ...state, trial: null, timers: noTime } : state;
+  return isHealthy || state.timers.waited >= undoSeconds ? enter(state, null) : state;
 }
 
 /** The timer stops at `maxSeconds`, so that a long wait writes nothing. */

@@ -10,7 +10,7 @@ import { fleetInventory, imageInventory, inventoryOf } from '../inventory.ts';
 import { listNameOf, reportedSources } from '../source-status.ts';
 import { findObstacle } from './outcomes.ts';
 import { appliedRelease, type TrialState, verdictsOf } from './state.ts';
-import { trialStateIn } from './stored-trial.ts';
+import { explainUnreadable, trialStateIn } from './stored-trial.ts';
 import { requestIn, sendRequest, type TrialRequest, trialRef, type Verdict } from './verdicts.ts';
 
 const paramsSchema = z.object({
@@ -51,7 +51,7 @@ interface NamedList {
 /** Rejects with `AdminRefusal`. */
 export async function answerAboutReleases(client: ApiClient, params: unknown): Promise<ReleaseAnswer> {
   const { action, list, force = false } = checkParams(paramsSchema, params);
-  const all = await readLists(client).catch(unavailable);
+  const all = await readLists(client, list).catch(unavailable);
   if (action === 'status') return { lists: all.map(describe) };
   const chosen = choose(all, list, action);
   const request = { id: randomUUID(), ...planRequest(chosen.state, action, force) };
@@ -63,13 +63,16 @@ function unavailable(error: unknown): never {
   throw new AdminRefusal('unavailable', `The releases are not available: ${messageOf(error)}`);
 }
 
-async function readLists(client: ApiClient): Promise<readonly NamedList[]> {
+/** Rejects if the state of the wanted list cannot be read. Default: all are wanted. */
+async function readLists(client: ApiClient, wanted: string | undefined): Promise<readonly NamedList[]> {
   const sources = (await reportedSources(client)).map(
     (name) => [listNameOf(name), inventoryOf(name)] as const,
   );
   const reads = [['image', imageInventory], ['fleet', fleetInventory], ...sources].map(
     async ([name, inventory]) => {
       const object = await client.find(trialRef(inventory));
+      const damage = name === (wanted ?? name) ? explainUnreadable(object) : null;
+      if (damage !== null) throw new Error(damage);
       const state = trialStateIn(object);
       return state ? { name, inventory, state, request: requestIn(object) } : [];
     },

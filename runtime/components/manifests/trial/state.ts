@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { releaseSchema } from '../../../config/release-schema.ts';
 import type { Verdict } from './verdicts.ts';
 
-const recordSchema = z.object({
+export const recordSchema = z.object({
   /** A hash of the origin and the objects. */
   id: z.string(),
   origin: z.string(),
@@ -19,16 +19,8 @@ const recordSchema = z.object({
 });
 export type ReleaseRecord = z.infer<typeof recordSchema>;
 
-const trialSchema = z.object({
-  release: recordSchema,
-  /**
-   * `prepare`: no object has changed yet. `watch`: the objects are applied. `stopped`: the release has failed
-   * and stays, but can still become healthy. `undo`: the good release is being applied again. `prune`: it has
-   * passed, and must also stay healthy without the objects that it has dropped.
-   */
-  phase: z.enum(['prepare', 'watch', 'stopped', 'undo', 'prune']),
-  /** A sentence on what the phase waits for. */
-  reason: z.string(),
+/** The observations of a trial since its release was applied. */
+export const watchSchema = z.object({
   /** The highest `progress` that was observed with these `templates`. */
   progress: z.number(),
   templates: z.string(),
@@ -40,7 +32,48 @@ const trialSchema = z.object({
   /** Whether a machine or the leader was lost since the release was applied. */
   wasInterrupted: z.boolean(),
 });
-export type Trial = z.infer<typeof trialSchema>;
+export type Watch = z.infer<typeof watchSchema>;
+
+export const newWatch: Watch = {
+  progress: 0,
+  templates: '',
+  succeededTasks: 0,
+  absent: [],
+  foreign: {},
+  wasInterrupted: false,
+};
+
+export interface WatchedRelease {
+  readonly release: ReleaseRecord;
+  readonly watch: Watch;
+}
+
+/** No object has changed yet. */
+export interface PreparingTrial {
+  readonly phase: 'prepare';
+  readonly release: ReleaseRecord;
+  /** A sentence on what the phase waits for. */
+  readonly reason: string;
+  /** An earlier release that has not passed, and stays applied meanwhile; null if the good one is applied. */
+  readonly unproven: WatchedRelease | null;
+}
+
+export interface WatchingTrial extends WatchedRelease {
+  /**
+   * `watch`: the objects are applied. `stopped`: the release has failed and stays, but can still become
+   * healthy. `prune`: it has passed, and must also stay healthy without the objects that it has dropped.
+   */
+  readonly phase: 'watch' | 'stopped' | 'prune';
+  readonly reason: string;
+}
+
+/** The release has failed, and the good one is being applied again. */
+interface UndoingTrial {
+  readonly phase: 'undo';
+  readonly release: ReleaseRecord;
+}
+
+export type Trial = PreparingTrial | WatchingTrial | UndoingTrial;
 
 const failureSchema = recordSchema.pick({ id: true, origin: true, version: true }).extend({
   outcome: z.enum(['undone', 'postponed', 'stopped']),
@@ -55,7 +88,7 @@ const failureSchema = recordSchema.pick({ id: true, origin: true, version: true 
 });
 export type Failure = z.infer<typeof failureSchema>;
 
-export const stateSchema = z.object({
+export const historySchema = z.object({
   format: z.literal(1),
   /** A restored backup brings the state of another cluster, whose images may be gone. */
   clusterId: z.string(),
@@ -65,9 +98,6 @@ export const stateSchema = z.object({
   isRestored: z.boolean(),
   /** The release before `good`. */
   previous: recordSchema.nullable(),
-  /** The release that is applied in place of `good`. It stays while its successor is being prepared. */
-  unproven: recordSchema.nullable(),
-  trial: trialSchema.nullable(),
   /** Null while it is not known what works. */
   baseline: z.record(z.string(), z.enum(['critical', 'warning'])).nullable(),
   /** The newest comes last. */
@@ -82,23 +112,40 @@ export const stateSchema = z.object({
    */
   timers: z.object({ waited: z.number(), healthy: z.number() }),
 });
-export type TrialState = z.infer<typeof stateSchema>;
+export type TrialState = z.infer<typeof historySchema> & { readonly trial: Trial | null };
 
 export const noTime = { waited: 0, healthy: 0 } as const;
 
 /** The first release has no trial, because there is nothing to return to. */
 export function firstTrialState(clusterId: string, good: ReleaseRecord, handled = ''): TrialState {
-  const unset = { previous: null, unproven: null, trial: null, baseline: null, barredOffer: null };
+  const unset = { previous: null, trial: null, baseline: null, barredOffer: null };
   return { format: 1, clusterId, good, isRestored: false, ...unset, failures: [], handled, timers: noTime };
 }
 
-export function appliedRelease({ unproven, good }: TrialState): ReleaseRecord {
-  return unproven ?? good;
+/** Returns the release that is applied in place of the good one; null if there is none. */
+export function unprovenOf({ trial }: TrialState): WatchedRelease | null {
+  if (trial?.phase === 'prepare') return trial.unproven;
+  if (trial?.phase !== 'watch' && trial?.phase !== 'stopped') return null;
+  return { release: trial.release, watch: trial.watch };
+}
+
+export function unprovenRelease(state: TrialState): ReleaseRecord | null {
+  return unprovenOf(state)?.release ?? null;
+}
+
+/** Null unless the applied release is being watched. */
+export function watchOf(state: TrialState): Watch | null {
+  return (state.trial?.phase === 'prune' ? state.trial : unprovenOf(state))?.watch ?? null;
+}
+
+export function appliedRelease(state: TrialState): ReleaseRecord {
+  return unprovenRelease(state) ?? state.good;
 }
 
 /** Returns the releases whose objects and images must be kept. */
-export function keptReleases({ good, previous, unproven, trial }: TrialState): readonly ReleaseRecord[] {
-  return [good, previous, unproven, trial?.release].flatMap((one) => one ?? []);
+export function keptReleases(state: TrialState): readonly ReleaseRecord[] {
+  const { good, previous, trial } = state;
+  return [good, previous, unprovenRelease(state), trial?.release].flatMap((one) => one ?? []);
 }
 
 /** Returns one verdict for each origin. */

@@ -21,7 +21,8 @@ import { mentionedImages } from '../mentioned-images.ts';
 import { holdsData } from '../plan-manifests.ts';
 import { openStoredList } from '../stored-list.ts';
 import { readRules } from './read-rules.ts';
-import { keptReleases, type ReleaseRecord, stateSchema, type TrialState, verdictsOf } from './state.ts';
+import { keptReleases, type ReleaseRecord, type TrialState, verdictsOf } from './state.ts';
+import { encodeState, stateSchema } from './state-format.ts';
 import { readKey, trialRef } from './verdicts.ts';
 
 /** Further images that a release only mentions are not kept, because a catalogue would not fit the state. */
@@ -44,6 +45,14 @@ export function trialStateIn(object: ApiObject | null): TrialState | null {
 /** Whether a later version of Trivet has written the state. This version must then leave the list alone. */
 export function isOfLaterVersion(object: ApiObject | null): boolean {
   return readKey(object, 'state', z.object({ format: z.int().min(2) })) !== null;
+}
+
+/** Returns a clause with the remedy if there is a state that this version cannot read; otherwise null. */
+export function explainUnreadable(object: ApiObject | null): string | null {
+  if (object === null || trialStateIn(object) !== null) return null;
+  if (isOfLaterVersion(object))
+    return 'a newer version of Trivet manages the releases: ask a machine that runs it';
+  return `the record of the releases is damaged. Deleting it forgets the failed releases, and can apply the offered one without a trial: kubectl delete configmap -n ${namespace} ${object.metadata.name}`;
 }
 
 export function recordOf({ origin, version, objects, settings }: ManifestList): ReleaseRecord {
@@ -89,7 +98,7 @@ export async function writeTrial(
 ): Promise<ApiObject> {
   const data = {
     ...objectAt(before, 'data'),
-    state: JSON.stringify(state),
+    state: encodeState(state),
     verdicts: JSON.stringify(verdictsOf(state)),
     images: [...new Set(keptReleases(state).flatMap(({ images }) => images))].join('\n'),
   };

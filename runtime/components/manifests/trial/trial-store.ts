@@ -11,6 +11,7 @@ import { describeVerdict } from './describe-verdict.ts';
 import { firstTrialState, keptReleases, type ReleaseRecord, type TrialState, verdictsOf } from './state.ts';
 import {
   dropReleasesExcept,
+  explainUnreadable,
   isOfLaterVersion,
   loadRelease,
   recordOf,
@@ -19,7 +20,7 @@ import {
   writeTrial,
 } from './stored-trial.ts';
 import type { TrialSite } from './trial-site.ts';
-import { requestIn, type TrialRequest, trialRef } from './verdicts.ts';
+import { requestIn, type TrialRequest, trialRef, verdictsIn } from './verdicts.ts';
 
 export interface Offer {
   readonly release: ReleaseRecord;
@@ -56,6 +57,8 @@ export class TrialStore {
     if (this.#state !== null && known === stringAt(this.#object, 'data', 'state')) return this.#state;
     this.#state = null;
     if (isOfLaterVersion(this.#object)) return null;
+    const damage = explainUnreadable(this.#object);
+    if (damage !== null) throw new Error(damage);
     const stored = trialStateIn(this.#object);
     const origin = stringAt(await client.find(inventoryRef(inventory)), 'data', 'origin');
     // A leader of an earlier version applies a source without a trial, and may have run its Jobs.
@@ -97,7 +100,9 @@ export class TrialStore {
   async write(state: TrialState, { release, list }: Offer, checkpointSeconds: number): Promise<void> {
     const { client, inventory } = this.#options;
     const before = this.#stored;
-    if (before === null || mustStore(before, state, checkpointSeconds)) {
+    // The verdicts are only a copy, so damaged ones are written again.
+    const hasVerdicts = verdictsIn(this.#object).length > 0;
+    if (before === null || !hasVerdicts || mustStore(before, state, checkpointSeconds)) {
       const [known, kept] = [idsOf(before), idsOf(state)];
       if (kept.includes(release.id) && !known.includes(release.id))
         await storeRelease(client, inventory, release.id, list);

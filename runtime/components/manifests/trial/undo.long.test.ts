@@ -2,8 +2,10 @@ import t from 'tap';
 import { type Problem, problemOf } from '../../../base/problems/problem.ts';
 import { objectAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { type ResourceName, resources } from '../../../kubernetes/client/object-ref.ts';
+import { imageInventory } from '../inventory.ts';
 import { inChart, jobOf, objectOf, workloadOf } from '../testing/releases.ts';
 import { simulateSite } from '../testing/simulated-site.ts';
+import { trialRef } from './verdicts.ts';
 
 t.setTimeout(300_000);
 
@@ -150,4 +152,28 @@ t.test('a release is undone if pruning breaks the site', async (t) => {
   t.ok(await isServed());
   await site.wait(700);
   t.strictSame(site.applied, ['shop 1', 'shop 2', 'shop 1']);
+});
+
+t.test('a damaged record does not let an undone release pass, and is reported with its remedy', async (t) => {
+  let shown: readonly Problem[] = [];
+  const site = await simulateSite(t, [web('web:1')], {
+    show: (_, problems) => {
+      shown = problems;
+    },
+  });
+  const damage = async (key: string): Promise<void> => {
+    await site.client.patch(trialRef(imageInventory), { kind: 'merge', body: { data: { [key]: '{' } } });
+    await site.wait(90);
+  };
+  site.offer(2, [web('crash:2')]);
+  await site.reaches(2, 'undone');
+  await damage('verdicts');
+  t.equal(site.outcome(2), 'undone', 'the verdicts are written again');
+  await damage('state');
+  t.strictSame([site.outcome(2), site.serving()], ['undone', 'web:1']);
+  t.match(shown, [{ advice: /kubectl delete configmap -n kube-system trial\./ }]);
+  await t.rejects(site.ask('rollback'), /is damaged/);
+  site.offer(3, [web('web:3')]);
+  await site.client.remove(trialRef(imageInventory));
+  await site.reaches(3, 'passed');
 });

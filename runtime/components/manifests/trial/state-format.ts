@@ -1,0 +1,65 @@
+/** The stored form of `TrialState`. It is that of version 0.4.0, in which every phase has all fields. Pure. */
+import * as z from 'zod';
+import {
+  historySchema,
+  newWatch,
+  recordSchema,
+  type Trial,
+  type TrialState,
+  unprovenRelease,
+  watchOf,
+  watchSchema,
+} from './state.ts';
+
+const storedSchema = historySchema.extend({
+  unproven: recordSchema.nullable(),
+  trial: watchSchema
+    .extend({
+      release: recordSchema,
+      phase: z.enum(['prepare', 'watch', 'stopped', 'undo', 'prune']),
+      reason: z.string(),
+    })
+    .nullable(),
+});
+type Stored = z.infer<typeof storedSchema>;
+
+/** Refuses a state whose fields contradict each other. */
+export const stateSchema = storedSchema
+  .refine(isConsistent)
+  .transform(
+    ({ unproven, trial, ...history }): TrialState => ({
+      ...history,
+      trial: trial && decodeTrial(trial, unproven),
+    }),
+  );
+
+function isConsistent({ trial, unproven }: Stored): boolean {
+  if (trial?.phase === 'watch' || trial?.phase === 'stopped') return unproven?.id === trial.release.id;
+  return trial?.phase === 'prepare' || unproven === null;
+}
+
+function decodeTrial(
+  { phase, release, reason, ...watch }: NonNullable<Stored['trial']>,
+  unproven: Stored['unproven'],
+): Trial {
+  if (phase === 'undo') return { phase, release };
+  if (phase === 'prepare')
+    return { phase, release, reason, unproven: unproven && { release: unproven, watch } };
+  // Version 0.4.0 records the barrier only in `unproven`.
+  return { phase, release: unproven ?? release, reason, watch };
+}
+
+export function encodeState(state: TrialState): string {
+  const { trial } = state;
+  const stored: Stored = {
+    ...state,
+    unproven: unprovenRelease(state),
+    trial: trial && {
+      ...(watchOf(state) ?? newWatch),
+      phase: trial.phase,
+      release: trial.release,
+      reason: trial.phase === 'undo' ? '' : trial.reason,
+    },
+  };
+  return JSON.stringify(stored);
+}

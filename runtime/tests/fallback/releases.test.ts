@@ -1,0 +1,95 @@
+/** Lets leaders of version 0.4.0 and of today take turns in random trials of releases. */
+import assert from 'node:assert/strict';
+import t from 'tap';
+import type { TrialObservation } from '../../components/manifests/trial/observation.ts';
+import { planTrial } from '../../components/manifests/trial/plan-trial.ts';
+import { readRules } from '../../components/manifests/trial/read-rules.ts';
+import {
+  appliedRelease,
+  firstTrialState,
+  type ReleaseRecord,
+  type TrialState,
+  unprovenOf,
+  verdictsOf,
+} from '../../components/manifests/trial/state.ts';
+import { encodeState, stateSchema } from '../../components/manifests/trial/state-format.ts';
+import { pick, seededRandom } from '../../raft/testing/seeded-random.ts';
+import { openReleased, withCommit } from './testing/released-code.ts';
+
+const { checks: _, ...rules } = readRules([]).rules;
+const down = { subject: 'Deployment d/web', severity: 'critical', title: 'It is down.' } as const;
+
+t.test('each version reads the other’s states, and decides the same', withCommit('d86bd6a'), async (t) => {
+  const released = openReleased(t, 'd86bd6a');
+  const { planTrial: planOld } = await released('components/manifests/trial/plan-trial.ts');
+  const { stateSchema: oldSchema } = await released('components/manifests/trial/state.ts');
+  const summarize = (state: TrialState) => [
+    { ...state, trial: state.trial?.phase },
+    appliedRelease(state),
+    verdictsOf(state),
+  ];
+  const random = seededRandom(1);
+  const reached = new Set<string>();
+  let stored = encodeState(firstTrialState('c', releaseOf(1)));
+  let version = 1;
+  for (let step = 0; step < 2_000; step += 1) {
+    if (random() < 0.12) version += pick(random, [1, 1, 1, -1]);
+    const look = randomLook(random, releaseOf(version));
+    const ofOld = JSON.stringify(planOld(oldSchema.parse(JSON.parse(stored)), look));
+    const next = planTrial(stateSchema.parse(JSON.parse(stored)), look);
+    assert.deepEqual(summarize(next), summarize(stateSchema.parse(JSON.parse(ofOld))));
+    assert.deepEqual(stateSchema.parse(JSON.parse(encodeState(next))), next);
+    reached.add(`${next.trial?.phase ?? 'rest'}${unprovenOf(next) ? ', unproven' : ''}`);
+    stored = pick(random, [ofOld, encodeState(next)]);
+  }
+  t.strictSame([...reached].sort(), [
+    'prepare',
+    'prepare, unproven',
+    'prune',
+    'rest',
+    'stopped, unproven',
+    'undo',
+    'watch, unproven',
+  ]);
+});
+
+function releaseOf(number: number): ReleaseRecord {
+  const version = String(100 + number);
+  return {
+    id: version,
+    origin: `shop ${version}`,
+    version,
+    rules,
+    images: [],
+    barrier: null,
+    earlierRuns: [],
+  };
+}
+
+function randomLook(random: () => number, offered: ReleaseRecord): TrialObservation {
+  const action = pick(random, ['undo', 'retry', 'accept'] as const);
+  return {
+    offered,
+    findings:
+      random() < 0.7 ? [{ ...down, subject: `${down.subject}-${random()}`, isFinal: random() < 0.1 }] : [],
+    progress: pick(random, [0, 1, 2]),
+    templates: offered.id,
+    succeededTasks: 0,
+    succeededTask: random() < 0.1 ? 'Job d/migrate' : null,
+    runningTask: null,
+    dropsObjects: random() < 0.5,
+    isWorking: false,
+    deadlineSeconds: 0,
+    otherSlots: [],
+    request: random() < 0.05 ? { id: String(random()), action, origin: offered.origin, reason: '' } : null,
+    elapsedSeconds: pick(random, [30, 400]),
+    ledSeconds: pick(random, [0, 500, 500]),
+    calmSeconds: 60,
+    absent: random() < 0.1 ? ['n2'] : [],
+    foreign: {},
+    runs: [],
+    refusals: random() < 0.1 ? [down] : [],
+    awaitedImage: null,
+    awaitedBackup: null,
+  };
+}
