@@ -1,4 +1,4 @@
-# The image for one-machine/self-update.long.test.ts. The lab's router forwards requests to the update source
+# The image for one-machine/self-update and wrong-network. The lab's router forwards requests to the update source
 # on the host.
 extends: alone.yaml
 name: updating-alone

@@ -164,15 +164,13 @@ export function planSteps(
   const steps: InstallStep[] = [
     {
       name: 'remove the kernel image of the slot',
-      run: () =>
-        withSecondAttempt(device, () => removeDurably([...kernelImagesOf(device, slot), filesDirectory])),
-    },
-    {
-      name: 'replace the note about the slot',
-      run: async () =>
-        isStaged
-          ? writeSlotNote(device.paths, { kind: 'staged', version: manifest.version })
-          : replaceSlotNote(device.paths, null),
+      run: async () => {
+        await withSecondAttempt(device, () =>
+          removeDurably([...kernelImagesOf(device, slot), filesDirectory]),
+        );
+        if (isStaged) writeSlotNote(device.paths, { kind: 'staged', version: manifest.version });
+        else replaceSlotNote(device.paths, null);
+      },
     },
     {
       name: 'write the root',
