@@ -1,4 +1,4 @@
-/** The stored form of `TrialState`. It is that of version 0.4.0, in which every phase has all fields. Pure. */
+/** The stored form of `TrialState`: that of version 0.4.0, in which every phase has all fields. Pure. */
 import * as z from 'zod';
 import {
   historySchema,
@@ -24,14 +24,12 @@ const storedSchema = historySchema.extend({
 type Stored = z.infer<typeof storedSchema>;
 
 /** Refuses a state whose fields contradict each other. */
-export const stateSchema = storedSchema
-  .refine(isConsistent)
-  .transform(
-    ({ unproven, trial, ...history }): TrialState => ({
-      ...history,
-      trial: trial && decodeTrial(trial, unproven),
-    }),
-  );
+export const stateSchema = storedSchema.refine(isConsistent).transform(
+  ({ unproven, trial, ...history }): TrialState => ({
+    ...history,
+    trial: trial && decodeTrial(trial, unproven),
+  }),
+);
 
 function isConsistent({ trial, unproven }: Stored): boolean {
   if (trial?.phase === 'watch' || trial?.phase === 'stopped') return unproven?.id === trial.release.id;

@@ -28,7 +28,7 @@ export class ModelMachine {
   readonly name: string;
   readonly isWitness: boolean;
   readonly slots: ModelSlots;
-  /** The versions that it has started, without repeats in a row, and without trials that a fault has ended. */
+  /** The versions that it has started, without repeats in a row and trials that a fault has ended. */
   readonly history = ['1'];
   version = '1';
   /** Steps since its start; negative while it is off. */
