@@ -61,6 +61,7 @@ interface Order {
 
 /** The agent's usual socket, which the services of a device use. */
 const ownSocket = '/run/trivet/trivet.sock';
+const secondProbeMilliseconds = 5_000;
 const unknownReleases = 'The releases of the application cannot be read now: see trivet status.';
 
 /** Works on this machine. For another machine, see `offer-update.ts`. */
@@ -204,7 +205,11 @@ async function noteCondition(paths: DevicePaths, socket: string): Promise<void> 
 /** Adds the contacts to the saved condition. Only those from just before the restart say something. */
 async function noteContacts(): Promise<void> {
   const { paths } = readDevice();
-  const contacts = contactsToKeep(await askContacts(ownSocket));
+  const first = await askContacts(ownSocket);
+  // One lost request or an election must not cost the trial its check of the network.
+  const isDoubtful = first.peer === false || first.source === false;
+  if (isDoubtful) await pause(secondProbeMilliseconds);
+  const contacts = contactsToKeep(first, isDoubtful ? await askContacts(ownSocket) : {});
   try {
     const before = readBefore(paths) ?? { wasMember: false, networkDevices: 0 };
     noteBefore(paths, { ...before, contacts });

@@ -32,8 +32,8 @@ export function peerContact({ self, nodes }: Pick<ClusterStatus, 'self' | 'nodes
 }
 
 /** The router counts only without a better contact, because a version may rightly drop its route. */
-export function contactsToKeep(contacts: Contacts): Contact[] {
-  const present = contactKinds.filter((kind) => contacts[kind]);
+export function contactsToKeep(...probes: readonly Contacts[]): Contact[] {
+  const present = contactKinds.filter((kind) => probes.some((contacts) => contacts[kind]));
   return present.length > 1 ? present.filter((kind) => kind !== 'router') : present;
 }
 
