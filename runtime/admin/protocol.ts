@@ -365,6 +365,8 @@ export interface NodeStatus {
   readonly problem?: string | null;
   /** False if the node answers but cannot store data. Such a node does not count for high availability. */
   readonly stores?: boolean;
+  /** Set if the node is not `online` only because a new leader has not heard from it yet. */
+  readonly isAwaited?: boolean;
   /** Set if `problem` is a lack of space. */
   readonly isDiskFull?: boolean;
   readonly appliedIndex: number;

@@ -125,3 +125,14 @@ t.test('ClusterClock ignores a restarted leader that repeats earlier times', asy
   for (const seconds of [1_500, 1_001, 1_002, 1_003]) clock.hear(seconds);
   t.equal(clock.now(), 1_500);
 });
+
+t.test('ClusterClock regains from members the time that a restart can lose, and no more', async (t) => {
+  t.capture(performance, 'now', () => 0);
+  const { view, store } = makeStore(1_000);
+  const clock = new ClusterClock({ view: () => view, store, isNeeded: () => false });
+  const times = [900, 1_002, 1_500, 9_000, 9_000].map((reported) => {
+    clock.catchUp(reported);
+    return clock.now();
+  });
+  t.strictSame(times, [1_000, 1_000, 1_500, 1_615, 1_615]);
+});

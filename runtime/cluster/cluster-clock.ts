@@ -21,6 +21,8 @@ export interface ClusterClockOptions {
 
 const neededEverySeconds = 15;
 const otherwiseEverySeconds = 600;
+/** Rounding and a fast quartz can put a member this far ahead of its leader. */
+const roundingSeconds = 2;
 
 /** Whole numbers keep the sums exact. */
 const monotonicMilliseconds = (): number => Math.floor(monotonicNow());
@@ -33,6 +35,8 @@ export class ClusterClock {
   #heard = 0;
   /** Whether this clock stayed ahead of the leader's last answer. */
   #wasAhead = false;
+  /** A restart loses at most the time between two writes. So members cannot move the clock any further. */
+  #catchUpSeconds = otherwiseEverySeconds + neededEverySeconds;
 
   constructor(options: ClusterClockOptions) {
     this.#options = options;
@@ -61,6 +65,15 @@ export class ClusterClock {
     const isAhead = counted > seconds;
     if (counted < seconds || (isAhead && this.#wasAhead)) this.#set(seconds);
     this.#wasAhead = isAhead && !this.#wasAhead;
+  }
+
+  /** Adopts a member's later time. A leader that has just started knows only the stored time. */
+  catchUp(seconds: number): void {
+    const now = this.now();
+    const gain = Math.min(seconds - now, this.#catchUpSeconds);
+    if (gain <= roundingSeconds) return;
+    this.#catchUpSeconds -= gain;
+    this.#set(now + gain);
   }
 
   /**

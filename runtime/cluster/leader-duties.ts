@@ -150,6 +150,7 @@ export class LeaderDuties {
     const status = this.#context.replica.status();
     const leading = status.role === 'leader';
     if (leading) this.#book.receive(id, report, address, monotonicNow());
+    if (report.clock !== undefined) this.#context.clock.catchUp(report.clock);
     if (leading && report.leaving) this.#roleKeeper.keep();
     return {
       leading,

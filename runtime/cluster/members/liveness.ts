@@ -87,6 +87,13 @@ export class Liveness {
     return now - (this.#leadingSince ?? now) < 2 * this.#options.electionMilliseconds();
   }
 
+  /** Whether this leader is too new to know if the node is online. */
+  isAwaited(id: NodeId, status: RaftStatus, now: number): boolean {
+    const limit = Math.max(offlineMilliseconds, 2 * this.#options.electionMilliseconds());
+    const isEarly = now - (this.#leadingSince ?? now) < limit;
+    return isEarly && !this.isOnline(id, status, now) && !this.isLost(id, status, now);
+  }
+
   isSteady(id: NodeId, now: number): boolean {
     const since = this.#onlineSince.get(id);
     return since !== undefined && now - since >= steadyMilliseconds;

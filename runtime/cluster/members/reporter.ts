@@ -120,6 +120,7 @@ export class Reporter {
       operators: this.#context.settings.now.base.operators,
       knowsKubeconfigs: true,
       wallClock: dateNow(),
+      clock: this.#context.clock.now(),
     };
   }
 

@@ -39,6 +39,8 @@ export const reportSchema = z.object({
   load: loadSchema.nullable().default(null),
   /** The node's wall clock, in milliseconds since 1970. */
   wallClock: z.number().nullable().default(null),
+  /** The node's time on the cluster's clock, in seconds. Versions before 0.5.0 leave it out. */
+  clock: z.int().min(0).optional(),
   /** A prefix of the hash of the CA that signed the node's certificate. */
   authority: z.string().max(64).default(''),
   /** The digest of the keys that the node has for the secrets of the Kubernetes API (`keysDigest`). */

@@ -153,6 +153,7 @@ export class StatusObserver {
       online: leading
         ? this.#liveness.isOnline(member.id, status, monotonicNow())
         : isSelf || member.id === status.leader,
+      ...(leading && this.#liveness.isAwaited(member.id, status, monotonicNow()) && { isAwaited: true }),
       problem: report?.problem ?? null,
       stores: report?.stores ?? true,
       ...(report?.isDiskFull && { isDiskFull: true }),

@@ -51,3 +51,19 @@ for (const [before, after] of [
       t.equal(members.nowMilliseconds(), wall + monotonic, 'without a leader, the clock counts again');
     },
   );
+
+t.test('followMembers keeps a member online while a new leader waits for it', async (t) => {
+  const states = [{ online: true }, { online: false, isAwaited: true }, { online: false }];
+  const listed: (boolean | undefined)[] = [];
+  const look = async (): Promise<ClusterView> => {
+    await Promise.resolve();
+    const node = { id: 'a', name: 'one', address: '', failureDomain: '', role: 'voter' } as const;
+    const nodes = [{ ...node, ...states[listed.length]! }];
+    listed.push(members.known()?.[0]?.isOnline);
+    return { nodes, time: 1, clusterId: 'c', highAvailability: false, leader: 'b' };
+  };
+  const members = followMembers(look, () => null);
+  t.teardown(members.close);
+  await until('the leader gives the member up', () => !members.isOnline('one'));
+  t.strictSame(listed, [undefined, true, true]);
+});

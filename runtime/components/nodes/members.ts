@@ -5,7 +5,14 @@
 import { isIP } from 'node:net';
 import type { ClusterStatus, NodeStatus } from '../../admin/protocol.ts';
 import { addressIn, serviceNumbers } from '../../base/cluster-network.ts';
-import { clearInterval, dateNow, monotonicNow, setInterval } from '../../base/host/time.ts';
+import {
+  clearInterval,
+  clearTimeout,
+  dateNow,
+  monotonicNow,
+  setInterval,
+  setTimeout,
+} from '../../base/host/time.ts';
 import { type ToldTime, timeSince } from '../../cluster/agreed-time.ts';
 import type { KubernetesService } from '../../kubernetes/controllers/bootstrap/kubernetes-service.ts';
 import type { Member } from '../../kubernetes/controllers/nodes/watch-nodes.ts';
@@ -18,12 +25,14 @@ import type { RolloutCluster } from './rollout-cluster.ts';
  * loss.
  */
 const membersMilliseconds = 2_000;
+/** The pause while a new leader waits for a member, which may be its lost predecessor. */
+const awaitedMilliseconds = 250;
 
 /** The part of the cluster's status that is used here. */
 export interface ClusterView {
   readonly nodes: readonly Pick<
     NodeStatus,
-    'id' | 'name' | 'address' | 'hosts' | 'online' | 'failureDomain' | 'role' | 'isWitness'
+    'id' | 'name' | 'address' | 'hosts' | 'online' | 'isAwaited' | 'failureDomain' | 'role' | 'isWitness'
   >[];
   readonly clusterId: string | null;
   readonly highAvailability: boolean;
@@ -93,6 +102,8 @@ export function followMembers(
   let addresses: readonly string[] = [];
   let features: readonly string[] = [];
   const listeners: (() => void)[] = [];
+  let wasOnline = new Set<string>();
+  let nextLook: NodeJS.Timeout | undefined;
   let [asked, answered] = [0, 0];
   const look = async (): Promise<void> => {
     const number = ++asked;
@@ -101,7 +112,15 @@ export function followMembers(
     if (seen === null || number < answered) return;
     answered = number;
     const before = onlineNames(nodes);
-    nodes = seen.nodes.toSorted(byPresence(seen.nodes));
+    // The previous leader's word holds until the new one has heard a member, or has given it up.
+    const present = seen.nodes.map((node) =>
+      node.isAwaited && wasOnline.has(node.id) ? { ...node, online: true } : node,
+    );
+    if (seen.time !== null) wasOnline = new Set(present.filter(({ online }) => online).map(({ id }) => id));
+    clearTimeout(nextLook);
+    if (present.some(({ isAwaited, online }) => isAwaited && online))
+      nextLook = setTimeout(() => void look(), awaitedMilliseconds);
+    nodes = present.toSorted(byPresence(present));
     latest = seen;
     // `time` is null if the answer does not come from the leader. A leader with an older version omits
     // `time`.
@@ -170,7 +189,10 @@ export function followMembers(
     nowMilliseconds: () =>
       told === null ? dateNow() : timeSince(told, monotonicNow() - told.atMilliseconds, dateNow()),
     isTimeAgreed: () => isTimeAgreed,
-    close: () => clearInterval(timer),
+    close: () => {
+      clearInterval(timer);
+      clearTimeout(nextLook);
+    },
   };
 }
 

@@ -64,6 +64,16 @@ t.test('planCronJob starts no job while the time is unknown or wrong, and says s
   );
 });
 
+t.test('planCronJob continues from now after a date in the future was corrected', async (t) => {
+  const future = { cronJob: cronJob({}, { lastScheduleTime: '2099-01-01T00:00:00Z' }), jobs: [] };
+  t.match(planCronJob({ ...future, nowMilliseconds }), {
+    length: 1,
+    0: { write: { object: { status: { lastScheduleTime: /^2026-01-10T12:0/ } } } },
+  });
+  t.has(planCronJob({ ...future, nowMilliseconds: 0 }), [{ event: { reason: 'UnknownTime' } }]);
+  t.same(changes(cronJob({}, { lastScheduleTime: '2026-01-10T14:00:00Z' })), ['UnknownTime']);
+});
+
 t.test('planCronJob follows the concurrency policy', async (t) => {
   const running = [job('a', null)];
   t.same(changes(cronJob({ concurrencyPolicy: 'Allow' }), running), [`create ${due}`, 'SuccessfulCreate']);

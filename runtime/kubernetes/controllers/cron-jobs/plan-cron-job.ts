@@ -38,6 +38,8 @@ export interface CronAction {
 const manyMissed = 100;
 /** The current time counts as wrong if it is this far behind a time recorded in the cron job. */
 const maxBehindMilliseconds = 60_000;
+/** As in cron(8), a larger step back is a correction. After a smaller one, no job runs a second time. */
+const correctionMilliseconds = 3 * 3_600_000;
 /** While the time is unknown or wrong, a cron job is checked at this interval. */
 const doubtMilliseconds = 10_000;
 const scheduledAnnotation = 'batch.kubernetes.io/cronjob-scheduled-timestamp';
@@ -45,6 +47,7 @@ const scheduledAnnotation = 'batch.kubernetes.io/cronjob-scheduled-timestamp';
 export function planCronJob(observed: ObservedCronJob): readonly CronAction[] {
   const { cronJob, jobs } = observed;
   if (cronJob === null || isSet(cronJob.metadata, 'deletionTimestamp')) return [];
+  if (hasWrongRecord(observed)) return [continueFrom(observed.nowMilliseconds, cronJob)];
   const due = findDue(observed);
   const before = (cronJob.status ?? {}) as CronJobStatus;
   const active = jobs.filter((job) => !isFinished(job.status ?? {}));
@@ -136,6 +139,23 @@ function doubtOf({ cronJob, nowMilliseconds, isTimeAgreed = true }: ObservedCron
     stringAt(cronJob, 'status', 'lastScheduleTime') || stringAt(cronJob, 'metadata', 'creationTimestamp');
   if (!(Date.parse(recorded) - nowMilliseconds > maxBehindMilliseconds)) return null;
   return `No job starts, because the time of the cluster is before ${recorded}, which this CronJob has recorded. Let the machines reach a time server. If their clocks are right, create the CronJob again.`;
+}
+
+/** Whether the last start has a date in the future. A time before the creation is itself wrong. */
+function hasWrongRecord({ cronJob, nowMilliseconds, isTimeAgreed = true }: ObservedCronJob): boolean {
+  const created = Date.parse(stringAt(cronJob, 'metadata', 'creationTimestamp'));
+  const recorded = Date.parse(stringAt(cronJob, 'status', 'lastScheduleTime'));
+  return isTimeAgreed && nowMilliseconds >= created && recorded - nowMilliseconds > correctionMilliseconds;
+}
+
+function continueFrom(nowMilliseconds: number, cronJob: ObjectLike<CronJob>): CronAction {
+  const object = { ...cronJob, status: { ...cronJob.status, lastScheduleTime: timeOf(nowMilliseconds) } };
+  const message = `The last start was recorded at ${cronJob.status?.lastScheduleTime}, which is in the future. The schedule continues from now.`;
+  return {
+    owner: cronJob,
+    write: { kind: 'update', of: resources.cronJobs, object, subresource: 'status' },
+    event: { type: 'Warning', reason: 'TimeCorrected', message },
+  };
 }
 
 const alreadyActive: EventText = {
