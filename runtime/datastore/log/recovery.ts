@@ -4,6 +4,7 @@
  * reported as durable, so the frame is ignored and later overwritten. Any other invalid data is damage: this
  * node has lost data that it had acknowledged, and must not vote.
  */
+
 import { join } from 'node:path';
 import type { HardState } from '../../raft/types.ts';
 import { LogStorageError } from './errors.ts';
@@ -12,6 +13,7 @@ import { SEGMENT_HEADER_BYTES } from './layout.ts';
 import { parseSegmentName } from './names.ts';
 import { Replay } from './replay.ts';
 import { decodeFrame, decodeSegmentHeader, type Frame, findFrame, type SegmentHeader } from './segment.ts';
+import { isAllZero } from './zeros.ts';
 
 /** A segment file that `recoverLog` has found. */
 export interface FoundSegment {
@@ -163,8 +165,7 @@ class LogReader {
     }
     // A segment gets its name only after its first frame is durable, so an invalid first frame is damage.
     if (end === SEGMENT_HEADER_BYTES) this.#damage(`${path}: the first frame is damaged`);
-    if (isLast && segment.subarray(end).some((byte) => byte !== 0))
-      this.#truncatedTail = this.#damaged === null;
+    if (isLast && !isAllZero(segment.subarray(end))) this.#truncatedTail = this.#damaged === null;
   }
 
   #noteHardState(state: HardState): void {

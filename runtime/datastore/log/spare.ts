@@ -2,9 +2,11 @@
  * Keeps one spare segment ready: a file filled with zeros. Its blocks are already allocated, so appending
  * cannot fail for lack of space. Syncs are faster too, because appending does not change the file's size.
  */
+
 import { join } from 'node:path';
 import type { FileLayer, LogFile } from './files.ts';
 import { SPARE_NAME } from './names.ts';
+import { isAllZero } from './zeros.ts';
 
 const CHUNK_BYTES = 256 * 1024;
 
@@ -72,7 +74,7 @@ export class SpareSegments {
     let isBlank = false;
     try {
       const size = await file.size();
-      isBlank = size === bytes && (await file.read(0, size)).every((byte) => byte === 0);
+      isBlank = size === bytes && isAllZero(await file.read(0, size));
     } finally {
       if (!isBlank) await file.close();
     }
