@@ -9,6 +9,7 @@ import { checkAssertions } from './assertions.ts';
 import { checkBannedCalls } from './banned-calls.ts';
 import { checkComments } from './comments.ts';
 import { checkErasing } from './erasing.ts';
+import { checkHostCalls } from './host-calls.ts';
 import { checkImports } from './imports.ts';
 import { checkLinksOf, readPages } from './links.ts';
 import { checkPauses } from './pauses.ts';
@@ -35,6 +36,7 @@ const gates: readonly Gate[] = [
     name: 'no clock, randomness or I/O in pure code',
     run: () => checkBannedCalls(readSources(checkout)).join('\n'),
   },
+  { name: 'the agent uses its host interface', run: () => checkHostCalls(readSources(checkout)).join('\n') },
   { name: 'assertions and seeds of tests', run: () => checkAssertions(readSources(checkout)).join('\n') },
   { name: 'only listed files erase data', run: () => checkErasing(readSources(checkout)).join('\n') },
   { name: 'one formula for growing pauses', run: () => checkPauses(readSources(checkout)).join('\n') },

@@ -1,6 +1,7 @@
 /** Describes a node and its machine (`node.info`). */
 import type { NodeInfo } from '../../admin/protocol.ts';
 import { os } from '../../base/host/system.ts';
+import { monotonicNow } from '../../base/host/time.ts';
 import { version } from '../../base/version.ts';
 import { readAvailableMemory } from '../../cluster/members/load.ts';
 
@@ -9,7 +10,7 @@ export function describeNode({ id, name }: { readonly id: string; readonly name:
     id,
     name,
     version,
-    uptimeSeconds: Math.round(process.uptime()),
+    uptimeSeconds: Math.round(monotonicNow() / 1000),
     bootUptimeSeconds: Math.round(os.uptime()),
     memory: {
       totalBytes: os.totalmem(),

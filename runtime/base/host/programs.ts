@@ -1,2 +1,2 @@
 /** Other programs on the host. */
-export { execFile, execFileSync, spawn, spawnSync } from 'node:child_process';
+export { execFile, spawn, spawnSync } from 'node:child_process';

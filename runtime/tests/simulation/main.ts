@@ -1,14 +1,16 @@
 /**
  * `npm run simulate`: runs the real datastore in virtual clusters with many faults, one cluster for each
- * seed. With `--workloads`, it runs the controllers and the scheduler instead. With `--mutations`, it puts
- * known bugs into the code, one at a time, and checks that each bug is found.
+ * seed. With `--workloads`, it runs the controllers and the scheduler instead, and with `--site`, whole agents.
+ * With `--mutations`, it puts known bugs into the code, one at a time, and checks that each bug is found.
  */
+import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { addResult, describeFailure, describeSummary, emptySummary } from './report.ts';
 import { runMutations } from './run-mutations.ts';
 import type { RunResult } from './run-result.ts';
 import type { SeedResult } from './run-seed.ts';
 import { runSeeds } from './seed-pool.ts';
+import { simulateSite } from './site/simulate-site.ts';
 import { simulateWorkloads } from './workloads/simulate-workloads.ts';
 
 const help = `Usage: npm run simulate -- [options]
@@ -17,6 +19,10 @@ const help = `Usage: npm run simulate -- [options]
                  with --mutations, the highest number of runs for each bug
   --seed S       the first seed (default 1); the same seed gives the same run
   --workloads    simulate the controllers and the scheduler instead of the datastore
+  --site         simulate whole sites of real agents, and check the promises of docs/promises.md
+  --minutes N    with --site: run for this long, from a new seed unless --seed names one
+  --trace        with --site: print each history with the agents' logs; uses one job
+  --coverage     with --site: print the share of lines reached in each real part; uses one job
   --steps N      steps in a run before the faults end (default 10000); only for the datastore
   --jobs N       number of parallel runs (default 2)
   --mutations    put known bugs back into the code one by one, and check that each is found
@@ -33,6 +39,10 @@ interface Settings {
   readonly steps: number;
   readonly jobs: number;
   readonly workloads: boolean;
+  readonly site: boolean;
+  readonly minutes: number;
+  readonly trace: boolean;
+  readonly coverage: boolean;
   readonly mutations: boolean;
   readonly only: string;
   readonly json: boolean;
@@ -43,16 +53,27 @@ function readSettings(programArguments: readonly string[]): Settings | null {
   const number = { type: 'string' } as const;
   const flag = { type: 'boolean', default: false } as const;
   const options = { seeds: number, seed: number, steps: number, jobs: number, only: number };
+  const ofSite = { site: flag, minutes: number, trace: flag, coverage: flag };
   const { values } = parseArgs({
     args: [...programArguments],
-    options: { ...options, workloads: flag, mutations: flag, json: flag, help: flag },
+    options: { ...options, ...ofSite, workloads: flag, mutations: flag, json: flag, help: flag },
   });
   if (values.help) return null;
   if (values.workloads && values.steps !== undefined)
     throw new Error('--steps cannot be used with --workloads: these runs have a fixed virtual time');
+  const { site, minutes, trace, coverage } = values;
+  if (site && (values.workloads || values.steps !== undefined))
+    throw new Error('--site cannot be used with --workloads or --steps');
+  if ((minutes !== undefined || trace || coverage) && (!site || values.mutations))
+    throw new Error('--minutes, --trace and --coverage need --site, and cannot be used with --mutations');
+  const usual = minutes === undefined ? { seeds: 200, seed: 1 } : { seeds: 1e6, seed: randomInt(1, 9e8) };
   return {
-    seeds: whole('seeds', values.seeds ?? '200'),
-    seed: whole('seed', values.seed ?? '1'),
+    site,
+    trace,
+    coverage,
+    minutes: minutes === undefined ? Infinity : whole('minutes', minutes),
+    seeds: whole('seeds', values.seeds ?? `${usual.seeds}`),
+    seed: whole('seed', values.seed ?? `${usual.seed}`),
     steps: whole('steps', values.steps ?? '10000'),
     jobs: whole('jobs', values.jobs ?? '2'),
     workloads: values.workloads,
@@ -109,6 +130,7 @@ async function main(): Promise<number> {
     return 0;
   }
   if (settings.mutations) return runMutations(settings);
+  if (settings.site) return simulateSite(settings);
   return settings.workloads ? simulateWorkloads(settings) : simulate(settings);
 }
 

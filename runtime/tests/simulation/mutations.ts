@@ -23,6 +23,8 @@ export interface Mutation {
    * `simulation` is false, or if the simulator has found nothing.
    */
   readonly test: string | null;
+  /** Whether a seed's run has the parts that the bug is in. Other seeds are skipped. Default: all have. */
+  readonly suits?: (seed: number) => boolean;
 }
 
 export interface ImpossibleFault {

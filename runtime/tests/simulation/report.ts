@@ -108,13 +108,17 @@ export function formatRows(rows: readonly (readonly [string, string])[]): string
  * Describes the broken rule, how to repeat the run, and the last events before the failure.
  * @param options the command-line options that are needed to repeat the run
  */
-export function describeFailure({ seed, failure, steps }: RunResult, options: string): string {
+export function describeFailure(
+  { seed, failure, steps }: RunResult,
+  options: string,
+  title = 'the last events (virtual milliseconds, event)',
+): string {
   if (failure === null) return '';
   return [
     `FAILED  seed ${seed} after ${count(steps)} steps: ${failure.message}`,
     '',
     `  to repeat it: npm run simulate -- --seed ${seed} --seeds 1 ${options}`,
-    '  the last events (virtual milliseconds, event):',
+    `  ${title}:`,
     ...failure.lastEvents.map((event) => `    ${event}`),
   ].join('\n');
 }

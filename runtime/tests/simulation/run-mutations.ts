@@ -8,6 +8,7 @@ import path from 'node:path';
 import { impossibleFaults, type Mutation, mutations as ofDatastore } from './mutations.ts';
 import type { RunResult } from './run-result.ts';
 import { runSeeds } from './seed-pool.ts';
+import { mutations as ofSite } from './site/mutations.ts';
 import { mutations as ofWorkloads } from './workloads/mutations.ts';
 
 export interface MutationSettings {
@@ -18,6 +19,8 @@ export interface MutationSettings {
   readonly jobs: number;
   /** Whether the bugs are in the controllers and the scheduler, not in the datastore. */
   readonly workloads: boolean;
+  /** Whether the bugs are those of the simulated site. */
+  readonly site: boolean;
   readonly only: string;
   readonly json: boolean;
 }
@@ -37,8 +40,10 @@ const hook = path.join(import.meta.dirname, 'mutation-hook.ts');
 const maxTestMilliseconds = 120_000;
 
 export async function runMutations(settings: MutationSettings): Promise<number> {
-  const { only, json, workloads } = settings;
-  const chosen = (workloads ? ofWorkloads : ofDatastore).filter(
+  const { only, json } = settings;
+  const subject = subjectOf(settings);
+  const impossible = subject === 'datastore' ? impossibleFaults : [];
+  const chosen = { datastore: ofDatastore, workloads: ofWorkloads, site: ofSite }[subject].filter(
     ({ fault, name }) => only === '' || `${fault}` === only || name.includes(only),
   );
   const stale = chosen.flatMap(findStalePatches);
@@ -55,13 +60,18 @@ export async function runMutations(settings: MutationSettings): Promise<number> 
     outcomes.push(outcome);
     if (!json) console.log(describe(outcome));
   }
-  if (only === '' && !json && !workloads)
-    for (const { fault, name, reason } of impossibleFaults)
+  if (only === '' && !json)
+    for (const { fault, name, reason } of impossible)
       console.log(row(`${fault}`, name, `not possible in this design: ${reason}`));
   const missed = outcomes.filter(({ found }) => !found);
-  if (json) console.log(JSON.stringify({ outcomes, impossible: workloads ? [] : impossibleFaults }, null, 2));
+  if (json) console.log(JSON.stringify({ outcomes, impossible }, null, 2));
   else console.log(`\n${outcomes.length - missed.length} of ${outcomes.length} mutations found`);
   return missed.length === 0 ? 0 : 1;
+}
+
+function subjectOf({ site, workloads }: MutationSettings) {
+  if (site) return 'site';
+  return workloads ? 'workloads' : 'datastore';
 }
 
 /** Describes the patches whose text does not occur exactly once in the source file. */
@@ -90,17 +100,16 @@ async function find(mutation: Mutation, settings: MutationSettings): Promise<Fin
 
 type Finding = Omit<Outcome, 'fault' | 'name' | 'seconds'>;
 
-async function trySimulation(
-  mutation: Mutation,
-  { seed, seeds, steps, jobs, workloads }: MutationSettings,
-): Promise<Finding> {
+async function trySimulation(mutation: Mutation, settings: MutationSettings): Promise<Finding> {
+  const common = { subject: subjectOf(settings), steps: settings.steps, jobs: settings.jobs } as const;
+  const seeds: number[] = [];
+  for (let { seed } = settings; seeds.length < settings.seeds; seed += 1)
+    if (mutation.suits?.(seed) ?? true) seeds.push(seed);
   let total = 0;
   let failed: RunResult | null = null;
   await runSeeds<RunResult>({
-    subject: workloads ? 'workloads' : 'datastore',
-    seeds: Array.from({ length: seeds }, (_, index) => seed + index),
-    steps,
-    jobs,
+    ...common,
+    seeds,
     nodeArguments: ['--import', hook],
     environment: { TRIVET_MUTATION: JSON.stringify(mutation.patches) },
     onResult: (result) => {
@@ -111,7 +120,24 @@ async function trySimulation(
   });
   const first = failed as RunResult | null;
   if (first === null) return notFound(total);
+  // A site has rare faults of its own, which must not pass for the mutation.
+  if (settings.site && (await failsUnchanged(first.seed)))
+    return {
+      ...notFound(total),
+      foundBy: 'NOT FOUND: this seed also fails without the mutation',
+      seed: first.seed,
+    };
   return { found: true, foundBy: `simulation: ${first.failure?.rule}`, seed: first.seed, steps: total };
+}
+
+function failsUnchanged(seed: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const onResult = ({ failure }: RunResult): boolean => {
+      resolve(failure !== null);
+      return false;
+    };
+    void runSeeds({ subject: 'site', seeds: [seed], steps: 0, jobs: 1, onResult });
+  });
 }
 
 function notFound(steps: number): Finding {

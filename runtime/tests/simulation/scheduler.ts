@@ -5,6 +5,7 @@
  */
 import { crc32 } from 'node:zlib';
 import type { Cancel } from '../../datastore/clock.ts';
+import { EventHeap } from './event-heap.ts';
 
 interface Event {
   readonly time: number;
@@ -21,14 +22,14 @@ export class Scheduler {
   steps = 0;
   /** Hash of the labels and times of all events and notes so far. */
   hash = 0;
-  #heap: Event[] = [];
+  #heap = new EventHeap<Event>();
   #lastNumber = 0;
   #recent: string[] = [];
 
   after(milliseconds: number, label: string, act: () => void): Cancel {
     this.#lastNumber += 1;
     const event = { time: this.now + Math.max(0, milliseconds), number: this.#lastNumber, label, act };
-    this.#push(event);
+    this.#heap.push(event);
     return () => {
       (event as Event).act = null;
     };
@@ -68,43 +69,8 @@ export class Scheduler {
 
   #next(): Event | null {
     for (;;) {
-      const event = this.#pop();
+      const event = this.#heap.pop();
       if (event === null || event.act !== null) return event;
     }
   }
-
-  #push(event: Event): void {
-    const heap = this.#heap;
-    let place = heap.length;
-    while (place > 0) {
-      const parent = (place - 1) >> 1;
-      if (!isBefore(event, heap[parent]!)) break;
-      heap[place] = heap[parent]!;
-      place = parent;
-    }
-    heap[place] = event;
-  }
-
-  #pop(): Event | null {
-    const heap = this.#heap;
-    const first = heap[0];
-    const last = heap.pop();
-    if (first === undefined || last === undefined) return null;
-    if (heap.length === 0) return first;
-    let place = 0;
-    for (;;) {
-      let child = 2 * place + 1;
-      if (child >= heap.length) break;
-      if (child + 1 < heap.length && isBefore(heap[child + 1]!, heap[child]!)) child += 1;
-      if (!isBefore(heap[child]!, last)) break;
-      heap[place] = heap[child]!;
-      place = child;
-    }
-    heap[place] = last;
-    return first;
-  }
-}
-
-function isBefore(one: Event, other: Event): boolean {
-  return one.time < other.time || (one.time === other.time && one.number < other.number);
 }

@@ -1,0 +1,105 @@
+/** The commands of a site's operator. */
+import { messageOf } from '../../../../base/message-of.ts';
+import { readStored } from '../../../../components/rollout/stored-state.ts';
+import { clientAs, masterUser } from '../../../../kubernetes/client/open-context.ts';
+import { pick } from '../../../../raft/testing/seeded-random.ts';
+import type { Version } from '../models/publisher.ts';
+import type { Machine, Site } from '../models/site.ts';
+import type { VersionKind } from './plan.ts';
+
+/** These attempts take longer than all faults of a history. */
+const maxAttempts = 200;
+
+export function anyMachine({ world, machines }: Site): Machine {
+  return pick(world.random, machines);
+}
+
+/** Repeats a command on random machines until it succeeds. */
+export async function insist<Result>(
+  site: Site,
+  command: (machine: Machine) => Promise<Result>,
+): Promise<Result> {
+  for (let attempts = 0; ; await site.sleep(3)) {
+    try {
+      return await command(anyMachine(site));
+    } catch (error) {
+      site.journal.log(`  a command has failed: ${messageOf(error)}`);
+      if (++attempts > maxAttempts)
+        site.journal.fail('5: the site recovers by itself', `a command keeps failing: ${messageOf(error)}`);
+    }
+  }
+}
+
+export async function release(site: Site, kind: VersionKind): Promise<void> {
+  const version = site.publisher.build(kind);
+  const isUpload = site.plan.delivery === 'upload';
+  if (isUpload) await insist(site, (machine) => upload(machine, version));
+  site.journal.tell(`version ${version.name} (${kind}) is ${isUpload ? 'uploaded with --all' : 'published'}`);
+}
+
+async function upload(machine: Machine, { bytes, file }: Version): Promise<void> {
+  const { sha256, sizeBytes } = file;
+  const head = bytes.toString('base64');
+  const { presentBytes: offset } = await machine.ask('update.begin', {
+    sha256,
+    sizeBytes,
+    head,
+    retry: false,
+  });
+  if (offset < sizeBytes)
+    await machine.ask('update.piece', { sha256, offset, data: bytes.toString('base64', offset) });
+  await machine.ask('update.offer', { sha256 });
+}
+
+/** Pauses the updates, or pins the version before the newest, until `meanwhile` has ended. */
+export async function hold(
+  site: Site,
+  action: 'pause' | 'pin',
+  meanwhile: () => Promise<void>,
+): Promise<void> {
+  const { name, holds } = site.publisher.newest;
+  if (site.publisher.versions.some((one) => one.holds.has(action))) return;
+  const version = String(Number(name) - 1);
+  holds.set(action, Infinity);
+  await insist(site, (machine) => machine.ask('update.rollout', { action, version }));
+  holds.set(action, site.world.now);
+  await meanwhile();
+  holds.set(action, Infinity);
+  await insist(site, (machine) =>
+    machine.ask('update.rollout', { action: action === 'pin' ? 'unpin' : 'resume' }),
+  );
+  holds.delete(action);
+}
+
+export async function withdraw(site: Site): Promise<void> {
+  const { newest } = site.publisher;
+  if (site.plan.delivery !== 'source' || newest.fate === 'withdrawn') return;
+  newest.fate = 'withdrawn';
+  site.journal.tell(`version ${newest.name} is withdrawn`);
+  const { indexNumber } = site.publisher;
+  await insist(site, async ({ agent }) => {
+    const stored = await agent?.call(
+      () => agent.services && readStored(clientAs(agent.services, masterUser)),
+    );
+    if ((stored?.state.indexNumber ?? 0) < indexNumber)
+      throw new Error('the site has not read the index yet');
+  });
+  site.journal.tell(`the site knows that version ${newest.name} is withdrawn`);
+  newest.holds.set('withdrawal', site.world.now);
+}
+
+export async function rollBack(site: Site): Promise<void> {
+  const outcome = await anyMachine(site)
+    .ask('update.release', { action: 'rollback' })
+    .then(
+      ({ origin }) => ({ code: '', message: `leaves ${origin}` }),
+      (error: NodeJS.ErrnoException) => error,
+    );
+  site.journal.tell(`trivet update rollback: ${outcome.message}`);
+  if (outcome.code !== 'invalid') doubtVersions(site);
+}
+
+export function doubtVersions({ publisher }: Site): void {
+  for (const version of publisher.versions.slice(1))
+    if (version.fate === 'wanted') version.fate = 'uncertain';
+}

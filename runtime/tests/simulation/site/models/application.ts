@@ -1,0 +1,68 @@
+/** The behaviour of the application's containers. Its database numbers its records, and checks them. */
+import { copiesToWrite } from './drbd.ts';
+import type { Container, Machine, Site } from './site.ts';
+
+export type ContainerState = 'starting' | 'ready' | 'unready' | 'crashing' | 'succeeded';
+
+/** Longer than `trialSeconds`, which a startup probe extends. */
+const slowStartSeconds = 800;
+
+export function stateOf(
+  { pace, machines }: Site,
+  { program, version, startedAt }: Container,
+): ContainerState {
+  const startSeconds = program === 'database' && version.kind === 'starts slowly' ? slowStartSeconds : 0;
+  if (pace.now() - startedAt < startSeconds * 1000) return 'starting';
+  if (program !== 'web') return program === 'database' ? 'ready' : 'succeeded';
+  if (version.kind.includes('crashes')) return 'crashing';
+  const flawed = machines.filter((one) => one.version.kind === 'fails on two machines' && !one.isWitness);
+  return flawed.length >= 2 ? 'unready' : 'ready';
+}
+
+export function startContainer({ site, name, containers }: Machine, uid: string, container: Container): void {
+  const { application, journal, world } = site;
+  const { program, version } = container;
+  containers.set(uid, container);
+  journal.log(`  ${name} starts ${program}:${version.name}`);
+  if (program === 'report') application.reportedAt = world.now;
+  if (program === 'migration') application.schema = Math.max(application.schema, Number(version.name));
+  if (program === 'database' && Number(version.name) < application.schema)
+    journal.fail(
+      '3: no older program gets the data',
+      `${name} starts database:${version.name} after migration ${application.schema}`,
+    );
+}
+
+/** The machine's database, if it has one, writes and acknowledges one more record. */
+export function writeRecords(machine: Machine): void {
+  const { site, name, localVolumes } = machine;
+  const { application, journal } = site;
+  const [database] = writersOn(machine);
+  if (!database?.volume) return;
+  const writers = site.machines.flatMap((one) => writersOn(one).map(() => one.name));
+  if (writers.length > 1)
+    journal.fail('2: one writer', `databases on ${writers.join(' and ')} can write to one claim`);
+  if (stateOf(site, database) !== 'ready') return;
+  const isLocal = site.plan.claim === 'local';
+  const copies = isLocal
+    ? [{ writes: localVolumes.get(database.volume) ?? 0 }]
+    : copiesToWrite(machine, database.volume);
+  for (const copy of copies) {
+    if (copy.writes !== application.records)
+      journal.fail(
+        '1: acknowledged writes survive',
+        `the database on ${name} finds ${copy.writes} of ${application.records} records`,
+      );
+    copy.writes += 1;
+  }
+  application.records += 1;
+  application.writtenAt = site.world.now;
+  if (isLocal) localVolumes.set(database.volume, application.records);
+}
+
+function writersOn(machine: Machine): Container[] {
+  return [...machine.containers.values()].filter(
+    ({ volume }) =>
+      volume !== null && (machine.site.plan.claim === 'local' || copiesToWrite(machine, volume).length > 0),
+  );
+}

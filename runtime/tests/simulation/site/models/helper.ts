@@ -1,0 +1,94 @@
+/** The privileged helper, with the operations that replicated volumes need. */
+import path from 'node:path';
+import type { HelperRequest } from '../../../../base/helper.ts';
+import { localVolumePath } from '../../../../kubernetes/node/volumes/kubelet-layout.ts';
+import { existsSync, renameSync, rmSync } from '../host/files.ts';
+import { createServer } from '../host/sockets.ts';
+import { notSimulated, systemError } from '../world/system-error.ts';
+import { drbdMajor, drbdOf, minorOf, runDrbdCommand } from './drbd.ts';
+import type { Machine } from './site.ts';
+
+const podDirectory = (uid: string): string => `/var/lib/kubelet/pods/${uid}`;
+
+export function serveHelper(machine: Machine): void {
+  createServer((socket) => {
+    socket.allowHalfOpen = true;
+    socket
+      .on('error', () => {})
+      .once('data', async (line) => {
+        const answer = await perform(machine, JSON.parse(String(line))).then(
+          () => ({ ok: true }),
+          ({ code, message }: NodeJS.ErrnoException) => ({ ok: false, error: code, message }),
+        );
+        socket.end(JSON.stringify(answer));
+      });
+  }).listen('/run/trivet/helper.sock');
+}
+
+async function perform(machine: Machine, request: HelperRequest): Promise<unknown> {
+  const { disk } = machine;
+  const { loops, mounts } = drbdOf(machine);
+  switch (request.operation) {
+    case 'drbd':
+      return await runDrbdCommand(machine, request.input);
+    case 'attachFile': {
+      const file = disk.get(request.path);
+      if (disk.isFull && request.sizeBytes > file.size) throw systemError('ENOSPC', request.path);
+      file.size = Math.max(file.size, request.sizeBytes);
+      disk.sync(file);
+      return loops.set(`/dev/loop${request.loop}`, file);
+    }
+    case 'detachFile':
+      return loops.delete(`/dev/loop${request.loop}`);
+    case 'mountReplica':
+      return mount(machine, request);
+    case 'makeDirectory':
+      return disk.makeDirectories(request.path);
+    case 'remove':
+    case 'erase':
+      mounts.delete(request.path);
+      return rmSync(request.path, { force: true, recursive: true });
+    case 'move':
+      if (existsSync(request.target)) throw systemError('EEXIST', request.target);
+      renameSync(request.source, request.target);
+      return disk.sync();
+    case 'makeCgroup':
+      return (
+        request.settings?.['cgroup.kill'] &&
+        machine.containers.delete(path.basename(request.path).slice('pod'.length))
+      );
+    // The models have no firewall, and their volumes never fill up.
+    case 'nft':
+    case 'measure':
+    case 'growFileSystem':
+      return null;
+    default:
+      return notSimulated(`the helper's operation ${request.operation}`)();
+  }
+}
+
+function mount(machine: Machine, request: Extract<HelperRequest, { operation: 'mountReplica' }>): void {
+  const { devices, mounts } = drbdOf(machine);
+  const copies = devices.get(request.minor)?.targets() ?? [];
+  if (copies.length === 0) throw systemError('EIO', 'the device cannot be written');
+  for (const copy of copies) if (request.formatIfBlank) copy.writes = Math.max(0, copy.writes);
+  mounts.set(request.path, request.minor);
+  const point = Object.assign(machine.disk.get(request.path), { device: drbdMajor << 8 });
+  machine.kernel?.onEnd.add(() => Object.assign(point, { device: 0 }));
+}
+
+/** Mounts an open replicated volume for a pod. */
+export function bindVolume(machine: Machine, uid: string, volume: string): void {
+  const point = path.join(podDirectory(uid), localVolumePath(volume, false));
+  machine.disk.makeDirectories(point);
+  machine.disk.makeDirectories(`/sys/fs/cgroup/kubepods/pod${uid}`);
+  drbdOf(machine).mounts.set(point, minorOf(machine, volume));
+}
+
+/** Ends a pod's container, and removes its mounts. */
+export function releasePod(machine: Machine, uid: string): void {
+  const { mounts } = drbdOf(machine);
+  machine.containers.delete(uid);
+  for (const point of mounts.keys()) if (point.startsWith(podDirectory(uid))) mounts.delete(point);
+  rmSync(podDirectory(uid), { force: true, recursive: true });
+}

@@ -1,0 +1,84 @@
+/** The files that a machine's system image and kernel give to its agent. */
+import { manifestsFile } from '../../../../components/manifests/manifest-list.ts';
+import { jobOf, objectOf, workloadOf } from '../../../../components/manifests/testing/releases.ts';
+import { devicePaths } from '../../../../machine/updates/device.ts';
+import type { Plan } from '../history/plan.ts';
+import { randomUUID } from '../host/random.ts';
+import type { Version } from './publisher.ts';
+import { addressOf, type Machine } from './site.ts';
+
+export const configFile = '/usr/lib/trivet/trivet.yaml';
+export const clusterName = 'shop';
+
+export function mountImage(machine: Machine): void {
+  const { disk, version, site } = machine;
+  const { plan, publisher } = site;
+  disk.link(['/run'], ['/proc'], ['/sys'], ['/usr']);
+  for (const directory of ['/run/trivet', '/var/lib/trivet', '/usr/lib/trivet/images'])
+    disk.makeDirectories(directory);
+  disk.provide(configFile, JSON.stringify(configOf(plan, machine)));
+  disk.provide(
+    devicePaths.imageFacts,
+    JSON.stringify(publisher.imageFacts(version, plan.delivery === 'source')),
+  );
+  disk.provide(manifestsFile, JSON.stringify({ items: manifestsOf(plan, version) }));
+  disk.provide('/proc/sys/kernel/random/boot_id', randomUUID());
+  disk.provide('/proc/meminfo', 'MemTotal: 3900000 kB\nMemAvailable: 2900000 kB\n');
+  disk.provide('/proc/net/route', '');
+  disk.sync();
+}
+
+function configOf(plan: Plan, { name, isWitness }: Machine): object {
+  const { machines, certificateHours, heartbeatMilliseconds } = plan;
+  return {
+    cluster: {
+      name: clusterName,
+      secret: 'the secret of a simulated site',
+      expect: Math.min(3, machines),
+      certificateHours,
+      evictAfterSeconds: 10,
+    },
+    node: { name, ...(isWitness && { witness: true }) },
+    discovery: {
+      mdns: false,
+      addresses: Array.from({ length: machines }, (_, index) => addressOf(index + 1)),
+    },
+    api: { enabled: plan.hasApplication },
+    datastore: {
+      heartbeatMilliseconds,
+      electionMilliseconds: 5 * heartbeatMilliseconds,
+      ...(plan.hasShortLog && { keepEntries: 10, compactEvery: plan.hasApplication ? 100 : 10 }),
+    },
+    // A site without high availability updates itself only within a window.
+    ...(machines < 3 && { updates: { windows: ['00:00-12:00', '12:00-00:00'] } }),
+    ...(plan.claim === 'replicated' && { addons: { storage: { enabled: true } } }),
+  };
+}
+
+function manifestsOf({ claim, hasCronJob }: Plan, { name, kind }: Version): object[] {
+  const report = { schedule: '* * * * *', jobTemplate: { spec: jobOf('report', 'report:1').spec } };
+  return [
+    workloadOf('Deployment', 'web', `web:${name}`, { replicas: 2 }),
+    objectOf('Service', 'web', { spec: { selector: { app: 'web' }, ports: [{ port: 80 }] } }),
+    ...(claim === null ? [] : databaseOf(claim, name)),
+    ...(kind.startsWith('migrates') ? [jobOf(`migration-${name}`, `migration:${name}`)] : []),
+    ...(hasCronJob ? [objectOf('CronJob', 'report', { spec: report }, 'batch/v1')] : []),
+  ];
+}
+
+function databaseOf(storageClassName: string, version: string): object[] {
+  const spec = {
+    containers: [
+      { name: 'main', image: `database:${version}`, volumeMounts: [{ name: 'data', mountPath: '/data' }] },
+    ],
+    volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }],
+  };
+  const template = { metadata: { labels: { app: 'database' } }, spec };
+  const resources = { requests: { storage: '64Mi' } };
+  return [
+    objectOf('PersistentVolumeClaim', 'data', {
+      spec: { storageClassName, accessModes: ['ReadWriteOnce'], resources },
+    }),
+    workloadOf('Deployment', 'database', '', { template, strategy: { type: 'Recreate' } }),
+  ];
+}

@@ -1,0 +1,164 @@
+/** Takes the place of `kubernetes/node/start-node.ts`. It runs the node's pods as models, and reports them. */
+import { askHelper, type HelperRequest } from '../../../../base/helper.ts';
+import { messageOf } from '../../../../base/message-of.ts';
+import { hasEnded } from '../../../../components/problems/application-problems.ts';
+import type { Pod } from '../../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import type { ApiClient } from '../../../../kubernetes/client/api-client.ts';
+import { openInformers } from '../../../../kubernetes/client/machinery/informers.ts';
+import { resources } from '../../../../kubernetes/client/object-ref.ts';
+import { clientAs, masterUser } from '../../../../kubernetes/client/open-context.ts';
+import type { NodeOptions } from '../../../../kubernetes/node/start-node.ts';
+import { VolumeDrivers } from '../../../../kubernetes/node/volumes/volume-driver.ts';
+import { areConnected } from '../world/socket.ts';
+import { type ContainerState, startContainer, stateOf } from './application.ts';
+import { bindVolume, releasePod } from './helper.ts';
+import { type Container, thisMachine } from './site.ts';
+
+export function startNode({ server, clock, log }: NodeOptions) {
+  const machine = thisMachine();
+  const { name, site } = machine;
+  const ending = new AbortController();
+  const client = clientAs({ server, userAgent: 'kubelet' }, masterUser);
+  const informers = openInformers({ client, clock, log, random: site.world.random, signal: ending.signal });
+  const pods = informers.of(resources.pods, { fieldSelector: `spec.nodeName=${name}` });
+  const runner = new PodRunner(client);
+  void site.every(1, () => pods.hasSynced() && !ending.signal.aborted && runner.step(pods.lister.all()));
+  return {
+    network: Promise.resolve({
+      nodeName: name,
+      informers,
+      ask: (request: HelperRequest) => askHelper(request),
+    }),
+    volumeDrivers: runner.drivers,
+    engineVersion: () => 'model://1',
+    problem: () => '',
+    problems: () => [],
+    isRunning: (other: string) =>
+      areConnected(
+        machine,
+        site.machines.find((one) => one.name === other),
+      ),
+    devices: () => ({}),
+    use: () => null,
+    stats: () => null,
+    localPods: () => null,
+    stop: async () => {
+      ending.abort();
+      if (!machine.isShuttingDown) return;
+      machine.containers.clear();
+      await runner.drivers.shutDown();
+    },
+  };
+}
+
+class PodRunner {
+  readonly drivers = new VolumeDrivers();
+  readonly #machine = thisMachine();
+  readonly #client: ApiClient;
+  /** The UIDs of the pods whose last step has not ended. */
+  readonly #busy = new Set<string>();
+
+  constructor(client: ApiClient) {
+    this.#client = client;
+  }
+
+  step(pods: readonly Pod[]): void {
+    const { containers, disk, site, name } = this.#machine;
+    const byUid = new Map(pods.map((pod) => [pod.metadata?.uid ?? '', pod]));
+    for (const uid of [...containers.keys(), ...(disk.find('/var/lib/kubelet/pods')?.entries?.keys() ?? [])])
+      if (!byUid.has(uid)) releasePod(this.#machine, uid);
+    for (const [uid, pod] of byUid) {
+      if (this.#busy.has(uid)) continue;
+      this.#busy.add(uid);
+      void this.#follow(uid, pod)
+        .catch((error: unknown) => site.journal.log(`  ${name}: ${pod.metadata?.name}: ${messageOf(error)}`))
+        .finally(() => this.#busy.delete(uid));
+    }
+  }
+
+  async #follow(uid: string, pod: Pod): Promise<void> {
+    const { containers, site } = this.#machine;
+    const ref = { ...resources.pods, namespace: 'default', name: pod.metadata?.name ?? '' };
+    if (pod.metadata?.deletionTimestamp) {
+      await site.sleep(site.world.between(0, 2));
+      releasePod(this.#machine, uid);
+      await this.#client.remove(ref, { uid, graceSeconds: 0 });
+      return this.#changed(pod);
+    }
+    if (hasEnded(pod)) return releasePod(this.#machine, uid);
+    const container = containers.get(uid);
+    const state = container === undefined ? 'waiting' : stateOf(site, container);
+    const isReady =
+      pod.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true;
+    if ((pod.status?.message ?? 'waiting') !== state || isReady !== (state === 'ready')) {
+      const body = { metadata: { uid }, status: statusOf(pod, state) };
+      await this.#client.patch({ ...ref, subresource: 'status' }, { kind: 'merge', body });
+      this.#changed(pod);
+    }
+    if (container === undefined) await this.#start(uid, pod);
+  }
+
+  async #start(uid: string, pod: Pod): Promise<void> {
+    const { site } = this.#machine;
+    const [program, tag] = imageOf(pod).split(':') as [Container['program'], string];
+    const volume = program === 'database' ? await this.#openClaim(uid) : null;
+    if (this.#machine.isShuttingDown) return;
+    startContainer(this.#machine, uid, {
+      program,
+      version: site.publisher.version(tag),
+      startedAt: site.pace.now(),
+      volume,
+    });
+    this.#changed(pod);
+  }
+
+  async #openClaim(uid: string): Promise<string> {
+    const claim = await this.#client.get({
+      ...resources.persistentVolumeClaims,
+      namespace: 'default',
+      name: 'data',
+    });
+    const name = claim.spec?.volumeName;
+    if (!name) throw new Error('the claim is not bound yet');
+    if (claim.spec?.storageClassName === 'local') return name;
+    await this.drivers.open(
+      await this.#client.get({ ...resources.persistentVolumes, namespace: '', name }),
+      uid,
+    );
+    bindVolume(this.#machine, uid, name);
+    this.drivers.close(name, uid);
+    return name;
+  }
+
+  #changed(pod: Pod): void {
+    if (!imageOf(pod).startsWith('report')) this.#machine.site.pace.slowDown(3);
+  }
+}
+
+const containerStatuses = {
+  waiting: { state: { waiting: { reason: 'ContainerCreating' } } },
+  starting: { started: false, state: { running: {} } },
+  ready: { started: true, state: { running: {} } },
+  unready: { started: true, state: { running: {} } },
+  crashing: {
+    state: { waiting: { reason: 'CrashLoopBackOff' } },
+    lastState: { terminated: { exitCode: 3 } },
+  },
+  succeeded: { state: { terminated: { exitCode: 0 } } },
+};
+
+function statusOf(pod: Pod, state: ContainerState | 'waiting'): object {
+  const ready = state === 'ready';
+  return {
+    message: state,
+    phase: state === 'succeeded' ? 'Succeeded' : 'Running',
+    conditions: [{ type: 'Ready', status: ready ? 'True' : 'False' }],
+    containerStatuses: [
+      { name: 'main', image: imageOf(pod), imageID: '', restartCount: 0, ready, ...containerStatuses[state] },
+    ],
+  };
+}
+
+function imageOf({ spec }: Pod): string {
+  return spec?.containers?.[0]?.image ?? '';
+}

@@ -1,0 +1,143 @@
+/** The true state of a simulated site. The models change it, and the checks compare the agents with it. */
+import { EventEmitter } from 'node:events';
+import type { AdminMethod, AdminParams, AdminResult } from '../../../../admin/methods.ts';
+import { localCall } from '../../../../admin/server.ts';
+import type { Running } from '../../../../agent/agent.ts';
+import type { NodeServices } from '../../../../components/component.ts';
+import { ModelSlots } from '../../../../machine/updates/testing/model-slots.ts';
+import type { Journal } from '../history/journal.ts';
+import type { Plan } from '../history/plan.ts';
+import { sleep } from '../host/time.ts';
+import { Disk } from '../world/disk.ts';
+import { type Computer, current, Program, type World } from '../world/world.ts';
+import { Pace } from './pace.ts';
+import { imageName, Publisher, type Version } from './publisher.ts';
+
+export interface Container {
+  readonly program: 'web' | 'database' | 'migration' | 'report';
+  readonly version: Version;
+  /** On the clock of `Pace`. */
+  readonly startedAt: number;
+  /** The PersistentVolume of its claim; null without one. */
+  readonly volume: string | null;
+}
+
+export class AgentProgram extends Program {
+  /** Null while the agent starts. */
+  running: Running | null = null;
+  /** Null until the agent runs its components. */
+  services: NodeServices | null = null;
+}
+
+/** The listeners run in the program that emits the event, so they must not resolve promises. */
+interface SiteEvents {
+  /** A machine begins a restart that its agent has requested. */
+  restart: [Machine];
+  /** The operator decides to go on with the data of one machine. */
+  recovery: [];
+  armed: [Machine, Version];
+  /** The running agent has heard the cluster's time from its leader. */
+  heardTime: [seconds: number];
+}
+
+export class Site extends EventEmitter<SiteEvents> {
+  readonly world: World = current().world;
+  readonly plan: Plan;
+  readonly journal: Journal;
+  readonly pace = new Pace(this.world);
+  readonly publisher = new Publisher();
+  /** Without those that were replaced. */
+  readonly machines: Machine[] = [];
+  /** The pairs of computers between which no packet passes. */
+  readonly brokenLinks = new Set<readonly Computer[]>();
+  /** The application's acknowledged records, its last migration, and the last start of its CronJob. */
+  readonly application = { records: 0, writtenAt: -Infinity, schema: 1, reportedAt: -Infinity };
+  /** The number and the last time of all starts, ends and changes of the network. */
+  readonly disturbances = { count: 0, lastAt: 0 };
+  /** No machine has power until this time. */
+  darkUntil = 0;
+
+  constructor(plan: Plan, journal: Journal) {
+    super();
+    this.plan = plan;
+    this.journal = journal;
+  }
+
+  /** @param seconds how long the site may need to react */
+  disturb(seconds: number): void {
+    this.disturbances.count += 1;
+    this.disturbances.lastAt = this.world.now;
+    this.pace.slowDown(seconds);
+  }
+
+  /** Sleeps on while the site is dark, so that months cost no events. */
+  async sleep(seconds: number): Promise<void> {
+    await sleep(seconds * 1000);
+    while (this.world.now < this.darkUntil) await sleep(this.darkUntil - this.world.now + seconds * 1000);
+  }
+
+  /** Repeats a task until the running program ends. */
+  async every(seconds: number, task: () => unknown): Promise<never> {
+    for (;;) {
+      await this.sleep(seconds);
+      await task();
+    }
+  }
+}
+
+export class Machine implements Computer {
+  readonly site: Site;
+  readonly world: World;
+  readonly name: string;
+  readonly address: string;
+  readonly isWitness: boolean;
+  readonly disk = new Disk(() => this.world.now);
+  readonly slots = new ModelSlots({ ...imageName, version: '1' });
+  /** By the UIDs of their pods. They outlast the agent, but not the kernel. */
+  readonly containers = new Map<string, Container>();
+  /** The number of records on each local volume. */
+  readonly localVolumes = new Map<string, number>();
+  /** The version that has started last. */
+  version: Version;
+  kernel: Program | null = null;
+  agent: AgentProgram | null = null;
+  isShuttingDown = false;
+  /** The number of faults that keep the power off. */
+  powerCuts = 0;
+  clockErrorMilliseconds = 0;
+
+  /** Adds a machine from the shelf to the site. It is still off. */
+  constructor(site: Site, isWitness = false) {
+    const { computers } = site.world;
+    this.site = site;
+    this.world = site.world;
+    this.name = `n${computers.size}`;
+    this.address = addressOf(computers.size);
+    this.isWitness = isWitness;
+    this.version = site.publisher.version('1');
+    computers.set(this.address, this);
+    site.machines.push(this);
+  }
+
+  reaches(other: Computer): boolean {
+    for (const pair of this.site.brokenLinks) if (pair.includes(this) && pair.includes(other)) return false;
+    return this.version.kind !== 'breaks the network';
+  }
+
+  /** Sends a command to the agent, as from the machine's console. */
+  async ask<Method extends AdminMethod>(
+    method: Method,
+    params: AdminParams<Method>,
+  ): Promise<AdminResult<Method>> {
+    const running = this.agent?.running;
+    if (!this.agent || !running) throw new Error(`${this.name} has no agent`);
+    return (await this.agent.call(() =>
+      running.answer(localCall(method, { ...params })),
+    )) as AdminResult<Method>;
+  }
+}
+
+export const addressOf = (number: number): string => `192.0.2.${number}`;
+
+/** The machine of the running program. */
+export const thisMachine = (): Machine => current().computer as Machine;

@@ -1,0 +1,107 @@
+/**
+ * Faults that the simulated site must find. The first eight were in released or finished code. Each names
+ * only the parts that a history needs. The seed still chooses every moment, machine and duration.
+ */
+import type { Mutation } from '../mutations.ts';
+import { type Plan, planHistory } from './history/plan.ts';
+
+interface SiteFault {
+  readonly name: string;
+  readonly needs: (plan: Plan) => boolean;
+  readonly changes: readonly (readonly [fileInRuntime: string, find: string, replace: string])[];
+}
+
+const losesMembers = ({ hasApplication, machines, faults }: Plan): boolean =>
+  !hasApplication && machines >= 3 && faults.includes('powerCut');
+const stepsClocks = ({ hasCronJob, faults, versions }: Plan): boolean =>
+  hasCronJob && faults.includes('clockStep') && versions.length === 0;
+const interruptsRestarts = ({ machines, hasWitness, restartRisk }: Plan): boolean =>
+  machines >= 3 && !hasWitness && restartRisk >= 0.5;
+
+const siteFaults: readonly SiteFault[] = [
+  {
+    name: 'a machine that returns late with a bad version is not judged',
+    needs: (plan) => interruptsRestarts(plan) && plan.versions.join() === 'fails on two machines',
+    changes: [
+      [
+        'components/rollout/late-machines.ts',
+        "return isOutdated ? 'unknown'",
+        "return updated.length > 0 ? 'unknown'",
+      ],
+      [
+        'components/rollout/plan-settle.ts',
+        'if (own.isWitness) return',
+        "if (own.isWitness || before === 'unknown') return",
+      ],
+    ],
+  },
+  {
+    name: 'an uploaded version is forgotten while a machine is off',
+    needs: (plan) =>
+      interruptsRestarts(plan) && plan.versions.join() === 'good' && plan.delivery === 'upload',
+    changes: [['components/rollout/plan-rollout.ts', 'offered: absent || awaited ?', 'offered: absent ?']],
+  },
+  {
+    name: 'the clock counts from the moment when a node notices a stored time',
+    needs: losesMembers,
+    changes: [
+      [
+        'cluster/cluster-clock.ts',
+        '  now(): number {',
+        `now(): number {
+          const stored = Math.max(readClock(this.#options.view()), this.#heard);
+          if (stored !== this.stored) [this.stored, this.storedAt] = [stored, monotonicNow()];
+          return stored + Math.floor((monotonicNow() - this.storedAt) / 1000);
+        }
+        unused(): number {`,
+      ],
+    ],
+  },
+  {
+    name: 'a node adds its old correction to a clock that was set',
+    needs: (plan) => stepsClocks(plan) && plan.machines >= 3,
+    changes: [
+      [
+        'cluster/agreed-time.ts',
+        'correctionOf(Math.round(told.agreed + elapsedMilliseconds), own)',
+        'correctionOf(told.agreed, told.own)',
+      ],
+    ],
+  },
+  {
+    name: 'a voter renews its expired certificate by its own clock',
+    needs: (plan) => losesMembers(plan) && plan.certificateHours < 1,
+    changes: [
+      ['cluster/certificates/renewer.ts', 'this.#maySign() && refusing === null', 'this.#maySign()'],
+      ['agent/member/member-listener.ts', 'if (told !== null) return told;', ''],
+    ],
+  },
+  {
+    name: 'a leader that has restarted sets the clock back',
+    needs: ({ hasApplication, faults, certificateHours }) =>
+      !hasApplication && faults.includes('crash') && certificateHours > 24,
+    changes: [['cluster/leader-duties.ts', 'this.#context.clock.catchUp(report.clock)', 'void 0']],
+  },
+  {
+    name: 'a CronJob that has recorded a future date stays stopped',
+    needs: stepsClocks,
+    changes: [
+      ['kubernetes/controllers/cron-jobs/plan-cron-job.ts', 'if (hasWrongRecord(observed))', 'if (false)'],
+    ],
+  },
+  {
+    name: 'a member counts as offline until a new leader has heard it',
+    needs: ({ hasApplication, machines, versions, faults }) =>
+      hasApplication && machines >= 3 && versions.length === 0 && faults.includes('powerCut'),
+    changes: [['components/nodes/members.ts', 'node.isAwaited && wasOnline', 'false && wasOnline']],
+  },
+];
+
+export const mutations: readonly Mutation[] = siteFaults.map(({ name, needs, changes }, index) => ({
+  fault: index + 1,
+  name,
+  patches: changes.map(([file, find, replace]) => ({ file: `runtime/${file}`, find, replace })),
+  suits: (seed) => needs(planHistory(seed)),
+  simulation: true,
+  test: null,
+}));
