@@ -284,7 +284,7 @@ export const mutations: readonly Mutation[] = [
     patches: [
       {
         file: 'runtime/datastore/log/recovery.ts',
-        find: '      this.#truncatedTail = this.#damaged === null;',
+        find: ' this.#truncatedTail = this.#damaged === null;',
         replace: "      this.#damage('torn');",
       },
     ],

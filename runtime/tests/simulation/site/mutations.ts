@@ -95,6 +95,70 @@ const siteFaults: readonly SiteFault[] = [
       hasApplication && machines >= 3 && versions.length === 0 && faults.includes('powerCut'),
     changes: [['components/nodes/members.ts', 'node.isAwaited && wasOnline', 'false && wasOnline']],
   },
+  {
+    name: 'no standby replaces a lost voter',
+    needs: (plan) => losesMembers(plan) && plan.machines > 3,
+    changes: [['datastore/roles/plan-roles.ts', 'lost.length + emptied', 'emptied']],
+  },
+  {
+    name: 'the log is not synced',
+    needs: ({ hasApplication, faults }) => !hasApplication && faults.includes('blackout'),
+    changes: [['datastore/log/files.ts', ' | constants.O_DSYNC', '']],
+  },
+  {
+    name: 'a small file replaces its predecessor before it is synced',
+    needs: ({ hasApplication, faults }) => !hasApplication && faults.includes('blackout'),
+    changes: [['base/files/durable.ts', 'bytes, written);\n    fsyncSync(handle);', 'bytes, written);']],
+  },
+  {
+    name: 'a release passes although its pods crash',
+    needs: ({ versions }) => versions[0] === 'crashes the application',
+    changes: [
+      ['components/manifests/trial/plan-trial.ts', 'healthy = findings.length === 0', 'healthy = true'],
+    ],
+  },
+  {
+    name: 'machines keep a version whose release was undone',
+    needs: ({ versions }) => versions.join() === 'crashes the application',
+    changes: [
+      [
+        'components/rollout/plan-return.ts',
+        '|| !isUndone(observation, system)) return [];',
+        '|| true) return [];',
+      ],
+    ],
+  },
+  {
+    name: 'a release is undone after its migration',
+    needs: ({ versions, claim }) => versions[0] === 'migrates and crashes' && claim !== null,
+    changes: [['components/manifests/trial/outcomes.ts', 'return force ? null', 'return true ? null']],
+  },
+  {
+    name: 'a version without an agent is tried for ever',
+    needs: ({ versions }) => versions.join() === 'has no agent',
+    changes: [
+      [
+        'components/rollout/plan-fallback.ts',
+        "return fail(state, { kind: 'fellBack', node, version, reason });",
+        'return endTurn(state, reason);',
+      ],
+    ],
+  },
+  {
+    name: 'a pause is ignored',
+    needs: ({ faults, faultCount, machines }) => faults.includes('pause') && faultCount > 2 && machines >= 3,
+    changes: [['components/rollout/requests.ts', 'paused: true', 'paused: false']],
+  },
+  {
+    name: 'the arbiter lets a writer go on alone without marking the other copy',
+    needs: ({ claim, versions, faults, faultCount, machines }) =>
+      claim === 'replicated' &&
+      machines >= 3 &&
+      versions.length === 0 &&
+      faults.includes('powerCut') &&
+      faultCount > 2,
+    changes: [['components/storage/arbiter.ts', "return peer?.state === 'current' ?", 'return false ?']],
+  },
 ];
 
 export const mutations: readonly Mutation[] = siteFaults.map(({ name, needs, changes }, index) => ({

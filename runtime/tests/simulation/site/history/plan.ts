@@ -56,6 +56,8 @@ export interface Plan {
   readonly certificateHours: number;
   /** A short log makes returning machines need snapshots. */
   readonly hasShortLog: boolean;
+  /** Multiplies the delays of disks and links, which makes races last longer. */
+  readonly slowness: number;
 }
 
 export function planHistory(seed: number): Plan {
@@ -87,6 +89,7 @@ export function planHistory(seed: number): Plan {
       : oneOf(100, 250, 500, 500),
     certificateHours: random() < (hasApplication ? 0.1 : 0.5) ? 0.02 : 720,
     hasShortLog: random() < 0.3,
+    slowness: oneOf(1, 1, 1, 15),
   };
 }
 

@@ -21,11 +21,12 @@ adaptAgent();
 
 /** @param print gets every line of the history, and of the agents' logs */
 export async function runHistory(seed: number, print?: (line: string) => void): Promise<RunResult> {
-  const world = new World(seed);
+  const plan = planHistory(seed);
+  const world = new World(seed, plan.slowness);
   const journal = new Journal(world, print);
   const crash = (error: Error): void => journal.fail('no crash', error.stack ?? String(error));
   startOutside(world).after(0, async () => {
-    await live(new Site(planHistory(seed), journal));
+    await live(new Site(plan, journal));
     world.end();
   });
   process.on('uncaughtException', crash);

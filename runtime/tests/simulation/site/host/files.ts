@@ -121,7 +121,8 @@ export const chmodSync = (): void => {};
 /** Returns the asynchronous form of an operation, which first waits for the disk. */
 export function delayed<Values extends unknown[], Result>(operation: (...values: Values) => Result) {
   return async (...values: Values): Promise<Result> => {
-    await sleep(current().world.between(0.1, 6));
+    const { world } = current();
+    await sleep(world.between(0.1, 6 * world.slowness));
     return operation(...values);
   };
 }

@@ -5,7 +5,7 @@ import { connectServiceManager } from '../../../../agent/systemd.ts';
 import { createLog } from '../../../../base/logging/log.ts';
 import { messageOf } from '../../../../base/message-of.ts';
 import { devicePaths } from '../../../../machine/updates/device.ts';
-import { programmingError } from '../../../../testing/agent-logs.ts';
+import { programmingError } from '../../../../testing/tolerated-errors.ts';
 import { Program } from '../world/world.ts';
 import { writeRecords } from './application.ts';
 import { runDrbd } from './drbd.ts';

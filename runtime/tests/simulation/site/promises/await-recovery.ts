@@ -3,15 +3,14 @@ import { versionKinds } from '../history/plan.ts';
 import type { Site } from '../models/site.ts';
 import { findShortfall } from './recovery.ts';
 
-/** For the rollout, whose clock skips, these seconds are more than a day. */
-const limitSeconds = { members: 200, updates: 500 };
+/** The limits after the last restart, and after the last fault. The rollout's clock makes hours of them. */
+const limitSeconds = { calm: 200, atMost: 600 };
 /** A rollout can rest and then go on, so a site without the newest version must keep its state this long. */
 const restMilliseconds = 40 * 60_000;
 
 /** @param lasting the faults that have not ended */
 export async function awaitRecovery(site: Site, lasting: ReadonlySet<unknown>): Promise<void> {
   const { world, journal, publisher, pace } = site;
-  const limit = limitSeconds[publisher.versions.length > 1 ? 'updates' : 'members'];
   let lackedAt = pace.now();
   for (let waited = 0; ; ) {
     const pauseSeconds = Math.min(8, 2 + waited / 10);
@@ -24,7 +23,8 @@ export async function awaitRecovery(site: Site, lasting: ReadonlySet<unknown>): 
     if (waited === 0 || shortfall !== null) lackedAt = pace.now();
     else if (isFinal || pace.now() - lackedAt > restMilliseconds)
       return journal.tell('the site is as promised');
-    if (shortfall === null || waited < limit) continue;
+    const calm = Math.min(waited, (world.now - site.disturbances.lastAt) / 1000);
+    if (shortfall === null || (calm < limitSeconds.calm && waited < limitSeconds.atMost)) continue;
     const status = await site.machines[0]!.ask('status', {}).catch(() => null);
     for (const warning of status?.warnings ?? []) journal.tell(`trivet status: ${warning}`);
     journal.fail(...shortfall);

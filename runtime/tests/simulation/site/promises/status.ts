@@ -49,6 +49,12 @@ async function checkAvailability(site: Site): Promise<void> {
   const ghost = status.nodes.find(({ name, online }) => online && !running.includes(name));
   if (ghost !== undefined)
     site.journal.fail('7: the status is true', `${machine.name} shows ${ghost.name} as online`);
+  const isOnlyPowerLost = site.brokenLinks.size === 0 && site.machines.every(({ disk }) => !disk.isFull);
+  if (isOnlyPowerLost && status.nodes.filter(({ online }) => online).length >= 3 && !status.highAvailability)
+    site.journal.fail(
+      '5: the site recovers by itself',
+      `no machine replaces the lost voter: ${status.reason}`,
+    );
   if (status.highAvailability && running.length < 3)
     site.journal.fail(
       '7: the status is true',
@@ -58,20 +64,19 @@ async function checkAvailability(site: Site): Promise<void> {
 
 /** Controllers act on the leader's list of members, so it must not lose a machine that has had no fault. */
 function watchOnline(site: Site): void {
-  const onlineSince = new Map<Machine, number>();
+  const faultyAt = new Map<Machine, number>();
   void site.every(1, () => {
-    const lists = site.machines.flatMap(({ agent }) => agent?.services?.members.known() ?? []);
+    const { now } = site.world;
     for (const machine of site.machines) {
-      const { name, agent, disk, isShuttingDown } = machine;
-      const entries = lists.filter((member) => member.name === name);
-      const since = onlineSince.get(machine) ?? site.world.now;
-      onlineSince.delete(machine);
-      if (!agent || disk.isFull || isShuttingDown || site.brokenLinks.size > 0 || entries.length === 0)
-        continue;
-      if (entries.every(({ isOnline }) => isOnline)) onlineSince.set(machine, since);
-      else if (site.world.now - since > noticeMilliseconds)
-        site.journal.fail('7: the status is true', `${name} counts as offline`);
+      const { agent, disk, isShuttingDown } = machine;
+      if (!agent?.services || disk.isFull || isShuttingDown || site.brokenLinks.size > 0)
+        faultyAt.set(machine, now);
     }
+    const sound = site.machines.filter((one) => now - (faultyAt.get(one) ?? now) > noticeMilliseconds);
+    for (const { name: observer, agent } of sound)
+      for (const { id, name, isOnline } of agent?.services?.members.known() ?? [])
+        if (!isOnline && sound.some((one) => one.agent?.services?.credentials().nodeId === id))
+          site.journal.fail('7: the status is true', `${observer} counts ${name} as offline`);
   });
 }
 

@@ -151,5 +151,5 @@ export function areConnected(one: Computer, other: Computer | undefined): boolea
 }
 
 export function latency({ world }: Program): number {
-  return world.between(0.1, 3);
+  return world.between(0.1, 3 * world.slowness);
 }

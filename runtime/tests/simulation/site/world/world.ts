@@ -52,6 +52,8 @@ export class World {
   steps = 0;
   /** Depends on the time and order of all events. */
   hash = 0;
+  /** Multiplies the delays of disks and links. */
+  readonly slowness: number;
   readonly random: () => number;
   /** The computers by their addresses. */
   readonly computers = new Map<string, Computer>();
@@ -59,7 +61,8 @@ export class World {
   #lastNumber = 0;
   #hasEnded = false;
 
-  constructor(seed: number) {
+  constructor(seed: number, slowness: number) {
+    this.slowness = slowness;
     this.random = seededRandom(seed);
   }
 
