@@ -1,7 +1,7 @@
 /**
  * `npm run simulate`: runs the real datastore in virtual clusters with many faults, one cluster for each
- * seed. With `--workloads`, it runs the controllers and the scheduler instead, and with `--site`, whole agents.
- * With `--mutations`, it puts known bugs into the code, one at a time, and checks that each bug is found.
+ * seed. With `--workloads`, it runs the controllers and the scheduler instead, and with `--site`, whole
+ * agents. With `--mutations`, it puts known bugs into the code, one at a time, and checks that each is found.
  */
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';

@@ -1,4 +1,4 @@
-/** The operator's changes to the set of machines. Each is left out where the manual says that it loses data. */
+/** The operator's changes of the members. Each is left out where the manual says that it loses data. */
 import { messageOf } from '../../../../base/message-of.ts';
 import { clusterName } from '../models/image.ts';
 import { cutPower, restorePower, switchOn } from '../models/power.ts';

@@ -1,4 +1,4 @@
-/** Randomness from the seed. That includes keys, because a node's ID decides which node founds the cluster. */
+/** Randomness from the seed. That includes keys, because a node's ID decides the founder. */
 import { createECDH, createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto';
 import { current } from '../world/world.ts';
 

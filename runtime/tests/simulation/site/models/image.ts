@@ -10,6 +10,11 @@ import { addressOf, type Machine } from './site.ts';
 export const configFile = '/usr/lib/trivet/trivet.yaml';
 export const clusterName = 'shop';
 
+const router = {
+  route: 'eth0\t00000000\tFE0200C0\t0003\t0\t0\t0\t00000000\t0\t0\t0\n',
+  neighbour: '192.0.2.254 0x1 0x2 02:00:00:00:00:01 * eth0\n',
+};
+
 export function mountImage(machine: Machine): void {
   const { disk, version, site } = machine;
   const { plan, publisher } = site;
@@ -24,7 +29,8 @@ export function mountImage(machine: Machine): void {
   disk.provide(manifestsFile, JSON.stringify({ items: manifestsOf(plan, version) }));
   disk.provide('/proc/sys/kernel/random/boot_id', randomUUID());
   disk.provide('/proc/meminfo', 'MemTotal: 3900000 kB\nMemAvailable: 2900000 kB\n');
-  disk.provide('/proc/net/route', '');
+  disk.provide('/proc/net/route', version.kind === 'breaks the network' ? '' : router.route);
+  disk.provide('/proc/net/arp', router.neighbour);
   disk.sync();
 }
 
@@ -34,7 +40,8 @@ function configOf(plan: Plan, { name, isWitness }: Machine): object {
     cluster: {
       name: clusterName,
       secret: 'the secret of a simulated site',
-      expect: Math.min(3, machines),
+      // An added machine must not found a cluster of its own while the others are off.
+      expect: Number(name.slice(1)) > machines ? 3 : Math.min(3, machines),
       certificateHours,
       evictAfterSeconds: 10,
     },

@@ -1,4 +1,4 @@
-/** Takes the place of `kubernetes/node/start-node.ts`. It runs the node's pods as models, and reports them. */
+/** Takes the place of `kubernetes/node/start-node.ts`. It runs the node's pods as models. */
 import { askHelper, type HelperRequest } from '../../../../base/helper.ts';
 import { messageOf } from '../../../../base/message-of.ts';
 import { hasEnded } from '../../../../components/problems/application-problems.ts';

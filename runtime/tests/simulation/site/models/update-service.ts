@@ -1,4 +1,4 @@
-/** The services that write a machine's slots and judge a version on trial, with the real protocol and verdict. */
+/** The services that write the slots and judge a version on trial, with the real protocol and verdict. */
 import type net from 'node:net';
 import { messageOf } from '../../../../base/message-of.ts';
 import { askAgent, askContacts } from '../../../../machine/updates/ask-agent.ts';
