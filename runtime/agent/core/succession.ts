@@ -43,6 +43,7 @@ export class Succession {
     const { clusterId } = member;
     void member
       .close()
-      .then(() => this.#node.fail(followSuccessor(this.#node.config.dataDirectory, clusterId, successor)));
+      .then(() => this.#node.fail(followSuccessor(this.#node.config.dataDirectory, clusterId, successor)))
+      .catch(this.#node.fail);
   }
 }

@@ -115,6 +115,13 @@ t.test('a slow release stays, and a running Job is not interrupted', async (t) =
   t.strictSame(await site.problems(), []);
 });
 
+t.test('a pod gets time to become ready after a start that has outlasted trialSeconds', async (t) => {
+  const site = await simulateSite(t, [db('db:1')]);
+  site.offer(2, [db('late:30')], { trialSeconds: 10 });
+  await site.reaches(2, 'passed');
+  t.equal(site.serving(), 'late:30');
+});
+
 t.test('what was broken before, is ignored, or belongs to others does not fail a release', async (t) => {
   const site = await simulateSite(t, [web('web:1'), db('crash:1')]);
   site.offer(2, [web('slow:30'), db('crash:1'), workloadOf('Deployment', 'scanner', 'crash:2')], {

@@ -85,6 +85,8 @@ class ReleaseFollower {
   #differences: Differences = new Map();
   #lookedAt: number | null = null;
   #ledSeconds = 0;
+  /** The value of `#ledSeconds` when the last work ended. */
+  #workEnd: number | 'working' | 'none' = 'none';
 
   constructor(context: ControllerContext, options: ManifestsOptions) {
     this.#context = context;
@@ -148,6 +150,8 @@ class ReleaseFollower {
     };
     this.#lookedAt = clock.now();
     this.#ledSeconds += times.elapsedSeconds;
+    if (assessment.isWorking) this.#workEnd = 'working';
+    else if (this.#workEnd === 'working') this.#workEnd = this.#ledSeconds;
     const isPreparing = trial?.phase === 'prepare' && trial.release.id === release.id;
     this.#preparation = isPreparing
       ? (this.#preparation ?? new Preparation(this.#options, site, clock))
@@ -161,6 +165,7 @@ class ReleaseFollower {
       otherSlots: restarts?.otherSlots() ?? [],
       request: this.#store.request,
       ledSeconds: this.#ledSeconds,
+      restedSeconds: typeof this.#workEnd === 'number' ? this.#ledSeconds - this.#workEnd : null,
       absent: trial ? await site.absent() : [],
       runs: startedRuns(await client.find(inventoryRef(inventory))),
     };

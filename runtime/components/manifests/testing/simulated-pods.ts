@@ -1,6 +1,6 @@
 /**
  * Plays the node agent in virtual time. The image `crash:N` fails, `far:N` needs the uplink, `slow:N` spends
- * N seconds in its startup probe, and any other works.
+ * N seconds in its startup probe, `late:N` then needs five more to become ready, and any other works.
  */
 
 import type { ContainerStatus, Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
@@ -57,7 +57,9 @@ export class SimulatedPods {
           waiting: { reason: 'ImagePullBackOff', message: 'dial tcp: connect: network is unreachable' },
         },
       };
-    if (seconds < (name === 'slow' ? Number(tag) : 2)) return { started: false, state: { running: {} } };
+    if (seconds < (name === 'slow' || name === 'late' ? Number(tag) : 2))
+      return { started: false, state: { running: {} } };
+    if (name === 'late' && seconds < Number(tag) + 5) return { started: true, state: { running: {} } };
     if (name === 'crash')
       return isTask
         ? { phase: 'Failed', state: failed }

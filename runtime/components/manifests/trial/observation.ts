@@ -40,6 +40,8 @@ export interface TrialObservation extends ReleaseLook {
   readonly elapsedSeconds: number;
   /** The time that this leader has watched in all. It is 0 at the first observation. */
   readonly ledSeconds: number;
+  /** The time since this leader saw the release's work end. Null during work, and before any. */
+  readonly restedSeconds: number | null;
   /** Pods get this long to start before a release is applied, because the machine may just have restarted. */
   readonly calmSeconds: number;
   /** The machines that are offline, and the outside servers that cannot be reached. */

@@ -27,6 +27,8 @@ import {
 
 /** A release that is visibly at work gets this many times its `trialSeconds`. */
 const workFactor = 6;
+/** After a long start or pull, pods get this long to become ready, but at most `trialSeconds`. */
+const readySeconds = 120;
 /**
  * A release is applied after this time even if a machine lacks an image, so that one full disk blocks no
  * repair.
@@ -172,6 +174,7 @@ function watch(before: TrialState, last: WatchingTrial, look: TrialObservation):
   if (waited < limitSeconds * (hasRestarted ? 2 : 1)) return state;
   // While the old pods serve, an image may take as long as the uplink needs.
   if (isOnlyPulling(findings)) return { ...state, trial: { ...trial, reason } };
+  if (look.restedSeconds !== null && look.restedSeconds < Math.min(readySeconds, trialSeconds)) return state;
   if (findings.some(({ isOfUplink }) => isOfUplink)) return postpone('The uplink may be the cause.');
   return lost
     ? postpone(`The cause may be that ${lost} cannot be reached.`)
