@@ -7,7 +7,8 @@ import { importsOf, isTestCode } from './imports.ts';
 import type { SourceFile } from './sources.ts';
 
 const host = 'runtime/base/host/';
-const agentFolders = /^runtime\/(agent|cluster|peers|components)\//;
+/** The simulation's node agent uses the real code for local volumes. */
+const agentFolders = /^runtime\/((agent|cluster|peers|components)\/|.*\/keep-local-volumes\.ts)/;
 
 /** The rule ends at these files and folders. */
 const edges = [

@@ -22,7 +22,7 @@ const help = `Usage: npm run simulate -- [options]
   --site         simulate whole sites of real agents, and check the promises of docs/promises.md
   --minutes N    with --site: run for this long, from a new seed unless --seed names one
   --trace        with --site: print each history with the agents' logs; uses one job
-  --coverage     with --site: print the share of lines reached in each real part; uses one job
+  --coverage     with --site: print the share of lines reached in each real part
   --steps N      steps in a run before the faults end (default 10000); only for the datastore
   --jobs N       number of parallel runs (default 2)
   --mutations    put known bugs back into the code one by one, and check that each is found
@@ -66,6 +66,7 @@ function readSettings(programArguments: readonly string[]): Settings | null {
     throw new Error('--site cannot be used with --workloads or --steps');
   if ((minutes !== undefined || trace || coverage) && (!site || values.mutations))
     throw new Error('--minutes, --trace and --coverage need --site, and cannot be used with --mutations');
+  if (trace && (coverage || values.json)) throw new Error('--trace cannot be used with --coverage or --json');
   const usual = minutes === undefined ? { seeds: 200, seed: 1 } : { seeds: 1e6, seed: randomInt(1, 9e8) };
   return {
     site,

@@ -3,15 +3,17 @@
  * soon as it is available.
  */
 import { type ChildProcess, fork } from 'node:child_process';
+import { once } from 'node:events';
 import path from 'node:path';
 import { limitRun } from './run-limit.ts';
 import type { RunFailure, RunResult } from './run-result.ts';
 import type { SeedOrder } from './seed-process.ts';
+import type { Coverage } from './site/coverage.ts';
 
 /** A run whose process ended without sending a result. */
 export type FailedRun = RunResult & { readonly failure: RunFailure };
 
-export interface PoolOptions<Result extends RunResult> extends Omit<SeedOrder, 'seed'> {
+export interface PoolOptions<Result extends RunResult> extends Pick<SeedOrder, 'steps' | 'subject'> {
   readonly seeds: readonly number[];
   readonly jobs: number;
   /** Arguments for Node.js itself. `run-mutations.ts` uses them to put a fault into the tested code. */
@@ -19,6 +21,8 @@ export interface PoolOptions<Result extends RunResult> extends Omit<SeedOrder, '
   readonly environment?: Readonly<Record<string, string>>;
   /** Called with each result. If it returns false, no further seeds are started. */
   readonly onResult: (result: Result | FailedRun) => boolean;
+  /** Only for the site: called with the coverage of each process. */
+  readonly onCoverage?: ((coverage: Coverage) => void) | undefined;
 }
 
 /**
@@ -26,27 +30,36 @@ export interface PoolOptions<Result extends RunResult> extends Omit<SeedOrder, '
  * Time in which the run waits for a processor does not count.
  */
 const maxRunMilliseconds = 120_000;
+/** Node.js keeps the listeners of some signals, and with them about 15 MB of each simulated site. */
+const maxSitesPerProcess = 80;
 const program = path.join(import.meta.dirname, 'seed-process.ts');
 
 /** Resolves when all runs have ended: one for each seed, or fewer if `onResult` has returned false. */
 export async function runSeeds<Result extends RunResult>(options: PoolOptions<Result>): Promise<void> {
   const seeds = [...options.seeds];
+  const { steps, subject, onCoverage } = options;
   let stopped = false;
+  const retire = async (worker: Worker<Result>): Promise<void> => {
+    if (!worker.ended) onCoverage?.(await worker.readCoverage());
+    worker.end();
+  };
   const work = async (): Promise<void> => {
     let worker: Worker<Result> | null = null;
     for (let seed = seeds.shift(); seed !== undefined && !stopped; seed = seeds.shift()) {
       worker ??= new Worker(options);
-      const result = await worker.run({ seed, steps: options.steps, subject: options.subject });
+      const result = await worker.run({ seed, steps, subject, hasCoverage: onCoverage !== undefined });
       if (!options.onResult(result)) stopped = true;
+      if (subject === 'site' && worker.runs === maxSitesPerProcess) await retire(worker);
       if (worker.ended) worker = null;
     }
-    worker?.end();
+    if (worker !== null) await retire(worker);
   };
   await Promise.all(Array.from({ length: Math.min(options.jobs, seeds.length) }, work));
 }
 
 class Worker<Result extends RunResult> {
   ended = false;
+  runs = 0;
   readonly #child: ChildProcess;
 
   constructor({ nodeArguments = [], environment = {} }: PoolOptions<Result>) {
@@ -58,6 +71,7 @@ class Worker<Result extends RunResult> {
   }
 
   run(order: SeedOrder): Promise<Result | FailedRun> {
+    this.runs += 1;
     return new Promise((resolve) => {
       let errors = '';
       const onErrors = (text: Buffer): void => {
@@ -85,6 +99,11 @@ class Worker<Result extends RunResult> {
       );
       this.#child.send(order);
     });
+  }
+
+  async readCoverage(): Promise<Coverage> {
+    this.#child.send('coverage');
+    return (await once(this.#child, 'message'))[0];
   }
 
   end(): void {

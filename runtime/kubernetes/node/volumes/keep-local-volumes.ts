@@ -4,6 +4,7 @@
  * `components/volumes` looks after the directories that have no PersistentVolume on this node.
  */
 
+import { randomFraction } from '../../../base/host/random.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { isSet, listAt } from '../../api/objects/read-path.ts';
 import type { PersistentVolume } from '../../api/schemas/generated/types/api-core-v1.ts';
@@ -42,7 +43,7 @@ const againMilliseconds = { present: 30_000, absent: 2_000 };
 
 export function keepLocalVolumes(options: LocalVolumesOptions & ControllerDependencies): void {
   const { volumes: client, nodeName, clock, log, signal } = options;
-  const informer = openInformers({ client, clock, random: Math.random, log, signal }).of(
+  const informer = openInformers({ client, clock, random: randomFraction, log, signal }).of(
     resources.persistentVolumes,
   );
   const isOwn = (volume: ApiObject) => isLocalVolume(volume) && nodeOfVolume(volume) === nodeName;

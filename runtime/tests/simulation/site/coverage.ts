@@ -24,8 +24,11 @@ const parts = [
   'components/storage/',
 ];
 
-/** Call it before the bundle is loaded. The returned function gives one row for each part. */
-export async function startCoverage(code: string): Promise<() => Promise<[string, string][]>> {
+/** For each part, 1 for each of its lines that was reached, and 0 for each other line. */
+export type Coverage = readonly (readonly number[])[];
+
+/** Call it before the bundle is loaded, and the returned function after the last history. */
+export async function startCoverage(code: string): Promise<() => Promise<Coverage>> {
   const session = new Session();
   session.connect();
   await session.post('Profiler.enable');
@@ -38,24 +41,28 @@ export async function startCoverage(code: string): Promise<() => Promise<[string
     // An inner range overrides the ranges around it.
     for (const range of ranges.sort((a, b) => a.startOffset - b.startOffset || b.endOffset - a.endOffset))
       isReached.fill(Math.min(1, range.count), Math.max(0, range.startOffset), range.endOffset);
-    return countLines(code, isReached);
+    return markLines(code, isReached);
   };
 }
 
-/** Counts the bundle's lines, which have no types. Comments and lines with only brackets are left out. */
-function countLines(code: string, isReached: Uint8Array): [string, string][] {
-  const counts = parts.map((name) => ({ name, lines: 0, reached: 0 }));
+/** Marks the bundle's lines, which have no types. Comments and lines with only brackets are left out. */
+function markLines(code: string, isReached: Uint8Array): Coverage {
+  const counts = parts.map((name) => ({ name, lines: [] as number[] }));
   let part: (typeof counts)[number] | undefined;
   for (const { 0: line, index } of code.matchAll(/\S.*/g)) {
     if (line.startsWith('// runtime/'))
       part = counts.find(({ name }) => line.startsWith(`// runtime/${name}`) && !line.includes('/testing/'));
     // esbuild adds the lines that begin with `init_` or a file's name.
     if (part === undefined || /^([/*]|\W*$|(var )?init_|"runtime\/|"use strict)/.test(line)) continue;
-    part.lines += 1;
-    part.reached += isReached[index]!;
+    part.lines.push(isReached[index]!);
   }
-  return counts.map(({ name, lines, reached }) => [
-    `lines of ${name}`,
-    `${Math.round((100 * reached) / lines)} % of ${lines}`,
-  ]);
+  return counts.map(({ lines }) => lines);
+}
+
+/** Joins the coverage of several processes, and returns one row for each part. */
+export function describeCoverage(all: readonly Coverage[]): [string, string][] {
+  return (all[0] ?? []).map((lines, part) => {
+    const reached = lines.filter((_, line) => all.some((one) => one[part]![line] === 1)).length;
+    return [`lines of ${parts[part]}`, `${Math.round((100 * reached) / lines.length)} % of ${lines.length}`];
+  });
 }

@@ -1,5 +1,5 @@
 /**
- * Faults that the simulated site must find. The first eight were in released or finished code. Each names
+ * Faults that the simulated site must find. The first nine were in released or finished code. Each names
  * only the parts that a history needs. The seed still chooses every moment, machine and duration.
  */
 import type { Mutation } from '../mutations.ts';
@@ -94,6 +94,11 @@ const siteFaults: readonly SiteFault[] = [
     needs: ({ hasApplication, machines, versions, faults }) =>
       hasApplication && machines >= 3 && versions.length === 0 && faults.includes('powerCut'),
     changes: [['components/nodes/members.ts', 'node.isAwaited && wasOnline', 'false && wasOnline']],
+  },
+  {
+    name: 'a slow release is undone at the moment when its start ends',
+    needs: ({ versions, claim }) => versions.join() === 'starts slowly' && claim !== null,
+    changes: [['components/manifests/trial/plan-trial.ts', 'readySeconds = 120', 'readySeconds = 0']],
   },
   {
     name: 'no standby replaces a lost voter',

@@ -3,7 +3,7 @@ import { combineHashes, count, describeFailure, formatRows } from '../report.ts'
 import type { RunResult } from '../run-result.ts';
 import { runSeeds } from '../seed-pool.ts';
 import { bundleSite, loadBundle } from './bundle.ts';
-import { startCoverage } from './coverage.ts';
+import { type Coverage, describeCoverage } from './coverage.ts';
 
 export interface SiteSettings {
   readonly seed: number;
@@ -37,27 +37,23 @@ export async function simulateSite(settings: SiteSettings): Promise<number> {
     }
     return seconds() < minutes * 60;
   };
-  let lines: Rows = [];
-  if (trace || coverage) lines = await runHere(seeds, settings, onResult);
-  else await runSeeds({ subject: 'site', seeds, steps: 0, jobs, onResult });
+  const coverages: Coverage[] = [];
+  const onCoverage = coverage ? (one: Coverage) => void coverages.push(one) : undefined;
+  if (trace) await runWithLogs(seeds, onResult);
+  else await runSeeds({ subject: 'site', seeds, steps: 0, jobs, onResult, onCoverage });
+  const lines = describeCoverage(coverages);
   if (json)
     console.log(JSON.stringify({ results, realSeconds: seconds(), ...Object.fromEntries(lines) }, null, 2));
   tell(formatRows([...summarize(results, seconds()), ...lines]));
   return results.some(({ failure }) => failure !== null) ? 1 : 0;
 }
 
-/** Runs the histories in this process. Returns the rows of the coverage. */
-async function runHere(
+async function runWithLogs(
   seeds: readonly number[],
-  { trace, coverage }: SiteSettings,
   onResult: (result: RunResult) => boolean,
-): Promise<Rows> {
-  const code = await bundleSite([]);
-  const readCoverage = coverage ? await startCoverage(code) : null;
-  const { runHistory } = loadBundle(code);
-  for (const seed of seeds) if (!onResult(await runHistory(seed, trace ? console.log : undefined))) break;
-  const { user, system } = process.cpuUsage();
-  return [['processor time', `${((user + system) / 1e6).toFixed(0)} s`], ...((await readCoverage?.()) ?? [])];
+): Promise<void> {
+  const { runHistory } = loadBundle(await bundleSite([]));
+  for (const seed of seeds) if (!onResult(await runHistory(seed, console.log))) break;
 }
 
 function summarize(results: readonly RunResult[], seconds: number): Rows {

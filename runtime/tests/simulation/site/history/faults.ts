@@ -5,7 +5,7 @@ import type { Machine, Site } from '../models/site.ts';
 import type { Computer } from '../world/world.ts';
 import { durationText } from './journal.ts';
 import { changeMembers, grow, recover, replace } from './membership.ts';
-import { anyMachine, hold, rollBack, withdraw } from './operator.ts';
+import { anyMachine, doubtVersions, hold, rollBack, withdraw } from './operator.ts';
 import type { FaultKind } from './plan.ts';
 
 const [hour, day, year] = [3_600, 86_400, 365 * 86_400];
@@ -43,6 +43,8 @@ export const faults: Readonly<Record<FaultKind, (site: Site) => Promise<void> | 
     site.disturb(failoverSeconds);
     await last(site, `the disk of ${name} is full`);
     disk.isFull = false;
+    // A trial cannot tell whether its release has filled the disk.
+    doubtVersions(site);
     site.disturb(15);
   },
   replacement: (site) => changeMembers(site, replace),

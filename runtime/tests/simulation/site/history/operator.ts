@@ -63,6 +63,8 @@ export async function hold(
   holds.set(action, Infinity);
   await insist(site, (machine) => machine.ask('update.rollout', { action, version }));
   holds.set(action, site.world.now);
+  // A pin cancels an upload.
+  if (action === 'pin' && site.plan.delivery === 'upload') doubtVersions(site);
   await meanwhile();
   holds.set(action, Infinity);
   await insist(site, (machine) =>

@@ -33,6 +33,7 @@ export async function runHistory(seed: number, print?: (line: string) => void): 
   await world.run();
   process.off('uncaughtException', crash);
   for (const computer of world.computers.values()) if (computer instanceof Machine) computer.agent?.end();
+  for (const { kernel } of world.computers.values()) kernel?.end();
   const traceHash = ((world.hash ^ journal.hash) >>> 0).toString(16).padStart(8, '0');
   return {
     seed,

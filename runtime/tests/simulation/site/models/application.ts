@@ -1,4 +1,5 @@
 /** The behaviour of the application's containers. Its database numbers its records, and checks them. */
+import type { Inode } from '../world/disk.ts';
 import { copiesToWrite } from './drbd.ts';
 import type { Container, Machine, Site } from './site.ts';
 
@@ -6,6 +7,8 @@ export type ContainerState = 'starting' | 'ready' | 'unready' | 'crashing' | 'su
 
 /** Longer than `trialSeconds`, which a startup probe extends. */
 const slowStartSeconds = 800;
+
+const localCopies = new WeakMap<Inode, { writes: number }>();
 
 export function stateOf(
   { pace, machines }: Site,
@@ -35,7 +38,7 @@ export function startContainer({ site, name, containers }: Machine, uid: string,
 
 /** The machine's database, if it has one, writes and acknowledges one more record. */
 export function writeRecords(machine: Machine): void {
-  const { site, name, localVolumes } = machine;
+  const { site, name, disk } = machine;
   const { application, journal } = site;
   const [database] = writersOn(machine);
   if (!database?.volume) return;
@@ -44,9 +47,7 @@ export function writeRecords(machine: Machine): void {
     journal.fail('2: one writer', `databases on ${writers.join(' and ')} can write to one claim`);
   if (stateOf(site, database) !== 'ready') return;
   const isLocal = site.plan.claim === 'local';
-  const copies = isLocal
-    ? [{ writes: localVolumes.get(database.volume) ?? 0 }]
-    : copiesToWrite(machine, database.volume);
+  const copies = isLocal ? [localCopyIn(disk.get(database.volume))] : copiesToWrite(machine, database.volume);
   for (const copy of copies) {
     if (copy.writes !== application.records)
       journal.fail(
@@ -57,7 +58,11 @@ export function writeRecords(machine: Machine): void {
   }
   application.records += 1;
   application.writtenAt = site.world.now;
-  if (isLocal) localVolumes.set(database.volume, application.records);
+}
+
+function localCopyIn(directory: Inode): { writes: number } {
+  if (!localCopies.has(directory)) localCopies.set(directory, { writes: 0 });
+  return localCopies.get(directory)!;
 }
 
 function writersOn(machine: Machine): Container[] {

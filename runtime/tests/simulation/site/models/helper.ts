@@ -1,4 +1,4 @@
-/** The privileged helper, with the operations that replicated volumes need. */
+/** The privileged helper, with the operations that volumes need. */
 import path from 'node:path';
 import type { HelperRequest } from '../../../../base/helper.ts';
 import { localVolumePath } from '../../../../kubernetes/node/volumes/kubelet-layout.ts';
@@ -60,6 +60,7 @@ async function perform(machine: Machine, request: HelperRequest): Promise<unknow
     // The models have no firewall, and their volumes never fill up.
     case 'nft':
     case 'measure':
+    case 'limitSize':
     case 'growFileSystem':
       return null;
     default:

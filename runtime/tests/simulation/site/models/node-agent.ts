@@ -8,11 +8,16 @@ import { openInformers } from '../../../../kubernetes/client/machinery/informers
 import { resources } from '../../../../kubernetes/client/object-ref.ts';
 import { clientAs, masterUser } from '../../../../kubernetes/client/open-context.ts';
 import type { NodeOptions } from '../../../../kubernetes/node/start-node.ts';
+import { keepLocalVolumes } from '../../../../kubernetes/node/volumes/keep-local-volumes.ts';
+import { provideLocalDirectory } from '../../../../kubernetes/node/volumes/local-directory.ts';
 import { VolumeDrivers } from '../../../../kubernetes/node/volumes/volume-driver.ts';
 import { areConnected } from '../world/socket.ts';
 import { type ContainerState, startContainer, stateOf } from './application.ts';
 import { bindVolume, releasePod } from './helper.ts';
 import { type Container, thisMachine } from './site.ts';
+
+const podsDirectory = '/var/lib/trivet/pods';
+const ask = (request: HelperRequest) => askHelper(request);
 
 export function startNode({ server, clock, log }: NodeOptions) {
   const machine = thisMachine();
@@ -21,13 +26,23 @@ export function startNode({ server, clock, log }: NodeOptions) {
   const client = clientAs({ server, userAgent: 'kubelet' }, masterUser);
   const informers = openInformers({ client, clock, log, random: site.world.random, signal: ending.signal });
   const pods = informers.of(resources.pods, { fieldSelector: `spec.nodeName=${name}` });
+  keepLocalVolumes({
+    volumes: client,
+    api: client,
+    nodeName: name,
+    podsDirectory,
+    ask,
+    clock,
+    log,
+    signal: ending.signal,
+  });
   const runner = new PodRunner(client);
   void site.every(1, () => pods.hasSynced() && !ending.signal.aborted && runner.step(pods.lister.all()));
   return {
     network: Promise.resolve({
       nodeName: name,
       informers,
-      ask: (request: HelperRequest) => askHelper(request),
+      ask,
     }),
     volumeDrivers: runner.drivers,
     engineVersion: () => 'model://1',
@@ -87,13 +102,15 @@ class PodRunner {
     }
     if (hasEnded(pod)) return releasePod(this.#machine, uid);
     const container = containers.get(uid);
-    const state = container === undefined ? 'waiting' : stateOf(site, container);
+    const present = container === undefined ? 'waiting' : stateOf(site, container);
+    // The readiness probe begins only after the startup probe.
+    const state = pod.status?.message === 'starting' && present === 'ready' ? 'unready' : present;
     const isReady =
       pod.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true;
     if ((pod.status?.message ?? 'waiting') !== state || isReady !== (state === 'ready')) {
+      this.#changed(pod);
       const body = { metadata: { uid }, status: statusOf(pod, state) };
       await this.#client.patch({ ...ref, subresource: 'status' }, { kind: 'merge', body });
-      this.#changed(pod);
     }
     if (container === undefined) await this.#start(uid, pod);
   }
@@ -120,11 +137,11 @@ class PodRunner {
     });
     const name = claim.spec?.volumeName;
     if (!name) throw new Error('the claim is not bound yet');
-    if (claim.spec?.storageClassName === 'local') return name;
-    await this.drivers.open(
-      await this.#client.get({ ...resources.persistentVolumes, namespace: '', name }),
-      uid,
-    );
+    const volume = await this.#client.get({ ...resources.persistentVolumes, namespace: '', name });
+    const warn = (text: string) => this.#machine.site.journal.log(text);
+    if (claim.spec?.storageClassName === 'local')
+      return await provideLocalDirectory({ podsDirectory, api: this.#client, ask, warn }, volume);
+    await this.drivers.open(volume, uid);
     bindVolume(this.#machine, uid, name);
     this.drivers.close(name, uid);
     return name;

@@ -18,7 +18,7 @@ export interface Container {
   readonly version: Version;
   /** On the clock of `Pace`. */
   readonly startedAt: number;
-  /** The PersistentVolume of its claim; null without one. */
+  /** The directory of its local volume, or the name of its replicated one; null without a claim. */
   readonly volume: string | null;
 }
 
@@ -95,8 +95,6 @@ export class Machine implements Computer {
   readonly slots = new ModelSlots({ ...imageName, version: '1' });
   /** By the UIDs of their pods. They outlast the agent, but not the kernel. */
   readonly containers = new Map<string, Container>();
-  /** The number of records on each local volume. */
-  readonly localVolumes = new Map<string, number>();
   /** The version that has started last. */
   version: Version;
   kernel: Program | null = null;

@@ -69,7 +69,13 @@ function watchOnline(site: Site): void {
     const { now } = site.world;
     for (const machine of site.machines) {
       const { agent, disk, isShuttingDown } = machine;
-      if (!agent?.services || disk.isFull || isShuttingDown || site.brokenLinks.size > 0)
+      if (
+        !agent?.services ||
+        disk.isFull ||
+        isShuttingDown ||
+        site.brokenLinks.size > 0 ||
+        !machine.reaches(machine)
+      )
         faultyAt.set(machine, now);
     }
     const sound = site.machines.filter((one) => now - (faultyAt.get(one) ?? now) > noticeMilliseconds);

@@ -29,13 +29,18 @@ export class Socket extends Duplex {
   #idle: ScheduledEvent | null = null;
   #probe: ScheduledEvent | null = null;
   readonly #sendEnd = (): void => this.send((peer) => peer.push(null));
+  readonly #release = (): void => {
+    this.#sendEnd();
+    // An open HTTP parser of Node.js would keep the whole history in memory.
+    (this as { parser?: { close(): void } | null }).parser?.close();
+  };
 
   constructor() {
     super({ allowHalfOpen: false });
     this.program = current();
     this.#kernel = this.program.computer.kernel!;
     this.localAddress = this.program.computer.address;
-    this.program.onEnd.add(this.#sendEnd);
+    this.program.onEnd.add(this.#release);
   }
 
   join(peer: Socket): void {
@@ -67,7 +72,7 @@ export class Socket extends Duplex {
   }
 
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
-    this.program.onEnd.delete(this.#sendEnd);
+    this.program.onEnd.delete(this.#release);
     this.setTimeout(0).setKeepAlive(false);
     if (!this.writableFinished) this.#sendEnd();
     done(error);
