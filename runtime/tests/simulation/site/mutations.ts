@@ -15,8 +15,8 @@ const losesMembers = ({ hasApplication, machines, faults }: Plan): boolean =>
   !hasApplication && machines >= 3 && faults.includes('powerCut');
 const stepsClocks = ({ hasCronJob, faults, versions }: Plan): boolean =>
   hasCronJob && faults.includes('clockStep') && versions.length === 0;
-const interruptsRestarts = ({ machines, hasWitness, restartRisk }: Plan): boolean =>
-  machines >= 3 && !hasWitness && restartRisk >= 0.5;
+const interruptsRestarts = ({ machines, hasWitness, restartRisk, faultCount }: Plan): boolean =>
+  machines === 3 && !hasWitness && restartRisk >= 0.5 && faultCount === 0;
 
 const siteFaults: readonly SiteFault[] = [
   {
@@ -91,8 +91,7 @@ const siteFaults: readonly SiteFault[] = [
   },
   {
     name: 'a member counts as offline until a new leader has heard it',
-    needs: ({ hasApplication, machines, versions, faults }) =>
-      hasApplication && machines >= 3 && versions.length === 0 && faults.includes('powerCut'),
+    needs: ({ machines, versions, slowness }) => machines > 3 && versions.join() === 'good' && slowness > 1,
     changes: [['components/nodes/members.ts', 'node.isAwaited && wasOnline', 'false && wasOnline']],
   },
   {

@@ -56,9 +56,9 @@ export const faults: Readonly<Record<FaultKind, (site: Site) => Promise<void> | 
   rollback: rollBack,
 };
 
-export async function powerCut(machine: Machine): Promise<void> {
+export async function powerCut(machine: Machine, longChance?: number): Promise<void> {
   cutPower(machine);
-  await last(machine.site, `${machine.name} has no power`);
+  await last(machine.site, `${machine.name} has no power`, longChance);
   restorePower(machine);
 }
 
@@ -95,11 +95,11 @@ async function clockStep(site: Site): Promise<void> {
 }
 
 /** Waits for the end of a fault. Hours matter only to updates, whose clock skips them. */
-async function last(site: Site, fault: string): Promise<void> {
+async function last(site: Site, fault: string, longChance = 0.5): Promise<void> {
   const { world, plan, journal, pace } = site;
   const hasUpdates = plan.versions.length > 0;
   const long = hasUpdates ? world.between(0.2 * hour, 4 * hour) : world.between(40, 130);
-  const seconds = world.random() < 0.5 ? long : spread(site, 1, 60);
+  const seconds = world.random() < longChance ? long : spread(site, 1, 60);
   journal.tell(`${fault} for ${durationText(seconds)}`);
   await (hasUpdates ? pace.wait(seconds) : site.sleep(seconds));
   await site.sleep(0);

@@ -96,7 +96,7 @@ async function causeFaults(site: Site): Promise<ReadonlySet<unknown>> {
   site.on('restart', (machine) => {
     if (world.random() < plan.restartRisk && ++restartCuts <= maxRestartCuts)
       driver.after(world.between(0, 1) * world.between(0, 15_000), () =>
-        begin('powerCut', () => powerCut(machine)),
+        begin('powerCut', () => powerCut(machine, 0.75)),
       );
   });
   for (const kind of plan.versions.length === 0 ? [null] : plan.versions) {

@@ -5,8 +5,8 @@ import type { Container, Machine, Site } from './site.ts';
 
 export type ContainerState = 'starting' | 'ready' | 'unready' | 'crashing' | 'succeeded';
 
-/** Longer than `trialSeconds`, which a startup probe extends. */
-const slowStartSeconds = 800;
+/** Longer than `trialSeconds`, which a startup probe extends, but shorter than the rollout's 15 minutes. */
+const slowStartSeconds = 700;
 
 const localCopies = new WeakMap<Inode, { writes: number }>();
 

@@ -103,6 +103,7 @@ class PodRunner {
     if (hasEnded(pod)) return releasePod(this.#machine, uid);
     const container = containers.get(uid);
     const present = container === undefined ? 'waiting' : stateOf(site, container);
+    if (present === 'starting') site.pace.skipGently();
     // The readiness probe begins only after the startup probe.
     const state = pod.status?.message === 'starting' && present === 'ready' ? 'unready' : present;
     const isReady =

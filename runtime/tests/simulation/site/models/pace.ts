@@ -49,6 +49,11 @@ export class Pace {
     this.#calmAt = Math.max(this.#calmAt, this.#world.now + seconds * 1000);
   }
 
+  /** Keeps the next skip to about a minute. */
+  skipGently(): void {
+    this.slowDown(-3);
+  }
+
   /** Call it once a second. */
   tick(): void {
     const calmSeconds = Math.max(0, this.#world.now - this.#calmAt) / 1000;
