@@ -84,6 +84,7 @@ function randomLook(random: () => number, offered: ReleaseRecord): TrialObservat
     request: random() < 0.05 ? { id: String(random()), action, origin: offered.origin, reason: '' } : null,
     elapsedSeconds: pick(random, [30, 400]),
     ledSeconds: pick(random, [0, 500, 500]),
+    restedSeconds: null,
     calmSeconds: 60,
     absent: random() < 0.1 ? ['n2'] : [],
     foreign: {},
