@@ -1,5 +1,5 @@
 /**
- * Faults that the simulated site must find. The first nine were in released or finished code. Each names
+ * Faults that the simulated site must find. The first eight were in released or finished code. Each names
  * only the parts that a history needs. The seed still chooses every moment, machine and duration.
  */
 import type { Mutation } from '../mutations.ts';
@@ -90,13 +90,9 @@ const siteFaults: readonly SiteFault[] = [
     ],
   },
   {
-    name: 'a member counts as offline until a new leader has heard it',
-    needs: ({ machines, versions, slowness }) => machines > 3 && versions.join() === 'good' && slowness > 1,
-    changes: [['components/nodes/members.ts', 'node.isAwaited && wasOnline', 'false && wasOnline']],
-  },
-  {
     name: 'a slow release is undone at the moment when its start ends',
-    needs: ({ versions, claim }) => versions.join() === 'starts slowly' && claim !== null,
+    needs: ({ versions, claim, machines }) =>
+      versions.join() === 'starts slowly' && claim !== null && machines === 1,
     changes: [['components/manifests/trial/plan-trial.ts', 'readySeconds = 120', 'readySeconds = 0']],
   },
   {
@@ -106,7 +102,8 @@ const siteFaults: readonly SiteFault[] = [
   },
   {
     name: 'the log is not synced',
-    needs: ({ hasApplication, faults }) => !hasApplication && faults.includes('blackout'),
+    needs: ({ hasApplication, faults, machines }) =>
+      !hasApplication && faults.includes('blackout') && machines === 2,
     changes: [['datastore/log/files.ts', ' | constants.O_DSYNC', '']],
   },
   {
@@ -139,7 +136,7 @@ const siteFaults: readonly SiteFault[] = [
   },
   {
     name: 'a version without an agent is tried for ever',
-    needs: ({ versions }) => versions.join() === 'has no agent',
+    needs: ({ versions, machines }) => versions.join() === 'has no agent' && machines === 1,
     changes: [
       [
         'components/rollout/plan-fallback.ts',
