@@ -25,6 +25,7 @@ const shortCommands = [
   'test',
   'simulate --seeds 200 --seed SEED',
   'simulate --workloads --seeds 40 --seed SEED',
+  'simulate --site --seeds 100 --seed SEED',
   'simulate:volumes 5000 SEED',
   'simulate:volumes 1 22978',
   'simulate:volumes 1 32472',
@@ -44,6 +45,8 @@ const exhaustiveCommands = [
   'simulate --mutations',
   'simulate --workloads --seeds 200 --seed SEED',
   'simulate --workloads --mutations',
+  'simulate --site --minutes 60 --seed SEED',
+  'simulate --site --mutations',
   'faults --runs 20',
   'powercut --cuts 20 --jobs 2',
 ];

@@ -57,6 +57,8 @@ const rotatingFiles = {
     'boot-online', // tutorial
     'one-machine/authorities', // tutorial
   ],
+  // The simulated site finds mutations of their decisions, and `released-site` counts failed visits.
+  simulated: ['interrupted-updates', 'releases-of-one', 'releases-of-three'],
   replaced: replacements.flatMap(({ scenarios }) => scenarios.map((name) => `scenarios/${name}`)),
 };
 
