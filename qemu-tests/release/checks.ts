@@ -10,6 +10,8 @@ export interface Check {
   readonly source: string | null;
   /** Whether it needs two processors or the one lab, so that no other check may run beside it. */
   readonly isAlone: boolean;
+  /** The processors that it keeps busy, if it does not run alone. */
+  readonly load: number;
   /** Whether it is the full form of a command, of which the gate has a short one or a test file. */
   readonly isExhaustive: boolean;
 }
@@ -54,6 +56,9 @@ const exhaustiveCommands = [
 /** These keep one processor busy, and leave the other to the next check. */
 const smallCommand = /^(simulate:volumes|test:targets .*--ways)/;
 
+/** Clusters of processes spend most of their time waiting. */
+const waitingFile = /^(runtime\/tests\/(integration|addons|uplink)|image\/local\/up)\//;
+
 export function listChecks({ longFiles, recipes, scripts }: CheckInputs): Check[] {
   const ofCommand = (line: string): Check => {
     const [script = '', ...options] = line.split(' ');
@@ -65,6 +70,7 @@ export function listChecks({ longFiles, recipes, scripts }: CheckInputs): Check[
       words: [program, ...options],
       source: null,
       isAlone: !smallCommand.test(line),
+      load: 1,
       isExhaustive: !shortCommands.includes(line),
     };
   };
@@ -88,5 +94,6 @@ function rankOf({ name, isAlone }: Check): number {
 
 function ofFile({ path, text }: SourceFile): Check {
   const isAlone = /^qemu-tests\/(volumes\/|scenarios\/(?!one-machine\/|tutorial))|slow-machines/.test(path);
-  return { name: path, words: [path], source: text, isAlone, isExhaustive: false };
+  const load = waitingFile.test(path) ? 0.5 : 1;
+  return { name: path, words: [path], source: text, isAlone, load, isExhaustive: false };
 }

@@ -20,6 +20,7 @@ const checks: Check[] = ['a', 'ab', 'c', 'ALONE', 'e'].map((name) => ({
   words: [],
   source: null,
   isAlone: name === 'ALONE',
+  load: 1,
   isExhaustive: false,
 }));
 

@@ -28,17 +28,18 @@ export async function runChecks(
   checks: readonly Check[],
   { jobs, mayStart, run }: ScheduleOptions,
 ): Promise<void> {
-  const running = new Set<Promise<void>>();
+  const running = new Map<Promise<void>, number>();
+  const freeJobs = (): number => [...running.values()].reduce((free, load) => free - load, jobs);
   try {
     for (const check of checks) {
-      while (running.size >= (check.isAlone ? 1 : jobs)) await Promise.race(running);
+      while (freeJobs() < (check.isAlone ? jobs : check.load)) await Promise.race(running.keys());
       if (!mayStart()) break;
       const ended: Promise<void> = run(check).then(() => void running.delete(ended));
-      running.add(ended);
+      running.set(ended, check.load);
       if (check.isAlone) await ended;
     }
-    await Promise.all(running);
+    await Promise.all(running.keys());
   } finally {
-    await Promise.allSettled(running);
+    await Promise.allSettled(running.keys());
   }
 }
