@@ -210,6 +210,26 @@ t.test(
   },
 );
 
+t.test(
+  'a restore on an older image gives migrated data to the older program only with consent',
+  async (t) => {
+    let clusterId = 'one';
+    const site = await simulateSite(t, [db('db:1')], { clusterId: () => clusterId });
+    const first = site.offered;
+    site.offer(2, [db('db:2'), jobOf('migrate', 'migrate:2')]);
+    await site.reaches(2, 'passed');
+    clusterId = 'two';
+    site.offered = first;
+    site.term.abort();
+    await site.wait(40);
+    t.strictSame(site.applied, ['shop 1', 'shop 2']);
+    t.match(JSON.stringify(await site.problems()), /stays at shop 2, because Job default.migrate/);
+    await site.ask('rollback', true);
+    await site.reaches(2, 'undone');
+    t.equal(site.applied.at(-1), 'shop 1');
+  },
+);
+
 t.test('a release that cannot be stored is shown, and continues when there is space', async (t) => {
   let shown: readonly object[] = [];
   const show = (_: string, problems: readonly object[]): void => {

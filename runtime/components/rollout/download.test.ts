@@ -2,10 +2,11 @@ import { createHash, randomBytes } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import type { RequestListener } from 'node:http';
 import path from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import t from 'tap';
 import type { HttpRequest } from '../../kubernetes/apiserver/http/exchange.ts';
 import { completeDownload, downloadUpdate } from './download.ts';
-import { openSharedUpdate, serveSharedUpdate } from './shared-update.ts';
+import { openFromAny, openSharedUpdate, serveSharedUpdate } from './shared-update.ts';
 import { openDownload } from './source-files.ts';
 import { serve } from './testing/serve.ts';
 
@@ -62,7 +63,7 @@ t.test('a machine can copy an update from another machine, beginning at any offs
   const directory = t.testdir({ [sha256]: content });
   const server = {
     handleAs: async (_: unknown, { path: asked, query }: Pick<HttpRequest, 'path' | 'query'>) => {
-      t.match(asked, '/api/v1/nodes/n1/proxy/updates/');
+      t.match(asked, /^\/api\/v1\/nodes\/n[12]\/proxy\/updates\//);
       return serveSharedUpdate(directory, asked.split('/').at(-1) ?? '', query);
     },
   };
@@ -73,6 +74,13 @@ t.test('a machine can copy an update from another machine, beginning at any offs
   for await (const piece of await openSharedUpdate(server, 'n1', sha256, 1_999_990)) pieces.push(piece);
   t.ok(Buffer.concat(pieces).equals(content.subarray(1_999_990)));
   await t.rejects(openSharedUpdate(server, 'n1', 'b'.repeat(64), 0), { message: /does not have/ });
+  const handleAs: Parameters<typeof openFromAny>[0]['handleAs'] = async (user, request) =>
+    request.path.includes('/cut-off/')
+      ? { code: 503, headers: {}, body: [] }
+      : server.handleAs(user, request);
+  const fromAny = await openFromAny({ handleAs }, ['cut-off', 'n1', 'n2'], sha256, 0);
+  t.ok((await buffer(fromAny!)).equals(content), 'one machine that answers is enough');
+  await t.rejects(openFromAny({ handleAs }, ['cut-off'], sha256, 0), { message: /status 503/ });
   t.equal(serveSharedUpdate(directory, '../secret', new URLSearchParams()).code, 404);
   t.equal(serveSharedUpdate(directory, sha256, new URLSearchParams('from=-1')).code, 400);
 });

@@ -14,7 +14,7 @@ import { factsIn } from '../nodes/system-facts.ts';
 import { openInstaller } from './install-turn.ts';
 import type { UpdatedMachine } from './machine.ts';
 import { probeContacts } from './probe-contacts.ts';
-import { openSharedUpdate } from './shared-update.ts';
+import { openFromAny } from './shared-update.ts';
 import { readSource } from './source.ts';
 
 export function realMachine(context: ComponentContext, client: ApiClient): UpdatedMachine {
@@ -28,12 +28,11 @@ export function realMachine(context: ComponentContext, client: ApiClient): Updat
     dataDirectory,
     openShared: async (sha256, offset) => {
       const { items } = await client.list({ ...resources.nodes, namespace: '' });
-      const holder = items.find((node) => {
-        const { name = '' } = node.metadata;
-        return name !== nodeName() && members.isOnline(name) && factsIn(node)?.holds === sha256;
-      });
-      const name = holder?.metadata.name;
-      return name === undefined ? null : await openSharedUpdate(server, name, sha256, offset);
+      const holders = items
+        .filter((node) => factsIn(node)?.holds === sha256)
+        .map(({ metadata }) => metadata.name ?? '')
+        .filter((name) => name !== nodeName() && members.isOnline(name));
+      return await openFromAny(server, holders, sha256, offset);
     },
     tell: (sentence) => log.info(sentence),
   });

@@ -16,6 +16,7 @@ import { FleetError } from '../../machine/updates/source/fleet-error.ts';
 
 /** The speed limit of a copy. It leaves bandwidth for applications on most networks. */
 const bytesPerSecond = 10_000_000;
+const maxAskedMachines = 3;
 const pieceBytes = 256 * 1024;
 
 /** Answers a request for an update. @param sha256 the last part of the path */
@@ -38,14 +39,33 @@ export function serveSharedUpdate(directory: string, sha256: string, query: URLS
   };
 }
 
+/** Asks several machines, because the link to one may be broken. Resolves with null if there is none. */
+export async function openFromAny(
+  server: Pick<ApiServer, 'handleAs'>,
+  nodes: readonly string[],
+  sha256: string,
+  offset: number,
+): Promise<AsyncIterable<Uint8Array> | null> {
+  if (nodes.length === 0) return null;
+  const asked = nodes.slice(0, maxAskedMachines).map((node) => ({ node, over: new AbortController() }));
+  const first = await Promise.any(
+    asked.map(async ({ node, over }) => ({
+      node,
+      bytes: await openSharedUpdate(server, node, sha256, offset, over),
+    })),
+  ).catch(({ errors }: AggregateError) => Promise.reject(errors[0]));
+  for (const { node, over } of asked) if (node !== first.node) over.abort();
+  return first.bytes;
+}
+
 /** Rejects with `FleetError` if the machine does not answer or does not have the update. */
 export async function openSharedUpdate(
   server: Pick<ApiServer, 'handleAs'>,
   node: string,
   sha256: string,
   offset: number,
+  over = new AbortController(),
 ): Promise<AsyncIterable<Uint8Array>> {
-  const over = new AbortController();
   const { code, body } = await server.handleAs(
     masterUser,
     localRequest({
@@ -67,7 +87,7 @@ export async function openSharedUpdate(
   };
   body(write, over.signal).then(
     () => pieces.end(),
-    (error: Error) => pieces.destroy(error),
+    (error: Error) => pieces.destroy(over.signal.aborted ? undefined : error),
   );
   return pieces;
 }

@@ -196,6 +196,11 @@ export function runPods(options: RunPodsOptions): RunningPods {
     allocatable,
     drivers: options.volumeDrivers,
     csi: options.csi,
+    neighbours: {
+      findPod,
+      isRunning: async (uid) =>
+        (await podEngine.observe(uid)).containers.some(({ state }) => state === 'running'),
+    },
     podEnds,
     provideImage: (...what) => actor.imageVolumes.provide(...what),
     timed: meters.mount,

@@ -109,7 +109,12 @@ function prepare(before: TrialState, trial: PreparingTrial, look: TrialObservati
     });
   if (look.awaitedImage !== null && state.timers.waited < imagesSeconds) return wait(look.awaitedImage);
   if (look.awaitedBackup !== null) return wait(look.awaitedBackup);
-  const { absent, foreign } = look;
+  // If something has just broken, a missing machine may be the cause. That excuses only the first attempt.
+  const isLossFresh =
+    countedFindings({ ...state, baseline }, release, look.findings).length > 0 &&
+    trial.unproven === null &&
+    !state.failures.some(({ id }) => id === release.id);
+  const absent = isLossFresh ? [] : [...look.absent];
   const wasInterrupted = trial.unproven?.watch.wasInterrupted ?? false;
   return enter(
     { ...state, baseline },
@@ -117,7 +122,7 @@ function prepare(before: TrialState, trial: PreparingTrial, look: TrialObservati
       phase: 'watch',
       release: successorOf(state, release, look),
       reason: 'Its objects are being applied.',
-      watch: { ...newWatch, absent: [...absent], foreign, wasInterrupted },
+      watch: { ...newWatch, absent, foreign: look.foreign, wasInterrupted },
     },
   );
 }

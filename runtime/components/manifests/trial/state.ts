@@ -154,6 +154,9 @@ export function verdictsOf({ good, trial, failures }: TrialState): readonly Verd
     { origin: good.origin, outcome: 'passed', reason: '' },
     ...failures.map(({ id, origin, outcome, reason }): Verdict => {
       const isUnderway = trial?.phase === 'undo' && trial.release.id === id;
+      // Rollouts and waves give a release up as soon as they read `undoing`.
+      if (isUnderway && outcome === 'postponed')
+        return { origin, outcome: 'trial', reason: `It is being undone for now. ${reason}` };
       return { origin, outcome: isUnderway ? 'undoing' : outcome, reason };
     }),
   ];

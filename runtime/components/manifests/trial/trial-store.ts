@@ -2,13 +2,22 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Log } from '../../../base/logging/log.ts';
+import { compareVersions } from '../../../base/version-order.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { inventoryRef } from '../inventory.ts';
 import type { ManifestList } from '../manifest-list.ts';
 import type { KeeperOptions } from '../manifests-keeper.ts';
 import { describeVerdict } from './describe-verdict.ts';
-import { firstTrialState, keptReleases, type ReleaseRecord, type TrialState, verdictsOf } from './state.ts';
+import {
+  appliedRelease,
+  firstTrialState,
+  keptReleases,
+  type ReleaseRecord,
+  type TrialState,
+  unprovenOf,
+  verdictsOf,
+} from './state.ts';
 import {
   dropReleasesExcept,
   explainUnreadable,
@@ -71,6 +80,11 @@ export class TrialStore {
       this.#state = stored;
       return stored;
     }
+    if (stored !== null && !isOvertaken && mayHaveNewerData(stored, offer.release)) {
+      this.#stored = stored;
+      await this.write({ ...stored, clusterId: site.clusterId() }, offer, 0);
+      return this.#state;
+    }
     const earlier =
       this.#object === null && origin !== offer.list.origin && (await this.#options.restarts?.earlier());
     await this.#begin(earlier ? { list: earlier, release: recordOf(earlier) } : offer);
@@ -123,6 +137,13 @@ export class TrialStore {
       this.#log[outcome === 'trial' || outcome === 'passed' ? 'info' : 'warn'](describeVerdict(verdict));
     }
   }
+}
+
+/** The Jobs of a release on trial may have run although no barrier is recorded yet. */
+function mayHaveNewerData(state: TrialState, offered: ReleaseRecord): boolean {
+  const { version, barrier } = appliedRelease(state);
+  const isNewer = !!version && !!offered.version && compareVersions(version, offered.version) > 0;
+  return isNewer && (barrier !== null || unprovenOf(state) !== null);
 }
 
 function idsOf(state: TrialState | null): readonly string[] {

@@ -13,8 +13,9 @@ import { localProvisioner, provisionerAnnotation } from '../../controllers/volum
 import { replicatedProvisioner } from '../../controllers/volumes/replicated-class.ts';
 import { restoreIdOf } from '../../controllers/volumes/restore-marks.ts';
 import { ConfigError } from '../container/config-error.ts';
+import { awaitPredecessors } from './await-predecessors.ts';
 import { provideHostPath } from './host-paths.ts';
-import { isUsedByOtherPod, localVolumePath, publishVolume } from './kubelet-layout.ts';
+import { localVolumePath, otherPodsWith, publishVolume } from './kubelet-layout.ts';
 import { provideLocalDirectory } from './local-directory.ts';
 import { provideNfs } from './nfs-volumes.ts';
 import type { ProvidedVolume, VolumeContext } from './volume-context.ts';
@@ -29,6 +30,8 @@ export async function provideClaim(context: VolumeContext, volume: Volume): Prom
   const { ask, paths, warn } = context;
   const found = await findVolume(context, volume);
   const { metadata: { name = '', annotations = {} } = {}, spec = {} } = found;
+  if (context.neighbours && context.occasion === 'sandbox' && !volume.persistentVolumeClaim?.readOnly)
+    await awaitPredecessors(context.neighbours, paths, found);
   if (spec.csi && context.csi) return await context.csi.provide(context, volume, found);
   if (spec.nfs !== undefined) {
     const readOnly = spec.nfs.readOnly === true || volume.persistentVolumeClaim?.readOnly === true;
@@ -144,7 +147,7 @@ async function provideFromDriver(
 async function provideDirectory(context: VolumeContext, directory: LocalDirectory): Promise<ProvidedVolume> {
   const { paths, ask, warn } = context;
   const { source, below, options, isReadOnly } = directory;
-  const isShared = isUsedByOtherPod(paths, below);
+  const isShared = otherPodsWith(paths, below).length > 0;
   const published = await publishVolume(paths, directory, ask).catch((error: unknown) => {
     if (options.length > 0) throw error;
     warn(`backup tools cannot see it: ${messageOf(error)}`);

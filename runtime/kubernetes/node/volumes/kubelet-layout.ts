@@ -45,9 +45,10 @@ export async function publishVolume(
   return target;
 }
 
-export function isUsedByOtherPod({ published }: PodPaths, below: string): boolean {
+/** Returns the UIDs of the other pods that have this volume. */
+export function otherPodsWith({ published }: Pick<PodPaths, 'published'>, below: string): readonly string[] {
   const { dir, base } = path.parse(published);
-  return namesIn(dir).some((uid) => uid !== base && existsSync(path.join(dir, uid, below)));
+  return namesIn(dir).filter((uid) => uid !== base && existsSync(path.join(dir, uid, below)));
 }
 
 export function isPublished({ published }: PodPaths): boolean {

@@ -64,6 +64,15 @@ t.test('the agent provides local volumes', { skip: whyNoContainers() }, async (t
     }
   });
 
+  t.test('a pod shares a volume with a running pod, but waits for a deleted one', async (t) => {
+    const script = 'trap "sleep 3; echo closed >/v/state; exit" TERM; echo open >/v/state; sleep 99 & wait';
+    await node.create('old', ['sh', '-c', script], { ...using('disk'), terminationGracePeriodSeconds: 20 });
+    await node.untilPhase('old', 'Running');
+    t.equal(await node.output('beside', 'cat /v/state', using('disk')), 'open');
+    await node.remove('old');
+    t.equal(await node.output('replacement', 'cat /v/state', using('disk')), 'closed');
+  });
+
   t.test('readOnly, mountOptions and volumeMode are obeyed', async (t) => {
     t.match(await node.output('reader', 'touch /v/g', using('disk', true)), 'Read-only');
     node.shell('mkdir /var/strict; mknod /var/block b 240 0');

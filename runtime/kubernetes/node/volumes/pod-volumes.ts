@@ -17,6 +17,7 @@ import { type PodDirectories, podPathsOf } from '../pods/paths.ts';
 import { StartError } from '../pods/start-error.ts';
 import type { PodEnds } from '../pressure/pod-ends.ts';
 import { isOutage } from '../status/status-writer.ts';
+import type { Neighbours } from './await-predecessors.ts';
 import { provideClaim } from './claim-volumes.ts';
 import { provideHostPath } from './host-paths.ts';
 import { publishPod } from './kubelet-layout.ts';
@@ -36,6 +37,7 @@ export interface PodVolumesOptions {
   readonly earlier: EarlierWorkloads;
   readonly allocatable: () => Readonly<Record<string, string>>;
   readonly drivers?: VolumeDrivers | undefined;
+  readonly neighbours?: Neighbours;
   readonly csi?: CsiGate | undefined;
   readonly podEnds: Pick<PodEnds, 'evict'>;
   readonly provideImage: (context: VolumeContext, volume: Volume) => Promise<ProvidedVolume>;
@@ -118,6 +120,7 @@ export class PodVolumes {
       ask,
       drivers,
       csi,
+      neighbours: this.#options.neighbours,
       endPod: (reason, message) => podEnds.evict(pod.metadata?.uid ?? '', message, reason),
       paths: podPathsOf(directories, pod),
       podsDirectory: directories.pods,

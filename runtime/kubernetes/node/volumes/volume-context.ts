@@ -5,6 +5,7 @@ import type { PersistentVolume, Pod, Volume } from '../../api/schemas/generated/
 import type { ApiClient } from '../../client/api-client.ts';
 import type { PodPaths } from '../pods/paths.ts';
 import type { FsStats } from '../stats/fs-stats.ts';
+import type { Neighbours } from './await-predecessors.ts';
 import type { VolumeDrivers } from './volume-driver.ts';
 
 /**
@@ -20,6 +21,7 @@ export interface VolumeContext {
   readonly api: ApiClient;
   readonly ask: AskHelper;
   readonly drivers?: VolumeDrivers | undefined;
+  readonly neighbours?: Neighbours | undefined;
   readonly csi?: { readonly provide: ProvideCsi } | undefined;
   /** Fails the pod, so that its controller replaces it. */
   readonly endPod?: (reason: string, message: string) => void;

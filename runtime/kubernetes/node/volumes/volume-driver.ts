@@ -19,7 +19,7 @@ export interface VolumeDriver {
   readonly shutDown: () => Promise<void>;
 }
 
-/** The driver has already waited, so the caller may try again without a back-off. */
+/** The volume is expected soon, so the caller tries again without a back-off. */
 export class VolumeNotReady extends Error {
   override readonly name = 'VolumeNotReady';
 }

@@ -8,7 +8,7 @@ import { notSimulated, systemError } from '../world/system-error.ts';
 import { drbdMajor, drbdOf, minorOf, runDrbdCommand } from './drbd.ts';
 import type { Machine } from './site.ts';
 
-const podDirectory = (uid: string): string => `/var/lib/kubelet/pods/${uid}`;
+export const podDirectory = (uid: string): string => `/var/lib/kubelet/pods/${uid}`;
 
 export function serveHelper(machine: Machine): void {
   createServer((socket) => {
@@ -78,10 +78,15 @@ function mount(machine: Machine, request: Extract<HelperRequest, { operation: 'm
   machine.kernel?.onEnd.add(() => Object.assign(point, { device: 0 }));
 }
 
-/** Mounts an open replicated volume for a pod. */
-export function bindVolume(machine: Machine, uid: string, volume: string): void {
+export function publishVolume(machine: Machine, uid: string, volume: string): string {
   const point = path.join(podDirectory(uid), localVolumePath(volume, false));
   machine.disk.makeDirectories(point);
+  return point;
+}
+
+/** Mounts an open replicated volume for a pod. */
+export function bindVolume(machine: Machine, uid: string, volume: string): void {
+  const point = publishVolume(machine, uid, volume);
   machine.disk.makeDirectories(`/sys/fs/cgroup/kubepods/pod${uid}`);
   drbdOf(machine).mounts.set(point, minorOf(machine, volume));
 }

@@ -8,12 +8,13 @@ import { openInformers } from '../../../../kubernetes/client/machinery/informers
 import { resources } from '../../../../kubernetes/client/object-ref.ts';
 import { clientAs, masterUser } from '../../../../kubernetes/client/open-context.ts';
 import type { NodeOptions } from '../../../../kubernetes/node/start-node.ts';
+import { awaitPredecessors } from '../../../../kubernetes/node/volumes/await-predecessors.ts';
 import { keepLocalVolumes } from '../../../../kubernetes/node/volumes/keep-local-volumes.ts';
 import { provideLocalDirectory } from '../../../../kubernetes/node/volumes/local-directory.ts';
 import { VolumeDrivers } from '../../../../kubernetes/node/volumes/volume-driver.ts';
 import { areConnected } from '../world/socket.ts';
 import { type ContainerState, startContainer, stateOf } from './application.ts';
-import { bindVolume, releasePod } from './helper.ts';
+import { bindVolume, podDirectory, publishVolume, releasePod } from './helper.ts';
 import { type Container, thisMachine } from './site.ts';
 
 const podsDirectory = '/var/lib/trivet/pods';
@@ -72,6 +73,7 @@ class PodRunner {
   readonly #client: ApiClient;
   /** The UIDs of the pods whose last step has not ended. */
   readonly #busy = new Set<string>();
+  #pods = new Map<string, Pod>();
 
   constructor(client: ApiClient) {
     this.#client = client;
@@ -80,6 +82,7 @@ class PodRunner {
   step(pods: readonly Pod[]): void {
     const { containers, disk, site, name } = this.#machine;
     const byUid = new Map(pods.map((pod) => [pod.metadata?.uid ?? '', pod]));
+    this.#pods = byUid;
     for (const uid of [...containers.keys(), ...(disk.find('/var/lib/kubelet/pods')?.entries?.keys() ?? [])])
       if (!byUid.has(uid)) releasePod(this.#machine, uid);
     for (const [uid, pod] of byUid) {
@@ -140,8 +143,15 @@ class PodRunner {
     if (!name) throw new Error('the claim is not bound yet');
     const volume = await this.#client.get({ ...resources.persistentVolumes, namespace: '', name });
     const warn = (text: string) => this.#machine.site.journal.log(text);
-    if (claim.spec?.storageClassName === 'local')
+    const neighbours = {
+      findPod: (other: string) => this.#pods.get(other) ?? null,
+      isRunning: async (other: string) => this.#machine.containers.has(other),
+    };
+    await awaitPredecessors(neighbours, { published: podDirectory(uid) }, volume);
+    if (claim.spec?.storageClassName === 'local') {
+      publishVolume(this.#machine, uid, name);
       return await provideLocalDirectory({ podsDirectory, api: this.#client, ask, warn }, volume);
+    }
     await this.drivers.open(volume, uid);
     bindVolume(this.#machine, uid, name);
     this.drivers.close(name, uid);

@@ -1,0 +1,22 @@
+/** Histories that have shown a fault. A seed keeps its plan, though not its timing, while `plan.ts` stays. */
+import t from 'tap';
+import { runSeeds } from '../seed-pool.ts';
+
+const faults = new Map([
+  [78, 'a machine copies an update although one link is broken'],
+  [464_635_796, 'a machine that is lost just before a trial only postpones the release'],
+  [464_635_983, 'a recovery during a migration starts no older program'],
+  [464_636_231, 'a leader that has restarted quickly is no copy of itself'],
+]);
+
+t.setTimeout(900_000);
+
+t.test('the faults that the simulated site has found stay repaired', async (t) => {
+  await runSeeds({
+    subject: 'site',
+    seeds: [...faults.keys()],
+    steps: 0,
+    jobs: 1,
+    onResult: ({ seed, failure }) => t.strictSame(failure, null, faults.get(seed)),
+  });
+});
