@@ -2,6 +2,7 @@
  * Receives the file of `trivet update install --all`, and offers it to the cluster. The other machines copy
  * it from this one. Its signature is checked here only to refuse early: each machine checks it again as root.
  */
+import path from 'node:path';
 import * as z from 'zod';
 import { checkParams } from '../../admin/check-params.ts';
 import { updatePieceBytes } from '../../admin/updates.ts';
@@ -11,7 +12,7 @@ import { compareVersions } from '../../base/version-order.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import type { ImageFacts } from '../../machine/updates/device.ts';
-import { acceptedKeys, readUpdateHead } from '../../machine/updates/open-update.ts';
+import { acceptedKeys, checkUpdateFile, readUpdateHead } from '../../machine/updates/open-update.ts';
 import { factsIn, type SystemFacts } from '../nodes/system-facts.ts';
 import { finishDownload, prepareDownload, unfinishedFile } from './download.ts';
 import { isFor } from './next-turn.ts';
@@ -37,7 +38,8 @@ export interface UploadOptions {
 /** All methods reject with sentences for the operator. */
 export class Upload {
   readonly #options: UploadOptions;
-  #open: { readonly offered: Offered; readonly retry: boolean } | null = null;
+  #open: { readonly offered: Offered; readonly retry: boolean; readonly keys: readonly string[] } | null =
+    null;
 
   constructor(options: UploadOptions) {
     this.#options = options;
@@ -60,7 +62,7 @@ export class Upload {
     const objection =
       objectionOfMachines(offered, fromVersion, systems) ?? objectionOfState(version, state, retry);
     if (objection !== null) throw new Error(objection);
-    this.#open = { offered, retry };
+    this.#open = { offered, retry, keys };
     return { version, presentBytes: await prepareDownload(directory, file) };
   }
 
@@ -80,8 +82,9 @@ export class Upload {
 
   async offer(params: Params): Promise<Record<string, never>> {
     const { client, directory, publish } = this.#options;
-    const { offered, retry } = this.#require(checkParams(offerParams, params).sha256);
+    const { offered, retry, keys } = this.#require(checkParams(offerParams, params).sha256);
     if (!(await finishDownload(directory, offered.file.sha256))) throw new Error(interrupted);
+    await checkUpdateFile(path.join(directory, offered.file.sha256), keys);
     await publish();
     if (retry) await retryVersions(client, offered);
     await changeStored(client, ({ state }) => {

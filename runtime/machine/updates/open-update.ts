@@ -1,7 +1,7 @@
 /** Opens a full update or a patch. The first bytes of the file tell which of the two it is. */
 
 import type { Device, ImageFacts } from './device.ts';
-import { PatchFile, readPatchStart } from './patch-file.ts';
+import { checkPieces, PatchFile, readPatchStart } from './patch-file.ts';
 import { isPatch } from './patch-format.ts';
 import { runningVersion } from './running-version.ts';
 import { followRoots } from './source/root-document.ts';
@@ -30,6 +30,20 @@ export async function openUpdate(
   } catch (error) {
     await source.close();
     throw error;
+  }
+}
+
+/**
+ * Compares a whole file with its digests. It needs no slot, even for a patch.
+ * @throws `UpdateError` `notAnUpdate`, `damaged` or `signature`
+ */
+export async function checkUpdateFile(file: string, publicKeys: readonly string[]): Promise<void> {
+  const source = await openSource(file);
+  try {
+    if (isPatch(await source.read(0, 8))) await checkPieces(source, await readPatchStart(source));
+    else await (await UpdateFile.open(source, ...publicKeys)).checkWhole();
+  } finally {
+    await source.close();
   }
 }
 

@@ -50,6 +50,20 @@ export async function readPatchStart(source: UpdateSource): Promise<PatchStart> 
   };
 }
 
+/** @throws `UpdateError` `damaged` if the stored pieces do not match the digest in the patch's description */
+export async function checkPieces(
+  source: UpdateSource,
+  { description, piecesOffset }: PatchStart,
+): Promise<void> {
+  const hash = createHash('sha256');
+  let offset = piecesOffset;
+  for (const { storedBytes } of description.parts.flatMap(({ pieces }) => pieces)) {
+    hash.update(await source.read(offset, storedBytes));
+    offset += storedBytes;
+  }
+  if (hash.digest('hex') !== description.storedSha256) throw damagedPatch();
+}
+
 interface PlacedPiece extends PatchPiece {
   /** The offset of the stored piece in the patch. */
   readonly offset: number;
@@ -63,7 +77,7 @@ interface PartRecipe {
 export class PatchFile {
   readonly manifest: UpdateManifest;
   readonly #source: UpdateSource;
-  readonly #description: PatchDescription;
+  readonly #start: PatchStart;
   readonly #running: RunningVersion;
   readonly #recipes: ReadonlyMap<UpdatePart, PartRecipe>;
   /** Caches the hash tree. Null until it was computed. */
@@ -84,7 +98,7 @@ export class PatchFile {
     }
     this.manifest = manifest;
     this.#source = source;
-    this.#description = description;
+    this.#start = start;
     this.#running = running;
     let next = start.piecesOffset;
     this.#recipes = new Map(
@@ -104,8 +118,8 @@ export class PatchFile {
    * @throws `UpdateError` `otherBase` if this machine needs the full update file; `damaged`
    */
   async checkWhole(): Promise<void> {
-    requireOldVersion(this.#description, this.manifest, this.#running);
-    const computesTree = this.#description.parts.some(({ isHashTree }) => isHashTree);
+    requireOldVersion(this.#start.description, this.manifest, this.#running);
+    const computesTree = this.#start.description.parts.some(({ isHashTree }) => isHashTree);
     try {
       for (const part of this.manifest.parts) {
         // The hash tree is computed from the root. So if the tree matches its digest, the root is correct
@@ -115,7 +129,7 @@ export class PatchFile {
       }
     } catch (error) {
       if (!(error instanceof UpdateError) || error.code !== 'otherBase') throw error;
-      await this.#checkStored();
+      await checkPieces(this.#source, this.#start);
       throw error;
     }
   }
@@ -194,17 +208,6 @@ export class PatchFile {
       leaves.push(hashBlocks(piece, salt));
     }
     return buildTree(Buffer.concat(leaves), salt);
-  }
-
-  /**
-   * @throws `UpdateError` `damaged` if the stored pieces do not match the digest in the patch's description
-   */
-  async #checkStored(): Promise<void> {
-    const hash = createHash('sha256');
-    for (const { pieces } of this.#recipes.values()) {
-      for (const piece of pieces) hash.update(await this.#readStored(piece));
-    }
-    if (hash.digest('hex') !== this.#description.storedSha256) throw damagedPatch();
   }
 
   #wrongContent(cause?: unknown): UpdateError {
