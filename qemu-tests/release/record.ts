@@ -1,6 +1,7 @@
 /**
  * All results of one version, as a table that only grows. Each row has a checksum, and names the row
- * before it. So an edited, added or removed row shows, and Git can still join the rows of two computers.
+ * before it. So an edited or added row shows, and so does a removed one that had a successor. Git can still
+ * join the rows of two computers.
  */
 import { hash } from 'node:crypto';
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';

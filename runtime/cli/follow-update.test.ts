@@ -50,4 +50,6 @@ t.test('followCluster prints each step once, and reports the end', async (t) => 
   const failures = [{ version: '2', node: 'n1', reason: 'Why.' }];
   await t.rejects(run(followCluster, busy, { failures }), /Version 2 failed on n1. Why/);
   await t.rejects(run(followCluster, busy, { offered: '3' }), /replaced or cancelled/);
+  const machines = [machine, { ...machine, version: '1' }];
+  await t.rejects(run(followCluster, busy, { pin: '1', machines }), /replaced or cancelled/);
 });

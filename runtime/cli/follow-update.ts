@@ -3,6 +3,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { isAdminError } from '../admin/client.ts';
 import type { RolloutAnswer } from '../admin/protocol.ts';
+import { compareVersions } from '../base/version-order.ts';
 import { describeVerdict } from '../components/manifests/trial/describe-verdict.ts';
 import { CommandError } from './words/command-error.ts';
 
@@ -18,7 +19,7 @@ export interface FollowOptions {
 /** Waits until all machines run the version from an operator's file. Rejects with `CommandError`. */
 export function followCluster(options: FollowOptions): Promise<void> {
   const { version } = options;
-  return follow(options, ({ offered, failures = [], machines, text }) => {
+  return follow(options, ({ offered, failures = [], machines, text, pin }) => {
     if (offered === version) return text;
     const failed = failures.filter((one) => one.version === version);
     if (failed.length > 0)
@@ -26,7 +27,8 @@ export function followCluster(options: FollowOptions): Promise<void> {
         failed.map(({ node, reason }) => `Version ${version} failed on ${node}. ${reason}`).join('\n'),
       );
     const updated = machines.filter((one) => one.version === version);
-    if (offered || updated.length === 0)
+    const isPinnedOut = compareVersions(version, pin ?? version) > 0 && updated.length < machines.length;
+    if (offered || isPinnedOut || updated.length === 0)
       throw new CommandError(`The update to ${version} was replaced or cancelled: see trivet update status`);
     if (updated.some(({ isUnproven }) => isUnproven)) return 'The application is on trial.';
     options.tell(`Version ${version} runs on ${updated.length} of ${machines.length} machines.`);

@@ -235,12 +235,11 @@ function restart(say: (sentence: string) => void): void {
 
 async function showStatus({ agent, json }: UpdateOptions): Promise<void> {
   const system = await askSystem(agent);
-  const releases = await readReleases(agent);
+  const [releases, cluster] = await Promise.all([readReleases(agent), system && askRollout(agent)]);
   if (system === null && !releases?.length)
     throw new CommandError(
       `The agent's machine does not run a Trivet image.${releases ? '' : ` ${unknownReleases}`}`,
     );
-  const cluster = system && (await askRollout(agent));
   const lines = [
     ...(system === null ? [] : formatSystem(system)),
     ...(cluster === null ? [] : ['', ...formatRollout(cluster)]),

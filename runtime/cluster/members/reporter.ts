@@ -225,7 +225,7 @@ export class Reporter {
     // `startAgainBlank` then knows that no other node has a copy of the data.
     const others = readRoster(replica.machine.view).filter((member) => member.id !== identity.id);
     for (const member of others) addresses.learn(member.id, member.address);
-    // A node that restarts within seconds can be taken for its own copy. Its election shows that this is over.
+    // A node that restarts quickly can be taken for its own copy. Its election shows that this is over.
     if (replica.status().role === 'leader') this.#isCopy = false;
     else await this.#reportTo(this.#target());
     // Do not wait for the write. If the disk hangs, the next reports must still go out to tell the leader.

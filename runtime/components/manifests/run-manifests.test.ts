@@ -218,14 +218,20 @@ t.test(
     const first = site.offered;
     site.offer(2, [db('db:2'), jobOf('migrate', 'migrate:2')]);
     await site.reaches(2, 'passed');
+    for (const version of [3, 4]) {
+      site.offer(version, [db('db:2')]);
+      await site.reaches(version, 'passed');
+    }
     clusterId = 'two';
     site.offered = first;
     site.term.abort();
     await site.wait(40);
-    t.strictSame(site.applied, ['shop 1', 'shop 2']);
-    t.match(JSON.stringify(await site.problems()), /stays at shop 2, because Job default.migrate/);
+    t.equal(site.applied.at(-1), 'shop 4');
+    t.match(await site.problems(), [
+      { title: /stays at shop 4, because Job default.migrate/, advice: /--force/ },
+    ]);
     await site.ask('rollback', true);
-    await site.reaches(2, 'undone');
+    await site.reaches(1, 'passed');
     t.equal(site.applied.at(-1), 'shop 1');
   },
 );

@@ -110,7 +110,7 @@ class ReleaseFollower {
     const look = await this.#observe(state, offer, assessment);
     const next = await this.#withLog(state, planTrial(this.#track(state, look), look), assessment);
     await this.#store.write(next, offer, checkpointSeconds[next.trial ? 'trial' : 'rest']);
-    if (next.trial?.phase !== state.trial?.phase) return 0;
+    if (next.trial?.phase !== state.trial?.phase || appliedRelease(next).id !== applied.id) return 0;
     const isBusy = next.trial
       ? next.trial.phase !== 'stopped'
       : this.#differences.size > 0 || (!!this.#options.restarts && !next.baseline && this.#ledSeconds < 120);

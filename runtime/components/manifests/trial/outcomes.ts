@@ -71,7 +71,15 @@ export function pass(state: TrialState, release: ReleaseRecord): TrialState {
     .filter(({ id, version }) => id !== release.id && version !== null)
     .map((failure) => ({ ...failure, isOutdated: true }));
   const previous = release.id === state.good.id ? state.previous : state.good;
-  return { ...enter(state, null), good: release, isRestored: false, previous, failures };
+  const { version = null, barrier } = state.previous ?? {};
+  return {
+    ...enter(state, null),
+    ...(barrier && { lastBarrier: { version, barrier } }),
+    good: release,
+    isRestored: false,
+    previous,
+    failures,
+  };
 }
 
 export function fail(

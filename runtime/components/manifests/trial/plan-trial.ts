@@ -16,6 +16,7 @@ import {
 import { enter, fail, obey, pass, resume, successorOf, withBarrier } from './outcomes.ts';
 import {
   appliedRelease,
+  barrierSince,
   newWatch,
   type PreparingTrial,
   type TrialState,
@@ -83,10 +84,13 @@ function considerOffer(state: TrialState, look: TrialObservation): TrialState {
  * An older image is offered when the last machine with the newer one is removed, or starts its other slot.
  */
 function isBarredFallback(state: TrialState, { offered, otherSlots }: TrialObservation): boolean {
-  const { version, barrier } = appliedRelease(state);
+  const { version } = appliedRelease(state);
   if (!version || !offered.version || compareVersions(offered.version, version) >= 0) return false;
   // A damaged slot is no reason to give months of data to an older program.
-  return barrier !== null || (unprovenOf(state) === null && otherSlots.includes(version));
+  return (
+    barrierSince(state, offered.version) !== null ||
+    (unprovenOf(state) === null && otherSlots.includes(version))
+  );
 }
 
 /** A source that offers the good release again has withdrawn the bad one. Machines only fall back. */

@@ -114,7 +114,8 @@ function planRequest(
     throw refuse(
       `The release of ${failed.origin} is undone already. To leave ${applied.origin} too, add --force.`,
     );
-  if (force && state.barredOffer !== null && findObstacle(state, true) !== null)
+  // The machines may lack the images of the releases in between.
+  if (force && trial === null && state.barredOffer !== null && state.barredOffer !== state.previous?.origin)
     return { action: 'accept', origin: state.barredOffer, reason: '' };
   const obstacle = trial?.phase === 'prepare' ? null : findObstacle(state, force);
   if (obstacle !== null) {

@@ -1,6 +1,7 @@
 /** The state of the releases of one list of manifests. `stored-trial.ts` keeps it in a ConfigMap. Pure. */
 
 import * as z from 'zod';
+import { compareVersions } from '../../../base/version-order.ts';
 import { releaseSchema } from '../../../config/release-schema.ts';
 import type { Verdict } from './verdicts.ts';
 
@@ -98,6 +99,8 @@ export const historySchema = z.object({
   isRestored: z.boolean(),
   /** The release before `good`. */
   previous: recordSchema.nullable(),
+  /** The newest release before `previous` that has a barrier. Version 0.4.0 drops this field. */
+  lastBarrier: recordSchema.pick({ version: true, barrier: true }).optional(),
   /** Null while it is not known what works. */
   baseline: z.record(z.string(), z.enum(['critical', 'warning'])).nullable(),
   /** The newest comes last. */
@@ -140,6 +143,15 @@ export function watchOf(state: TrialState): Watch | null {
 
 export function appliedRelease(state: TrialState): ReleaseRecord {
   return unprovenRelease(state) ?? state.good;
+}
+
+/** Returns the barrier of any release since this version of the image; null if its program may return. */
+export function barrierSince(state: TrialState, version: string): string | null {
+  const known = [appliedRelease(state), state.good, state.previous, state.lastBarrier];
+  return (
+    known.find((one) => one?.barrier && one.version && compareVersions(one.version, version) > 0)?.barrier ??
+    null
+  );
 }
 
 /** Returns the releases whose objects and images must be kept. */

@@ -11,6 +11,7 @@ import type { KeeperOptions } from '../manifests-keeper.ts';
 import { describeVerdict } from './describe-verdict.ts';
 import {
   appliedRelease,
+  barrierSince,
   firstTrialState,
   keptReleases,
   type ReleaseRecord,
@@ -141,9 +142,9 @@ export class TrialStore {
 
 /** The Jobs of a release on trial may have run although no barrier is recorded yet. */
 function mayHaveNewerData(state: TrialState, offered: ReleaseRecord): boolean {
-  const { version, barrier } = appliedRelease(state);
-  const isNewer = !!version && !!offered.version && compareVersions(version, offered.version) > 0;
-  return isNewer && (barrier !== null || unprovenOf(state) !== null);
+  const { version } = appliedRelease(state);
+  if (!version || !offered.version || compareVersions(version, offered.version) <= 0) return false;
+  return barrierSince(state, offered.version) !== null || unprovenOf(state) !== null;
 }
 
 function idsOf(state: TrialState | null): readonly string[] {

@@ -17,6 +17,6 @@ t.test('the faults that the simulated site has found stay repaired', async (t) =
     seeds: [...faults.keys()],
     steps: 0,
     jobs: 1,
-    onResult: ({ seed, failure }) => t.strictSame(failure, null, faults.get(seed)),
+    onResult: ({ seed, failure }) => t.strictSame(failure, null, faults.get(seed)!),
   });
 });
