@@ -20,7 +20,8 @@ export async function until<Result>(
   limitSeconds = 60,
   tolerated?: RegExp,
 ): Promise<Exclude<Result, null | undefined | false>> {
-  const deadline = performance.now() + limitSeconds * 1000;
+  const start = performance.now();
+  const deadline = start + limitSeconds * 1000;
   let last: unknown = null;
   let pauseMilliseconds = firstPauseMilliseconds;
   for (;;) {
@@ -37,7 +38,8 @@ export async function until<Result>(
       throw new Error(
         `this did not happen within ${limitSeconds} s: ${expected}${last === null ? '' : `; last: ${String(last)}`}`,
       );
-    await sleep(pauseMilliseconds);
+    // A long wait checks more rarely. That makes it at most a twentieth longer.
+    await sleep(Math.max(pauseMilliseconds, Math.min(1_000, (performance.now() - start) / 20)));
     pauseMilliseconds = Math.min(2 * pauseMilliseconds, maxPauseMilliseconds);
   }
 }
