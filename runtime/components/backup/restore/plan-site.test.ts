@@ -3,6 +3,7 @@ import type { SavedVolume } from '../../../cluster/backup/manifest.ts';
 import { repositorySchema } from '../../../cluster/backup/repository.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { witnessMarks } from '../../../kubernetes/api/witness-node.ts';
 import { volumesFor } from '../../../kubernetes/controllers/volumes/find-volume.ts';
 import {
   localClass,
@@ -28,6 +29,7 @@ const claims = names.map((name) =>
     name,
     { volumeName: name, storageClassName: 'gone', resources: { requests: { storage: '1Mi' } } },
     {
+      ...(name === 'data' && { deletionTimestamp: '2027-01-01T00:00:00Z' }),
       annotations: { 'trivet/backup': String(name !== 'cache'), 'volume.kubernetes.io/selected-node': 'old' },
     },
   ),
@@ -70,7 +72,17 @@ t.test('planVolumes groups the claims of a pod, and accounts for every claim', a
 
 t.test('planSite gives new volumes only to claims that are saved or may be empty', async (t) => {
   const { removed, written } = planSite(
-    { claims, volumes, pods, classes: [localClass], nodes: [object('Node', 'old'), object('Node', 'self')] },
+    {
+      claims,
+      volumes,
+      pods,
+      classes: [localClass],
+      nodes: [
+        object('Node', 'old'),
+        object('Node', 'self'),
+        object('Node', 'witness', {}, { labels: witnessMarks.labels }),
+      ],
+    },
     {
       manifest: {
         images: [],
@@ -84,7 +96,7 @@ t.test('planSite gives new volumes only to claims that are saved or may be empty
       newUid: () => 'new',
     },
   );
-  t.equal(shown(removed), 'Node old, Volume data, Volume cache, Pod db');
+  t.equal(shown(removed), 'Node old, Node witness, Volume data, Volume cache, Pod db');
   t.equal(
     shown(written),
     'Claim data, ConfigMap trivet-restore-new, Secret trivet-restore-new, Claim cache, Pod bare',
@@ -100,6 +112,7 @@ t.test('planSite gives new volumes only to claims that are saved or may be empty
     { storageClassName: 'local', resources: { requests: { storage: '3Mi' } } },
     'a claim grows to hold its files, and gets a class that exists',
   );
+  t.notOk(written[0]?.metadata.deletionTimestamp, 'a saved claim is filled, although it was being deleted');
   t.notMatch(JSON.stringify(written[1]), /sesame/);
   t.match(stringAt(written[1], 'data', 'order'), /"isRetained":true/);
   const live = { ...written[0]!, kind: 'PersistentVolumeClaim' };

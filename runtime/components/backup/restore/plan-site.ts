@@ -7,6 +7,7 @@ import type { Manifest, SavedVolume } from '../../../cluster/backup/manifest.ts'
 import type { Repository } from '../../../cluster/backup/repository.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { isSet, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { isWitnessNode } from '../../../kubernetes/api/witness-node.ts';
 import { driverOf } from '../../../kubernetes/controllers/volumes/external-volumes.ts';
 import { claimSpecOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
 import { localClass } from '../../../kubernetes/controllers/volumes/local-class.ts';
@@ -40,7 +41,7 @@ export function planSite({ claims, volumes, pods, nodes, classes }: StoredObject
   const { manifest, repository, newUid } = restore;
   const removed = nodes.filter(({ metadata }) => metadata.name !== restore.self);
   const written = manifest.images.map((source) => imageOrderObject({ ...repository, source }));
-  const awaited = Math.min(restore.expectedNodes, nodes.length);
+  const awaited = Math.min(restore.expectedNodes, nodes.filter((node) => !isWitnessNode(node)).length);
   const waiting = awaited > 1 ? { [awaitedNodesAnnotation]: String(awaited) } : {};
   for (const claim of claims) {
     const { namespace = '', name = '', uid } = claim.metadata;
@@ -109,11 +110,13 @@ export function unboundClaim(
         key,
       ),
   );
+  // A claim that was deleted while a pod used it has been saved, and must not vanish before it is filled.
+  const { deletionTimestamp, deletionGracePeriodSeconds, ...metadata } = claim.metadata;
   const { volumeName, selector, ...spec } = objectAt(claim, 'spec');
   return {
     ...claim,
     metadata: {
-      ...claim.metadata,
+      ...metadata,
       uid,
       annotations: { ...Object.fromEntries(kept), [reboundAnnotation]: 'restore', ...marks },
     },
