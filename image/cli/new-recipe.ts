@@ -1,6 +1,7 @@
 /** `trivet recipe new NAME`: writes a small recipe that extends a published one and has its own secret. */
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
+import { newestEdition } from '../../runtime/config/release-schema.ts';
 import { BuildError } from '../base/build-error.ts';
 import { findRecipe, publishedRecipe } from '../build/recipe/find-recipe.ts';
 import { recipeFields } from '../build/recipe/schema.ts';
@@ -20,6 +21,8 @@ export function newRecipe(name: string, base: string): void {
 # All fields: docs/recipe-fields.md in Trivet's package or sources.
 extends: ${base}
 name: ${name}
+# The newest defaults for workloads.
+edition: ${newestEdition}
 # Manifests that the cluster would refuse stop the build.
 strict: true
 # Partitions never grow. These sizes leave room for ten years of kernels (esp), and of the system with its

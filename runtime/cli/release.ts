@@ -31,7 +31,7 @@ export async function releaseCommand(
   if (!json) process.stderr.write(`The request for ${origin} is stored. Waiting for the cluster.\n`);
   const done = await awaitRequest(agent, lists[0]?.list);
   const verdict = done.verdicts.find((one) => one.origin === origin);
-  if (action === 'rollback' && verdict?.outcome !== 'undone')
+  if (action === 'rollback' && (verdict?.outcome !== 'undone' || verdict.unrepaired))
     throw new CommandError(
       verdict
         ? describeVerdict(verdict)

@@ -7,6 +7,9 @@ import * as z from 'zod';
 /** The ConfigMap with the rules has this label, and its key `rules` has them as YAML. */
 export const rulesLabel = 'trivet/release-rules';
 
+/** Recipes and rules that name this edition get the defaults of `manifests/defaults/`. */
+export const newestEdition = 2027;
+
 const checkSchema = z.strictObject({
   url: z
     .string()

@@ -5,6 +5,7 @@
 
 import path from 'node:path';
 import { newestRelease, servedRelease, serveRelease } from '../../../runtime/base/kubernetes-release.ts';
+import { applyDefaults } from '../../../runtime/components/manifests/defaults/apply-defaults.ts';
 import { withStandIns } from '../../../runtime/components/manifests/generated/declarations.ts';
 import { formsOf } from '../../../runtime/components/manifests/hooks/forms.ts';
 import { unsetKeptFields } from '../../../runtime/components/manifests/kept-fields.ts';
@@ -60,14 +61,12 @@ export async function resolveApplication(
   const context = { ...options, certificates, registries, fault, directory: path.dirname(file) };
   const plain = await readManifests(resolved.recipe.manifests, context);
   const rendered = await renderAll(resolved, plain, context);
-  const manifests = withReleaseRules(
-    mergeManifests(
-      withRecipeSecrets(mergeManifests(rendered.manifests, options.warn), resolved),
-      options.warn,
-    ),
-    resolved.recipe.release,
-    file,
-  );
+  const { warn } = options;
+  const merged = mergeManifests(withRecipeSecrets(mergeManifests(rendered.manifests, warn), resolved), warn);
+  const { edition, release } = resolved.recipe;
+  // Recipes without an edition have built with a wrong annotation, also with `strict`.
+  const complete = applyDefaults(merged, { warn, fault: edition ? fault : warn }, edition);
+  const manifests = withReleaseRules(complete, release, file);
   const forms = manifests.flatMap(({ object, placeOf }) =>
     formsOf(object).map((form) => ({ object: withStandIns(form), placeOf })),
   );

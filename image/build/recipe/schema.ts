@@ -13,7 +13,7 @@ import { recipeProxySchema } from '../../../runtime/config/machine/proxy.ts';
 import { sysctlsSchema } from '../../../runtime/config/machine/sysctls.ts';
 import { operatorsSchema } from '../../../runtime/config/operators-schema.ts';
 import { recipeRegistriesSchema } from '../../../runtime/config/registries-schema.ts';
-import { releaseSchema } from '../../../runtime/config/release-schema.ts';
+import { newestEdition, releaseSchema } from '../../../runtime/config/release-schema.ts';
 import { clusterSchema, configSchema, nodeSchema } from '../../../runtime/config/schema.ts';
 import { recipeSecretsSchema } from '../../../runtime/config/secrets-schema.ts';
 import { channelSchema } from '../../../runtime/machine/updates/source/channel-index.ts';
@@ -151,6 +151,12 @@ export const recipeFields = z.strictObject({
     .boolean()
     .default(false)
     .describe('`true`: include every container image that the manifests, charts and kustomizations name.'),
+  edition: z
+    .literal(newestEdition)
+    .optional()
+    .describe(
+      'Chooses safer defaults for workloads: a claim gets one writer, and a changed ConfigMap or Secret restarts its pods.',
+    ),
   strict: z
     .boolean()
     .default(false)

@@ -14,6 +14,7 @@ const ofBuild = [
   'formats',
   'keys',
   'strict',
+  'edition',
 ];
 const ofAgent = ['cluster', 'node', 'agent', 'addons'];
 const ofNodes = ['images', 'manifests', 'registries', 'certificates'];

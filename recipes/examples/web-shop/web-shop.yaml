@@ -1,6 +1,7 @@
 extends: usb-x86_64
 name: web-shop
 version: "1.0"
+edition: 2027
 strict: true
 sizes: { slot: 1G }
 

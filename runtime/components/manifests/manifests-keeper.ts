@@ -9,8 +9,10 @@ import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import { ApiError } from '../../kubernetes/api/status.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
+import { resources } from '../../kubernetes/client/object-ref.ts';
 import type { SignLasting } from '../certificates/lasting-certificate.ts';
 import { chooseObjects } from './choose-objects.ts';
+import { gainedClaims } from './claims/plan-handovers.ts';
 import { provideValues } from './generated/site-values.ts';
 import { holdsObjects } from './hooks/plan-releases.ts';
 import { runRelease } from './hooks/run-release.ts';
@@ -27,8 +29,10 @@ import {
 import type { ManifestList } from './manifest-list.ts';
 import { ObjectApplier, reasonOf } from './object-applier.ts';
 import { observe } from './observe.ts';
+import { findOrphanedWebhooks } from './orphaned-webhooks.ts';
 import type { Removal } from './plan-manifests.ts';
-import { type KeepMode, planRound } from './plan-round.ts';
+import { planRound } from './plan-round.ts';
+import type { KeepMode } from './round.ts';
 import { spareData } from './spare-data.ts';
 import { type ListedTask, listTasks } from './trial/tasks.ts';
 
@@ -58,9 +62,19 @@ export interface Round {
   readonly tasks: readonly ListedTask[] | null;
   /** The keys of the objects that the list no longer has. */
   readonly left: readonly string[];
+  /** The `RoundPlan.spared` of all rounds so far. */
+  readonly spared: readonly string[];
 }
 
-const idle: Round = { isDone: true, hasAdvanced: false, refusals: [], heldCharts: [], tasks: [], left: [] };
+const idle: Round = {
+  isDone: true,
+  hasAdvanced: false,
+  refusals: [],
+  heldCharts: [],
+  tasks: [],
+  left: [],
+  spared: [],
+};
 const interrupted: Round = { ...idle, isDone: false, tasks: null };
 /**
  * The inventory shows an error of the API only after this many attempts, because most errors are temporary.
@@ -74,6 +88,7 @@ export class ManifestsKeeper {
   readonly #applier: ObjectApplier;
   /** The number of steps in a row that have ended with an error. */
   #faults = 0;
+  readonly #spared = new Set<string>();
 
   constructor(context: ControllerContext, options: KeeperOptions, sign: SignLasting) {
     this.#context = context;
@@ -131,6 +146,7 @@ export class ManifestsKeeper {
       shared: await this.#sharedKeys(),
     });
     const { releases } = plan;
+    for (const key of plan.spared) this.#spared.add(key);
     const runs = new Map(plan.runs);
     const reached = new Map(releases.map(({ name, progress }) => [name, progress]));
     const content = { origin, runOrigin, keys: plan.keys, runs, releases: reached, count: objects.length };
@@ -168,8 +184,13 @@ export class ManifestsKeeper {
       if (signal.aborted) return interrupted;
       if (awaited !== null) problems.push(awaited);
     }
-    // Until the new objects are applied, the old ones may still be needed.
-    if (problems.length === 0) problems.push(...(await this.#remove(plan.removals, mode)));
+    // Until the new objects are applied, the old ones may still be needed. But the objects of an undone
+    // release may be what breaks the site, so only their Ingresses wait, which can protect paths.
+    const lacksIngress = problems.some(({ what }) => what.startsWith('Ingress.'));
+    const removals = plan.removals.filter(({ place }) =>
+      mode === 'restored' ? !(lacksIngress && place.resource === 'ingresses') : problems.length === 0,
+    );
+    problems.push(...(await this.#remove(removals, mode)));
     await this.#write(listed, { ...content, problems });
     return {
       isDone: problems.length === 0 && plan.removals.length === 0,
@@ -181,6 +202,7 @@ export class ManifestsKeeper {
           ? []
           : listTasks(observed.wanted, releases, setId, { ...content, origin: forRuns.origin }),
       left: observed.left.map(({ key }) => key),
+      spared: [...this.#spared],
     };
   }
 
@@ -200,7 +222,11 @@ export class ManifestsKeeper {
       ...one,
       appliedVersion: this.#applier.versionOf(one.manifest, values.get(one.key)),
     }));
-    return { ...chosen, wanted, values };
+    const namespaces = new Set(wanted.flatMap(gainedClaims).map((claim) => claim.split('/')[0] ?? ''));
+    const pods = await Promise.all(
+      [...namespaces].map((namespace) => client.list({ ...resources.pods, namespace })),
+    );
+    return { ...chosen, wanted, values, pods: pods.flatMap(({ items }) => items) };
   }
 
   async #sharedKeys(): Promise<ReadonlySet<string>> {
@@ -214,17 +240,25 @@ export class ManifestsKeeper {
   async #remove(removals: readonly Removal[], mode: KeepMode): Promise<readonly Refusal[]> {
     const problems: Refusal[] = [];
     if (removals.length > 0)
-      await spareData(this.#options.client, new Set(removals.map(({ uid }) => uid)), mode === 'restored');
-    for (const removal of removals) {
+      await spareData(
+        this.#options.client,
+        new Set(removals.map(({ uid }) => uid)),
+        mode === 'restored' || mode === 'trial',
+      );
+    const webhooks = mode === 'restored' ? await findOrphanedWebhooks(this.#options.client, removals) : [];
+    for (const removal of [...webhooks, ...removals]) {
       const problem = await this.#removeOne(removal);
       if (problem !== null) problems.push(problem);
     }
     return problems;
   }
 
-  async #removeOne({ key, place, uid }: Removal): Promise<Refusal | null> {
+  async #removeOne({ key, place, uid, awaitsPods }: Removal): Promise<Refusal | null> {
     try {
-      await this.#options.client.remove(place, { uid, propagation: 'Background' });
+      await this.#options.client.remove(place, {
+        uid,
+        propagation: awaitsPods ? 'Foreground' : 'Background',
+      });
       this.#context.log.info({ object: key }, 'deleted an object that is no longer in the manifests');
       return null;
     } catch (error) {

@@ -56,6 +56,8 @@ export interface Removal {
   readonly key: string;
   readonly place: ObjectRef;
   readonly uid: string;
+  /** Whether the object stays visible until its pods have ended. */
+  readonly awaitsPods?: boolean;
 }
 
 export interface ManifestsPlan {

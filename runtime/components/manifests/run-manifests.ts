@@ -50,6 +50,8 @@ const restMilliseconds = 30_000;
 /** The timers are stored this often: during a trial, and while a postponed release waits. */
 const checkpointSeconds = { trial: 15, rest: 300 };
 const calmSeconds = 15;
+/** Shorter work extends no trial, or an autoscaler could keep a bad release on trial. */
+const longWorkSeconds = 10;
 const maxSilentFailures = 4;
 
 /** Runs until `context.signal` aborts. */
@@ -85,8 +87,10 @@ class ReleaseFollower {
   #differences: Differences = new Map();
   #lookedAt: number | null = null;
   #ledSeconds = 0;
-  /** The value of `#ledSeconds` when the last work ended. */
-  #workEnd: number | 'working' | 'none' = 'none';
+  /** For how long the release has been at work without a break. */
+  #workedSeconds = 0;
+  /** The value of `#ledSeconds` when the last long work ended. */
+  #workEnd: number | null = null;
 
   constructor(context: ControllerContext, options: ManifestsOptions) {
     this.#context = context;
@@ -107,13 +111,13 @@ class ReleaseFollower {
     const applied = await this.#switchTo(appliedRelease(state), offer);
     const assessment = await applied.step(state);
     if (assessment === null || signal.aborted) return busyMilliseconds;
-    const look = await this.#observe(state, offer, assessment);
+    const look = await this.#observe(state, offer, applied.list, assessment);
     const next = await this.#withLog(state, planTrial(this.#track(state, look), look), assessment);
     await this.#store.write(next, offer, checkpointSeconds[next.trial ? 'trial' : 'rest']);
     if (next.trial?.phase !== state.trial?.phase || appliedRelease(next).id !== applied.id) return 0;
     const isBusy = next.trial
       ? next.trial.phase !== 'stopped'
-      : this.#differences.size > 0 || (!!this.#options.restarts && !next.baseline && this.#ledSeconds < 120);
+      : this.#differences.size > 0 || (!next.baseline && this.#ledSeconds < 120);
     return Math.max(0, Math.min(applied.dueAt - clock.now(), isBusy ? busyMilliseconds : restMilliseconds));
   }
 
@@ -137,6 +141,7 @@ class ReleaseFollower {
   async #observe(
     state: TrialState,
     { release, list }: Offer,
+    applied: ManifestList,
     assessment: Assessment,
   ): Promise<TrialObservation> {
     const { client, inventory, site, restarts } = this.#options;
@@ -150,11 +155,11 @@ class ReleaseFollower {
     };
     this.#lookedAt = clock.now();
     this.#ledSeconds += times.elapsedSeconds;
-    if (assessment.isWorking) this.#workEnd = 'working';
-    else if (this.#workEnd === 'working') this.#workEnd = this.#ledSeconds;
+    if (!assessment.isWorking && this.#workedSeconds >= longWorkSeconds) this.#workEnd = this.#ledSeconds;
+    this.#workedSeconds = assessment.isWorking ? this.#workedSeconds + times.elapsedSeconds : 0;
     const isPreparing = trial?.phase === 'prepare' && trial.release.id === release.id;
     this.#preparation = isPreparing
-      ? (this.#preparation ?? new Preparation(this.#options, site, clock))
+      ? (this.#preparation ?? new Preparation(this.#options, site, clock, applied))
       : null;
     const isCalm = findStarting(state, release, { ...assessment, ...times }) === undefined;
     return {
@@ -165,18 +170,16 @@ class ReleaseFollower {
       otherSlots: restarts?.otherSlots() ?? [],
       request: this.#store.request,
       ledSeconds: this.#ledSeconds,
-      restedSeconds: typeof this.#workEnd === 'number' ? this.#ledSeconds - this.#workEnd : null,
+      restedSeconds: this.#workEnd === null || assessment.isWorking ? null : this.#ledSeconds - this.#workEnd,
       absent: trial ? await site.absent() : [],
       runs: startedRuns(await client.find(inventoryRef(inventory))),
     };
   }
 
-  /** A list that needs no restart takes its baseline just before each release. */
   #track(state: TrialState, look: TrialObservation): TrialState {
     const { restarts } = this.#options;
     if (state.trial !== null) return state;
-    if (restarts === undefined) return { ...state, baseline: null };
-    const isDisturbed = restarts.isDisturbed() || look.offered.id !== state.good.id;
+    const isDisturbed = restarts?.isDisturbed() || look.offered.id !== state.good.id;
     const { baseline, differences } = trackBaseline(state.baseline, this.#differences, look, isDisturbed);
     this.#differences = differences;
     return { ...state, baseline };

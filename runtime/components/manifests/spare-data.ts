@@ -13,7 +13,7 @@ import { pruneAnnotation } from './plan-manifests.ts';
 
 /**
  * @param pruned the UIDs of the objects that are about to be deleted
- * @param isUndo also keep Secrets and definitions, and ignore `pruneAnnotation`
+ * @param isUndo for an undo or a trial: also keep Secrets and definitions, and ignore `pruneAnnotation`
  */
 export async function spareData(
   client: ApiClient,

@@ -10,7 +10,7 @@ import type {
 import type { CronJob, Job } from '../../kubernetes/api/schemas/generated/types/api-batch-v1.ts';
 import type { Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { partOfLabel } from '../manifest-labels.ts';
-import { type Cause, explainPods } from './explain-pod.ts';
+import { type Cause, cannotStart, explainPods } from './explain-pod.ts';
 import {
   type RolloutState,
   rolloutOfDaemonSet,
@@ -89,6 +89,14 @@ export function applicationProblems(all: Workloads): readonly Problem[] {
       .filter((job) => isWatched(job) && job.metadata?.labels?.[partOfLabel] !== undefined)
       .flatMap((job) => failedJob(job, causeOf(counted('Job', job)))),
     ...all.pods.flatMap(failingAddon),
+    ...all.cronJobs.filter(isWatched).flatMap((one) => {
+      const cronJob = counted('CronJob', one);
+      const runs = jobsOf.get(idOf(cronJob)) ?? [];
+      return blockedRun(
+        cronJob,
+        runs.flatMap((job) => podsOf.get(idOf(counted('Job', job))) ?? []),
+      );
+    }),
     ...all.cronJobs
       .filter(isWatched)
       .flatMap((one) => failedRun(one, jobsOf.get(idOf(counted('CronJob', one))) ?? [])),
@@ -177,6 +185,15 @@ function failedJob(job: Job, cause: Cause | undefined): readonly Problem[] {
       command: `kubectl -n ${namespace} logs job/${name}`,
     }),
   ];
+}
+
+/** Such a run never fails, and with `Forbid` it blocks all later ones. */
+function blockedRun(cronJob: Application, pods: readonly Pod[]): readonly Problem[] {
+  const cause = explainPods(pods.filter(cannotStart));
+  if (cause === undefined) return [];
+  const fields = { ...fieldsOf(cronJob.namespace, cause), title: `A run of ${idOf(cronJob)} cannot start.` };
+  // A lost uplink must not hold up releases that do not need it.
+  return [problemOf(cause.isOfUplink ? 'CronJobFailed' : 'JobFailed', idOf(cronJob), fields)];
 }
 
 function failingAddon(pod: Pod): readonly Problem[] {

@@ -25,6 +25,13 @@ export function explainPods(pods: readonly Pod[]): Cause | undefined {
   return failed.find(({ isOfUplink }) => !isOfUplink) ?? failed[0] ?? causes[0];
 }
 
+/** Whether a container lacks its image or its configuration, so that its program has not run. */
+export function cannotStart({ status }: Pod): boolean {
+  return [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].some(
+    ({ state }) => ![...startingReasons, 'CrashLoopBackOff'].includes(state?.waiting?.reason ?? ''),
+  );
+}
+
 function causesOf({ metadata, status = {} }: Pod): readonly Cause[] {
   const starting = { words: `describe pod ${metadata?.name}`, hasFailed: false };
   const unscheduled = status.conditions?.find((one) => one.type === 'PodScheduled' && one.status === 'False');

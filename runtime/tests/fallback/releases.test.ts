@@ -6,6 +6,7 @@ import { planTrial } from '../../components/manifests/trial/plan-trial.ts';
 import { readRules } from '../../components/manifests/trial/read-rules.ts';
 import {
   appliedRelease,
+  barrierSince,
   firstTrialState,
   type ReleaseRecord,
   type TrialState,
@@ -37,7 +38,11 @@ t.test('each version reads the other’s states, and decides the same', withComm
     const look = randomLook(random, releaseOf(version));
     const ofOld = JSON.stringify(planOld(oldSchema.parse(JSON.parse(stored)), look));
     const next = planTrial(stateSchema.parse(JSON.parse(stored)), look);
-    assert.deepEqual(summarize(next), summarize(stateSchema.parse(JSON.parse(ofOld))));
+    // Version 0.4.0 drops the newer fields, and knows only the barrier of the applied release.
+    const asRead = stateSchema.parse(oldSchema.parse(JSON.parse(encodeState(next))));
+    const isBarredEarlier = next.barredOffer !== null && JSON.parse(ofOld).barredOffer === null;
+    if (isBarredEarlier) assert.ok(barrierSince(next, look.offered.version!));
+    else assert.deepEqual(summarize(asRead), summarize(stateSchema.parse(JSON.parse(ofOld))));
     assert.deepEqual(stateSchema.parse(JSON.parse(encodeState(next))), next);
     reached.add(`${next.trial?.phase ?? 'rest'}${unprovenOf(next) ? ', unproven' : ''}`);
     stored = pick(random, [ofOld, encodeState(next)]);
@@ -89,6 +94,9 @@ function randomLook(random: () => number, offered: ReleaseRecord): TrialObservat
     absent: random() < 0.1 ? ['n2'] : [],
     foreign: {},
     runs: [],
+    changed: [],
+    bystanders: [],
+    spared: [],
     refusals: random() < 0.1 ? [down] : [],
     awaitedImage: null,
     awaitedBackup: null,

@@ -131,6 +131,14 @@ await t.test('only warns if the refusal is uncertain, or nobody has named the ve
   t.match((await update([set('1Gi')], [set('2Gi')], false)).warnings, [/refuse this change/]);
 });
 
+await t.test('refuses a renamed StatefulSet, which would start empty', async (t) => {
+  const renamed = { ...set('1Gi'), metadata: { name: 'b', annotations: {} } };
+  await t.rejects(
+    update([set('1Gi')], [renamed]),
+    /m\.json, line 1: .* empty \w+ default.a-b-0.*a-a-0" to .*ignore/,
+  );
+});
+
 await t.test('lists what is deleted, and what stays', async (t) => {
   const first = [
     set('1Gi'),

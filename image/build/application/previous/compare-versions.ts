@@ -5,6 +5,7 @@
 
 import path from 'node:path';
 import { chooseObjects } from '../../../../runtime/components/manifests/choose-objects.ts';
+import { findAbandoned } from '../../../../runtime/components/manifests/claims/abandoned-claims.ts';
 import {
   hasGeneratedValues,
   withStandIns,
@@ -25,6 +26,7 @@ import {
   planManifests,
   type WantedObject,
 } from '../../../../runtime/components/manifests/plan-manifests.ts';
+import { readRules } from '../../../../runtime/components/manifests/trial/read-rules.ts';
 import type { ApiObject } from '../../../../runtime/kubernetes/api/objects/object-bytes.ts';
 import { isSet, listAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { BuildError } from '../../../base/build-error.ts';
@@ -82,6 +84,14 @@ async function playUpdate(
       const text = `sites with ${path.basename(previous.file)} refuse this change${doubt}: ${message}`;
       (doubt === '' ? context.fault : context.warn)(describeRefusal(source, { field, message: text }));
     }
+  }
+  const { ignore } = readRules(objects).rules;
+  for (const { subject, title, advice, successor } of findAbandoned(earlier, objects)) {
+    const source = sources.get(wanted[objects.indexOf(successor)]!.key)!;
+    if (!ignore.includes(subject))
+      context.fault(
+        `${source.placeOf()}: sites with ${path.basename(previous.file)} refuse this release: ${title} ${advice}`,
+      );
   }
   return { previous: previous.file, ...listRemovals(site, wanted, plan) };
 }

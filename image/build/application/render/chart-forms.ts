@@ -14,11 +14,11 @@ import {
 } from '../../../../runtime/components/manifests/hooks/annotations.ts';
 import {
   type Action,
+  mergePatch,
   onlyAnnotation,
   upgradeAnnotation,
 } from '../../../../runtime/components/manifests/hooks/forms.ts';
 import type { ParsedManifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
-import { objectAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import type { RecipeChart } from '../../recipe/charts-schema.ts';
 import { annotate, idOf } from './chart-objects.ts';
 import type { Rendering } from './generated/varying-fields.ts';
@@ -71,14 +71,4 @@ function joinPair(same: Rendering): Rendering {
   if (same.length !== 2 || pair.length !== 3 || !first || !later) return same;
   const [from, to] = [first, later].map(({ object }) => withAnnotation(object, onlyAnnotation, undefined));
   return [annotate({ ...first, object: from! }, upgradeAnnotation, JSON.stringify(mergePatch(from, to)))];
-}
-
-/** Returns the JSON merge patch that turns one value into the other. */
-export function mergePatch(from: unknown, to: unknown): unknown {
-  const [before, after] = [objectAt(from), objectAt(to)];
-  if (before !== from || after !== to) return to ?? null;
-  const changed = Object.keys({ ...before, ...after }).filter(
-    (key) => !isDeepStrictEqual(before[key], after[key]),
-  );
-  return Object.fromEntries(changed.map((key) => [key, mergePatch(before[key], after[key])]));
 }

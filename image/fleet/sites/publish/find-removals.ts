@@ -3,6 +3,11 @@ import { releasedKeys } from '../../../../runtime/components/manifests/choose-ob
 import { annotationOf } from '../../../../runtime/components/manifests/hooks/annotations.ts';
 import type { Manifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
 import {
+  referencesOf,
+  referencesOfSetting,
+  titleOf,
+} from '../../../../runtime/components/manifests/parse/references.ts';
+import {
   holdsData,
   isKept,
   pruneAnnotation,
@@ -14,7 +19,6 @@ import {
   stringAt,
 } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { type Content, objectsOf } from '../plan-configuration.ts';
-import { referencesOf, referencesOfSetting, titleOf } from '../render/references.ts';
 
 const dataFields = ['data', 'stringData', 'binaryData'];
 

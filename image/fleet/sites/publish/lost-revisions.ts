@@ -3,10 +3,10 @@
 import { maxFileBytes, pathOf } from '../../../../runtime/components/fleet/format/layout.ts';
 import { configurationSchema } from '../../../../runtime/components/fleet/format/orders.ts';
 import { openReport } from '../../../../runtime/components/fleet/format/report.ts';
+import { referencesOf, titleOf } from '../../../../runtime/components/manifests/parse/references.ts';
 import type { SiteEntry } from '../fleet-directory.ts';
 import { downloadOrder, type FleetAccess, openOrder } from '../order-files.ts';
 import { objectsOf } from '../plan-configuration.ts';
-import { referencesOf, titleOf } from '../render/references.ts';
 import type { SiteRenderer } from '../render/site-renderer.ts';
 import type { Comparison } from './compare-site.ts';
 import type { GitHistory } from './git-history.ts';

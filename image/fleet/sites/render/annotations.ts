@@ -6,7 +6,6 @@ import { BuildError } from '../../../base/build-error.ts';
 const choices = {
   'trivet/values': ['true', 'false'],
   'trivet/patch': ['merge', 'delete'],
-  'trivet/restart-on-change': ['true', 'false'],
 } as const;
 
 /** Returns undefined if the object lacks the annotation. @throws BuildError */

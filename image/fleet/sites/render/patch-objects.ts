@@ -2,23 +2,17 @@
  * Lays the objects of a site's folders over each other. An object replaces an earlier one, or patches it.
  * Pure.
  */
-import {
-  withAnnotation,
-  withField,
-  withoutStringData,
-} from '../../../../runtime/components/manifests/edit-object.ts';
-import { annotationOf } from '../../../../runtime/components/manifests/hooks/annotations.ts';
-import { formOf, upgradeAnnotation } from '../../../../runtime/components/manifests/hooks/forms.ts';
+import { withField, withoutStringData } from '../../../../runtime/components/manifests/edit-object.ts';
+import { inAllForms } from '../../../../runtime/components/manifests/hooks/forms.ts';
 import { sortKey } from '../../../../runtime/components/manifests/parse/list-manifests.ts';
 import type {
   Manifest,
   ParsedManifest,
 } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
+import { titleOf } from '../../../../runtime/components/manifests/parse/references.ts';
 import { objectAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { BuildError } from '../../../base/build-error.ts';
-import { mergePatch } from '../../../build/application/render/chart-forms.ts';
 import { choiceOf } from './annotations.ts';
-import { titleOf } from './references.ts';
 
 /** @throws BuildError */
 export function layerObjects(
@@ -72,13 +66,6 @@ function explaining({ placeOf }: ParsedManifest, merge: () => Manifest): Manifes
       : 'check its lists, and the fields that begin with $';
     throw new BuildError('recipe', `${placeOf()}: the patch does not fit the object: ${advice}.`);
   }
-}
-
-/** A chart's object can have another form for upgrades, which would undo a change of only the first form. */
-export function inAllForms(object: Manifest, change: (form: Manifest) => Manifest): Manifest {
-  if (annotationOf(object, upgradeAnnotation) === '') return change(object);
-  const [first, later] = [change(formOf(object, 'install')!), change(formOf(object, 'upgrade')!)];
-  return withAnnotation(first, upgradeAnnotation, JSON.stringify(mergePatch(first, later)));
 }
 
 export function withoutAnnotation(object: Manifest, name: string): Manifest {

@@ -8,6 +8,7 @@ import type {
   Manifest,
   ParsedManifest,
 } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
+import { titleOf } from '../../../../runtime/components/manifests/parse/references.ts';
 import { objectAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { BuildError } from '../../../base/build-error.ts';
 import { openCache } from '../../../base/cache/cache.ts';
@@ -19,7 +20,6 @@ import { findNeighbours } from '../../../build/application/render/lookup-copies.
 import type { Release, RenderedChart } from '../../../build/application/render/render-chart.ts';
 import { outputReader } from '../../../build/application/render/run-renderer.ts';
 import { operatorKind } from '../sops/decrypt-sops.ts';
-import { titleOf } from './references.ts';
 import { Spool } from './spool.ts';
 
 type Rendering = readonly ParsedManifest[];

@@ -4,6 +4,7 @@ import { hash } from 'node:crypto';
 import path from 'node:path';
 import { newestRelease, servedRelease, serveRelease } from '../../../../runtime/base/kubernetes-release.ts';
 import { oneAtATime } from '../../../../runtime/components/backup/site.ts';
+import { applyDefaults } from '../../../../runtime/components/manifests/defaults/apply-defaults.ts';
 import { withStandIns } from '../../../../runtime/components/manifests/generated/declarations.ts';
 import { formsOf } from '../../../../runtime/components/manifests/hooks/forms.ts';
 import { mergeManifests } from '../../../../runtime/components/manifests/parse/list-manifests.ts';
@@ -24,7 +25,6 @@ import { choiceOf } from './annotations.ts';
 import { layerObjects, withoutAnnotation } from './patch-objects.ts';
 import { applicationFor } from './read-application.ts';
 import { type RenderContext, Renderings } from './renderings.ts';
-import { withChecksums } from './restart-on-change.ts';
 import { hasPlaceholders, mergeValues, nestValues, type Scope, substitute } from './substitute.ts';
 
 /** @param sites only their folders are read. @throws BuildError, YamlFaultsError */
@@ -98,7 +98,7 @@ export class SiteRenderer implements Disposable {
     const settings = mergeSettings(folders.map(({ settingsFor }) => settingsFor(scope)));
     serveRelease((settings['api.version'] as typeof newestRelease | undefined) ?? newestRelease);
     const objects = mergeManifests(
-      withChecksums(await this.#objectsOf(folders, scope), this.#context.warn),
+      applyDefaults(await this.#objectsOf(folders, scope), { warn: this.#context.warn, fault: refuse }),
       () => {},
     );
     const content = planConfiguration(site, settings, objects, this.#fleet.readers);
@@ -180,4 +180,8 @@ export class SiteRenderer implements Disposable {
       );
     return this.#apis.get(servedRelease()) ?? null;
   }
+}
+
+function refuse(text: string): never {
+  throw new BuildError('recipe', text);
 }

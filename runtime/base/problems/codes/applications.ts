@@ -26,11 +26,15 @@ export const applicationCodes = {
   JobFailed: {
     kind: 'ApplicationDegraded',
     isHealth: true,
-    help: 'A Job of the manifests has failed, or its pod cannot run. Read its log, and release a correction.',
+    help: 'A Job of the manifests has failed, or the pod of a Job or CronJob cannot run. Read its log, and release a correction.',
   },
   CronJobFailed: {
     kind: 'CronJobFailed',
     help: 'The last run of a CronJob has failed. Read the log of its Job.',
+  },
+  WritersOverlap: {
+    delaySeconds: 300,
+    help: 'A Deployment starts its next pod while the old one still writes to a claim. Give the claim [one writer](release-data.md#one-writer).',
   },
   RouteBroken: {
     severity: 'critical',

@@ -20,9 +20,14 @@ export const manifestCodes = {
     command: 'trivet update status',
     help: 'A release has failed its [trial](releases.md), and the site runs the previous one. Publish a repaired release.',
   },
+  RollbackIncomplete: {
+    severity: 'critical',
+    command: 'trivet update status',
+    help: 'The previous manifests are back, but something that worked before the release does not. The message names it.',
+  },
   ReleasePostponed: {
     command: 'trivet update status',
-    help: 'A release has failed while a machine or the uplink was missing. The site [tries it again](releases.md#when-the-release-may-be-innocent).',
+    help: 'A release has failed for a reason that may lie elsewhere. The site [tries it again](releases.md#when-the-release-may-be-innocent).',
   },
   ReleaseStopped: {
     severity: 'critical',

@@ -2,6 +2,8 @@
  * One list installs new sites and upgrades old ones, but a chart can render other objects for an upgrade. The
  * list has the form for the installation, and annotations describe the difference. Pure.
  */
+import { isDeepStrictEqual } from 'node:util';
+import { objectAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { parseJson } from '../../../kubernetes/api/schemas/json-text.ts';
 import type { JsonValue } from '../../../kubernetes/api/schemas/protobuf/json-value.ts';
 import { applyMergePatch } from '../../../kubernetes/apiserver/patch/merge-patch.ts';
@@ -37,4 +39,21 @@ export function formOf<Value extends object>(object: Value, action: Action): Val
 
 export function formsOf<Value extends object>(object: Value): readonly Value[] {
   return [...new Set([formOf(object, 'install'), formOf(object, 'upgrade')])].filter((form) => form !== null);
+}
+
+/** A chart's object can have another form for upgrades, which would undo a change of only the first form. */
+export function inAllForms<Value extends object>(object: Value, change: (form: Value) => Value): Value {
+  if (annotationOf(object, upgradeAnnotation) === '') return change(object);
+  const [first, later] = [change(formOf(object, 'install')!), change(formOf(object, 'upgrade')!)];
+  return withAnnotation(first, upgradeAnnotation, JSON.stringify(mergePatch(first, later)));
+}
+
+/** Returns the JSON merge patch that turns one value into the other. */
+export function mergePatch(from: unknown, to: unknown): unknown {
+  const [before, after] = [objectAt(from), objectAt(to)];
+  if (before !== from || after !== to) return to ?? null;
+  const changed = Object.keys({ ...before, ...after }).filter(
+    (key) => !isDeepStrictEqual(before[key], after[key]),
+  );
+  return Object.fromEntries(changed.map((key) => [key, mergePatch(before[key], after[key])]));
 }

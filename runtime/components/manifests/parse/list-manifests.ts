@@ -1,6 +1,7 @@
 /** Makes one list of the objects in several files. The builder and the cluster both use it. Pure. */
 import { isDeepStrictEqual } from 'node:util';
 import { YamlFaultsError } from '../../../config/yaml-faults.ts';
+import { applyDefaults } from '../defaults/apply-defaults.ts';
 import { type Manifest, type ParsedManifest, parseManifests } from './parse-manifests.ts';
 import { splitDocuments } from './split-documents.ts';
 
@@ -23,12 +24,13 @@ export function isHidden(path: string): boolean {
 }
 
 /**
- * Returns the objects of all texts, sorted.
+ * Returns the objects of a source, sorted and with their defaults.
  * @throws YamlFaultsError that lists the faults of all files
  */
 export function listManifests(texts: readonly ManifestText[]): readonly Manifest[] {
   const conflicts: string[] = [];
-  const merged = mergeManifests(parseTexts(texts).flat(), (text) => conflicts.push(text));
+  const fault = (text: string): void => void conflicts.push(text);
+  const merged = applyDefaults(mergeManifests(parseTexts(texts).flat(), fault), { fault, warn: () => {} });
   // A cluster's source has nobody to warn, so two different forms of one object are refused.
   if (conflicts.length > 0) throw new YamlFaultsError(conflicts.slice(0, maxFaults), conflicts.length);
   return merged.map(({ object }) => object);

@@ -18,7 +18,7 @@ import { fastClock } from '../../rollout/testing/fast-clock.ts';
 import { imageInventory } from '../inventory.ts';
 import { isFinished } from '../job-runs.ts';
 import { ManifestsKeeper } from '../manifests-keeper.ts';
-import type { KeepMode } from '../plan-round.ts';
+import type { KeepMode } from '../round.ts';
 
 export const secretRef = (name: string, namespace = 'default') => ({ ...resources.secrets, namespace, name });
 

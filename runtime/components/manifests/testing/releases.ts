@@ -24,6 +24,13 @@ export function workloadOf(
   );
 }
 
+/** Returns the `template` of a workload whose pods write to a claim. */
+export function writerOf(name: string, image: string, claimName = 'data') {
+  const containers = [{ name: 'main', image, volumeMounts: [{ name: 'data', mountPath: '/data' }] }];
+  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName } }];
+  return { template: { metadata: { labels: labels(name) }, spec: { containers, volumes } } };
+}
+
 export function jobOf(name: string, image: string, more: object = {}): ApiObject {
   const template = { spec: { restartPolicy: 'Never', containers: [{ name: 'main', image }] } };
   return objectOf('Job', name, { spec: { backoffLimit: 0, template, ...more } }, 'batch/v1');

@@ -1,16 +1,22 @@
 /**
  * Plays the node agent in virtual time. The image `crash:N` fails, `far:N` needs the uplink, `slow:N` spends
- * N seconds in its startup probe, `late:N` then needs five more to become ready, and any other works.
+ * N seconds in its startup probe, `late:N` then needs five more to become ready, and `missing:N` cannot be
+ * pulled. Any other works.
  */
 
 import type { ContainerStatus, Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { clock } from '../../../kubernetes/controllers/testing/virtual-time.ts';
+import { writtenClaims } from '../../claim-use.ts';
 import { hasEnded } from '../../problems/application-problems.ts';
 
 export class SimulatedPods {
   hasUplink = true;
+  /** These images fail like `crash:N`. */
+  readonly broken = new Set<string>();
+  /** The claims that have had two writers at once. */
+  readonly contested = new Set<string>();
   /** The images of the Jobs' pods that have ended, in their order. */
   readonly runs: string[] = [];
   readonly #client: ApiClient;
@@ -27,6 +33,8 @@ export class SimulatedPods {
   }
 
   async step(pods: readonly Pod[]): Promise<void> {
+    const claims = pods.flatMap((pod) => writtenClaims({ ...pod, kind: 'Pod' }));
+    for (const claim of claims.filter((one, index) => claims.indexOf(one) < index)) this.contested.add(claim);
     for (const pod of pods.filter((one) => !hasEnded(one))) {
       const { uid, name = '' } = pod.metadata ?? {};
       const image = pod.spec?.containers?.[0]?.image ?? '';
@@ -51,6 +59,8 @@ export class SimulatedPods {
   #stateOf(image: string, seconds: number, isTask: boolean): Partial<ContainerStatus> & { phase?: string } {
     const [name, tag] = image.split(':');
     const failed = { terminated: { exitCode: 3 } };
+    if (name === 'missing')
+      return { state: { waiting: { reason: 'ImagePullBackOff', message: 'not found' } } };
     if (name === 'far' && !this.hasUplink)
       return {
         state: {
@@ -60,7 +70,7 @@ export class SimulatedPods {
     if (seconds < (name === 'slow' || name === 'late' ? Number(tag) : 2))
       return { started: false, state: { running: {} } };
     if (name === 'late' && seconds < Number(tag) + 5) return { started: true, state: { running: {} } };
-    if (name === 'crash')
+    if (name === 'crash' || this.broken.has(image))
       return isTask
         ? { phase: 'Failed', state: failed }
         : { state: { waiting: { reason: 'CrashLoopBackOff' } }, lastState: failed };

@@ -5,12 +5,13 @@ import type { HttpCheck } from '../../../config/release-schema.ts';
 import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
+import { perform } from '../../../kubernetes/client/writes.ts';
 import type { Workloads } from '../../problems/application-problems.ts';
 import { followWorkloads } from '../../problems/follow-workloads.ts';
 import type { ManifestList } from '../manifest-list.ts';
 import { type KeeperOptions, ManifestsKeeper, type Round } from '../manifests-keeper.ts';
 import { reasonOf } from '../object-applier.ts';
-import type { KeepMode } from '../plan-round.ts';
+import type { KeepMode } from '../round.ts';
 import { type Assessment, assessRelease } from './assess-release.ts';
 import { readRules } from './read-rules.ts';
 import { appliedRelease, type TrialState, unprovenOf, watchOf } from './state.ts';
@@ -71,16 +72,22 @@ export class AppliedList {
       workloads,
       health: [...checked, ...health],
       foreignBefore: watchOf(state)?.foreign ?? null,
+      changed: watchOf(state)?.changed ?? [],
       restarted: this.#findRestarted(workloads.pods),
     });
     await this.#deleteStuck(assessment.stuck);
+    for (const { metadata = {} } of assessment.stuckJobs) {
+      const { namespace = '', name = '', uid = '' } = metadata;
+      const options = { uid, propagation: 'Background' } as const;
+      await perform(client, { kind: 'remove', ref: { ...resources.jobs, namespace, name }, options });
+    }
     return assessment;
   }
 
   async #keep(state: TrialState): Promise<Round> {
-    const { isRestored, trial } = state;
+    const { trial } = state;
     const { clock } = this.#context;
-    const mode = unprovenOf(state) ? 'trial' : isRestored ? 'restored' : 'proven';
+    const mode = modeOf(state);
     if (this.#last?.mode === mode && clock.now() < this.dueAt) return this.#last.round;
     const round = await this.#keeper.keep(this.list, mode);
     const failures = round.isDone || round.hasAdvanced ? 0 : (this.#last?.failures ?? 0) + 1;
@@ -119,4 +126,10 @@ export class AppliedList {
       );
     }
   }
+}
+
+function modeOf(state: TrialState): KeepMode {
+  if (unprovenOf(state)) return 'trial';
+  if (state.trial?.phase === 'prune') return 'pruning';
+  return state.isRestored ? 'restored' : 'proven';
 }

@@ -5,6 +5,7 @@ import type { Problem } from '../../../base/problems/problem.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { numberAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { StatefulSet } from '../../../kubernetes/api/schemas/generated/types/api-apps-v1.ts';
+import type { Job } from '../../../kubernetes/api/schemas/generated/types/api-batch-v1.ts';
 import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { stringifyJson } from '../../../kubernetes/api/schemas/json-text.ts';
 import { hasEnded, idOf, isReady, ownerOf, type Workloads } from '../../problems/application-problems.ts';
@@ -20,7 +21,9 @@ import { type ListedTask, type TaskState, taskState } from './tasks.ts';
 import {
   isPulling,
   isStarting,
+  isUnproven,
   progressOf,
+  stuckJobs,
   stuckPods,
   subjectOf,
   subjectOfKey,
@@ -37,6 +40,7 @@ export interface ReleaseFacts {
   readonly health: readonly Problem[];
   /** `Watch.foreign`; null outside of a trial. */
   readonly foreignBefore: Watch['foreign'] | null;
+  readonly changed: Watch['changed'];
   /** The pods with a container that has restarted since the last observation. */
   readonly restarted: readonly Pod[];
 }
@@ -45,6 +49,7 @@ export interface Assessment extends ReleaseLook {
   readonly foreign: Watch['foreign'];
   readonly podsOf: ReadonlyMap<string, readonly Pod[]>;
   readonly stuck: readonly Pod[];
+  readonly stuckJobs: readonly Job[];
 }
 
 const warning = (subject: string, title: string): Finding => ({ subject, severity: 'warning', title });
@@ -75,6 +80,12 @@ export function assessRelease(facts: ReleaseFacts): Assessment {
     ...objectFindings(round, new Set(facts.tasks.map(({ task }) => task.key))),
     ...tasks.flatMap(taskFindings),
     ...own.flatMap(podFindings),
+    ...own
+      .filter(
+        ({ subject, manifest, live, pods }) =>
+          facts.changed.includes(subject) && isUnproven(manifest.kind, live, pods),
+      )
+      .map(({ subject }) => warning(aspectOf(subject, 'template'), `No new pod of ${subject} is ready.`)),
     ...facts.restarted
       .map((pod) => idOf(ownerOf(pod)))
       .filter((subject) => subjects.has(subject))
@@ -86,6 +97,10 @@ export function assessRelease(facts: ReleaseFacts): Assessment {
   return {
     findings,
     progress: own.reduce((sum, { live }) => sum + progressOf(live), 0),
+    bystanders: facts.health
+      .filter(({ code, subject }) => code !== 'CheckFailed' && !subjects.has(subject))
+      .map(({ subject }) => subject),
+    spared: round.spared.map(subjectOfKey),
     dropsObjects: round.left.length > 0,
     succeededTasks: succeeded.length,
     templates: hashOf(stringifyJson(own.map(({ live }) => live.spec?.template))),
@@ -100,6 +115,7 @@ export function assessRelease(facts: ReleaseFacts): Assessment {
     runningTask: running?.subject ?? (isUnknown ? 'perhaps one of its Jobs' : null),
     foreign,
     podsOf,
+    stuckJobs: stuckJobs(workloads, subjects, podsOf),
     stuck: own.flatMap(({ manifest, live, pods }) =>
       manifest.kind === 'StatefulSet' ? stuckPods(live as StatefulSet, pods) : [],
     ),

@@ -9,10 +9,12 @@ const headlines: Readonly<Record<string, string>> = {
   stopped: 'has failed, and is still applied',
 };
 
-export function describeVerdict({
-  origin,
-  outcome,
-  reason,
-}: Readonly<Record<'origin' | 'outcome' | 'reason', string>>): string {
+interface Described extends Readonly<Record<'origin' | 'outcome' | 'reason', string>> {
+  readonly unrepaired?: string | undefined;
+}
+
+export function describeVerdict({ origin, outcome, reason, unrepaired }: Described): string {
+  if (unrepaired)
+    return `The rollback of ${origin} has not repaired the site yet. ${unrepaired} ${reason}`.trim();
   return `The release of ${origin} ${headlines[outcome] ?? outcome}. ${reason}`.trim();
 }

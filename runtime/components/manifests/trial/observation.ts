@@ -15,6 +15,10 @@ export interface Finding extends Pick<Problem, 'subject' | 'severity' | 'title' 
 /** The state of the release that is applied. */
 export interface ReleaseLook {
   readonly findings: readonly Finding[];
+  /** The subjects of the findings that are about no object and no check of the release. */
+  readonly bystanders: readonly string[];
+  /** The custom objects that an undo has left, because they may stand for data. */
+  readonly spared: readonly string[];
   /** Grows with each pod that becomes ready. */
   readonly progress: number;
   /** A hash of the workloads' templates. When it changes, `progress` begins again with the new pods. */
@@ -51,6 +55,8 @@ export interface TrialObservation extends ReleaseLook {
   readonly runs: readonly string[];
   /** In the phase `prepare`: the objects that the API would refuse. Null until they are checked. */
   readonly refusals: readonly Finding[] | null;
+  /** In the phase `prepare`: the workloads whose template differs from the applied release's. */
+  readonly changed: readonly string[];
   /** In the phase `prepare`: a sentence about an image that a machine still lacks. */
   readonly awaitedImage: string | null;
   /** In the phase `prepare`: a sentence about the backup that the release waits for. */
@@ -58,12 +64,12 @@ export interface TrialObservation extends ReleaseLook {
 }
 
 /** A subject is an object, such as `Job shop/x`, or one aspect of it, such as `Job shop/x (manifest)`. */
-export function aspectOf(object: string, aspect: 'manifest' | 'run' | 'pods'): string {
+export function aspectOf(object: string, aspect: 'manifest' | 'run' | 'pods' | 'template'): string {
   return `${object} (${aspect})`;
 }
 
 export function objectIn(subject: string): string {
-  return subject.replace(/ \((manifest|run|pods)\)$/, '');
+  return subject.replace(/ \((manifest|run|pods|template)\)$/, '');
 }
 
 /** Returns a part of the running release that gets time to start, before `release` is applied. */

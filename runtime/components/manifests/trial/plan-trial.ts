@@ -5,7 +5,9 @@
 
 import { compareVersions } from '../../../base/version-order.ts';
 import { type Baseline, baselineOf } from '../../problems/regressions.ts';
+import { awaitUndo, forgetRepaired } from './judge-undo.ts';
 import {
+  aspectOf,
   countedFindings,
   explainFindings,
   type Finding,
@@ -37,8 +39,7 @@ const readySeconds = 120;
 const imagesSeconds = 1_800;
 /** After a power cut, pods get this long to start, even if the release's time is over. */
 const restartSeconds = 180;
-/** The good release gets this long to become healthy again, before machines return to their other slot. */
-const undoSeconds = 120;
+const maxBystanderExcuses = 2;
 /**
  * The pauses before further attempts of a postponed release. After the last one, only an operator retries.
  */
@@ -47,11 +48,11 @@ export const retrySeconds = [600, 3_600, 14_400, 43_200, 86_400, 259_200] as con
 export function planTrial(before: TrialState, look: TrialObservation): TrialState {
   const marked = withBarrier(before, look.succeededTask && `${look.succeededTask} has run`);
   const state = {
-    ...marked,
+    ...forgetRepaired(marked, look),
     barredOffer: isBarredFallback(marked, look) ? look.offered.origin : null,
   };
   const { trial } = state;
-  if (trial?.phase === 'undo') return awaitUndo(state, look);
+  if (trial?.phase === 'undo') return awaitUndo(state, trial.release, look);
   if (look.request !== null && look.request.id !== state.handled) return obey(state, look, look.request);
   if (look.offered.id !== trial?.release.id) {
     const next = considerOffer(state, look);
@@ -119,6 +120,7 @@ function prepare(before: TrialState, trial: PreparingTrial, look: TrialObservati
     trial.unproven === null &&
     !state.failures.some(({ id }) => id === release.id);
   const absent = isLossFresh ? [] : [...look.absent];
+  const changed = [...new Set([...look.changed, ...(trial.unproven?.watch.changed ?? [])])];
   const wasInterrupted = trial.unproven?.watch.wasInterrupted ?? false;
   return enter(
     { ...state, baseline },
@@ -126,7 +128,7 @@ function prepare(before: TrialState, trial: PreparingTrial, look: TrialObservati
       phase: 'watch',
       release: successorOf(state, release, look),
       reason: 'Its objects are being applied.',
-      watch: { ...newWatch, absent, foreign: look.foreign, wasInterrupted },
+      watch: { ...newWatch, absent, foreign: look.foreign, wasInterrupted, changed },
     },
   );
 }
@@ -135,11 +137,18 @@ function prepare(before: TrialState, trial: PreparingTrial, look: TrialObservati
  * A repair is compared with the good release, or one with the same fault would pass. But a stopped release
  * may have stayed for weeks, and what else has broken in that time must not hold its repair up.
  */
-function chooseBaseline(state: TrialState, { findings }: TrialObservation): Baseline {
+function chooseBaseline(state: TrialState, look: TrialObservation): Baseline {
+  const findings = look.findings.filter(({ subject }) => subject !== aspectOf(objectIn(subject), 'template'));
   const { baseline, failures } = state;
   const unproven = unprovenRelease(state);
   if (baseline === null) return baselineOf(findings);
   const stopped = failures.find(({ id, outcome }) => id === unproven?.id && outcome === 'stopped');
+  // A bystander that is still broken after an undo was not broken by this release.
+  if (unproven === null && failures.some(({ id }) => id === look.offered.id))
+    return {
+      ...baseline,
+      ...baselineOf(findings.filter(({ subject }) => look.bystanders.includes(subject))),
+    };
   if (stopped === undefined) return baseline;
   return {
     ...baseline,
@@ -185,6 +194,8 @@ function watch(before: TrialState, last: WatchingTrial, look: TrialObservation):
   if (isOnlyPulling(findings)) return { ...state, trial: { ...trial, reason } };
   if (look.restedSeconds !== null && look.restedSeconds < Math.min(readySeconds, trialSeconds)) return state;
   if (findings.some(({ isOfUplink }) => isOfUplink)) return postpone('The uplink may be the cause.');
+  if (harmsOnlyBystanders(state, last, findings, look))
+    return postpone('The release has not changed that workload.');
   return lost
     ? postpone(`The cause may be that ${lost} cannot be reached.`)
     : fail(state, release, look, { reason });
@@ -207,10 +218,19 @@ function isOnlyPulling(findings: readonly Finding[]): boolean {
   return findings.every(({ subject, severity }) => severity !== 'critical' && pulling.has(objectIn(subject)));
 }
 
-function awaitUndo(before: TrialState, look: TrialObservation): TrialState {
-  const state = count(before, look, undoSeconds);
-  const isHealthy = countedFindings(state, state.good, look.findings).length === 0;
-  return isHealthy || state.timers.waited >= undoSeconds ? enter(state, null) : state;
+/** A release can harm other people's workloads, for example by a policy. So this excuse wears off. */
+function harmsOnlyBystanders(
+  { failures }: TrialState,
+  { phase, release, watch }: WatchingTrial,
+  findings: readonly Finding[],
+  { bystanders }: TrialObservation,
+): boolean {
+  return (
+    phase === 'watch' &&
+    (failures.find(({ id }) => id === release.id)?.attempts ?? 0) < maxBystanderExcuses &&
+    findings.some(({ subject }) => subject in watch.foreign) &&
+    findings.every(({ subject }) => bystanders.includes(subject))
+  );
 }
 
 /** The timer stops at `maxSeconds`, so that a long wait writes nothing. */

@@ -4,6 +4,8 @@ import type { Clock } from '../../../base/clock.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { ApiError } from '../../../kubernetes/api/status.ts';
+import { resources } from '../../../kubernetes/client/object-ref.ts';
+import { findAbandoned } from '../claims/abandoned-claims.ts';
 import { beforeRecreate, fitManifest } from '../fit-manifest.ts';
 import { describeInvalidRules, hasGeneratedValues } from '../generated/declarations.ts';
 import { annotationOf, eventsOf, releaseAnnotation } from '../hooks/annotations.ts';
@@ -22,10 +24,11 @@ import type { Finding, TrialObservation } from './observation.ts';
 import { readRules } from './read-rules.ts';
 import type { ReleaseRecord } from './state.ts';
 import type { TrialSite } from './trial-site.ts';
+import { changedWorkloads } from './workloads.ts';
 
-type Prepared = Pick<TrialObservation, 'refusals' | 'awaitedImage' | 'awaitedBackup'>;
+type Prepared = Pick<TrialObservation, 'refusals' | 'awaitedImage' | 'awaitedBackup' | 'changed'>;
 
-export const unprepared: Prepared = { refusals: null, awaitedImage: null, awaitedBackup: null };
+export const unprepared: Prepared = { refusals: null, awaitedImage: null, awaitedBackup: null, changed: [] };
 
 const backupRetryMilliseconds = 600_000;
 const backingUp = 'A backup is being made first.';
@@ -35,10 +38,12 @@ export class Preparation {
   readonly #keeper: KeeperOptions;
   readonly #site: TrialSite;
   readonly #clock: Clock;
+  readonly #applied: readonly ApiObject[];
   #refusals: readonly Finding[] | null = null;
   #backup: { readonly wait: string | null; readonly dueAt: number } = { wait: backingUp, dueAt: -Infinity };
 
-  constructor(keeper: KeeperOptions, site: TrialSite, clock: Clock) {
+  constructor(keeper: KeeperOptions, site: TrialSite, clock: Clock, applied: ManifestList) {
+    this.#applied = asUpgrade(applied);
     this.#keeper = keeper;
     this.#site = site;
     this.#clock = clock;
@@ -46,14 +51,32 @@ export class Preparation {
 
   /** @param isCalm whether the running release has had its time to start, which the hooks of a backup need */
   async look({ images, rules }: ReleaseRecord, list: ManifestList, isCalm: boolean): Promise<Prepared> {
-    this.#refusals ??= await findRefusals(this.#keeper, list);
+    const objects = asUpgrade(list);
+    this.#refusals ??= [
+      ...(await findRefusals(this.#keeper, objects)),
+      ...(await this.#findAbandoned(objects)),
+    ];
     const [awaitedImage = null] = await this.#site.awaitedImages(images);
     if (rules.backupFirst && isCalm && this.#clock.now() >= this.#backup.dueAt) void this.#backUp();
     return {
       refusals: this.#refusals,
       awaitedImage,
+      changed: changedWorkloads(this.#applied, objects),
       awaitedBackup: rules.backupFirst ? this.#backup.wait : null,
     };
+  }
+
+  async #findAbandoned(objects: readonly ApiObject[]): Promise<readonly Finding[]> {
+    const { items } = await this.#keeper.client.list({ ...resources.persistentVolumeClaims, namespace: '' });
+    const bound = items
+      .filter(({ spec }) => spec?.volumeName)
+      .map(({ metadata }) => `PersistentVolumeClaim ${metadata.namespace}/${metadata.name}`);
+    return findAbandoned(this.#applied, objects, new Set(bound)).map(({ subject, title, advice }) => ({
+      subject,
+      severity: 'critical',
+      title,
+      advice,
+    }));
   }
 
   async #backUp(): Promise<void> {
@@ -68,13 +91,16 @@ export class Preparation {
   }
 }
 
+/** Only an upgrade meets objects that exist. */
+function asUpgrade({ objects }: ManifestList): readonly ApiObject[] {
+  return objects.flatMap((object) => formOf(object, 'upgrade') ?? []);
+}
+
 /** Returns the objects that the API would refuse, whatever else the release applies before them. */
 async function findRefusals(
   { client, inventory }: KeeperOptions,
-  list: ManifestList,
+  objects: readonly ApiObject[],
 ): Promise<readonly Finding[]> {
-  // Only an upgrade meets objects that exist.
-  const objects = list.objects.flatMap((object) => formOf(object, 'upgrade') ?? []);
   const fault = readRules(objects).fault ?? describeInvalidRules(objects);
   if (fault !== null) return [{ subject: 'Rules', severity: 'warning', title: fault }];
   const { wanted } = await observe(client, objects.filter(canBeCheckedAlone(objects)), []);

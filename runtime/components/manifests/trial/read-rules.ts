@@ -14,7 +14,7 @@ export interface FoundRules {
   readonly fault: string | null;
 }
 
-const maxRulesCharacters = 65_536;
+export const maxRulesCharacters = 65_536;
 
 export function isRules(object: unknown): boolean {
   return stringAt(object, 'kind') === 'ConfigMap' && rulesLabel in objectAt(object, 'metadata', 'labels');

@@ -12,7 +12,14 @@ export function releaseProblems(state: TrialState, name: string): readonly Probl
   const command = (words: string): string => `trivet update ${words} ${name}`;
   const current = state.failures.filter(({ isOutdated }) => !isOutdated);
   const shown = current.filter((one) => one === current.at(-1) || one.id === appliedRelease(state).id);
-  const problems = shown.map(({ origin, outcome, reason, log, attempts }) => {
+  const problems = shown.map(({ origin, outcome, reason, log, attempts, unrepaired = [], spared = [] }) => {
+    const kept =
+      spared.length > 0 ? ` These objects stay, because they may hold data: ${spared.join(', ')}.` : '';
+    if (unrepaired.length > 0)
+      return problemOf('RollbackIncomplete', `Release ${origin}`, {
+        title: `The rollback of ${origin} has not repaired the site yet.`,
+        advice: `${unrepaired.map(({ title }) => title).join(' ')} Repair that, or publish a repaired release.${kept}`,
+      });
     const isRetried = attempts <= retrySeconds.length;
     const remedy = {
       undone: `The site runs ${appliedRelease(state).origin}. Publish a repaired release.`,
@@ -22,7 +29,7 @@ export function releaseProblems(state: TrialState, name: string): readonly Probl
     const title = describeVerdict({ origin, outcome, reason: '' });
     return problemOf(codes[outcome], `Release ${origin}`, {
       title,
-      advice: `${reason} ${remedy}`,
+      advice: `${reason} ${remedy}${kept}`,
       ...(log && { log }),
     });
   });

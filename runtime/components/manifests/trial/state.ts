@@ -32,6 +32,8 @@ export const watchSchema = z.object({
   foreign: z.record(z.string(), z.number()),
   /** Whether a machine or the leader was lost since the release was applied. */
   wasInterrupted: z.boolean(),
+  /** The workloads with a new template. They must become ready, even if they were broken before. */
+  changed: z.array(z.string()).default([]),
 });
 export type Watch = z.infer<typeof watchSchema>;
 
@@ -42,6 +44,7 @@ export const newWatch: Watch = {
   absent: [],
   foreign: {},
   wasInterrupted: false,
+  changed: [],
 };
 
 export interface WatchedRelease {
@@ -86,6 +89,10 @@ const failureSchema = recordSchema.pick({ id: true, origin: true, version: true 
   attempts: z.int(),
   /** Whether a later release has passed. The failure is then remembered, but not reported. */
   isOutdated: z.boolean(),
+  /** The parts that worked before the release, and have not returned since its undo. */
+  unrepaired: z.array(z.object({ subject: z.string(), title: z.string() })).optional(),
+  /** `ReleaseLook.spared` at the end of the undo. */
+  spared: z.array(z.string()).optional(),
 });
 export type Failure = z.infer<typeof failureSchema>;
 
@@ -164,11 +171,12 @@ export function keptReleases(state: TrialState): readonly ReleaseRecord[] {
 export function verdictsOf({ good, trial, failures }: TrialState): readonly Verdict[] {
   const verdicts: Verdict[] = [
     { origin: good.origin, outcome: 'passed', reason: '' },
-    ...failures.map(({ id, origin, outcome, reason }): Verdict => {
+    ...failures.map(({ id, origin, outcome, reason, unrepaired }): Verdict => {
       const isUnderway = trial?.phase === 'undo' && trial.release.id === id;
       // Rollouts and waves give a release up as soon as they read `undoing`.
       if (isUnderway && outcome === 'postponed')
         return { origin, outcome: 'trial', reason: `It is being undone for now. ${reason}` };
+      if (unrepaired?.[0]) return { origin, outcome, reason, unrepaired: unrepaired[0].title };
       return { origin, outcome: isUnderway ? 'undoing' : outcome, reason };
     }),
   ];

@@ -1,5 +1,5 @@
 /**
- * Keeps the baseline up to date between two trials. A new image arrives with a restart, after which all pods
+ * Keeps the baseline up to date between two trials. A release often arrives just after a start, when all pods
  * are down for a while. So its trial needs a record of what worked before. Pure.
  */
 import { type Baseline, baselineOf, findRegressions } from '../../problems/regressions.ts';

@@ -60,7 +60,8 @@ t.test('an undo takes a port back from a Service that the failed release has add
 t.test('a failed Job cannot hide by deleting itself', async (t) => {
   const site = await simulateSite(t, [web('web:1')]);
   site.offer(2, [web('web:2'), jobOf('migrate', 'crash:2', { ttlSecondsAfterFinished: 0 })]);
-  await site.wait(40);
+  await site.reaches(2, 'undoing', 40);
+  await site.wait(5);
   t.equal(site.outcome(2), 'undone');
   site.offer(3, [web('web:3'), jobOf('migrate', 'migrate:3', { ttlSecondsAfterFinished: 0 })]);
   await site.reaches(3, 'passed');

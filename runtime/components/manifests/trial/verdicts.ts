@@ -19,6 +19,8 @@ const verdictSchema = z.object({
   outcome: z.enum(['trial', 'passed', 'undoing', 'undone', 'postponed', 'stopped']),
   /** Full sentences: what the trial waits for, or why it has failed. */
   reason: z.string(),
+  /** A sentence, if the previous manifests are back but not the earlier health. */
+  unrepaired: z.string().optional(),
 });
 export type Verdict = z.infer<typeof verdictSchema>;
 

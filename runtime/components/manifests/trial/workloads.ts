@@ -1,14 +1,17 @@
 /** Finds out how far the workloads of a release have come. Pure. */
 
+import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { numberAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { booleanAt, numberAt, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type {
   DaemonSet,
   Deployment,
   StatefulSet,
 } from '../../../kubernetes/api/schemas/generated/types/api-apps-v1.ts';
+import type { Job } from '../../../kubernetes/api/schemas/generated/types/api-batch-v1.ts';
 import type { ContainerStatus, Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
-import { idOf, isReady, type Workloads } from '../../problems/application-problems.ts';
+import { idOf, isReady, ownerOf, type Workloads } from '../../problems/application-problems.ts';
+import { cannotStart } from '../../problems/explain-pod.ts';
 import { formatKey, parseKey } from '../object-key.ts';
 
 export type Workload = Deployment | StatefulSet | DaemonSet;
@@ -41,6 +44,58 @@ export function progressOf(workload: Workload): number {
   if (count('observedGeneration') < numberAt(workload, 'metadata', 'generation')) return 0;
   const updated = count('updatedReplicas') + count('updatedNumberScheduled');
   return 2 * updated + count('readyReplicas') + count('numberReady');
+}
+
+/** Returns the subjects of the workloads that get other pods. */
+export function changedWorkloads(
+  before: readonly ApiObject[],
+  after: readonly ApiObject[],
+): readonly string[] {
+  const templateOf = (one: ApiObject) => objectAt(one, 'spec', 'template');
+  const earlier = new Map(before.map((one) => [subjectOf(one), templateOf(one)]));
+  return after
+    .filter(
+      (one) =>
+        one.apiVersion === 'apps/v1' && !isDeepStrictEqual(templateOf(one), earlier.get(subjectOf(one))),
+    )
+    .map(subjectOf);
+}
+
+/** Whether no pod of the newest template is ready. While the workload has none, an old pod counts. */
+export function isUnproven(kind: string, workload: Workload, pods: readonly Pod[]): boolean {
+  const count = (name: string): number => numberAt(workload, 'status', name);
+  const wanted = numberAt(workload, 'spec', 'replicas') + count('desiredNumberScheduled');
+  if (wanted === 0 || booleanAt(workload, 'spec', 'paused')) return false;
+  const ready = pods.filter(isReady);
+  if (count('updatedReplicas') + count('updatedNumberScheduled') === 0) return ready.length === 0;
+  if (kind === 'Deployment') return count('readyReplicas') <= count('replicas') - count('updatedReplicas');
+  const labelOf = (pod: Pod, name: string): string => stringAt(pod, 'metadata', 'labels', name);
+  if (kind === 'StatefulSet')
+    return !ready.some(
+      (pod) => labelOf(pod, 'controller-revision-hash') === stringAt(workload, 'status', 'updateRevision'),
+    );
+  const newestIn = (some: readonly Pod[]) =>
+    Math.max(...some.map((pod) => Number(labelOf(pod, 'pod-template-generation'))));
+  return newestIn(ready) < newestIn(pods);
+}
+
+/** Returns the runs of these CronJobs that cannot start, and whose template has been replaced since. */
+export function stuckJobs(
+  { cronJobs, jobs = [] }: Workloads,
+  subjects: ReadonlySet<string>,
+  podsOf: ReadonlyMap<string, readonly Pod[]>,
+): readonly Job[] {
+  const named = (kind: string, { metadata }: Pick<Job, 'metadata'>) =>
+    subjectOf({ kind, metadata } as ApiObject);
+  const templates = new Map(
+    cronJobs.map((one) => [named('CronJob', one), one.spec?.jobTemplate.spec?.template.spec]),
+  );
+  return jobs.filter((job) => {
+    const owner = idOf(ownerOf(job));
+    const isStuck =
+      subjects.has(owner) && templates.has(owner) && podsOf.get(named('Job', job))?.every(cannotStart);
+    return isStuck && !isDeepStrictEqual(job.spec?.template.spec, templates.get(owner));
+  });
 }
 
 export function containersOf({ status }: Pod): readonly ContainerStatus[] {

@@ -160,6 +160,11 @@ const siteFaults: readonly SiteFault[] = [
       faultCount > 2,
     changes: [['components/storage/arbiter.ts', "return peer?.state === 'current' ?", 'return false ?']],
   },
+  {
+    name: 'a renamed database starts beside its predecessor',
+    needs: ({ renames, versions }) => renames && versions[0] === 'good',
+    changes: [['components/manifests/claims/plan-handovers.ts', 'losers.get(claim) ?? []', '[]']],
+  },
 ];
 
 export const mutations: readonly Mutation[] = siteFaults.map(({ name, needs, changes }, index) => ({

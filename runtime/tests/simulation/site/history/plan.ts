@@ -58,6 +58,8 @@ export interface Plan {
   readonly hasShortLog: boolean;
   /** Multiplies the delays of disks and links, which makes races last longer. */
   readonly slowness: number;
+  /** Whether each version gives the database's Deployment another name. */
+  readonly renames: boolean;
 }
 
 export function planHistory(seed: number): Plan {
@@ -90,6 +92,7 @@ export function planHistory(seed: number): Plan {
     certificateHours: random() < (hasApplication ? 0.1 : 0.5) ? 0.02 : 720,
     hasShortLog: random() < 0.3,
     slowness: oneOf(1, 1, 1, 15),
+    renames: claim !== null && random() < 0.3,
   };
 }
 

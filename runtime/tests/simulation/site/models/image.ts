@@ -62,30 +62,30 @@ function configOf(plan: Plan, { name, isWitness }: Machine): object {
   };
 }
 
-function manifestsOf({ claim, hasCronJob }: Plan, { name, kind }: Version): object[] {
+function manifestsOf({ claim, hasCronJob, renames }: Plan, { name, kind }: Version): object[] {
   const report = { schedule: '* * * * *', jobTemplate: { spec: jobOf('report', 'report:1').spec } };
   return [
     workloadOf('Deployment', 'web', `web:${name}`, { replicas: 2 }),
     objectOf('Service', 'web', { spec: { selector: { app: 'web' }, ports: [{ port: 80 }] } }),
-    ...(claim === null ? [] : databaseOf(claim, name)),
+    ...(claim === null ? [] : databaseOf(claim, name, renames ? `database-${name}` : 'database')),
     ...(kind.startsWith('migrates') ? [jobOf(`migration-${name}`, `migration:${name}`)] : []),
     ...(hasCronJob ? [objectOf('CronJob', 'report', { spec: report }, 'batch/v1')] : []),
   ];
 }
 
-function databaseOf(storageClassName: string, version: string): object[] {
+function databaseOf(storageClassName: string, version: string, name: string): object[] {
   const spec = {
     containers: [
       { name: 'main', image: `database:${version}`, volumeMounts: [{ name: 'data', mountPath: '/data' }] },
     ],
     volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }],
   };
-  const template = { metadata: { labels: { app: 'database' } }, spec };
+  const template = { metadata: { labels: { app: name } }, spec };
   const resources = { requests: { storage: '64Mi' } };
   return [
     objectOf('PersistentVolumeClaim', 'data', {
       spec: { storageClassName, accessModes: ['ReadWriteOnce'], resources },
     }),
-    workloadOf('Deployment', 'database', '', { template, strategy: { type: 'Recreate' } }),
+    workloadOf('Deployment', name, '', { template, strategy: { type: 'Recreate' } }),
   ];
 }

@@ -1,9 +1,10 @@
 /** Finds the objects that an object or a setting names. Pure. */
-import { annotationOf } from '../../../../runtime/components/manifests/hooks/annotations.ts';
-import type { Manifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
-import { secretNameIn } from '../../../../runtime/config/addons/alerts.ts';
-import { listAt, objectAt, stringAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
-import { podReferences } from '../../../../runtime/kubernetes/apiserver/authorization/pod-references.ts';
+
+import { secretNameIn } from '../../../config/addons/alerts.ts';
+import { listAt, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { podReferences } from '../../../kubernetes/apiserver/authorization/pod-references.ts';
+import { annotationOf } from '../hooks/annotations.ts';
+import type { Manifest } from './parse-manifests.ts';
 
 export interface Reference {
   /** As `titleOf` names the object. */

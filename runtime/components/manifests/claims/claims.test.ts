@@ -1,0 +1,75 @@
+import t from 'tap';
+import { resources } from '../../../kubernetes/client/object-ref.ts';
+import { objectOf, workloadOf, writerOf } from '../testing/releases.ts';
+import { simulateSite } from '../testing/simulated-site.ts';
+
+t.setTimeout(300_000);
+
+const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } };
+const volumeClaimTemplates = [{ metadata: { name: 'data' }, spec }];
+const database = (name: string, image: string, more: object = { strategy: { type: 'Recreate' } }) =>
+  workloadOf('Deployment', name, image, { ...writerOf(name, image), ...more });
+
+t.test('a claim has one writer through renamings and their undos', async (t) => {
+  const site = await simulateSite(t, [database('a', 'db:1', {})]);
+  site.offer(2, [database('a', 'db:2')]);
+  await site.reaches(2, 'passed');
+  await site.ask('rollback');
+  await site.reaches(2, 'undone');
+  site.offer(3, [database('b', 'crash:3')]);
+  await site.reaches(3, 'undone');
+  t.equal(site.serving(), 'db:1');
+  site.chooseFault = () => 'leader';
+  site.offer(4, [database('c', 'db:4')]);
+  await site.reaches(4, 'passed');
+  site.chooseFault = () => null;
+  t.equal(site.serving(), 'db:4');
+  site.offer(5, [workloadOf('Deployment', 'c', 'slow:20'), database('d', 'db:5')]);
+  await site.reaches(5, 'passed');
+  t.equal(site.serving(), 'db:5 slow:20', 'a workload that stays can hand its claim on');
+  t.strictSame([...site.pods.contested], []);
+});
+
+t.test('a renamed StatefulSet starts empty only with consent', async (t) => {
+  const set = (name: string) => workloadOf('StatefulSet', name, `${name}:1`, { volumeClaimTemplates });
+  const site = await simulateSite(t, [set('old')]);
+  const claim = { ...resources.persistentVolumeClaims, namespace: 'default', name: 'data-old-0' };
+  await site.client.patch(claim, { kind: 'merge', body: { spec: { volumeName: 'disk' } } });
+  site.offer(2, [set('new')]);
+  await site.reaches(2, 'undone');
+  t.match(await site.problems(), [{ advice: /None of its.*empty \w+ default.data-new-0.*data-old-0/ }]);
+  site.offer(3, [set('new')], { ignore: ['PersistentVolumeClaim default/data-old-0'] });
+  await site.reaches(3, 'passed');
+  t.equal(site.serving(), 'new:1');
+  t.ok(await site.client.find(claim));
+});
+
+t.test('no claim is deleted before the last verdict', async (t) => {
+  const persistentVolumeClaimRetentionPolicy = { whenScaled: 'Delete' };
+  const set = (replicas: number) =>
+    workloadOf('StatefulSet', 'db', 'db:1', {
+      replicas,
+      volumeClaimTemplates,
+      persistentVolumeClaimRetentionPolicy,
+    });
+  const metadata = { name: 'cache', annotations: { 'trivet/prune': 'true' } };
+  const site = await simulateSite(t, [
+    set(2),
+    objectOf('PersistentVolumeClaim', 'cache', { metadata, spec }),
+  ]);
+  const uidOf = async (name: string) =>
+    (await site.client.find({ ...resources.persistentVolumeClaims, namespace: 'default', name }))?.metadata
+      .uid;
+  const before = await uidOf('data-db-1');
+  site.offer(2, [set(1), workloadOf('Deployment', 'web', 'crash:2')]);
+  await site.reaches(2, 'undone');
+  t.equal(await uidOf('data-db-1'), before ?? 'a claim');
+  site.offer(3, [set(2)], { stableSeconds: 20 });
+  await site.reaches(3, 'passed');
+  t.ok(await uidOf('cache'), 'pruning can still fail the release');
+  await site.wait(30);
+  t.notOk(await uidOf('cache'));
+  t.has(await site.client.get({ ...resources.statefulSets, namespace: 'default', name: 'db' }), {
+    spec: { persistentVolumeClaimRetentionPolicy },
+  });
+});

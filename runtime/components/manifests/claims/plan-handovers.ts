@@ -1,0 +1,62 @@
+/**
+ * Orders the steps by which a claim passes from one workload to another, in a release or in its undo. The
+ * old writer has ended before the new one is applied. Pure.
+ */
+import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { writtenClaims } from '../../claim-use.ts';
+import { hasEnded, idOf, ownerOf } from '../../problems/application-problems.ts';
+import type { Refusal } from '../inventory.ts';
+import type { Observation } from '../observe.ts';
+import { isTerminating, type ManifestsPlan, type Removal, type WantedObject } from '../plan-manifests.ts';
+import { subjectOfKey } from '../trial/workloads.ts';
+
+export interface Handovers {
+  /** These workloads are not applied yet. */
+  readonly waits: readonly Refusal[];
+  /** These dropped workloads are deleted now, even during a trial. */
+  readonly stops: readonly Removal[];
+}
+
+/** Returns the claims to which a workload begins to write. */
+export function gainedClaims({ manifest, live }: Pick<WantedObject, 'manifest' | 'live'>): readonly string[] {
+  const before = writtenClaims(live);
+  return writtenClaims(manifest).filter((claim) => !before.includes(claim));
+}
+
+/** @param pods those of the namespaces that have `gainedClaims` */
+export function planHandovers(
+  { applies, removals }: ManifestsPlan,
+  { wanted, left }: Observation,
+  pods: readonly Pod[],
+): Handovers {
+  const gains = applies.flatMap((apply) => gainedClaims(apply).map((claim) => ({ what: apply.key, claim })));
+  const removed = new Set(removals.map(({ key }) => key));
+  const dropped = left.filter(({ key, live }) => removed.has(key) || isTerminating(live));
+  const podsOf = Map.groupBy(
+    pods.filter((pod) => !hasEnded(pod)),
+    (pod) => idOf(ownerOf(pod)),
+  );
+  const losses = [...wanted, ...dropped.map((one) => ({ ...one, manifest: null }))]
+    // A Job ends by itself, and a migration must not be interrupted.
+    .filter(({ live }) => live?.kind !== 'Job')
+    .flatMap(({ key, live, manifest }) => {
+      const own = (podsOf.get(subjectOfKey(key)) ?? []).map((pod) => ({ ...pod, kind: 'Pod' }));
+      const kept = writtenClaims(manifest);
+      return [live, ...own]
+        .flatMap(writtenClaims)
+        .flatMap((claim) => (kept.includes(claim) ? [] : { key, claim }));
+    });
+  const losers = Map.groupBy(losses, ({ claim }) => claim);
+  const handovers = gains.flatMap(({ what, claim }) =>
+    (losers.get(claim) ?? []).map(({ key }) => ({ what, claim, key })),
+  );
+  return {
+    waits: [...new Map(handovers.map((one) => [one.what, one])).values()].map(({ what, claim, key }) => ({
+      what,
+      reason: `It waits until ${subjectOfKey(key)} has stopped writing to the claim ${claim}.`,
+    })),
+    stops: removals
+      .filter(({ key }) => handovers.some((one) => one.key === key))
+      .map((one) => ({ ...one, awaitsPods: true })),
+  };
+}

@@ -1,0 +1,62 @@
+import t from 'tap';
+import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { Deployment } from '../../../kubernetes/api/schemas/generated/types/api-apps-v1.ts';
+import { overlappingWriters } from '../../problems/overlapping-writers.ts';
+import { withAnnotation, withField } from '../edit-object.ts';
+import { listManifests } from '../parse/list-manifests.ts';
+import { objectOf, rulesOf, workloadOf, writerOf } from '../testing/releases.ts';
+import { readRules } from '../trial/read-rules.ts';
+
+const edition = rulesOf({ edition: 2027, undo: 'never' });
+const settings = (port: string) => objectOf('ConfigMap', 'settings', { data: { port } });
+const container = ['spec', 'template', 'spec', 'containers', '0'];
+const database = (more = {}) =>
+  withField(
+    workloadOf('Deployment', 'db', '', { ...writerOf('db', 'db:1'), ...more }),
+    [...container, 'envFrom'],
+    [{ configMapRef: { name: 'settings' } }],
+  );
+
+function fetched(...objects: readonly object[]) {
+  const all = listManifests(objects.map((one) => ({ name: 'a.json', text: JSON.stringify(one) })));
+  const deployments = all.filter(({ kind }) => kind === 'Deployment') as Deployment[];
+  return {
+    ...readRules(all),
+    strategy: stringAt(deployments[0], 'spec', 'strategy', 'type'),
+    checksum: stringAt(deployments[0], 'spec', 'template', 'metadata', 'annotations', 'trivet/checksum'),
+    warnings: overlappingWriters({ deployments }).length,
+  };
+}
+
+t.test('without an edition, a writer stays as it is, and gets a warning', async (t) => {
+  t.has(fetched(database(), settings('1')), { strategy: '', checksum: '', warnings: 1 });
+});
+
+t.test('the edition gives Recreate only to a single writer without a strategy', async (t) => {
+  t.has(fetched(edition, database()), {
+    strategy: 'Recreate',
+    warnings: 0,
+    fault: null,
+    rules: { undo: 'never' },
+  });
+  for (const other of [
+    database({ replicas: 2 }),
+    database({ strategy: { rollingUpdate: { maxSurge: 0 } } }),
+    withField(database(), [...container, 'volumeMounts', '0', 'readOnly'], true),
+    withAnnotation(database(), 'trivet/shares-claims', 'true'),
+  ])
+    t.has(fetched(edition, other), { strategy: '', warnings: 0 });
+  t.has(fetched(edition, database({ strategy: { type: 'RollingUpdate' } })), { warnings: 1 });
+  t.throws(() => fetched(rulesOf({ edition: 2031 })), /a.json, line 1: edition must be 2027/);
+});
+
+t.test('a changed ConfigMap replaces the pod, which ends first', async (t) => {
+  const marked = (choice: string) => withAnnotation(database(), 'trivet/restart-on-change', choice);
+  for (const objects of [[edition, database()], [marked('true')]]) {
+    const [first, second] = ['1', '2'].map((port) => fetched(...objects, settings(port)));
+    t.not(first?.checksum, second?.checksum);
+    t.equal(second?.strategy, 'Recreate');
+  }
+  t.equal(fetched(edition, marked('false'), settings('1')).checksum, '');
+  t.throws(() => fetched(marked('yes')), /must be "true" or "false"/);
+});

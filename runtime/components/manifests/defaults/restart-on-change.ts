@@ -1,0 +1,84 @@
+/**
+ * Puts a checksum of Secrets and ConfigMaps into the templates of their pods, so that a change replaces the
+ * pods. Pure.
+ */
+import { hash } from 'node:crypto';
+import { objectAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { withoutOverlap } from '../claims/without-overlap.ts';
+import { withField, withoutStringData } from '../edit-object.ts';
+import { generateAnnotation } from '../generated/declarations.ts';
+import { annotationOf } from '../hooks/annotations.ts';
+import { inAllForms } from '../hooks/forms.ts';
+import type { Manifest, ParsedManifest } from '../parse/parse-manifests.ts';
+import { referencesOf, titleOf } from '../parse/references.ts';
+
+export interface Reports {
+  readonly warn: (text: string) => void;
+  readonly fault: (text: string) => void;
+}
+
+const annotation = 'trivet/restart-on-change';
+const checksumField = ['spec', 'template', 'metadata', 'annotations', 'trivet/checksum'];
+const [sourceKinds, workloadKinds] = [
+  ['Secret', 'ConfigMap'],
+  ['Deployment', 'StatefulSet', 'DaemonSet'],
+];
+
+/** Either side can ask for restarts, and either can decline them with `false`. */
+export function withChecksums(
+  all: readonly ParsedManifest[],
+  isDefault: boolean,
+  { warn, fault }: Reports,
+): readonly ParsedManifest[] {
+  for (const one of all)
+    if (![undefined, 'true', 'false'].some((choice) => choice === choiceOf(one)))
+      fault(
+        `${one.placeOf(['metadata', 'annotations', annotation])}: ${annotation} must be "true" or "false", in quotes.`,
+      );
+  const unused = new Set(all.filter((one) => choiceOf(one) === 'true'));
+  if (unused.size === 0 && !isDefault) return all;
+  const sources = new Map(
+    all.filter(({ object }) => sourceKinds.includes(object.kind)).map((one) => [titleOf(one.object), one]),
+  );
+  const result = all.map((workload) => {
+    const { object } = workload;
+    if (!workloadKinds.includes(object.kind)) return workload;
+    const watched = [...new Set(referencesOf(object).map(({ title }) => title))]
+      .sort()
+      .flatMap((title) => sources.get(title) ?? [])
+      .filter((source) => {
+        const both = [workload, source].map(choiceOf);
+        return (isDefault || both.includes('true')) && !both.includes('false');
+      });
+    if (watched.length === 0) return workload;
+    for (const one of [workload, ...watched]) unused.delete(one);
+    const checksum = hash('sha256', JSON.stringify(watched.map(contentOf))).slice(0, 16);
+    const change = (form: Manifest) => withoutOverlap(withField(form, checksumField, checksum));
+    return { ...workload, object: inAllForms(object, change) };
+  });
+  for (const { object, placeOf } of unused) {
+    const kinds = [...sourceKinds, ...workloadKinds];
+    if (!kinds.includes(object.kind))
+      fault(`${placeOf()}: ${annotation} is only for ${kinds.join(', ')}: take it out.`);
+    else
+      warn(
+        `${placeOf()}: ${annotation} has no effect: these manifests must have both the workload and its Secret or ConfigMap.`,
+      );
+  }
+  return result;
+}
+
+function choiceOf({ object }: ParsedManifest): unknown {
+  return objectAt(object, 'metadata', 'annotations')[annotation];
+}
+
+/** Labels, the order of keys and the choice of `stringData` do not count. */
+function contentOf({ object }: ParsedManifest): unknown {
+  const data = { ...objectAt(withoutStringData(object), 'data'), ...objectAt(object, 'binaryData') };
+  return [
+    Object.keys(data)
+      .sort()
+      .map((key) => [key, data[key]]),
+    annotationOf(object, generateAnnotation),
+  ];
+}
