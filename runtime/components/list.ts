@@ -54,7 +54,14 @@ export const components: readonly Component[] = [
   {
     name: 'volume-backups',
     lease: 'workloads',
-    methods: ['backup.volumes', 'backup.answer', 'restore.claim', 'restore.claimFrom', 'volumes.move'],
+    methods: [
+      'backup.volumes',
+      'backup.answer',
+      'restore.claim',
+      'restore.claimFacts',
+      'restore.claimFrom',
+      'volumes.move',
+    ],
     load: () => import('./backup/start.ts'),
   },
   {

@@ -125,6 +125,8 @@ export class Upkeep {
     const member = this.#requireMember();
     const claims = await countClaims(member);
     const status = await member.storeCore.status();
+    const { readStoredReleases } = await import('../../components/manifests/trial/applied-releases.ts');
+    const releases = await readStoredReleases(member.store);
     const opened: OpenedSnapshot = await member.storeCore.openSnapshot();
     const { id, ...copied } = opened;
     return {
@@ -139,6 +141,7 @@ export class Upkeep {
         ...copied,
         apiKeys: sealedKeysOf(member.apiKeys, password ?? member.enrolmentKeys),
         madeAt: new Date(dateNow()).toISOString(),
+        releases,
       },
     };
   }

@@ -7,7 +7,7 @@ import type { Input } from '../words/command.ts';
 import { CommandError, usageError } from '../words/command-error.ts';
 import { noLimit, withAgent } from './connection.ts';
 import { openCopies, readGivenFile, repositoryOf, withPassword } from './open-repository.ts';
-import { manifestLines, print } from './report.ts';
+import { manifestLines, print, releaseLines } from './report.ts';
 
 const operations: Readonly<Record<string, (client: AdminClient, input: Input, id: string) => Promise<void>>> =
   {
@@ -24,7 +24,12 @@ const operations: Readonly<Record<string, (client: AdminClient, input: Input, id
     },
     show: async (client, input, id) => {
       const { backup, manifest } = await client.request('backups.show', { id }, noLimit);
-      print(input, { backup, ...manifest }, [...tableOf([backup]), '', ...manifestLines(manifest)]);
+      print(input, { backup, ...manifest }, [
+        ...tableOf([backup]),
+        '',
+        ...releaseLines(manifest.releases),
+        ...manifestLines(manifest),
+      ]);
     },
     status: async (client, input) => {
       const answer = await client.request('backups.status', {}, noLimit);
@@ -51,6 +56,7 @@ const operations: Readonly<Record<string, (client: AdminClient, input: Input, id
       print(input, { id, complete, ...manifest }, [
         `backup:    ${id}`,
         'contains:  the datastore',
+        ...releaseLines(manifest.releases),
         ...manifestLines(manifest),
       ]);
       if (!complete) throw new CommandError(`The backup ${id} was stored, but is incomplete.`);

@@ -8,6 +8,7 @@ import {
   megabytes,
   type SavedVolume,
 } from '../../cluster/backup/manifest.ts';
+import type { SavedRelease } from '../../cluster/backup/saved-release.ts';
 import type { Input } from '../words/command.ts';
 
 export function print(input: Input, json: unknown, lines: readonly string[]): void {
@@ -29,6 +30,7 @@ export function reportFile(
     `cluster:   ${clusterName} (${clusterId})`,
     `made:      ${madeAt} by the clock of ${node}, with version ${version}`,
     `contains:  the datastore up to revision ${revision} (log entry ${index})`,
+    ...releaseLines(header.releases),
     ...manifestLines(manifest),
     ...(quorum ? [] : ['warning:   made without a quorum: the newest writes may be missing']),
     ...(apiKeys === null
@@ -42,6 +44,10 @@ export function reportFile(
 /** `secrets` says whether the backup has the sealed keys of the API, which are of no use to a person. */
 export function shownHeader({ apiKeys, ...header }: BackupHeader) {
   return { ...header, secrets: apiKeys !== null };
+}
+
+export function releaseLines(releases: readonly SavedRelease[] = []): readonly string[] {
+  return releases.map(({ origin, list }) => `release:   ${origin} (${list})`);
 }
 
 export function manifestLines(manifest: Manifest | null): readonly string[] {

@@ -76,6 +76,17 @@ export const backupCommands: readonly Command[] = [
       withRule(['--check', 'Only check FILE and show its description; needs no agent'], {
         excludes: ['--from', '--claim'],
       }),
+      withRule(['--dry-run', 'Show the plan, and change nothing'], { excludes: ['--check'] }),
+      withRule(
+        [
+          '--allow-other-release',
+          'Give the data to the running release even if that is older than the backup’s',
+        ],
+        { needs: ['--claim'] },
+      ),
+      withRule(['--allow-live-copy', 'Start programs even on files that were copied while they changed'], {
+        ignoredWith: ['--check'],
+      }),
       ['--claim <namespace/name>', 'Restore only this claim, in the running cluster'],
       withRule(['--as <name>', 'Restore the claim under this NAME or NAMESPACE/NAME'], {
         needs: ['--claim'],

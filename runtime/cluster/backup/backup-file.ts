@@ -16,6 +16,7 @@ import type { ByteSource } from './byte-file.ts';
 import { plainBytes } from './byte-file.ts';
 import type { Manifest } from './manifest.ts';
 import type { RepositoryFiles } from './repository.ts';
+import { savedReleaseSchema } from './saved-release.ts';
 import { type Archive, ArchiveWriter, openArchive } from './volume-archive.ts';
 
 const magic = 'trivet backup ';
@@ -48,6 +49,8 @@ const headerSchema = z.object({
   apiKeys: z.base64().nullable().default(null),
   /** When the backup was made, according to the node's clock. That clock may be wrong. */
   madeAt: z.string(),
+  /** The releases that the state has applied. Missing up to version 0.4.0. */
+  releases: z.array(savedReleaseSchema).optional(),
 });
 export type BackupHeader = z.infer<typeof headerSchema>;
 

@@ -1,5 +1,6 @@
 /** The manifest of a backup says what it contains besides the datastore, and what it lacks. Pure. */
 import * as z from 'zod';
+import { savedReleaseSchema } from './saved-release.ts';
 
 export const objectName = z.string().regex(/^[a-z0-9][a-z0-9.-]{0,252}$/, 'is not a valid name');
 const claim = { namespace: objectName, name: objectName, uid: z.string() };
@@ -28,6 +29,8 @@ export const savedVolumeSchema = z.object({
   hasHoles: z.boolean().optional(),
   /** Whether the extended attributes `trusted.*` were read too. */
   isPrivileged: z.boolean().optional(),
+  /** Whether a pod with the mode `live` has run a command before the copy. Missing up to version 0.4.0. */
+  hasCommand: z.boolean().optional(),
 });
 export type SavedVolume = z.infer<typeof savedVolumeSchema>;
 
@@ -55,6 +58,8 @@ export const manifestSchema = z.object({
   problems: z.array(z.string()),
   /** Facts that leave the backup complete, as clauses. */
   notes: z.array(z.string()).optional(),
+  /** The releases that were applied when the last volume was saved. Missing up to version 0.4.0. */
+  releases: z.array(savedReleaseSchema).optional(),
 });
 export type Manifest = z.infer<typeof manifestSchema>;
 

@@ -2,7 +2,9 @@
 import type { BackupHeader } from './backup-file.ts';
 import type { Manifest, SavedVolume, SourceFacts } from './manifest.ts';
 import type { FileAnswer, FileRequest, Repository, StoredBackup } from './repository.ts';
+import type { NamedRelease, SavedRelease } from './saved-release.ts';
 
+type ChosenBackup = { backup: StoredBackup; manifest: Manifest };
 export type RestoreChoices = { confirm: string; replace: boolean; withoutVolumes: boolean };
 export type RestoredClaim = {
   state: 'restored' | 'awaitsPod';
@@ -41,7 +43,7 @@ declare module '../../admin/methods.ts' {
     'backup.answer': { params: { id: string; answer: FileAnswer }; result: Empty };
 
     'backups.list': { params: Empty; result: readonly StoredBackup[] };
-    'backups.show': { params: { id: string }; result: { backup: StoredBackup; manifest: Manifest } };
+    'backups.show': { params: { id: string }; result: ChosenBackup };
     'backups.status': {
       params: Empty;
       result: { claims: readonly ClaimStatus[]; warnings: readonly string[] };
@@ -59,18 +61,32 @@ declare module '../../admin/methods.ts' {
       result: RestoredClaim;
       event: Progress;
     };
+    /** With a repository, it also chooses the backup. */
+    'restore.claimFacts': {
+      params: {
+        claim: string;
+        target: { namespace: string; name: string };
+        id: string;
+        repository?: Repository | 'addon';
+      };
+      result: { running: readonly SavedRelease[]; exists: boolean; saved?: ChosenBackup };
+    };
     'volumes.move': {
       params: Destination & { claim: string };
       result: { notes: readonly string[] };
       event: Progress;
     };
 
-    /** These five also work on a blank machine. */
+    /** These six also work on a blank machine. */
+    'restore.siteFacts': {
+      params: { repository?: Repository; id: string };
+      result: { offered: NamedRelease | null; saved?: ChosenBackup };
+    };
     'restore.keys': { params: { repository: Repository }; result: readonly string[] };
     'restore.list': { params: { repository: Repository }; result: readonly StoredBackup[] };
     'restore.site': {
       params: RestoreChoices & { repository: Repository; id: string };
-      result: { backup: StoredBackup; manifest: Manifest };
+      result: ChosenBackup;
     };
     'restore.openUpload': { params: { sizeBytes: number }; result: { root: string } };
     'restore.upload': { params: { root: string; request: FileRequest }; result: FileAnswer };

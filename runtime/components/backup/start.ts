@@ -27,6 +27,7 @@ import { fillClaim } from './restore/fill-claim.ts';
 import { claimChoices, findTarget } from './restore/find-target.ts';
 import { readNeededSources } from './restore/needed-sources.ts';
 import { describeOrder, readOrders } from './restore/orders.ts';
+import { reachRepository, readClaimFacts } from './restore/plan-facts.ts';
 import { restoreClaim, restoreFromRepository } from './restore/restore-claim.ts';
 import { Restores } from './restore/run-restores.ts';
 import { type BackupContext, oneAtATime, siteOf } from './site.ts';
@@ -115,11 +116,10 @@ function methodsOf(site: BackupContext, relays: Relays): AdminHandlers {
         ? null
         : await restoreClaim(site, { target, source, facts, repository: here(root) }, call);
     },
-    'restore.claimFrom': (params, call) => {
+    'restore.claimFacts': (params, { signal }) => readClaimFacts(site, params, signal),
+    'restore.claimFrom': async (params, call) => {
       const { repository } = checkParams(z.object({ repository: repositorySchema }), params);
-      // A disk without a node is one of this machine.
-      const address = repository.address.replace(/^(?=:)/, site.credentials().nodeId);
-      return restoreFromRepository(site, { ...repository, address }, params, call);
+      return await restoreFromRepository(site, await reachRepository(site, repository), params, call);
     },
     'volumes.move': (params, call) => moveClaim(site, params, call),
   };

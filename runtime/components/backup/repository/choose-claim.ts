@@ -20,7 +20,8 @@ export async function findSavedClaim(session: Session, query: ClaimQuery) {
   const backups = backupsIn(snapshots);
   const backup =
     id === '' ? chooseForClaim(await withClaims(session, backups), query) : chooseBackup(backups, id);
-  const source = findSavedVolume(await readManifest(session, backup), claim);
+  const manifest = await readManifest(session, backup);
+  const source = findSavedVolume(manifest, claim);
   if (!snapshots.some((one) => one.id === source.snapshot))
     throw new Error(
       `The backup ${backup.id} has lost data of ${claim}: choose another one from "trivet backups" with --backup ID.`,
@@ -29,7 +30,7 @@ export async function findSavedClaim(session: Session, query: ClaimQuery) {
     throw new Error(
       `In the newest backup, ${claim} was copied while it changed. Choose that with --backup ${backup.id}, or another one from "trivet backups".`,
     );
-  return { backup, source };
+  return { backup, manifest, source };
 }
 
 /** Version 0.3.0 names the claims only in the manifest. */

@@ -9,6 +9,7 @@ import { openBackup } from '../../../cluster/backup/backup-file.ts';
 import { fileRequestSchema, repositorySchema } from '../../../cluster/backup/repository.ts';
 import { sendState } from '../../../cluster/backup/transfer-state.ts';
 import type { Config } from '../../../config/schema.ts';
+import { readOfferedRelease } from '../../manifests/trial/applied-releases.ts';
 import { backupPaths } from '../paths.ts';
 import {
   backupsIn,
@@ -19,7 +20,7 @@ import {
 } from '../repository/catalog.ts';
 import { readOperatorCopies } from '../repository/operator-keys.ts';
 import { runRestic } from '../restic/run-restic.ts';
-import { type Machine, openSession } from '../restic/session.ts';
+import { type Machine, openSession, type Session } from '../restic/session.ts';
 import { answerLocally, openUpload, removeUploads } from '../stores/local-stores.ts';
 import { temporaryIn } from '../temporary.ts';
 import { awaitDisk } from './await-disk.ts';
@@ -31,6 +32,7 @@ const siteParams = ofRepository.extend({
   replace: z.boolean(),
   withoutVolumes: z.boolean(),
 });
+const factsParams = ofRepository.partial().extend({ id: z.string() });
 const uploadParams = z.object({ root: z.string().regex(/^upload\/[\w-]+$/), request: fileRequestSchema });
 
 export function machineMethods(config: Config): AdminHandlers {
@@ -48,6 +50,13 @@ export function machineMethods(config: Config): AdminHandlers {
       await using session = await openSession(machine, checkParams(ofRepository, params).repository, signal);
       return backupsIn(await listSnapshots(session));
     },
+    'restore.siteFacts': async (params, { signal }) => {
+      const { repository, id } = checkParams(factsParams, params);
+      const offered = readOfferedRelease();
+      if (repository === undefined) return { offered };
+      await using session = await openSession(machine, repository, signal);
+      return { offered, saved: await chooseForSite(session, id) };
+    },
     'restore.site': (params, { signal }) => restoreSite(machine, checkParams(siteParams, params), signal),
     'restore.openUpload': async (params, { signal }) => {
       const { sizeBytes } = checkParams(z.object({ sizeBytes: z.int().min(0) }), params);
@@ -63,12 +72,16 @@ export function machineMethods(config: Config): AdminHandlers {
   };
 }
 
+async function chooseForSite(session: Session, id: string) {
+  const backup = chooseBackup(backupsIn(await listSnapshots(session)), id, 'site');
+  return { backup, manifest: await readManifest(session, backup) };
+}
+
 async function restoreSite(machine: Machine, params: z.infer<typeof siteParams>, signal: AbortSignal) {
   const { repository, confirm, replace } = params;
   await using stack = new AsyncDisposableStack();
   const session = stack.use(await openSession(machine, repository, signal));
-  const backup = chooseBackup(backupsIn(await listSnapshots(session)), params.id, 'site');
-  const manifest = await readManifest(session, backup);
+  const { backup, manifest } = await chooseForSite(session, params.id);
   const file = path.join(temporaryIn(backupPaths(machine.config()).scratch, stack), datastoreFile);
   await runRestic(session, ['dump', '--no-lock', `--target=${file}`, backup.snapshot, `/${datastoreFile}`]);
   const state = stack.adopt(await openBackup(file), (opened) => opened.close());

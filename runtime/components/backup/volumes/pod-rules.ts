@@ -35,6 +35,12 @@ export function hookSecondsOf(pod: Pod): number {
   }
 }
 
+/** Whether the pod's files are copied while it runs, so that only the dump of its command may be sound. */
+export function reliesOnCommand(pod: Pod): boolean {
+  const { mode, before } = rulesOf(pod);
+  return mode === 'live' && before !== null;
+}
+
 /** The pod is frozen instead, because the mode `live` may rely on a dump by its command. */
 export function withoutHooks(pod: Pod): Pod {
   if (hookSecondsOf(pod) === 0) return pod;

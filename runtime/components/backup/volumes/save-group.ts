@@ -22,7 +22,7 @@ import { copyConsistently } from './copy-consistently.ts';
 import { describeClaim, directoryOf, measureFiles } from './describe-volume.ts';
 import { openVolume, requireNode } from './open-volume.ts';
 import { omit } from './plan-volumes.ts';
-import { hookSecondsOf, withoutHooks } from './pod-rules.ts';
+import { hookSecondsOf, reliesOnCommand, withoutHooks } from './pod-rules.ts';
 import type { HookBudget } from './run-hooks.ts';
 import { runAfterHooks, runBeforeHooks } from './run-hooks.ts';
 
@@ -84,7 +84,8 @@ async function save(
   };
   const { run } = backupPaths(config());
   const problems: string[] = [];
-  const { apparentBytes, ...copy } = await runBeforeHooks(engine, (await observe()).pods, run, budget, signal)
+  const { pods } = await observe();
+  const { apparentBytes, ...copy } = await runBeforeHooks(engine, pods, run, budget, signal)
     // After a sync, the next write to a mapped page changes the time of its file.
     .then(sync)
     .then(() =>
@@ -104,7 +105,8 @@ async function save(
     volumes.push({ ...facts, ...copy, ...size, folder: repository.folder });
   }
   const hasHoles = apparentBytes > volumes.reduce((sum, { bytes }) => sum + bytes, 0);
-  return { volumes: volumes.map((one) => ({ ...one, hasHoles })), problems, notes: [...notes] };
+  const hasCommand = pods.some(reliesOnCommand);
+  return { volumes: volumes.map((one) => ({ ...one, hasHoles, hasCommand })), problems, notes: [...notes] };
 }
 
 /** Asks the container engine, because the status of a pod may be late. */

@@ -8,6 +8,7 @@ import type { Repository } from '../../../cluster/backup/repository.ts';
 import { addonSettings } from '../../../config/addons/list.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { keyOf, resources } from '../../../kubernetes/client/object-ref.ts';
+import { readAppliedReleases } from '../../manifests/trial/applied-releases.ts';
 import type { SaveJob } from '../calls.ts';
 import { backupCalls } from '../calls.ts';
 import { saveImages } from '../images/save-images.ts';
@@ -67,9 +68,13 @@ export async function saveVolumes(
   for (const group of plain) await save(group);
   parts.push(await saveImages(site, repositoryOf(groups.length), signal, () => onGroup('images')));
   const waiting = hooked.map((group) => failed(group, 'the commands of its pod had not ended'));
-  if (waiting.length > 0) await beforeHooks?.(joinManifests([...parts, ...waiting]));
+  const manifestWith = async (...more: Partial<Manifest>[]): Promise<Manifest> => ({
+    ...joinManifests([...parts, ...more]),
+    releases: await readAppliedReleases(client),
+  });
+  if (waiting.length > 0) await beforeHooks?.(await manifestWith(...waiting));
   for (const group of hooked) await save(group);
-  return joinManifests([...parts, { notes: await noteMissingClasses(site, groups) }]);
+  return await manifestWith({ notes: await noteMissingClasses(site, groups) });
 }
 
 async function noteMissingClasses(

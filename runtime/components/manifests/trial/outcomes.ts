@@ -147,7 +147,9 @@ export function obey(before: TrialState, look: TrialObservation, request: TrialR
       return state.trial?.phase === 'stopped' ? resume({ ...state, failures }) : { ...state, failures };
     }
     case 'accept':
-      if (isMeant(appliedRelease(state))) return pass(state, appliedRelease(state));
+      // A barred offer can have the origin of the applied release, but other objects.
+      if (isMeant(appliedRelease(state)) && state.barredOffer !== request.origin)
+        return pass(state, appliedRelease(state));
       return isMeant(look.offered) ? pass(state, successorOf(state, look.offered, look)) : state;
   }
 }

@@ -16,6 +16,7 @@ import {
   type TrialObservation,
 } from './observation.ts';
 import { enter, fail, obey, pass, resume, successorOf, withBarrier } from './outcomes.ts';
+import { isHeldBack } from './restored-data.ts';
 import {
   appliedRelease,
   barrierSince,
@@ -85,6 +86,7 @@ function considerOffer(state: TrialState, look: TrialObservation): TrialState {
  * An older image is offered when the last machine with the newer one is removed, or starts its other slot.
  */
 function isBarredFallback(state: TrialState, { offered, otherSlots }: TrialObservation): boolean {
+  if (isHeldBack(state, offered)) return true;
   const { version } = appliedRelease(state);
   if (!version || !offered.version || compareVersions(offered.version, version) >= 0) return false;
   // A damaged slot is no reason to give months of data to an older program.

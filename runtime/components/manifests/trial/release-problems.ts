@@ -3,6 +3,7 @@
 import { type Problem, problemOf } from '../../../base/problems/problem.ts';
 import { describeVerdict } from './describe-verdict.ts';
 import { retrySeconds } from './plan-trial.ts';
+import { restoredClause } from './restored-data.ts';
 import { appliedRelease, barrierSince, type TrialState } from './state.ts';
 
 const codes = { undone: 'ReleaseUndone', postponed: 'ReleasePostponed', stopped: 'ReleaseStopped' } as const;
@@ -38,8 +39,10 @@ export function releaseProblems(state: TrialState, name: string): readonly Probl
 
 function barredOffer(state: TrialState): readonly Problem[] {
   if (state.barredOffer === null) return [];
-  const { origin } = appliedRelease(state);
-  const barrier = barrierSince(state, state.barredOffer.split(' ')[1] ?? '');
+  const { origin, id } = appliedRelease(state);
+  const barrier =
+    barrierSince(state, state.barredOffer.split(' ')[1] ?? '') ??
+    (state.restoredData?.release === id ? restoredClause : null);
   const [condition, option] = barrier ? [' if the older program can use the data,', ' --force'] : ['', ''];
   const text = `The machines run ${state.barredOffer}, but the application stays at ${origin}, because ${barrier ?? 'that release has passed its trial'}. Update the machines again, or${condition} run: trivet update rollback image${option}`;
   return [problemOf('ReleaseWaiting', `Release ${state.barredOffer}`, text)];

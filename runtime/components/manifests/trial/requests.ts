@@ -9,7 +9,7 @@ import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { fleetInventory, imageInventory, inventoryOf } from '../inventory.ts';
 import { listNameOf, reportedSources } from '../source-status.ts';
 import { findObstacle } from './outcomes.ts';
-import { appliedRelease, type TrialState, verdictsOf } from './state.ts';
+import { appliedRelease, type TrialState, unprovenOf, verdictsOf } from './state.ts';
 import { explainUnreadable, trialStateIn } from './stored-trial.ts';
 import { requestIn, sendRequest, type TrialRequest, trialRef, type Verdict } from './verdicts.ts';
 
@@ -115,7 +115,8 @@ function planRequest(
       `The release of ${failed.origin} is undone already. To leave ${applied.origin} too, add --force.`,
     );
   // The machines may lack the images of the releases in between.
-  if (force && trial === null && state.barredOffer !== null && state.barredOffer !== state.previous?.origin)
+  const back = unprovenOf(state) ? state.good : state.previous;
+  if (force && state.barredOffer !== null && state.barredOffer !== back?.origin)
     return { action: 'accept', origin: state.barredOffer, reason: '' };
   const obstacle = trial?.phase === 'prepare' ? null : findObstacle(state, force);
   if (obstacle !== null) {

@@ -108,6 +108,11 @@ export const historySchema = z.object({
   previous: recordSchema.nullable(),
   /** The newest release before `previous` that has a barrier. Version 0.4.0 drops this field. */
   lastBarrier: recordSchema.pick({ version: true, barrier: true }).optional(),
+  /**
+   * After a restore or recovery: the IDs of the release that has the data, and of the one that the new
+   * machines have offered first (`restored-data.ts`). Version 0.4.0 drops this field.
+   */
+  restoredData: z.object({ release: z.string(), offer: z.string() }).optional(),
   /** Null while it is not known what works. */
   baseline: z.record(z.string(), z.enum(['critical', 'warning'])).nullable(),
   /** The newest comes last. */

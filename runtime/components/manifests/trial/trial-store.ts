@@ -2,21 +2,20 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Log } from '../../../base/logging/log.ts';
-import { compareVersions } from '../../../base/version-order.ts';
+import { compareImages } from '../../../cluster/backup/saved-release.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { inventoryRef } from '../inventory.ts';
 import type { ManifestList } from '../manifest-list.ts';
 import type { KeeperOptions } from '../manifests-keeper.ts';
 import { describeVerdict } from './describe-verdict.ts';
+import { fitsData, withRestoredData } from './restored-data.ts';
 import {
   appliedRelease,
-  barrierSince,
   firstTrialState,
   keptReleases,
   type ReleaseRecord,
   type TrialState,
-  unprovenOf,
   verdictsOf,
 } from './state.ts';
 import {
@@ -81,24 +80,32 @@ export class TrialStore {
       this.#state = stored;
       return stored;
     }
-    if (stored !== null && !isOvertaken && mayHaveNewerData(stored, offer.release)) {
-      this.#stored = stored;
-      await this.write({ ...stored, clusterId: site.clusterId() }, offer, 0);
+    if (stored !== null && !isOvertaken) {
+      await this.#takeOver(stored, offer);
       return this.#state;
     }
     const earlier =
       this.#object === null && origin !== offer.list.origin && (await this.#options.restarts?.earlier());
-    await this.#begin(earlier ? { list: earlier, release: recordOf(earlier) } : offer);
+    const first = earlier ? { list: earlier, release: recordOf(earlier) } : offer;
+    // No update leads to an older image, so this is a backup of a version without trials.
+    const isRestored = compareImages(offer.release, first.release) === 'older';
+    await this.#begin(first, isRestored ? offer.release : null);
     return this.#state;
   }
 
-  async #begin(offer: Offer): Promise<void> {
+  /** The state of another cluster is forgotten, unless its data may be newer than the offered release. */
+  async #takeOver(stored: TrialState, offer: Offer): Promise<void> {
+    if (fitsData(offer.release, appliedRelease(stored))) return await this.#begin(offer, offer.release);
+    this.#stored = stored;
+    const state = { ...stored, clusterId: this.#options.site.clusterId() };
+    await this.write(withRestoredData(state, offer.release), offer, 0);
+  }
+
+  /** @param afterRestore the offered release, if the site's data comes from a restore or recovery */
+  async #begin(first: Offer, afterRestore: ReleaseRecord | null = null): Promise<void> {
     this.#stored = null;
-    await this.write(
-      firstTrialState(this.#options.site.clusterId(), offer.release, this.request?.id),
-      offer,
-      0,
-    );
+    const state = firstTrialState(this.#options.site.clusterId(), first.release, this.request?.id);
+    await this.write(afterRestore ? withRestoredData(state, afterRestore) : state, first, 0);
   }
 
   /** If somebody has deleted the objects of the release, the list begins anew, and this rejects. */
@@ -138,13 +145,6 @@ export class TrialStore {
       this.#log[outcome === 'trial' || outcome === 'passed' ? 'info' : 'warn'](describeVerdict(verdict));
     }
   }
-}
-
-/** The Jobs of a release on trial may have run although no barrier is recorded yet. */
-function mayHaveNewerData(state: TrialState, offered: ReleaseRecord): boolean {
-  const { version } = appliedRelease(state);
-  if (!version || !offered.version || compareVersions(version, offered.version) <= 0) return false;
-  return barrierSince(state, offered.version) !== null || unprovenOf(state) !== null;
 }
 
 function idsOf(state: TrialState | null): readonly string[] {
