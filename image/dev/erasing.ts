@@ -63,6 +63,7 @@ const rules: readonly Rule[] = [
       'components/ingress/',
       'kubernetes/node/engine/',
       'kubernetes/node/local-copy/',
+      'kubernetes/node/logs/kept-logs.ts',
       'kubernetes/node/pods/',
       'kubernetes/node/registries/',
       'kubernetes/node/repair/',

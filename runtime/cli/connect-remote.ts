@@ -4,7 +4,7 @@ import { AdminClient, AdminError } from '../admin/client.ts';
 import { openRelay } from '../cluster/operator/session.ts';
 import { alpn } from '../peers/alpn.ts';
 import { explain, isTemporary } from './remote-errors.ts';
-import { openSession, type RemoteOptions } from './remote-session.ts';
+import { openSession, type RemoteOptions, type Session } from './remote-session.ts';
 import { CommandError } from './words/command-error.ts';
 
 /**
@@ -12,7 +12,10 @@ import { CommandError } from './words/command-error.ts';
  * succeed, and with `CommandError` otherwise.
  */
 export async function connectRemote(options: RemoteOptions): Promise<AdminClient> {
-  const session = await openSession(options);
+  return await connectSession(await openSession(options));
+}
+
+export async function connectSession(session: Session): Promise<AdminClient> {
   try {
     return new AdminClient(await openRelay(alpn.administration, session));
   } catch (error) {

@@ -32,7 +32,10 @@ async function print(t: Test, options: Partial<LogsOptions>, answers: readonly (
 t.test('printLogs refuses invalid options before it connects', async (t) => {
   const open = async (): Promise<never> => t.fail('printLogs has connected') as never;
   for (const [options, message] of [
-    [{ unit: 'x' }, 'logs has no unit "x": use agent, containerd, system, audit.'],
+    [
+      { unit: 'x' },
+      'logs has no unit "x": use agent, containerd, system, audit. For a deleted pod: trivet logs pod NAME',
+    ],
     [{ unit: 'toString' }, /no unit/],
   ] as const)
     await t.rejects(printLogs(open, { ...usual, ...options }), { exitCode: 2, message });

@@ -33,7 +33,9 @@ export async function printLogs(
   { unit, follow, lines, previous }: LogsOptions,
 ): Promise<void> {
   if (!Object.hasOwn(logUnits, unit) && unit !== 'audit')
-    throw usageError(`logs has no unit "${unit}": use ${Object.keys(logUnits).join(', ')}, audit.`);
+    throw usageError(
+      `logs has no unit "${unit}": use ${Object.keys(logUnits).join(', ')}, audit. For a deleted pod: trivet logs pod NAME`,
+    );
   let source = await open();
   try {
     const first = await source.ask({ unit, lines, previous });

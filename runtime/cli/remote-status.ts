@@ -4,8 +4,10 @@ import type { ClusterStatus } from '../admin/protocol.ts';
 import type { Answerer } from '../cluster/operator/session.ts';
 import type { Endpoint } from '../peers/endpoint.ts';
 import { forwardedAddress, localClusterAt } from './clusters/running-clusters.ts';
+import { connectSession } from './connect-remote.ts';
 import { isTemporary } from './remote-errors.ts';
 import { ask, openSession, type RemoteOptions } from './remote-session.ts';
+import { withSinglePoints } from './single-points.ts';
 import { formatStatus } from './status.ts';
 import { CommandError } from './words/command-error.ts';
 
@@ -25,14 +27,14 @@ const restFactor = 2;
  * waits until the cluster is highly available, even if the node does not answer yet.
  */
 export async function remoteStatusCommand(options: RemoteStatusOptions): Promise<void> {
-  const { answerer, answer, server } = options.waitHa
+  const { answerer, answer, session } = options.waitHa
     ? await waitForHa(options, options.timeout)
     : await askStatus(options);
-  const status = answer as ClusterStatus;
+  const status = await withSinglePoints(answer as ClusterStatus, () => connectSession(session));
   process.stdout.write(
     options.json
       ? `${JSON.stringify(status, null, 2)}\n`
-      : formatStatus(status, forwardedLeader(status, server)) + formatAnswerer(answerer),
+      : formatStatus(status, forwardedLeader(status, session.server)) + formatAnswerer(answerer),
   );
   if (options.waitHa && !status.highAvailability) {
     const reason = status.reason ?? 'no reason known';
@@ -62,7 +64,7 @@ async function waitForHa(remote: RemoteOptions, seconds: number): ReturnType<typ
 
 async function askStatus(remote: RemoteOptions) {
   const session = await openSession(remote);
-  return { ...(await ask('status', session)), server: session.server };
+  return { ...(await ask('status', session)), session };
 }
 
 /** People copy the leader's address into `--server`, so a local cluster shows the port of this computer. */

@@ -4,6 +4,7 @@ import { type AdminClient, connectAdmin } from '../admin/client.ts';
 import type { ClusterStatus, NodeRole, NodeStatus } from '../admin/protocol.ts';
 import { serverAddresses } from '../peers/node-addresses.ts';
 import { formatProblems } from './problem-lines.ts';
+import { formatSinglePoints, type ShownStatus, withSinglePoints } from './single-points.ts';
 import { formatSystem } from './system-lines.ts';
 import { CommandError } from './words/command-error.ts';
 
@@ -22,7 +23,8 @@ export interface StatusOptions {
 export async function statusCommand(options: StatusOptions): Promise<void> {
   const client = await connectAdmin(options.socket);
   try {
-    const status = options.waitHa ? await waitForHa(client, options.timeout) : await fetchStatus(client);
+    const cluster = options.waitHa ? await waitForHa(client, options.timeout) : await fetchStatus(client);
+    const status = await withSinglePoints(cluster, async () => client);
     process.stdout.write(options.json ? `${JSON.stringify(status, null, 2)}\n` : formatStatus(status));
     if (options.waitHa && !status.highAvailability) {
       throw new CommandError(
@@ -48,7 +50,7 @@ async function waitForHa(client: AdminClient, seconds: number): Promise<ClusterS
 }
 
 /** Returns the status as text. Scripts may depend on every line, so keep the format. */
-export function formatStatus(status: ClusterStatus, leaderAddress?: string): string {
+export function formatStatus(status: ShownStatus, leaderAddress?: string): string {
   const leader = status.nodes.find((node) => node.id === status.leader);
   const lines = [
     formatAvailability(status),
@@ -61,6 +63,7 @@ export function formatStatus(status: ClusterStatus, leaderAddress?: string): str
     ...formatWitnesses(status),
     ...(status.system ? formatSystem(status.system) : []),
     ...(status.reason ? [`reason:    ${status.reason}`] : []),
+    ...formatSinglePoints(status),
     ...formatProblems(status),
   ];
   return `${lines.join('\n')}\n`;

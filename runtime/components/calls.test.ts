@@ -3,6 +3,7 @@ import t from 'tap';
 import * as z from 'zod';
 import { leaderCalls } from './backup/addon/calls.ts';
 import { backupCalls } from './backup/calls.ts';
+import { deletedPodCalls } from './deleted-pods/calls.ts';
 import { pollCalls } from './fleet/requests/calls.ts';
 import { imageCalls } from './images/calls.ts';
 import { sharingCalls } from './images/system/calls.ts';
@@ -15,6 +16,7 @@ import { diskCalls, offerCalls } from './volumes/disks/calls.ts';
 type Exchange = readonly [name: string, params: object, result: unknown];
 
 const tables = [
+  deletedPodCalls,
   leaderCalls,
   backupCalls,
   pollCalls,
@@ -164,7 +166,15 @@ const since040: readonly Exchange[] = [
   ['volumes.erase', { ids: ['1'], record: 'a command' }, null],
   ['volumes.mayOffer', {}, true],
 ];
-const exchanges = [...since030, ...since040];
+const ofDeletedPods: readonly Exchange[] = [
+  ['deletedPods.list', {}, [{ number: 1, ...names, deletedAt: 0, containers: ['main'] }]],
+  [
+    'deletedPods.read',
+    { number: 1, ...names, lines: 0, previous: false },
+    [{ container: 'main', restarts: 0, text: '' }],
+  ],
+];
+const exchanges = [...since030, ...since040, ...ofDeletedPods];
 
 /** Returns the request as the handler gets it, and the answer as the caller gets it. */
 async function exchange([name, params, result]: Exchange) {

@@ -77,7 +77,18 @@ export const components: readonly Component[] = [
     ],
     load: () => import('./backup/addon/start.ts'),
   },
-  { name: 'problems', lease: 'workloads', load: () => import('./problems/start.ts') },
+  {
+    name: 'problems',
+    lease: 'workloads',
+    methods: ['status.singlePoints'],
+    load: () => import('./problems/start.ts'),
+  },
+  {
+    name: 'deleted-pods',
+    methods: ['deletedPods.list', 'deletedPods.read'],
+    earlyMethods: ['deletedPods.list', 'deletedPods.read'],
+    load: () => import('./deleted-pods/start.ts'),
+  },
   { name: 'slots', load: () => import('./slots/start.ts') },
   {
     name: 'uplink',

@@ -17,6 +17,7 @@ import type { ApplicationLock } from '../packages/lock.ts';
 import type { LocatedRecipe, ParsedRecipe } from '../recipe/parse.ts';
 import { readManifests } from '../recipe/read-manifests.ts';
 import { resolveRecipe, withImages } from '../recipe/resolve.ts';
+import { askForUndo } from './ask-for-undo.ts';
 import type { ApplicationContext } from './context.ts';
 import type { PreviousVersion } from './previous/compare-versions.ts';
 import type { Removals } from './previous/removals.ts';
@@ -67,6 +68,8 @@ export async function resolveApplication(
   // Recipes without an edition have built with a wrong annotation, also with `strict`.
   const complete = applyDefaults(merged, { warn, fault: edition ? fault : warn }, edition);
   const manifests = withReleaseRules(complete, release, file);
+  const aboutUndo = askForUndo(complete, located.written);
+  if (aboutUndo !== null) warn(aboutUndo);
   const forms = manifests.flatMap(({ object, placeOf }) =>
     formsOf(object).map((form) => ({ object: withStandIns(form), placeOf })),
   );

@@ -27,3 +27,6 @@ secrets:
   - { name: database, key: PGPASSWORD, generate: password }
 
 manifests: [manifests]
+
+# The migration only adds tables, so the previous version can still use the data.
+release: { undo: always }

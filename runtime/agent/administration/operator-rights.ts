@@ -13,6 +13,7 @@ const listing = ({ action }: UncheckedParams): boolean => action === 'list' || a
 const reading: Rules = {
   ping: always,
   status: always,
+  'status.singlePoints': always,
   // Depending on its policy, the audit log contains Secrets.
   logs: ({ unit }) => unit !== 'audit',
   // Applications can write anything into their logs.

@@ -10,6 +10,8 @@ import { agentOf, machineOf, nodeOptions, remoteOf } from './reach-node.ts';
 const json = ['--json', 'Print JSON'] as const;
 const trialLimitSeconds = 3_600;
 
+const machineLogs = ['', 'agent', 'containerd', 'system', 'audit'];
+
 export const machineCommands: readonly Command[] = [
   {
     name: 'config',
@@ -64,32 +66,46 @@ export const machineCommands: readonly Command[] = [
   {
     name: 'logs',
     group: 'diagnosis',
-    takes: '[unit]',
-    summary: 'Show the log of the agent, the container engine, or the whole machine',
+    takes: '[unit] [pod]',
+    summary: 'Show the log of the agent, the container engine, the whole machine, or a deleted pod',
     operations: {
       '': 'Show the log of the agent',
       containerd: 'Show the log of the container engine',
       system: 'Show the log of the whole machine',
       audit: 'Show the audit log of this machine’s Kubernetes API, as one JSON event on each line',
+      pods: 'List the deleted pods of all machines whose last logs are kept',
+      'pod [NAMESPACE/]NAME': 'Show the last log of a deleted pod, or of a workload’s last deleted pod',
     },
     options: [
-      ['-f, --follow', 'Wait for new messages, until Ctrl+C'],
-      ['-n, --lines <number>', 'Show only the last messages', 1_000],
-      withRule(['-p, --previous', 'Show the messages saved before the machine’s last start'], {
-        excludes: ['--follow'],
-      }),
+      ...onlyFor(machineLogs, ['-f, --follow', 'Wait for new messages, until Ctrl+C']),
+      ...onlyFor([...machineLogs, 'pod'], ['-n, --lines <number>', 'Show only the last messages', 1_000]),
+      ...onlyFor(
+        machineLogs,
+        withRule(['-p, --previous', 'Show the messages saved before the machine’s last start'], {
+          excludes: ['--follow'],
+        }),
+      ),
+      ...onlyFor(['pod'], ['-p, --previous', 'Show each container’s run before its last one']),
       ...nodeOptions,
     ],
-    examples: ['trivet logs --follow --server 192.0.2.11', 'trivet logs system --previous'],
+    examples: [
+      'trivet logs --follow --server 192.0.2.11',
+      'trivet logs system --previous',
+      'trivet logs pods',
+      'trivet logs pod shop/web',
+    ],
     place: 'node',
     run: async (input) => {
+      const [unit = 'agent', pod] = input.args;
+      const how = { lines: input.count('lines', 0), previous: input.flag('previous') };
+      if (unit === 'pod' && pod === undefined)
+        throw usageError('logs pod needs a name: "trivet logs pods" lists the deleted pods.');
+      if (unit !== 'pod' && pod !== undefined)
+        throw usageError(`logs ${unit} takes no name. For a deleted pod: trivet logs pod NAME`);
+      if (unit === 'pod' || unit === 'pods')
+        return (await import('../pod-logs.ts')).podLogsCommand(agentOf(input), { pod, ...how });
       const { logsCommand } = await import('../remote.ts');
-      return logsCommand(machineOf(input), {
-        unit: input.args[0] ?? 'agent',
-        follow: input.flag('follow'),
-        lines: input.count('lines', 0),
-        previous: input.flag('previous'),
-      });
+      return logsCommand(machineOf(input), { unit, follow: input.flag('follow'), ...how });
     },
   },
   {

@@ -1,6 +1,7 @@
 /** The answers that the node sends to the page. A part is null if the user may not see it. */
 
 import type { Problem } from '../../base/problems/problem.ts';
+import type { SinglePoints } from '../problems/describe-point.ts';
 import type { State } from '../site-copy/state.ts';
 import type { VolumeView } from '../volumes/volume-view.ts';
 
@@ -18,6 +19,8 @@ export interface SiteView {
   readonly isRestricted: boolean;
   readonly hasMonitoring: boolean;
   readonly survives: number | null;
+  /** Null with one machine, without a quorum, and for users who see only a part of the site. */
+  readonly singlePoints: SinglePoints | null;
   readonly problems: readonly Problem[];
   readonly machines: readonly MachineView[] | null;
   readonly applications: readonly ApplicationView[];

@@ -10,6 +10,7 @@ import { pause } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { type Problem, problemOf } from '../../base/problems/problem.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
+import { labelDroppedClaims } from './claims/dropped-claims.ts';
 import { inventoryRef } from './inventory.ts';
 import type { ManifestList } from './manifest-list.ts';
 import type { KeeperOptions } from './manifests-keeper.ts';
@@ -113,6 +114,7 @@ class ReleaseFollower {
     if (assessment === null || signal.aborted) return busyMilliseconds;
     const look = await this.#observe(state, offer, applied.list, assessment);
     const next = await this.#withLog(state, planTrial(this.#track(state, look), look), assessment);
+    await this.#labelDropped(applied, appliedRelease(next), offer);
     await this.#store.write(next, offer, checkpointSeconds[next.trial ? 'trial' : 'rest']);
     if (next.trial?.phase !== state.trial?.phase || appliedRelease(next).id !== applied.id) return 0;
     const isBusy = next.trial
@@ -136,6 +138,18 @@ class ReleaseFollower {
     await this.#options.onApplied?.(list);
     this.#applied = new AppliedList(this.#context, this.#options, id, list);
     return this.#applied;
+  }
+
+  /** Runs before the decision is stored, so that the next leader repeats it. A failure holds up no undo. */
+  async #labelDropped(applied: AppliedList, { id }: ReleaseRecord, offer: Offer): Promise<void> {
+    if (id === applied.id) return;
+    const { objects } = await this.#store.load(id, offer);
+    await labelDroppedClaims(this.#options.client, applied.list.objects, objects).catch((error: unknown) =>
+      this.#context.log.warn(
+        { error: messageOf(error) },
+        'the claims that a release drops were not labelled',
+      ),
+    );
   }
 
   async #observe(

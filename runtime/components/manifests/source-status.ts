@@ -8,6 +8,7 @@ import { headed, type Problem, problemOf } from '../../base/problems/problem.ts'
 import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
+import { readDroppedClaims } from './claims/dropped-claims.ts';
 import { imageInventory, inventoryOf, inventoryRef, namespace, problemsIn } from './inventory.ts';
 import { isAboutSecret } from './object-key.ts';
 import { aspectOf } from './trial/observation.ts';
@@ -68,7 +69,7 @@ export async function reportedSources(client: ApiClient): Promise<readonly strin
   return items.flatMap(({ metadata }) => metadata.labels?.[sourceLabel] ?? []);
 }
 
-/** Returns the problems of the image's list, and of each source. */
+/** Returns the problems of the image's list, and of each source, and the claims that any list has dropped. */
 export async function readProblems(client: ApiClient): Promise<readonly Problem[]> {
   const problems = [...(await readListProblems(client, imageInventory, 'image', 'the manifests'))];
   for (const name of await reportedSources(client)) {
@@ -78,7 +79,7 @@ export async function readProblems(client: ApiClient): Promise<readonly Problem[
       ...(await readListProblems(client, inventoryOf(name), listNameOf(name), `the manifests "${name}"`)),
     );
   }
-  return problems;
+  return [...problems, ...(await readDroppedClaims(client))];
 }
 
 /** Returns the name by which `trivet update rollback` knows a source. */

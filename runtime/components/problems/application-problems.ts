@@ -104,7 +104,7 @@ export function applicationProblems(all: Workloads): readonly Problem[] {
 }
 
 /** The pods of addons count only if they fail, because addons report their other problems themselves. */
-function isWatched({ metadata }: Described): boolean {
+export function isWatched({ metadata }: Described): boolean {
   const isOfAddon = metadata?.labels?.['trivet/addon'] !== undefined;
   return !isOfAddon && !metadata?.deletionTimestamp;
 }

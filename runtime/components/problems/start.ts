@@ -10,6 +10,7 @@ import type { ComponentContext, RunningComponent } from '../component.ts';
 import { componentClient } from '../runner/rights.ts';
 import type { Workloads } from './application-problems.ts';
 import { Delays } from './delays.ts';
+import type { SinglePoints } from './describe-point.ts';
 import { followWorkloads } from './follow-workloads.ts';
 import { readListRecord, SiteList } from './keep-list.ts';
 import { askProblems } from './sources.ts';
@@ -17,6 +18,12 @@ import { askProblems } from './sources.ts';
 declare module '../component.ts' {
   interface UsableComponents {
     readonly problems: RunningProblems;
+  }
+}
+
+declare module '../../admin/methods.ts' {
+  interface AdminMethods {
+    'status.singlePoints': { params: Empty; result: SinglePoints | null };
   }
 }
 
@@ -54,6 +61,9 @@ export function start(context: ComponentContext): RunningProblems {
       void list.run(term).then(() => {
         if (leading?.list === list) leading = null;
       });
+    },
+    methods: {
+      'status.singlePoints': async () => (await import('./read-points.ts')).readSinglePoints(context),
     },
     pages: {
       'node-problems': () => jsonAnswer(200, nodeProblems().map(withoutLog)),

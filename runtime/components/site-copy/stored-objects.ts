@@ -70,7 +70,7 @@ export const selectedNode = 'volume.kubernetes.io/selected-node';
 /** Drops the large fields that the page does not show, such as templates and environment variables. */
 function trim(object: ApiObject): ApiObject {
   const { managedFields: _, annotations, ...metadata } = object.metadata;
-  const { template: _template, jobTemplate: _job, ...spec } = objectAt(object, 'spec');
+  const { template, jobTemplate: _job, ...spec } = objectAt(object, 'spec');
   const kept = Object.entries(objectAt(annotations)).filter(
     ([name]) => name === selectedNode || name === provisionerAnnotation || /^trivet(\.local)?\//.test(name),
   );
@@ -78,14 +78,19 @@ function trim(object: ApiObject): ApiObject {
     listAt(spec, field).map((item) => Object.fromEntries(names.map((name) => [name, objectAt(item)[name]])));
   const ofPod = () => ({
     nodeName: spec.nodeName,
+    nodeSelector: spec.nodeSelector,
+    affinity: { nodeAffinity: objectAt(spec, 'affinity').nodeAffinity },
+    tolerations: spec.tolerations,
     containers: only('containers', 'name', 'image'),
     initContainers: only('initContainers', 'name', 'image'),
     volumes: only('volumes', 'name', 'persistentVolumeClaim', 'ephemeral'),
   });
+  const nodeName = stringAt(template, 'spec', 'nodeName');
   // A clone has its own strings. Those of the parser may keep the whole text of the object in memory.
   return structuredClone({
     ...object,
     metadata: { ...metadata, annotations: Object.fromEntries(kept) },
-    spec: object.kind === 'Pod' ? ofPod() : spec,
+    spec:
+      object.kind === 'Pod' ? ofPod() : { ...spec, ...(nodeName && { template: { spec: { nodeName } } }) },
   }) as ApiObject;
 }

@@ -37,6 +37,7 @@ import { Images, type PullSupport } from './images/provide-image.ts';
 import { isFullForPods } from './images/until-disk-full.ts';
 import { HeldPods } from './local-copy/held-pods.ts';
 import type { LocalCopy } from './local-copy/local-copy.ts';
+import { dropKept } from './logs/kept-logs.ts';
 import { makeLogDirectory } from './logs/log-directory.ts';
 import { linkLogs } from './logs/log-links.ts';
 import type { LogLimits } from './logs/plan-rotation.ts';
@@ -375,7 +376,9 @@ export function runPods(options: RunPodsOptions): RunningPods {
     earlier,
     onEviction: meters.evicted,
     tidyDisk: () =>
-      removeFinishedContainers(engine, allPods())
+      Promise.resolve(directories.logs)
+        .then(dropKept)
+        .finally(() => removeFinishedContainers(engine, allPods()))
         .finally(() => collector.collect())
         .finally(() => relieveDisks({ podsDirectory: directories.pods, ask, log })),
     onWarnings: (warnings) => {

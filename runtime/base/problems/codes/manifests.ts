@@ -34,6 +34,10 @@ export const manifestCodes = {
     command: 'trivet update status',
     help: 'A release has failed, and [must not be undone](releases.md#jobs-hooks-and-data) without consent. Publish a repaired release, or roll back with `--force`.',
   },
+  ClaimDropped: {
+    severity: 'info',
+    help: 'A release no longer uses a claim with data. [Keep it or delete it](volumes.md#claims-that-a-release-drops).',
+  },
   ReleaseWaiting: {
     command: 'trivet update status',
     help: 'A release waits for a backup, an image, a Job or a locked disk. The message names it.',

@@ -50,9 +50,11 @@ export function verdictOf(site: SiteView, isSilent: boolean): Verdict {
     );
   if (site.isRestricted)
     return say('good', 'Your applications are well', 'Your rights show you a part of this site.');
+  const { stayDown = 0 } = site.singlePoints ?? {};
+  const except = stayDown > 0 ? `, but ${count(stayDown, 'application')} could stay down` : '';
   return say(
     'good',
     'All is well',
-    survives ? `This site would survive the loss of ${count(survives, 'machine')}.` : effect,
+    survives ? `This site would survive the loss of ${count(survives, 'machine')}${except}.` : effect,
   );
 }

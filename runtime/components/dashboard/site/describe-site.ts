@@ -8,6 +8,7 @@ import { defaultPeerPort, parseEndpoint } from '../../../peers/address-book.ts';
 import { formatEndpoint } from '../../../peers/endpoint.ts';
 import { nodeAddresses } from '../../../peers/node-addresses.ts';
 import { isOfWorkload } from '../../problems/application-problems.ts';
+import { findSinglePoints } from '../../problems/single-points.ts';
 import { asStarting, withApplications } from '../../problems/site-problems.ts';
 import { statusProblems } from '../../problems/status-problems.ts';
 import { nodeMetrics, type Rights } from '../../site-copy/rights.ts';
@@ -35,6 +36,7 @@ export function describeSite(
     isRestricted: rights.isRestricted,
     maySeeSystem: rights.maySeeSystem,
     survives: maySeeMachines ? own.survives : null,
+    singlePoints: hasQuorum && !rights.isRestricted ? findSinglePoints(rights, own) : null,
     problems: [...systemProblems(rights, reports), ...workloadProblems(rights, own)].sort(bySeverity),
     machines: maySeeMachines ? describeMachines(rights, reports) : null,
     applications: listApplications(rights).map(describeApplication),

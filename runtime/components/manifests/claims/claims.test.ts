@@ -73,3 +73,41 @@ t.test('no claim is deleted before the last verdict', async (t) => {
     spec: { persistentVolumeClaimRetentionPolicy },
   });
 });
+
+t.test('the status names the claims that a release drops, until somebody decides', async (t) => {
+  const web = (version: number) => workloadOf('Deployment', 'web', `web:${version}`);
+  const set = workloadOf('StatefulSet', 'db', 'db:1', { volumeClaimTemplates, replicas: 2 });
+  const plain = ['files', 'blank', 'known'].map((name) => objectOf('PersistentVolumeClaim', name, { spec }));
+  const site = await simulateSite(t, [web(1), set, ...plain]);
+  const change = (name: string, body: object) =>
+    site.client.patch(
+      { ...resources.persistentVolumeClaims, namespace: 'default', name },
+      { kind: 'merge', body },
+    );
+  for (const name of ['data-db-0', 'data-db-1', 'files', 'known'])
+    await change(name, { spec: { volumeName: name } });
+  const notices = async () => (await site.problems()).filter(({ code }) => code === 'ClaimDropped');
+  site.offer(2, [workloadOf('Deployment', 'web', 'crash:2')]);
+  await site.reaches(2, 'undone');
+  t.strictSame(await notices(), [], 'the undo has them again');
+  site.chooseFault = () => 'leader';
+  site.offer(3, [web(3)], { ignore: ['PersistentVolumeClaim default/known'] });
+  await site.reaches(3, 'passed');
+  site.chooseFault = () => null;
+  site.offer(4, [web(4)]);
+  await site.reaches(4, 'passed');
+  const [notice, ...others] = await notices();
+  t.strictSame(others, []);
+  t.has(notice, {
+    severity: 'info',
+    isHealth: false,
+    title:
+      'The release no longer uses the claims default/data-db-0, default/data-db-1, default/files, whose data stays.',
+  });
+  t.match(notice?.advice, 'kubectl -n default label pvc data-db-0 data-db-1 files trivet/dropped-');
+  for (const name of ['data-db-0', 'data-db-1', 'files'])
+    await change(name, { metadata: { labels: { 'trivet/dropped': null } } });
+  site.offer(5, [web(5)]);
+  await site.reaches(5, 'passed');
+  t.strictSame(await notices(), []);
+});

@@ -5,6 +5,7 @@ import path from 'node:path';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { ApiError } from '../../api/status.ts';
 import { resources } from '../../client/object-ref.ts';
+import { retireLogs } from '../logs/kept-logs.ts';
 import { fullFiles } from '../logs/log-files.ts';
 import { graceSecondsOf } from '../plan/grace.ts';
 import { addressOf, allContainersOf, type ObservedContainer, type ObservedPod } from '../plan/observed.ts';
@@ -68,7 +69,7 @@ export async function actOnPod(parts: PodActorParts, seen: ObservedPod, action: 
       await releaseVolumes(parts, pod, paths);
       await parts.ask({ operation: 'remove', path: paths.directory, unmount: true });
       await removeGroup(parts, pod);
-      rmSync(paths.logs, { recursive: true, force: true });
+      retireLogs(paths.logs);
       return;
     case 'removeObject': {
       const { uid = '', name = '', namespace = '' } = pod.metadata ?? {};

@@ -1,7 +1,8 @@
 /** Removes the directories of pods that exist neither in the API nor in the container engine. */
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { AskHelper } from '../../../base/helper.ts';
+import { retireLogs } from '../logs/kept-logs.ts';
 import { namesIn } from '../logs/log-files.ts';
 import { unpublishPod } from '../volumes/kubelet-layout.ts';
 import { type PodDirectories, podPathsOf } from './paths.ts';
@@ -29,6 +30,5 @@ export async function removeLeftovers(
   const paths = podPathsOf(directories, { metadata: { uid } });
   await unpublishPod(paths, ask);
   if (existsSync(paths.directory)) await ask({ operation: 'remove', path: paths.directory, unmount: true });
-  for (const name of namesIn(logs))
-    if (name.endsWith(`_${uid}`)) rmSync(path.join(logs, name), { recursive: true, force: true });
+  for (const name of namesIn(logs)) if (name.endsWith(`_${uid}`)) retireLogs(path.join(logs, name));
 }

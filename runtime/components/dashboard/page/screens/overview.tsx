@@ -1,7 +1,7 @@
 /** The first screen: is it well, what is wrong, and what do I do? */
 import { useState } from 'preact/hooks';
-import { byName, worstFirst } from '../format.ts';
-import { type ScreenProps, Section } from '../parts/blocks.tsx';
+import { byName, count, worstFirst } from '../format.ts';
+import { Row, type ScreenProps, Section } from '../parts/blocks.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { isAbout, ProblemCard } from '../parts/problem-card.tsx';
 import { verdictOf } from '../verdict.ts';
@@ -11,7 +11,7 @@ import { MachineRow } from './machines.tsx';
 const maxShown = 6;
 
 export function Overview({ site, isSilent = false }: ScreenProps) {
-  const { problems, machines, applications } = site;
+  const { problems, machines, applications, singlePoints } = site;
   const { tone, title, text } = verdictOf(site, isSilent);
   const [showsAll, setShowsAll] = useState(false);
   const more = (screen: string, words: string) => (
@@ -67,6 +67,23 @@ export function Overview({ site, isSilent = false }: ScreenProps) {
         {applications.length > 0 && (
           <Section title="Applications" aside={more('applications', `All ${applications.length}`)}>
             <ApplicationRows applications={worstFirst(applications).slice(0, maxShown)} first="namespace" />
+          </Section>
+        )}
+        {singlePoints && singlePoints.stopped > 0 && (
+          <Section
+            title="If one machine is lost"
+            aside={<span>{count(singlePoints.stopped, 'application')} would stop</span>}
+          >
+            <ul class="card rows">
+              {singlePoints.workloads.slice(0, maxShown).map(({ subject, title, advice, returns }) => (
+                <Row
+                  key={subject}
+                  name={subject}
+                  text={`${title.replace(subject, 'It')} ${advice}`}
+                  state={{ tone: 'neutral', text: returns ? 'Returns' : 'Stays down' }}
+                />
+              ))}
+            </ul>
           </Section>
         )}
       </div>

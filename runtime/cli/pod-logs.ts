@@ -1,0 +1,72 @@
+/** `trivet logs pods` and `trivet logs pod`: the last logs of deleted pods. */
+import { stripVTControlCharacters } from 'node:util';
+import { type AdminClient, type AgentAddress, connectAdmin, isAdminError } from '../admin/client.ts';
+import type { DeletedLog, DeletedPod } from '../components/deleted-pods/site-logs.ts';
+import { alignColumns } from './align-columns.ts';
+import { CommandError, usageError } from './words/command-error.ts';
+
+export interface PodLogsOptions {
+  /** `NAME` or `NAMESPACE/NAME` of a pod or workload. Without it, the pods are listed. */
+  readonly pod: string | undefined;
+  readonly lines: number;
+  readonly previous: boolean;
+}
+
+export async function podLogsCommand(agent: AgentAddress, options: PodLogsOptions): Promise<void> {
+  if (options.pod !== undefined && !/^([a-z0-9-]+\/)?[a-z0-9.-]+$/.test(options.pod))
+    throw usageError(
+      `logs pod ${JSON.stringify(options.pod)}: name a pod or workload as NAME or NAMESPACE/NAME. "trivet logs pods" lists them.`,
+    );
+  const client = await connectAdmin(agent);
+  try {
+    const { text, warnings } = await ask(client, options);
+    process.stdout.write(text);
+    for (const warning of warnings) process.stderr.write(`trivet: warning: ${warning}\n`);
+  } catch (error) {
+    if (!isAdminError(error) || error.reason !== 'unknownMethod') throw error;
+    throw new CommandError('This machine’s version keeps no logs of deleted pods: update it.');
+  } finally {
+    client.close();
+  }
+}
+
+async function ask(client: AdminClient, { pod, lines, previous }: PodLogsOptions) {
+  if (pod === undefined) {
+    const { pods, warnings } = await client.request('deletedPods.list');
+    return { text: formatPods(pods), warnings };
+  }
+  const answer = await client.request('deletedPods.read', { pod, lines, previous });
+  const { namespace, name } = answer.pod;
+  if (answer.logs.length === 0)
+    throw new CommandError(
+      previous
+        ? `No earlier run of ${namespace}/${name} is kept: leave out --previous.`
+        : `The log of ${namespace}/${name} has just been removed.`,
+    );
+  return { text: formatLog(answer), warnings: answer.warnings };
+}
+
+function formatPods(pods: readonly DeletedPod[]): string {
+  if (pods.length === 0)
+    return 'No logs of deleted pods are kept. For pods that exist, use "kubectl logs".\n';
+  const rows = pods.map((pod) => [
+    `${pod.namespace}/${pod.name}`,
+    timeOf(pod),
+    pod.node,
+    pod.containers.join(','),
+  ]);
+  return `${alignColumns([['POD', 'DELETED (UTC)', 'NODE', 'CONTAINERS'], ...rows]).join('\n')}\n`;
+}
+
+function formatLog({ pod, logs }: Pick<DeletedLog, 'pod' | 'logs'>): string {
+  const parts = logs.map(({ container, restarts, text }) => {
+    const facts = `container ${container}, run ${restarts + 1}, deleted ${timeOf(pod)} UTC on ${pod.node}`;
+    return `==> ${pod.namespace}/${pod.name}, ${facts}\n${text.replace(/[^\n]$/, '$&\n')}`;
+  });
+  // A container's output must not control the operator's terminal.
+  return stripVTControlCharacters(parts.join('')).replace(/[^\P{Cc}\n\t]/gu, ' ');
+}
+
+function timeOf({ deletedAt }: DeletedPod): string {
+  return new Date(deletedAt).toISOString().slice(0, 19).replace('T', ' ');
+}
