@@ -70,6 +70,7 @@ export const machineCommands: readonly Command[] = [
     summary: 'Show the log of the agent, the container engine, the whole machine, or a deleted pod',
     operations: {
       '': 'Show the log of the agent',
+      agent: 'Show the log of the agent, as without a unit',
       containerd: 'Show the log of the container engine',
       system: 'Show the log of the whole machine',
       audit: 'Show the audit log of this machine’s Kubernetes API, as one JSON event on each line',

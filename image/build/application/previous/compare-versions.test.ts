@@ -76,7 +76,10 @@ type Objects = readonly ReturnType<typeof object>[];
 
 function update(objects: Objects, next: Objects, isNamed = true) {
   write({ 'm.json': next.map((one) => JSON.stringify(one)).join('\n') });
-  return resolve('manifests: [m.json]\nstrict: true', { previous: { file: 'old.yaml', objects, isNamed } });
+  const rules = next.some(({ kind }) => kind === 'Job') ? '\nrelease: { undo: safe }' : '';
+  return resolve(`manifests: [m.json]\nstrict: true${rules}`, {
+    previous: { file: 'old.yaml', objects, isNamed },
+  });
 }
 
 await t.test('names each field that cannot change', async (t) => {
