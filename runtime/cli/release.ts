@@ -13,6 +13,7 @@ interface ReleaseOptions {
   readonly agent: AgentAddress;
   readonly json: boolean;
   readonly force: boolean;
+  readonly withData: boolean;
 }
 
 const limitSeconds = 240;
@@ -25,9 +26,13 @@ export function isReleaseOperation(operation: string): operation is ReleaseOpera
 export async function releaseCommand(
   action: ReleaseOperation,
   list: string | undefined,
-  { agent, json, force }: ReleaseOptions,
+  { agent, json, force, withData }: ReleaseOptions,
 ): Promise<void> {
-  const { lists, origin } = await askAgent(agent, 'update.release', { action, list, force });
+  const { lists, origin } = await askAgent(agent, 'update.release', {
+    action: withData ? 'rollback --with-data' : action,
+    list,
+    force,
+  });
   if (!json) process.stderr.write(`The request for ${origin} is stored. Waiting for the cluster.\n`);
   const done = await awaitRequest(agent, lists[0]?.list);
   const verdict = done.verdicts.find((one) => one.origin === origin);
@@ -40,7 +45,10 @@ export async function releaseCommand(
   if (action === 'accept' && verdict?.outcome !== 'passed')
     throw new CommandError(`The site is no longer offered ${origin}: publish or install it again.`);
   const retried = `The site tries ${origin} again. If machines have left that version, also run: trivet update now --retry`;
-  const text = action === 'retry' ? retried : `The site runs the application of ${done.applied}.`;
+  const text =
+    action === 'retry'
+      ? retried
+      : `The site runs the application of ${done.applied}.${withData ? ` ${verdict?.reason}` : ''}`;
   process.stdout.write(`${json ? JSON.stringify(done, null, 2) : text}\n`);
 }
 

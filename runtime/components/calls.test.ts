@@ -148,6 +148,12 @@ const since040: readonly Exchange[] = [
   ['replace.volume', claim, { bytes: 0, files: 0, disk: 'data', freeBytes: -1 }],
   ['replace.copy', { replacement, index: 0 }, source],
   ['replace.fill', { replacement, index: 0 }, null],
+  ['backup.ping', {}, { replacesVolumes: true, copiesClaims: true, isOnTrial: false }],
+  [
+    'replace.read',
+    { replacement: { ...replacement, kind: 'snapshot', step: 'read' }, claims: [claim] },
+    [source],
+  ],
   ['images.inventory', { names: [], isAllWanted: true }, null],
   [
     'images.inventory',

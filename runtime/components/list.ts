@@ -61,6 +61,8 @@ export const components: readonly Component[] = [
       'restore.claimFacts',
       'restore.claimFrom',
       'volumes.move',
+      'volumes.snapshot',
+      'volumes.revert',
     ],
     load: () => import('./backup/start.ts'),
   },

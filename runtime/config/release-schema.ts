@@ -27,45 +27,65 @@ const checkSchema = z.strictObject({
 });
 export type HttpCheck = z.infer<typeof checkSchema>;
 
-export const releaseSchema = z.strictObject({
-  undo: z
-    .enum(['safe', 'always', 'never'])
-    .default('safe')
-    .describe(
-      'Whether the site returns to the previous release if this one fails. `safe`: only while none of its Jobs or hooks has succeeded. `always`: also then, because the previous release can use the changed data.',
-    ),
-  backupFirst: z
-    .boolean()
-    .default(false)
-    .describe('`true`: the release waits until the addon `backup` has made a complete backup.'),
-  trialSeconds: z
-    .int()
-    .min(10)
-    .max(86_400)
-    .default(600)
-    .describe('The release fails if it is unhealthy, and has made no progress for this time.'),
-  stableSeconds: z
-    .int()
-    .min(3)
-    .max(86_400)
-    .default(60)
-    .describe('The release passes when it has been healthy for this time without a break.'),
-  ignore: z
-    .array(
-      z
-        .string()
-        .max(400)
-        .regex(/^\S+ \S+$/, 'must be a kind and a name, such as "Job shop/import"'),
-    )
-    .max(100)
-    .default([])
-    .describe('Objects whose problems do not fail the release, such as `DaemonSet shop/scanner`.'),
-  checks: z
-    .array(checkSchema)
-    .max(20)
-    .default([])
-    .describe('Pages that must answer. The site asks them during the trial, and twice a minute afterwards.'),
-});
+export const releaseSchema = z
+  .strictObject({
+    undo: z
+      .enum(['safe', 'always', 'never'])
+      .default('safe')
+      .describe(
+        'Whether the site returns to the previous release if this one fails. `safe`: only while none of its Jobs or hooks has succeeded. `always`: also then, because the previous release can use the changed data.',
+      ),
+    backupFirst: z
+      .boolean()
+      .default(false)
+      .describe('`true`: the release waits until the addon `backup` has made a complete backup.'),
+    // These two have no default, because version 0.4.0 refuses rules that have them.
+    snapshotFirst: z
+      .boolean()
+      .optional()
+      .describe(
+        '`true`: the release’s claims get snapshots first, for `trivet update rollback --with-data`.',
+      ),
+    undoData: z
+      .boolean()
+      .optional()
+      .describe(
+        '`true`: like `snapshotFirst`, and if the trial fails, the claims go back to the snapshots together with the previous release. That discards the writes since the snapshots.',
+      ),
+    trialSeconds: z
+      .int()
+      .min(10)
+      .max(86_400)
+      .default(600)
+      .describe('The release fails if it is unhealthy, and has made no progress for this time.'),
+    stableSeconds: z
+      .int()
+      .min(3)
+      .max(86_400)
+      .default(60)
+      .describe('The release passes when it has been healthy for this time without a break.'),
+    ignore: z
+      .array(
+        z
+          .string()
+          .max(400)
+          .regex(/^\S+ \S+$/, 'must be a kind and a name, such as "Job shop/import"'),
+      )
+      .max(100)
+      .default([])
+      .describe('Objects whose problems do not fail the release, such as `DaemonSet shop/scanner`.'),
+    checks: z
+      .array(checkSchema)
+      .max(20)
+      .default([])
+      .describe(
+        'Pages that must answer. The site asks them during the trial, and twice a minute afterwards.',
+      ),
+  })
+  .refine(({ undo, undoData }) => !undoData || undo === 'safe', {
+    path: ['undoData'],
+    message: 'decides how a release is undone: remove "undo"',
+  });
 export type ReleaseRules = z.infer<typeof releaseSchema>;
 
 /** Returns the Service that a URL names; null for any other host. */

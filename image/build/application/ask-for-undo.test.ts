@@ -24,5 +24,6 @@ await t.test('a choice, or a Job that runs only once, gets no warning', async (t
   const once = { ...job, metadata: { name: 'once', annotations: { 'trivet/run-each-version': 'false' } } };
   t.strictSame(await warningsOf([job], 'release: { undo: safe }'), []);
   t.strictSame(await warningsOf([job, rulesOf({ undo: 'always' })]), []);
+  t.strictSame(await warningsOf([job], 'release: { undoData: true }'), []);
   t.strictSame(await warningsOf([once, inChart(job, 'post-install')]), []);
 });

@@ -21,7 +21,7 @@ import {
 import { type BucketLock, lockBucket } from './publish/bucket-lock.ts';
 import { type Comparison, compareSite, firstKeyOf, readersChange } from './publish/compare-site.ts';
 import { GitHistory } from './publish/git-history.ts';
-import { explainOldSites, explainOutdated, explainRemovals } from './publish/guards.ts';
+import { explainNewRules, explainOldSites, explainOutdated, explainRemovals } from './publish/guards.ts';
 import { explainLostRevisions, hasLostRevision } from './publish/lost-revisions.ts';
 import { openRenderer, type SiteRenderer } from './render/site-renderer.ts';
 import { acceptedSites, type RevisionStep, stepRevision, type WavesRequest } from './waves/step-revision.ts';
@@ -140,7 +140,8 @@ async function checkChanges(
     'If files are missing, get them back: trivet fleet published SITE --secrets. If you mean it, add --allow-removal.',
   );
   guard(await explainUndeliverable(access, fresh), false, 'With --force, this is only a warning.');
-  guard(await explainOldSites(access, fresh), false, 'With --force, this is only a warning.');
+  for (const explain of [explainOldSites, explainNewRules])
+    guard(await explain(access, fresh), false, 'With --force, this is only a warning.');
 }
 
 async function upload(

@@ -137,8 +137,9 @@ async function requireManifests(
   const trial = await readMap(trialRef(imageInventory).name);
   const verdict = verdictsIn(trial).find((one) => one.origin === origin);
   const { phase, release } = trialStateIn(trial)?.trial ?? {};
-  const awaitsBackup = phase === 'prepare' && release?.rules.backupFirst;
-  if (verdict && (awaitsBackup || !['trial', 'passed'].includes(verdict.outcome)))
+  const { backupFirst, snapshotFirst, undoData } = release?.rules ?? {};
+  const awaitsCopy = phase === 'prepare' && (backupFirst || snapshotFirst || undoData);
+  if (verdict && (awaitsCopy || !['trial', 'passed'].includes(verdict.outcome)))
     return [describeVerdict(verdict)];
   const inventory = await readMap(imageInventory);
   const problems = problemsIn(inventory);

@@ -8,9 +8,7 @@ import { noLimit, withAgent } from './connection.ts';
 import { print, stepPrinter } from './report.ts';
 
 export async function moveCommand(agent: () => AgentAddress, input: Input): Promise<void> {
-  const [, claim = ''] = input.args;
-  if (!/^[a-z0-9][a-z0-9-]*\/[a-z0-9][a-z0-9.-]*$/.test(claim))
-    throw usageError('Name the claim as NAMESPACE/CLAIM, as "trivet volumes" shows it.');
+  const claim = claimIn(input);
   const destination = destinationOf(input);
   if (!Object.values(destination).some(Boolean))
     throw usageError('Say where the claim goes: --to-node NAME, --to-disk NAME or --to-class NAME.');
@@ -18,6 +16,11 @@ export async function moveCommand(agent: () => AgentAddress, input: Input): Prom
     client.request('volumes.move', { claim, ...destination }, { ...noLimit, onEvent: stepPrinter(input) }),
   );
   print(input, { claim, moved: true, notes }, [`The claim ${claim} is moved.`, ...notes]);
+}
+
+export function claimIn({ args: [, claim = ''] }: Input): string {
+  if (/^[a-z0-9][a-z0-9-]*\/[a-z0-9][a-z0-9.-]*$/.test(claim)) return claim;
+  throw usageError('Name the claim as NAMESPACE/CLAIM, as "trivet volumes" shows it.');
 }
 
 export function destinationOf(input: Input): Destination {

@@ -177,7 +177,13 @@ export const machineCommands: readonly Command[] = [
           excludes: ['--all', '--no-restart'],
         }),
       ),
-      ...onlyFor(['rollback'], ['--force', 'Roll back although a Job of the release has run']),
+      ...onlyFor(
+        ['rollback'],
+        ['--force', 'Roll back although a Job of the release has run'],
+        withRule(['--with-data', 'Also turn the claims back to their snapshots from before the release'], {
+          excludes: ['--force'],
+        }),
+      ),
       ...onlyFor(
         ['install'],
         withRule(['--no-restart', 'Do not restart into the new version'], {
@@ -217,7 +223,12 @@ export const machineCommands: readonly Command[] = [
         );
       const { isReleaseOperation, releaseCommand } = await import('../release.ts');
       if (isReleaseOperation(operation))
-        return releaseCommand(operation, file, { agent: agentOf(input), json: input.flag('json'), ...how });
+        return releaseCommand(operation, file, {
+          agent: agentOf(input),
+          json: input.flag('json'),
+          withData: input.flag('withData'),
+          ...how,
+        });
       const { isRolloutOperation, rolloutCommand } = await import('../rollout.ts');
       if (isRolloutOperation(operation))
         return rolloutCommand(operation, file, { agent: agentOf(input), json: input.flag('json'), ...how });

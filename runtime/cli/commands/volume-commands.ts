@@ -14,6 +14,8 @@ export const volumeCommands: readonly Command[] = [
     operations: {
       list: 'Show all claims, the trash, and other volumes that have no claim',
       'move NAMESPACE/CLAIM': 'Move a claim to another node, disk or class. Its pods restart',
+      'snapshot NAMESPACE/CLAIM': 'Copy a claim, and the other claims of its pods, as they are now',
+      'revert NAMESPACE/SNAPSHOT': 'Give claims the files of their snapshots again. Their pods restart',
       'bring-back ID': 'Give a deleted or found volume to its former claim, or to the claim of --as',
       'erase ID': 'Free the space of a deleted or found volume. The ID "trash" stands for the whole trash',
       'unlock-disk UUID': 'Let a machine open the encrypted disk of another one, with the operator’s key',
@@ -22,12 +24,16 @@ export const volumeCommands: readonly Command[] = [
     },
     options: [
       ...onlyFor(['accept'], ['--node <name>', 'The node that has the copy']),
-      ...onlyFor(['', 'list', 'move', 'bring-back', 'erase', 'unlock-disk', 'erase-disk'], memberOption),
       ...onlyFor(
-        ['accept', 'bring-back', 'erase', 'erase-disk'],
+        ['', 'list', 'move', 'snapshot', 'revert', 'bring-back', 'erase', 'unlock-disk', 'erase-disk'],
+        memberOption,
+      ),
+      ...onlyFor(
+        ['accept', 'revert', 'bring-back', 'erase', 'erase-disk'],
         ['--confirm <name>', 'The cluster’s name, to confirm; without it nothing is done'],
       ),
       ...onlyFor(['bring-back'], ['--as <claim>', 'The claim that gets the data, as NAMESPACE/CLAIM']),
+      ...onlyFor(['snapshot'], ['--name <name>', 'The end of the snapshot’s name (default: date and time)']),
       ...onlyFor(
         ['move'],
         ['--to-node <name>', 'The new node'],
@@ -40,6 +46,7 @@ export const volumeCommands: readonly Command[] = [
     examples: [
       'trivet volumes --server 192.0.2.11',
       'trivet volumes move shop/orders --to-class replicated --server 192.0.2.11',
+      'trivet volumes snapshot shop/orders --name before-import --server 192.0.2.11',
       'trivet volumes accept shop/orders --node till-2 --server 192.0.2.11',
       'trivet volumes bring-back 3fa85f6457 --as shop/old-orders --server 192.0.2.11',
       'trivet volumes erase trash --confirm kitchen --server 192.0.2.11',
@@ -48,6 +55,8 @@ export const volumeCommands: readonly Command[] = [
     run: async (input) => {
       if (input.args[0] === 'move')
         return (await import('../backup.ts')).moveCommand(() => agentOf(input), input);
+      if (input.args[0] === 'snapshot' || input.args[0] === 'revert')
+        return (await import('../backup.ts')).snapshotCommand(() => agentOf(input), input);
       return (await import('../volumes.ts')).volumesCommand(input);
     },
   },

@@ -29,6 +29,8 @@ export const savedVolumeSchema = z.object({
   hasHoles: z.boolean().optional(),
   /** Whether the extended attributes `trusted.*` were read too. */
   isPrivileged: z.boolean().optional(),
+  /** The copy has all writes before this time. Version 0.4.0 does not write it. */
+  copiedAt: z.string().optional(),
   /** Whether a pod with the mode `live` has run a command before the copy. Missing up to version 0.4.0. */
   hasCommand: z.boolean().optional(),
 });

@@ -77,6 +77,18 @@ declare module '../../admin/methods.ts' {
       event: Progress;
     };
 
+    'volumes.snapshot': {
+      params: { claim: string; name?: string | undefined };
+      /** The new claims, as `NAMESPACE/NAME`. */
+      result: { snapshots: readonly string[]; notes: readonly string[] };
+      event: Progress;
+    };
+    'volumes.revert': {
+      params: { snapshot: string; confirm: string };
+      result: { claims: readonly string[]; notes: readonly string[] };
+      event: Progress;
+    };
+
     /** These six also work on a blank machine. */
     'restore.siteFacts': {
       params: { repository?: Repository; id: string };

@@ -1,4 +1,4 @@
-/** The calls between nodes that save, restore and move volumes. Version 0.3.0 lacks `replace.*`. */
+/** The calls between nodes that save, restore and move volumes. 0.3.0 lacks `replace.*`. */
 import * as z from 'zod';
 import { manifestSchema, savedImagesSchema, savedVolumeSchema } from '../../cluster/backup/manifest.ts';
 import { fileAnswerSchema, fileRequestSchema, repositorySchema } from '../../cluster/backup/repository.ts';
@@ -30,6 +30,9 @@ const itemJobSchema = z.object({
 });
 export type ItemJob = z.infer<typeof itemJobSchema>;
 
+const readJobSchema = z.object({ replacement: replacementSchema, claims: saveJobSchema.shape.claims });
+export type ReadJob = z.infer<typeof readJobSchema>;
+
 const diskRoomSchema = z.object({
   disk: z.string(),
   /** The space for new data, with that of the trash. */
@@ -46,8 +49,11 @@ export const sentManifestSchema = manifestSchema.extend({ images });
 export const backupCalls = new CallTable({
   'backup.ping': {
     params: noParams,
-    /** Version 0.3.0 answers null. */
-    result: z.object({ replacesVolumes: z.boolean(), isOnTrial: z.boolean() }).partial().nullable(),
+    /** Version 0.3.0 answers null, and 0.4.0 lacks `copiesClaims`. */
+    result: z
+      .object({ replacesVolumes: z.boolean(), copiesClaims: z.boolean(), isOnTrial: z.boolean() })
+      .partial()
+      .nullable(),
   },
   'backup.files': {
     params: z.object({ root: z.string(), request: fileRequestSchema }),
@@ -68,5 +74,6 @@ export const backupCalls = new CallTable({
     result: z.object({ bytes: z.number(), files: z.number(), disk: z.string(), freeBytes: z.number() }),
   },
   'replace.copy': { params: itemJobSchema, result: savedVolumeSchema },
+  'replace.read': { params: readJobSchema, result: z.array(savedVolumeSchema).readonly() },
   'replace.fill': { params: itemJobSchema, result: noResult },
 });

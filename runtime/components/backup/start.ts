@@ -13,13 +13,14 @@ import { savedVolumeSchema } from '../../cluster/backup/manifest.ts';
 import { repositorySchema } from '../../cluster/backup/repository.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
+import type { ReleaseSnapshots } from '../release-snapshots.ts';
 import { backupCalls } from './calls.ts';
 import { restoreImages } from './images/restore-images.ts';
 import { saveOwnImages } from './images/save-images.ts';
 import { moveClaim } from './move/move-claim.ts';
 import { backupPaths } from './paths.ts';
-import { copyOldVolume, fillNewVolume, surveyDisks, surveyVolume } from './replace/node-jobs.ts';
-import { describeReplacement, readReplacements } from './replace/replacement.ts';
+import { copyOldVolume, fillNewVolume, readSources, surveyDisks, surveyVolume } from './replace/node-jobs.ts';
+import { describeReplacement, isWorthReporting, readReplacements } from './replace/replacement.ts';
 import { runReplacements } from './replace/run-replacements.ts';
 import { isOnTrial, markWhenSettled } from './replace/settled-members.ts';
 import { removeVolumeContainer } from './restic/volume-container.ts';
@@ -31,6 +32,10 @@ import { reachRepository, readClaimFacts } from './restore/plan-facts.ts';
 import { restoreClaim, restoreFromRepository } from './restore/restore-claim.ts';
 import { Restores } from './restore/run-restores.ts';
 import { type BackupContext, oneAtATime, siteOf } from './site.ts';
+import { releaseSnapshotsOf } from './snapshots/release-snapshots.ts';
+import { revertCommand } from './snapshots/revert-claims.ts';
+import { Clones } from './snapshots/run-clones.ts';
+import { snapshotCommand } from './snapshots/take-snapshots.ts';
 import { answerLocally, removeUploads } from './stores/local-stores.ts';
 import { Relays } from './stores/relays.ts';
 import { removeTransfers } from './stores/transfers.ts';
@@ -43,7 +48,7 @@ const sweepMilliseconds = 60_000;
 /** A job outlasts an election. */
 const maxSecondsWithoutQuorum = 10;
 
-export function start(context: ComponentContext): RunningComponent {
+export function start(context: ComponentContext): RunningComponent & ReleaseSnapshots {
   const site = siteOf(context);
   const relays = new Relays();
   const inTurn = oneAtATime();
@@ -52,6 +57,7 @@ export function start(context: ComponentContext): RunningComponent {
     (job: Job, caller: AbortSignal) =>
       inTurn(() => withQuorum(site, caller, (signal) => work(site, job, signal)));
   let restores: Restores | null = null;
+  let clones: Clones | null = null;
   let imageWarnings: readonly string[] = [];
   inTurn(() => finishEarlierJob(site)).catch((error: unknown) =>
     site.log.warn({ error: messageOf(error) }, 'the remains of an earlier backup could not be removed'),
@@ -59,19 +65,23 @@ export function start(context: ComponentContext): RunningComponent {
   void sweepUploads(site);
   void markWhenSettled(site);
   return {
+    ...releaseSnapshotsOf(site),
     lead: (term) => {
       restores = new Restores(site, term);
       void restores.run();
       void runReplacements(site, term);
+      clones = new Clones(site, term);
+      void clones.run();
       void restoreImages(site, term.signal, (warnings) => {
         imageWarnings = warnings;
       });
     },
     calls: backupCalls.serve({
-      'backup.ping': async () => ({ replacesVolumes: true, isOnTrial: isOnTrial() }),
+      'backup.ping': async () => ({ replacesVolumes: true, copiesClaims: true, isOnTrial: isOnTrial() }),
       'replace.disks': async () => surveyDisks(site),
       'replace.volume': (claim) => surveyVolume(site, claim),
       'replace.copy': asJob(copyOldVolume),
+      'replace.read': asJob(readSources),
       'replace.fill': asJob(fillNewVolume),
       'backup.files': ({ root, request }) =>
         root.startsWith('relay/') ? relays.ask(root, request) : answerLocally(site.config(), root, request),
@@ -81,11 +91,15 @@ export function start(context: ComponentContext): RunningComponent {
     }),
     methods: methodsOf(site, relays),
     problems: () =>
-      listedProblems('RestoreIncomplete', 'Cluster', [...(restores?.warnings() ?? []), ...imageWarnings]),
+      listedProblems('RestoreIncomplete', 'Cluster', [
+        ...(restores?.warnings() ?? []),
+        ...(clones?.warnings() ?? []),
+        ...imageWarnings,
+      ]),
     clusterProblems: async () =>
       listedProblems('RestoreIncomplete', 'Cluster', [
         ...(await readOrders(site.client)).map(describeOrder),
-        ...(await readReplacements(site.client)).flatMap(describeReplacement),
+        ...(await readReplacements(site.client)).filter(isWorthReporting).flatMap(describeReplacement),
       ]),
   };
 }
@@ -122,6 +136,8 @@ function methodsOf(site: BackupContext, relays: Relays): AdminHandlers {
       return await restoreFromRepository(site, await reachRepository(site, repository), params, call);
     },
     'volumes.move': (params, call) => moveClaim(site, params, call),
+    'volumes.snapshot': (params, call) => snapshotCommand(site, params, call),
+    'volumes.revert': (params, call) => revertCommand(site, params, call),
   };
 }
 

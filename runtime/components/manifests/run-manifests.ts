@@ -18,9 +18,11 @@ import { reasonOf } from './object-applier.ts';
 import { AppliedList } from './trial/applied-list.ts';
 import type { Assessment } from './trial/assess-release.ts';
 import { countedFindings, findStarting, objectIn, type TrialObservation } from './trial/observation.ts';
-import { planTrial } from './trial/plan-trial.ts';
+import { endDataReturn } from './trial/outcomes.ts';
+import { imageToAwait, planTrial } from './trial/plan-trial.ts';
 import { Preparation, unprepared } from './trial/preparation.ts';
-import { appliedRelease, type ReleaseRecord, type TrialState } from './trial/state.ts';
+import { returnData, settleSnapshots } from './trial/return-data.ts';
+import { appliedRelease, type ReleaseRecord, type TrialState, unprovenOf } from './trial/state.ts';
 import { recordOf } from './trial/stored-trial.ts';
 import { startedRuns } from './trial/tasks.ts';
 import { type Differences, trackBaseline } from './trial/track-baseline.ts';
@@ -70,7 +72,7 @@ export async function runManifests(context: ControllerContext, options: Manifest
       );
       return null;
     });
-    options.site.show(options.inventory, problems);
+    options.site.show(options.inventory, [...problems, ...follower.problems()]);
     failures = wanted === null ? failures + 1 : 0;
     await pause(clock, wanted ?? backoff(failures, { first: 500, max: restMilliseconds / 3 }), wake);
   }
@@ -110,17 +112,48 @@ class ReleaseFollower {
     const state = await this.#store.read(offer);
     if (state === null) return null;
     const applied = await this.#switchTo(appliedRelease(state), offer);
+    if (state.dataReturn !== undefined) return await this.#returnData(state, offer, applied);
     const assessment = await applied.step(state);
     if (assessment === null || signal.aborted) return busyMilliseconds;
+    await settleSnapshots(this.#context, this.#options, this.#keptSnapshots(state));
     const look = await this.#observe(state, offer, applied.list, assessment);
     const next = await this.#withLog(state, planTrial(this.#track(state, look), look), assessment);
     await this.#labelDropped(applied, appliedRelease(next), offer);
     await this.#store.write(next, offer, checkpointSeconds[next.trial ? 'trial' : 'rest']);
     if (next.trial?.phase !== state.trial?.phase || appliedRelease(next).id !== applied.id) return 0;
+    if (next.dataReturn !== undefined) return 0;
     const isBusy = next.trial
       ? next.trial.phase !== 'stopped'
       : this.#differences.size > 0 || (!next.baseline && this.#ledSeconds < 120);
     return Math.max(0, Math.min(applied.dueAt - clock.now(), isBusy ? busyMilliseconds : restMilliseconds));
+  }
+
+  /** A release that has passed gives its snapshots up if those for the next one may need their room. */
+  #keptSnapshots(state: TrialState): readonly (string | undefined)[] {
+    const { snapshotSet, snapshotFailure } = this.#preparation ?? {};
+    const isGivenUp = snapshotFailure && unprovenOf(state) === null;
+    return [snapshotSet, isGivenUp ? undefined : appliedRelease(state).snapshots?.id];
+  }
+
+  async #returnData(state: TrialState, offer: Offer, applied: AppliedList): Promise<number> {
+    const back = unprovenOf(state) ? state.good : (state.previous ?? state.good);
+    const lists = { failed: applied.list, earlier: await this.#store.load(back.id, offer) };
+    const result = await returnData(this.#options, appliedRelease(state), lists);
+    if (result.kind === 'pending') return busyMilliseconds / 2;
+    const next = endDataReturn(state, result.kind === 'blocked' ? result.obstacle : null);
+    await this.#labelDropped(applied, appliedRelease(next), offer);
+    await this.#store.write(next, offer, 0);
+    // The deleted workloads must be applied at once, whichever release goes on.
+    this.#applied = null;
+    this.#lookedAt = null;
+    return 0;
+  }
+
+  problems(): readonly Problem[] {
+    const advice = this.#preparation?.snapshotFailure;
+    const origin = this.#offer?.list.origin;
+    const title = `The release of ${origin} is not applied yet.`;
+    return advice ? [problemOf('ReleaseWaiting', `Release ${origin} (snapshots)`, { title, advice })] : [];
   }
 
   /** Describes an error of `step`, such as a full datastore. */
@@ -173,13 +206,16 @@ class ReleaseFollower {
     this.#workedSeconds = assessment.isWorking ? this.#workedSeconds + times.elapsedSeconds : 0;
     const isPreparing = trial?.phase === 'prepare' && trial.release.id === release.id;
     this.#preparation = isPreparing
-      ? (this.#preparation ?? new Preparation(this.#options, site, clock, applied))
+      ? (this.#preparation ?? new Preparation(this.#options, site, this.#context, applied))
       : null;
     const isCalm = findStarting(state, release, { ...assessment, ...times }) === undefined;
+    const mayBegin = (prepared: Pick<TrialObservation, 'refusals' | 'awaitedImage'>): boolean =>
+      imageToAwait(state, prepared) === null &&
+      countedFindings(state, release, prepared.refusals ?? []).length === 0;
     return {
       ...assessment,
       ...times,
-      ...((await this.#preparation?.look(release, list, isCalm)) ?? unprepared),
+      ...((await this.#preparation?.look(release, list, { isCalm, mayBegin })) ?? unprepared),
       offered: release,
       otherSlots: restarts?.otherSlots() ?? [],
       request: this.#store.request,
@@ -207,11 +243,13 @@ class ReleaseFollower {
   ): Promise<TrialState> {
     const failure = next.failures.at(-1);
     const release = appliedRelease(before);
-    if (failure?.id !== release.id || before.failures.some((one) => isDeepStrictEqual(one, failure)))
-      return next;
+    const isNew =
+      failure?.id === release.id && !before.failures.some((one) => isDeepStrictEqual(one, failure));
+    if (!isNew && next.dataReturn === undefined) return next;
     const subjects = new Set(countedFindings(before, release, findings).map(({ subject }) => subject));
     const pods = [...subjects].flatMap((subject) => podsOf.get(objectIn(subject)) ?? []);
     const log = await this.#options.site.lastLines(pods);
-    return { ...next, failures: next.failures.with(-1, { ...failure, log }) };
+    if (next.dataReturn !== undefined) return { ...next, dataReturn: { ...next.dataReturn, log } };
+    return { ...next, failures: next.failures.map((one) => (one === failure ? { ...one, log } : one)) };
   }
 }

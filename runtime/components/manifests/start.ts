@@ -14,6 +14,7 @@ export function start(context: ComponentContext): RunningComponent {
   const sites = openTrialSites(context);
   const { lead, problems, methods, stop } = openManifests({
     siteOf: sites.of,
+    snapshots: sites.snapshots,
     server,
     clock,
     log,

@@ -6,6 +6,7 @@ import { listAt, numberAt, objectAt, stringAt } from '../../kubernetes/api/objec
 import { nanosOf } from '../../kubernetes/api/quantities.ts';
 import type { PersistentVolume, Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { keyOf, resources } from '../../kubernetes/client/object-ref.ts';
+import { cloneSourceOf, snapshotTimeOf } from '../../kubernetes/controllers/volumes/copy-marks.ts';
 import { allowsManyNodes, driverOf } from '../../kubernetes/controllers/volumes/external-volumes.ts';
 import { explainLoss, isLocalVolume, isLost } from '../../kubernetes/controllers/volumes/local-state.ts';
 import {
@@ -51,7 +52,7 @@ export function describeVolumes(rights: Rights, members: Members): readonly Volu
       storageClass: spec?.storageClassName ?? '',
       users: [...new Set(pods.map((pod) => ownerOf(pod).name))],
       ...(status?.phase === 'Bound' || (volume && isLost(volume))
-        ? health
+        ? withSnapshot(claim, health)
         : unboundHealth(status?.phase, pods.length > 0)),
     };
   });
@@ -73,6 +74,13 @@ function claimsOf({ metadata, spec }: Pod): readonly string[] {
     const claim = ephemeral ? `${metadata?.name}-${name}` : persistentVolumeClaim?.claimName;
     return claim ? `${metadata?.namespace}/${claim}` : [];
   });
+}
+
+function withSnapshot(claim: ApiObject, health: Health): Health {
+  const time = snapshotTimeOf(claim);
+  if (time === '' || health.state.tone !== 'good') return health;
+  const advice = `It has the files that ${cloneSourceOf(claim)} had at ${time}. To go back to them: trivet volumes revert ${keyOf(claim)}`;
+  return { ...health, state: { tone: 'good', text: 'Snapshot' }, advice };
 }
 
 function describeUnclaimed(volume: ApiObject, members: Members): VolumeView {

@@ -11,12 +11,13 @@ import {
 import { generateAnnotation } from '../../../../runtime/components/manifests/generated/declarations.ts';
 import { onlyAnnotation, upgradeAnnotation } from '../../../../runtime/components/manifests/hooks/forms.ts';
 import { keepAnnotation } from '../../../../runtime/components/manifests/kept-fields.ts';
+import { readRules } from '../../../../runtime/components/manifests/trial/read-rules.ts';
 import { encodeSettings, maxPartCharacters, partOf } from '../../../../runtime/config/cluster-settings.ts';
 import { BuildError } from '../../../base/build-error.ts';
 import type { SiteEntry } from '../fleet-directory.ts';
 import { findDroppedImages } from '../images/image-list.ts';
 import { type FleetAccess, followsPeople, readOrder, sealOrder } from '../order-files.ts';
-import { type Content, changesRelease, describeChanges } from '../plan-configuration.ts';
+import { type Content, changesRelease, describeChanges, objectsOf } from '../plan-configuration.ts';
 import { findRemovals } from './find-removals.ts';
 
 export interface Comparison {
@@ -36,6 +37,8 @@ export interface Comparison {
   readonly removals: readonly string[];
   /** An annotation in the new manifests that version 0.3.0 ignores. */
   readonly novelty: string | undefined;
+  /** A rule of the new release that version 0.4.0 refuses. */
+  readonly newRule: string | undefined;
 }
 
 export const readersChange = '~ readers';
@@ -61,6 +64,7 @@ export async function compareSite(
   const isKnown = site.published
     ? found >= site.published.revision
     : before?.source?.siteKey === firstKeyOf(site);
+  const { rules } = readRules(objectsOf(content));
   const { labels: _labels, readers: _readers, ...release } = content;
   return {
     site,
@@ -76,6 +80,7 @@ export async function compareSite(
     novelty: [generateAnnotation, upgradeAnnotation, onlyAnnotation, keepAnnotation].find((name) =>
       content.manifests.includes(`"${name}":`),
     ),
+    newRule: ['snapshotFirst', 'undoData'].find((name) => Object.hasOwn(rules, name)),
   };
 }
 

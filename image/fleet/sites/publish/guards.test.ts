@@ -3,8 +3,11 @@ import t from 'tap';
 import { realClock } from '../../../../runtime/base/clock.ts';
 import { Bucket } from '../../../../runtime/components/bucket/bucket.ts';
 import { servePuts } from '../../../../runtime/components/bucket/testing/put-server.ts';
-import { jobOf, objectOf } from '../../../../runtime/components/manifests/testing/releases.ts';
-import { readFleet } from '../fleet-directory.ts';
+import { pathOf } from '../../../../runtime/components/fleet/format/layout.ts';
+import { sealReport } from '../../../../runtime/components/fleet/format/report.ts';
+import { healthyReport } from '../../../../runtime/components/fleet/testing/reports.ts';
+import { jobOf, objectOf, rulesOf } from '../../../../runtime/components/manifests/testing/releases.ts';
+import { readFleet, readReportsKey } from '../fleet-directory.ts';
 import { openAccess, sealOrder } from '../order-files.ts';
 import { manifestOf } from '../testing/desk.ts';
 import { openTeam, till } from '../testing/team.ts';
@@ -39,6 +42,21 @@ t.test('apply refuses an outdated checkout, also after a revision of 0.3.0', asy
   );
   await t.rejects(apply(), /outdated/);
   t.equal((await apply({ overwrite: true })).changed.length, 1);
+});
+
+t.test('apply holds a release with snapshots until the sites can take them', async (t) => {
+  const { write, apply, server, keyIn, at } = await openTeam(t);
+  const report = async (protocol: number): Promise<void> => {
+    const machines = healthyReport('oslo').machines.map((one) => ({ ...one, protocol }));
+    const readers = [(await readReportsKey(at('fleet'))).publicKey];
+    const file = sealReport(healthyReport('oslo', { machines }), keyIn('out/oslo').signer, readers);
+    server.files.set(pathOf('report', 'oslo'), file);
+  };
+  write({ 'fleet/all/rules.json': JSON.stringify(rulesOf({ undoData: true })) });
+  await report(2);
+  await t.rejects(apply(), /take no snapshots .*undoData \(oslo\).*Update the sites first/s);
+  await report(3);
+  t.equal((await apply()).changed.length, 2);
 });
 
 t.test('apply follows Git’s history in a job that cannot commit', async (t) => {

@@ -119,6 +119,6 @@ export const applicationCodes = {
   },
   RestoreIncomplete: {
     followsOffline: true,
-    help: 'A restore or move of claims or images has not finished. The message says what it waits for.',
+    help: 'A restore, move or copy of claims or images has not finished. The message says what it waits for.',
   },
 } as const satisfies Entries;

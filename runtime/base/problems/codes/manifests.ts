@@ -40,6 +40,6 @@ export const manifestCodes = {
   },
   ReleaseWaiting: {
     command: 'trivet update status',
-    help: 'A release waits for a backup, an image, a Job or a locked disk. The message names it.',
+    help: 'A release waits for a backup, a snapshot, an image, a Job or a locked disk. The message names it.',
   },
 } as const satisfies Entries;

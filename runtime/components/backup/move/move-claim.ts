@@ -4,10 +4,9 @@
  */
 
 import { checkParams } from '../../../admin/check-params.ts';
-import { randomBytes, randomUUID } from '../../../base/host/random.ts';
+import { randomUUID } from '../../../base/host/random.ts';
 import { claimKey, megabytes } from '../../../cluster/backup/manifest.ts';
 import type { Destination } from '../../../cluster/backup/methods.ts';
-import { repositorySchema } from '../../../cluster/backup/repository.ts';
 import { controllerOf } from '../../../kubernetes/client/machinery/ownership.ts';
 import { keyOf } from '../../../kubernetes/client/object-ref.ts';
 import { claimSpecOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
@@ -15,7 +14,7 @@ import { nodeOfVolume } from '../../../kubernetes/controllers/volumes/local-stat
 import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import { restoreIdOf } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
 import { claimRefOf, refusal, requireRestartable, volumeRefOf } from '../claims.ts';
-import { planItem, type Room, take } from '../replace/plan-room.ts';
+import { planItem, type Room } from '../replace/plan-room.ts';
 import type { BoundClaim } from '../replace/plan-switch.ts';
 import type { Caller } from '../replace/replace-volumes.ts';
 import { replaceVolumes } from '../replace/replace-volumes.ts';
@@ -24,6 +23,7 @@ import {
   destinationSchema,
   findCompanions,
   findOutdatedMember,
+  planTransfer,
   requireClass,
   surveyClaim,
   surveyRooms,
@@ -31,7 +31,6 @@ import {
 import { claimChoices } from '../restore/find-target.ts';
 import type { BackupContext } from '../site.ts';
 import { requireQuorum } from '../site.ts';
-import { transferRoot } from '../stores/transfers.ts';
 import { isManaged, nodeOf } from '../volumes/plan-volumes.ts';
 
 const moveParams = destinationSchema.extend({ claim: claimChoices.shape.as });
@@ -70,15 +69,8 @@ export async function moveClaim(
     );
   }
   const bytes = plans.reduce((sum, plan) => sum + plan.bytes, 0);
-  const near = rooms.filter((room) => room.node === node && room.isUsual);
-  const transfer = take(near, bytes) ?? take(rooms, bytes);
-  if (transfer === undefined)
-    throw refusal(
-      `no node has room for a temporary copy of ${megabytes(bytes)}: free some space, or add a disk.`,
-    );
   const [id, items] = [randomUUID(), plans.map(({ item }) => item)];
-  const address = `${transfer.node}:${transferRoot(transfer.disk, id)}`;
-  const repository = repositorySchema.parse({ address, password: randomBytes(32).toString('hex') });
+  const repository = planTransfer(rooms, { id, node, bytes });
   caller.emit({
     text: `Moving ${items.map(claimKey).join(', ')} (${megabytes(bytes)}) to ${node}. This continues if you leave.`,
   });

@@ -19,7 +19,7 @@ import {
   mountedDisks,
 } from '../../../kubernetes/node/volumes/volume-data.ts';
 import { roomIn } from '../../storage/node/free-space.ts';
-import type { DiskRoom, ItemJob } from '../calls.ts';
+import type { DiskRoom, ItemJob, ReadJob } from '../calls.ts';
 import { annotate, claimRefOf, volumeRefOf } from '../claims.ts';
 import { backupPaths } from '../paths.ts';
 import { provideRepository } from '../repository/catalog.ts';
@@ -33,6 +33,7 @@ import { trashOf } from '../site.ts';
 import { dataPartition, topOfDisk } from '../stores/transfers.ts';
 import { describeClaim, measureFiles } from '../volumes/describe-volume.ts';
 import { openVolume, requireNode } from '../volumes/open-volume.ts';
+import { saveWithoutHooks } from '../volumes/save-group.ts';
 import { filledAnnotation, stagingRef } from './replacement.ts';
 
 /** Leaves out the disks that are not for volumes. */
@@ -118,6 +119,20 @@ export async function copyOldVolume(
     consistency: 'idle',
     frozenSeconds: 0,
   };
+}
+
+/** Saves claims in the replacement's own repository, as they are at one instant. */
+export async function readSources(
+  site: BackupContext,
+  { replacement, claims }: ReadJob,
+  signal: AbortSignal,
+): Promise<readonly SavedVolume[]> {
+  const repository = await readAccess(site.client, replacement, '');
+  {
+    await using session = await openSession(site, repository, signal);
+    await provideRepository(session);
+  }
+  return await saveWithoutHooks(site, { repository, claims }, signal);
 }
 
 export async function fillNewVolume(

@@ -3,6 +3,7 @@
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { isSet, objectAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { keyOf } from '../../../kubernetes/client/object-ref.ts';
+import { snapshotTimeAnnotation } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
 import { bytesOf, claimSpecOf, volumeSpecOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
 import {
   annotationOf,
@@ -25,12 +26,14 @@ export interface BoundClaim {
   readonly volume: ApiObject;
 }
 
-export function stagingClaim({ id, items }: Replacement, index: number, claim: ApiObject): ApiObject {
-  const { storageClass, size, node, hasLimit } = items[index]!;
+export function stagingClaim({ id, kind, items }: Replacement, index: number, claim: ApiObject): ApiObject {
+  const { storageClass, size, node, hasLimit, from } = items[index]!;
   const { namespace, name } = stagingRef(id, index);
+  // A snapshot must be on nodes that the pods of its source can use.
+  const placedLike = kind === 'snapshot' ? `${claim.metadata.namespace}/${from}` : keyOf(claim);
   const annotations = {
     [replacementAnnotation]: id,
-    [replacesAnnotation]: keyOf(claim),
+    [replacesAnnotation]: placedLike,
     [selectedNodeAnnotation]: node,
     'trivet/backup': 'false',
     ...(!hasLimit && { [enforceAnnotation]: 'false' }),
@@ -46,10 +49,10 @@ export function stagingClaim({ id, items }: Replacement, index: number, claim: A
 }
 
 /** Returns why the new volume cannot take over yet; otherwise null. */
-export function whyNotReady(old: ApiObject, { claim, volume }: BoundClaim): string | null {
+export function whyNotReady(old: ApiObject | null, { claim, volume }: BoundClaim): string | null {
   if (annotationOf(claim, filledAnnotation) === '' || isSet(volume.metadata, 'deletionTimestamp'))
     return 'The new volume was changed by somebody else.';
-  const current = (one: ApiObject) =>
+  const current = (one: ApiObject | null) =>
     recordOf(one)?.copies.filter(({ state }) => state === 'current').length ?? 1;
   if (recordOf(volume) !== null)
     return current(volume) >= Math.max(1, current(old))
@@ -62,7 +65,7 @@ export function whyNotReady(old: ApiObject, { claim, volume }: BoundClaim): stri
 
 /**
  * The claim keeps its name and its UID. The old volume then names a claim that does not exist, so its own
- * policy releases it: to the trash, or retained.
+ * policy releases it: to the trash, or retained. A revert always retains it, because it has the newer data.
  */
 export function planSwitch(
   { id, kind }: Pick<Replacement, 'id' | 'kind'>,
@@ -87,6 +90,10 @@ export function planSwitch(
     persistentVolumeReclaimPolicy,
     ...(oldClass === storageClassName && mountOptions && { mountOptions }),
   };
+  const released = {
+    claimRef: { ...claimRef, uid: id },
+    ...(kind === 'revert' && { persistentVolumeReclaimPolicy: 'Retain' }),
+  };
   return [
     {
       ...claim,
@@ -99,6 +106,41 @@ export function planSwitch(
       status: { ...objectAt(claim, 'status'), phase: 'Bound', capacity },
     },
     { ...next.volume, spec: { ...volumeSpecOf(next.volume), ...kept } },
-    { ...old.volume, spec: { ...volumeSpecOf(old.volume), claimRef: { ...claimRef, uid: id } } },
+    { ...old.volume, spec: { ...volumeSpecOf(old.volume), ...released } },
+  ];
+}
+
+/**
+ * Binds a snapshot or clone to its filled volume.
+ * @param policy the reclaim policy of its class
+ */
+export function planFirstVolume(
+  { kind, items }: Replacement,
+  index: number,
+  waiting: ApiObject,
+  next: BoundClaim,
+  policy: string,
+): readonly ApiObject[] {
+  const { namespace, name, uid } = waiting.metadata;
+  const { accessModes, capacity } = volumeSpecOf(next.volume);
+  const claim = withAnnotations(waiting, {
+    'pv.kubernetes.io/bind-completed': 'yes',
+    'pv.kubernetes.io/bound-by-controller': 'yes',
+    [reboundAnnotation]: kind,
+    [selectedNodeAnnotation]: '',
+    ...(kind === 'snapshot' && { [snapshotTimeAnnotation]: items[index]?.source?.copiedAt ?? '' }),
+  });
+  const { resources } = claimSpecOf(next.claim);
+  const owned = {
+    claimRef: { kind: 'PersistentVolumeClaim', apiVersion: 'v1', namespace, name, uid },
+    persistentVolumeReclaimPolicy: kind === 'snapshot' ? 'Delete' : policy,
+  };
+  return [
+    {
+      ...claim,
+      spec: { ...claimSpecOf(claim), volumeName: next.volume.metadata.name, resources },
+      status: { phase: 'Bound', accessModes, capacity },
+    },
+    { ...next.volume, spec: { ...volumeSpecOf(next.volume), ...owned } },
   ];
 }

@@ -52,11 +52,27 @@ export async function replaceVolumes(
       throw refusal(`${claimKey(item)} has just changed: try again.`);
     before.push({ claim, volume: await client.get(volumeRefOf(claim)) });
   }
+  for (const { claim } of before)
+    await annotate(client, claimRefOf(claim.metadata), { [replacementAnnotation]: id }, claim);
+  await runReplacement(site, plan, repository, caller);
+  const notes = before.map(async (old) =>
+    notesOn(old, await client.get(claimRefOf(old.claim.metadata)), plan.kind === 'revert'),
+  );
+  return (await Promise.all(notes)).flat();
+}
+
+/** The claims must have `replacementAnnotation` already. Rejects if the replacement is given up. */
+export async function runReplacement(
+  site: BackupContext,
+  plan: Pick<Replacement, 'id' | 'kind' | 'items'>,
+  repository: Repository,
+  caller: Caller,
+): Promise<void> {
+  const { client } = site;
+  const { id, items } = plan;
   for (const old of (await readReplacements(client)).filter(isOver))
     if (old.items.some((one) => items.map(claimKey).includes(claimKey(one))))
       await perform(client, { kind: 'remove', ref: orderRef(old.id) });
-  for (const { claim } of before)
-    await annotate(client, claimRefOf(claim.metadata), { [replacementAnnotation]: id }, claim);
   if (repository.password !== '') await client.create(resources.secrets, accessObject(id, repository));
   const { clusterId } = site.credentials();
   await client.create(
@@ -71,8 +87,6 @@ export async function replaceVolumes(
     }),
   );
   await untilDone(site, id, caller);
-  const notes = before.map(async (old) => notesOn(old, await client.get(claimRefOf(old.claim.metadata))));
-  return (await Promise.all(notes)).flat();
 }
 
 async function untilDone(
@@ -98,7 +112,7 @@ async function untilDone(
   }
 }
 
-function notesOn({ claim, volume }: BoundClaim, now: ApiObject): readonly string[] {
+function notesOn({ claim, volume }: BoundClaim, now: ApiObject, isKept: boolean): readonly string[] {
   const isPinned = annotationOf(claim, 'pv.kubernetes.io/bound-by-controller') === '';
   const changes = [
     'storageClassName',
@@ -108,7 +122,7 @@ function notesOn({ claim, volume }: BoundClaim, now: ApiObject): readonly string
     const [old, value] = [claim, now].map((one) => stringAt(one, 'spec', ...field.split('.')));
     return old === value ? [] : `${field}: ${value}`;
   });
-  const fate = isRetained(volume) ? 'is retained until you delete it' : 'goes to the trash';
+  const fate = isKept || isRetained(volume) ? 'is retained until you delete it' : 'goes to the trash';
   return [
     `The earlier volume of ${keyOf(claim)}, ${volume.metadata.name}, ${fate}: see "trivet volumes".`,
     ...(changes.length > 0

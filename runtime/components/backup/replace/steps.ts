@@ -1,10 +1,11 @@
 /** The steps of a replacement. Each can be repeated, and none before `switch` changes the old volume. */
 
+import { claimKey, type SavedVolume } from '../../../cluster/backup/manifest.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { isSet, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { keyOf, refIn, resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform, removalOf } from '../../../kubernetes/client/writes.ts';
-import { claimOf, claimSpecOf, reaches } from '../../../kubernetes/controllers/volumes/find-volume.ts';
+import { claimOf, reaches } from '../../../kubernetes/controllers/volumes/find-volume.ts';
 import { annotationOf } from '../../../kubernetes/controllers/volumes/local-state.ts';
 import {
   isSwitching,
@@ -16,14 +17,22 @@ import {
 } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
 import { volumeNameOf } from '../../storage/leader/plan-claim.ts';
 import { backupCalls } from '../calls.ts';
-import { annotate, claimRefOf, placedUsersOf, setPolicy, stopPods, volumeRefOf } from '../claims.ts';
+import {
+  annotate,
+  claimRefOf,
+  findVolumeOf,
+  placedUsersOf,
+  setPolicy,
+  stopPods,
+  volumeRefOf,
+} from '../claims.ts';
 import { accessRef } from '../restore/orders.ts';
 import { replaceObjects } from '../restore/stored-changes.ts';
 import type { BackupContext } from '../site.ts';
 import { hasController, nodeOf } from '../volumes/plan-volumes.ts';
-import { planSwitch, stagingClaim, whyNotReady } from './plan-switch.ts';
-import type { Replacement, Step } from './replacement.ts';
-import { stagingRef, stepsOf } from './replacement.ts';
+import { planFirstVolume, planSwitch, stagingClaim, whyNotReady } from './plan-switch.ts';
+import type { Item, Replacement, Step } from './replacement.ts';
+import { cancelled, isCopy, stagingRef, stepsOf } from './replacement.ts';
 
 /** Another attempt would fail too. */
 export class LastingError extends Error {}
@@ -42,6 +51,7 @@ export const actions: Readonly<Record<Step | 'release', Action>> = {
   precopy: (...words) => copy(...words).then(() => ({})),
   stop,
   copy,
+  read,
   fill: async (site, replacement, signal) => {
     for (const [index, { node }] of replacement.items.entries())
       await backupCalls.send(site, node, 'replace.fill', { replacement, index }, signal);
@@ -60,14 +70,14 @@ export async function readClaims(
   const claims = [];
   for (const item of items) {
     const claim = await client.find(claimRefOf(item));
-    const hasEscaped = steps.indexOf(step) > steps.indexOf('stop') && !isSwitching(claim);
+    const hasEscaped = steps.slice(0, steps.indexOf(step)).includes('stop') && !isSwitching(claim);
     if (
       claim === null ||
       replacementIdOf(claim) !== id ||
       hasEscaped ||
       isSet(claim.metadata, 'deletionTimestamp')
     )
-      throw new LastingError('It was cancelled.');
+      throw new LastingError(cancelled);
     claims.push(claim);
   }
   return claims;
@@ -104,6 +114,39 @@ async function copy(site: BackupContext, replacement: Replacement, signal: Abort
   return { items };
 }
 
+/** The claims of one namespace and node are copied at the same instant. */
+async function read(site: BackupContext, replacement: Replacement, signal: AbortSignal) {
+  const sources = [];
+  for (const item of replacement.items) {
+    const { claim, volume } = await readSource(site, item);
+    sources.push({ claim, namespace: item.namespace, node: nodeOf(volume, site.members.isOnline) ?? '' });
+  }
+  const saved = new Map<string, SavedVolume>();
+  for (const group of Map.groupBy(sources, ({ node, namespace }) => `${node}/${namespace}`).values()) {
+    const job = { replacement, claims: group.map(({ claim }) => claim) };
+    for (const source of await backupCalls.send(site, group[0]!.node, 'replace.read', job, signal)) {
+      if (source.consistency === 'torn')
+        throw new LastingError(
+          `The pods of ${claimKey(source)} restarted, or changed more than can be copied while they are frozen. Stop them for the copy, or raise freezeSeconds of the addon backup.`,
+        );
+      saved.set(claimKey(source), source);
+    }
+  }
+  return {
+    items: replacement.items.map((item) => ({
+      ...item,
+      source: saved.get(`${item.namespace}/${item.from}`)!,
+    })),
+  };
+}
+
+async function readSource({ client }: BackupContext, { namespace, from }: Item) {
+  const claim = await client.find(claimRefOf({ namespace, name: from }));
+  const volume = claim && (await findVolumeOf(client, claim));
+  if (claim === null || volume === null) throw new LastingError(`The claim ${namespace}/${from} is gone.`);
+  return { claim, volume };
+}
+
 async function stop(site: BackupContext, replacement: Replacement, signal: AbortSignal) {
   const claims = await readClaims(site, replacement);
   for (const claim of claims)
@@ -121,14 +164,17 @@ async function switchVolumes(site: BackupContext, replacement: Replacement) {
   const bound = async (claim: ApiObject) => ({ claim, volume: await client.get(volumeRefOf(claim)) });
   const objects = [];
   for (const [index, claim] of (await readClaims(site, replacement)).entries()) {
-    if (claimSpecOf(claim).volumeName !== replacement.items[index]?.oldVolume) return {};
-    const [old, next] = [
-      await bound(claim),
-      await bound(await client.get(stagingRef(replacement.id, index))),
-    ];
-    const reason = whyNotReady(old.volume, next);
+    const { oldVolume, storageClass: name } = replacement.items[index]!;
+    if (stringAt(claim, 'spec', 'volumeName') !== oldVolume) return {};
+    const old = isCopy(replacement) ? null : await bound(claim);
+    const next = await bound(await client.get(stagingRef(replacement.id, index)));
+    const reason = whyNotReady(old?.volume ?? null, next);
     if (reason !== null) throw new NotYetError(reason);
-    objects.push(...planSwitch(replacement, old, next));
+    if (old !== null) objects.push(...planSwitch(replacement, old, next));
+    else {
+      const { reclaimPolicy = 'Delete' } = await client.get(refIn(resources.storageClasses, { name }));
+      objects.push(...planFirstVolume(replacement, index, claim, next, reclaimPolicy));
+    }
   }
   if (!(await replaceObjects(store, objects))) throw new NotYetError('The claim keeps changing.');
   return {};
@@ -146,7 +192,7 @@ async function release(
     const isSwitched =
       claim !== null &&
       annotationOf(claim, reboundAnnotation) !== '' &&
-      claim.spec?.volumeName !== item.oldVolume;
+      stringAt(claim, 'spec', 'volumeName') !== item.oldVolume;
     isDone &&= isSwitched;
     if (claim !== null && [replacementIdOf(claim), restoreIdOf(claim)].includes(id)) {
       if (isSwitched) await removeMisplacedPods(site, claim);

@@ -1,9 +1,11 @@
 /** Reads and checks what the plan of a replacement needs. It changes nothing. */
 
 import * as z from 'zod';
+import { randomBytes } from '../../../base/host/random.ts';
 import type { SavedVolume } from '../../../cluster/backup/manifest.ts';
-import { objectName } from '../../../cluster/backup/manifest.ts';
+import { megabytes, objectName } from '../../../cluster/backup/manifest.ts';
 import type { Destination } from '../../../cluster/backup/methods.ts';
+import { type Repository, repositorySchema } from '../../../cluster/backup/repository.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { listAt, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { PodSpec } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
@@ -20,10 +22,11 @@ import { claimRefOf, findVolumeOf, refusal, usersOf } from '../claims.ts';
 import { isReady } from '../restore/place-claim.ts';
 import { findClass, isReplicating } from '../restore/plan-size.ts';
 import type { BackupContext } from '../site.ts';
+import { transferRoot } from '../stores/transfers.ts';
 import { nodeOf } from '../volumes/plan-volumes.ts';
 import type { surveyVolume } from './node-jobs.ts';
 import type { Room } from './plan-room.ts';
-import { planItem } from './plan-room.ts';
+import { planItem, take } from './plan-room.ts';
 import type { BoundClaim } from './plan-switch.ts';
 import type { Item } from './replacement.ts';
 
@@ -80,6 +83,21 @@ export async function surveyRooms(site: BackupContext, needed: string): Promise<
     return disks.map((disk) => ({ ...disk, node, replicates: offerOf(object) !== null }));
   });
   return (await Promise.all(rooms)).flat();
+}
+
+/** Chooses a disk for the temporary repository of the replacement `id`, if possible on `node`. */
+export function planTransfer(
+  rooms: readonly Room[],
+  { id, node, bytes }: { readonly id: string; readonly node: string; readonly bytes: number },
+): Repository {
+  const near = rooms.filter((room) => room.node === node && room.isUsual);
+  const room = take(near, bytes) ?? take(rooms, bytes);
+  if (room === undefined)
+    throw refusal(
+      `no node has room for a temporary copy of ${megabytes(bytes)}: free some space, or add a disk.`,
+    );
+  const address = `${room.node}:${transferRoot(room.disk, id)}`;
+  return repositorySchema.parse({ address, password: randomBytes(32).toString('hex') });
 }
 
 export function surveyClaim(

@@ -1,5 +1,6 @@
 /** Backs up a group of volumes of this node into one snapshot. */
 
+import { timeOf } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { Manifest, SavedVolume } from '../../../cluster/backup/manifest.ts';
 import { joinManifests } from '../../../cluster/backup/manifest.ts';
@@ -38,11 +39,17 @@ export async function saveGroup(site: BackupContext, job: SaveJob, signal: Abort
   return { ...joinManifests([saved]), hookSeconds: budget.seconds };
 }
 
+/** Runs no commands, and freezes their pods instead. */
+export async function saveWithoutHooks(site: BackupContext, job: SaveJob, signal: AbortSignal) {
+  return (await save(site, job, { seconds: 0, now: site.clock.now }, signal, false)).volumes ?? [];
+}
+
 async function save(
   site: BackupContext,
   { repository, claims }: SaveJob,
   budget: HookBudget,
   signal: AbortSignal,
+  runsHooks = true,
 ): Promise<Partial<Manifest>> {
   const { config, client, clock } = site;
   const { freezer, localPods } = requireNode(site);
@@ -77,7 +84,7 @@ async function save(
   const notes = new Set<string>();
   const observe = async () => {
     const seen = await observeUsers(site, engine, claims);
-    if (hookSeconds > 0) return seen;
+    if (runsHooks && hookSeconds > 0) return seen;
     for (const pod of seen.pods.filter((one) => hookSecondsOf(one) > 0))
       notes.add(`the commands of the pod ${keyOf(pod)} did not run, because hookSeconds is 0`);
     return { ...seen, pods: seen.pods.map(withoutHooks) };
@@ -85,6 +92,11 @@ async function save(
   const { run } = backupPaths(config());
   const problems: string[] = [];
   const { pods } = await observe();
+  let copiedAt = timeOf(clock.wallNow());
+  const whileFrozen: typeof freezer.whileFrozen = (...words) => {
+    copiedAt = timeOf(clock.wallNow());
+    return freezer.whileFrozen(...words);
+  };
   const { apparentBytes, ...copy } = await runBeforeHooks(engine, pods, run, budget, signal)
     // After a sync, the next write to a mapped page changes the time of its file.
     .then(sync)
@@ -93,7 +105,7 @@ async function save(
         backUp: (options, tolerated) =>
           despiteRepairs((more) => restic([...words, ...options, ...more], tolerated)),
         observe,
-        freezer,
+        freezer: { whileFrozen },
         freezeSeconds,
         now: clock.now,
       }),
@@ -106,7 +118,11 @@ async function save(
   }
   const hasHoles = apparentBytes > volumes.reduce((sum, { bytes }) => sum + bytes, 0);
   const hasCommand = pods.some(reliesOnCommand);
-  return { volumes: volumes.map((one) => ({ ...one, hasHoles, hasCommand })), problems, notes: [...notes] };
+  return {
+    volumes: volumes.map((one) => ({ ...one, hasHoles, hasCommand, copiedAt })),
+    problems,
+    notes: [...notes],
+  };
 }
 
 /** Asks the container engine, because the status of a pod may be late. */

@@ -3,7 +3,9 @@ import * as z from 'zod';
 import type { Right } from './roles.ts';
 
 /** Machines report this number. Those of version 0.3.0 report none, and know only `firstActions`. */
-export const protocol = 2;
+export const protocol = 3;
+/** Machines with a lower number refuse the release rules `snapshotFirst` and `undoData`. */
+export const snapshotProtocol = 3;
 export const firstActions: readonly string[] = ['support-bundle', 'restart'];
 
 const rights: Readonly<Record<string, Right>> = {

@@ -2,6 +2,7 @@ import t from 'tap';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { objectOf, workloadOf, writerOf } from '../testing/releases.ts';
 import { simulateSite } from '../testing/simulated-site.ts';
+import { claimsToCopy } from './listed-claims.ts';
 
 t.setTimeout(300_000);
 
@@ -110,4 +111,22 @@ t.test('the status names the claims that a release drops, until somebody decides
   site.offer(5, [web(5)]);
   await site.reaches(5, 'passed');
   t.strictSame(await notices(), []);
+});
+
+t.test('claimsToCopy takes the bound claims that the manifests write to, unless they opt out', async (t) => {
+  const claimOf = (name: string, annotations = {}, volumeName = 'v') => ({
+    ...objectOf('PersistentVolumeClaim', name, { spec: volumeName ? { volumeName } : {} }),
+    metadata: { namespace: 'default', name, annotations },
+  });
+  const manifests = [
+    database('shop', 'db:1'),
+    workloadOf('StatefulSet', 'db', 'db:1', { volumeClaimTemplates }),
+    ...['films', 'new'].map((name) => objectOf('PersistentVolumeClaim', name)),
+  ];
+  const claims = [
+    ...['data', 'data-db-0', 'data-db-12', 'data-db-0-copy', 'foreign'].map((name) => claimOf(name)),
+    claimOf('films', { 'trivet/snapshot': 'false' }),
+    claimOf('new', {}, ''),
+  ];
+  t.strictSame(claimsToCopy(manifests, claims), ['default/data', 'default/data-db-0', 'default/data-db-12']);
 });

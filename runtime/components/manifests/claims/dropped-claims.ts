@@ -4,13 +4,13 @@
  */
 import { type Problem, problemOf } from '../../../base/problems/problem.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { listAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { keyOf, refIn, resources } from '../../../kubernetes/client/object-ref.ts';
 import { usedClaims } from '../../claim-use.ts';
 import { hasEnded } from '../../problems/application-problems.ts';
 import { isTerminating, pruneAnnotation } from '../plan-manifests.ts';
 import { readRules } from '../trial/read-rules.ts';
+import { claimsIn } from './listed-claims.ts';
 
 const droppedLabel = 'trivet/dropped';
 const allClaims = { ...resources.persistentVolumeClaims, namespace: '' };
@@ -34,23 +34,6 @@ export async function labelDroppedClaims(
     const body = { metadata: { labels: { [droppedLabel]: isLabelled ? null : 'true' } } };
     await client.patch(refIn(allClaims, claim.metadata), { kind: 'merge', body });
   }
-}
-
-/** Returns a function that tells whether the objects define or use the claim `NAMESPACE/NAME`. */
-function claimsIn(objects: readonly ApiObject[]): (key: string) => boolean {
-  const keyIn = ({ metadata }: ApiObject, name = metadata.name): string =>
-    `${metadata.namespace || 'default'}/${name}`;
-  const keys = new Set(
-    objects.flatMap((one) => (one.kind === 'PersistentVolumeClaim' ? keyIn(one) : usedClaims(one))),
-  );
-  const templates = new Set(
-    objects.flatMap((set) =>
-      listAt(set, 'spec', 'volumeClaimTemplates').map((one) =>
-        keyIn(set, `${stringAt(one, 'metadata', 'name')}-${set.metadata.name}-`),
-      ),
-    ),
-  );
-  return (key) => keys.has(key) || templates.has(key.replace(/\d+$/, ''));
 }
 
 /** Returns one notice for each namespace. */

@@ -18,7 +18,7 @@ import { systemAnnotation } from '../../nodes/system-facts.ts';
 import { fastClock } from '../../rollout/testing/fast-clock.ts';
 import { fetchSource } from '../fetch/fetch-source.ts';
 import { openManifests } from '../open-manifests.ts';
-import { testSite } from './test-site.ts';
+import { noSnapshots, testSite } from './test-site.ts';
 
 export interface TestImage {
   readonly version: string;
@@ -55,6 +55,7 @@ export async function openSite(t: Test, directory: string) {
       log,
       file,
       siteOf: (term) => testSite(term),
+      snapshots: noSnapshots,
       isImage: image !== null,
       sources: sourcesSchema.parse(image?.sources ?? []),
       clusterSources: () => state.sources,

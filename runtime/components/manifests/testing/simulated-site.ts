@@ -27,7 +27,7 @@ import type { TrialSite } from '../trial/trial-site.ts';
 import { trialRef, type Verdict, verdictsIn } from '../trial/verdicts.ts';
 import { rulesOf } from './releases.ts';
 import { SimulatedPods } from './simulated-pods.ts';
-import { testSite } from './test-site.ts';
+import { noSnapshots, testSite } from './test-site.ts';
 
 export const shortRules = { trialSeconds: 40, stableSeconds: 6 };
 
@@ -47,6 +47,7 @@ export async function simulateSite(t: Test, first: readonly ApiObject[], changes
   const pods = new SimulatedPods(client);
   const site = {
     client,
+    store: cluster.store,
     pods,
     offered: { origin: 'shop 1', version: '1', objects: first } as ManifestList,
     /** The list that a version without trials has left. */
@@ -135,6 +136,7 @@ export async function simulateSite(t: Test, first: readonly ApiObject[], changes
     has: async (of: ResourceName, name: string) =>
       (await client.find({ ...of, namespace: 'default', name })) !== null,
     problems: () => readProblems(client),
-    ask: (action: string, force = false) => answerAboutReleases(client, { action, force }),
+    ask: (action: string, force = false) =>
+      answerAboutReleases(client, { action, force }, changes.snapshots ?? noSnapshots),
   });
 }

@@ -6,6 +6,8 @@ import { applicationProblems } from '../../problems/application-problems.ts';
 import { followWorkloads } from '../../problems/follow-workloads.ts';
 import type { TrialSite } from '../trial/trial-site.ts';
 
+export const noSnapshots = () => Promise.reject(new Error('This site copies no claims.'));
+
 export function testSite(term: ControllerContext, changes: Partial<TrialSite> = {}): TrialSite {
   const workloads = followWorkloads(term);
   return {
@@ -17,6 +19,8 @@ export function testSite(term: ControllerContext, changes: Partial<TrialSite> = 
     absent: async () => [],
     awaitedImages: async () => [],
     backUp: () => Promise.reject(new Error('"backup" is not enabled.')),
+    snapshots: noSnapshots,
+    isOnline: () => true,
     check: async () => [],
     show: () => {},
     sign: signLasting,

@@ -2,7 +2,7 @@
 
 import type { Problem } from '../../../base/problems/problem.ts';
 import { findRegressions } from '../../problems/regressions.ts';
-import type { ReleaseRecord, TrialState, Watch } from './state.ts';
+import type { ReleaseRecord, Snapshots, TrialState, Watch } from './state.ts';
 import type { TrialRequest } from './verdicts.ts';
 
 /** A problem of the site, or a part of the release that is not complete yet. */
@@ -59,8 +59,10 @@ export interface TrialObservation extends ReleaseLook {
   readonly changed: readonly string[];
   /** In the phase `prepare`: a sentence about an image that a machine still lacks. */
   readonly awaitedImage: string | null;
-  /** In the phase `prepare`: a sentence about the backup that the release waits for. */
+  /** In the phase `prepare`: a sentence about the backup or the snapshots that the release waits for. */
   readonly awaitedBackup: string | null;
+  /** In the phase `prepare`: the release's snapshots, when they are complete. */
+  readonly snapshots?: Omit<Snapshots, 'returnsBy'> | undefined;
 }
 
 /** A subject is an object, such as `Job shop/x`, or one aspect of it, such as `Job shop/x (manifest)`. */

@@ -9,6 +9,7 @@ import {
   type Failure,
   noTime,
   type ReleaseRecord,
+  type Snapshots,
   type Trial,
   type TrialState,
   unprovenOf,
@@ -21,6 +22,8 @@ interface Condemnation {
   readonly outcome?: 'postponed';
   /** An operator has consented, so no barrier holds. */
   readonly force?: boolean | undefined;
+  /** An operator wants the claims to go back to their snapshots. */
+  readonly withData?: boolean | undefined;
 }
 
 const maxFailures = 5;
@@ -43,8 +46,32 @@ export function resume(state: TrialState): TrialState {
 export function withBarrier(state: TrialState, barrier: string | null): TrialState {
   const applied = appliedRelease(state);
   if (!barrier || applied.barrier !== null || applied.rules.undo === 'always') return state;
+  return withApplied(state, { ...applied, barrier });
+}
+
+/** From now on, only an operator turns the claims back, because that would discard too many writes. */
+export function withoutDataRule(state: TrialState): TrialState {
+  const applied = appliedRelease(state);
+  if (applied.snapshots?.returnsBy !== 'rule') return state;
+  return withApplied(state, { ...applied, snapshots: { ...applied.snapshots, returnsBy: 'command' } });
+}
+
+/** Whether a failure of the applied release turns its claims back. */
+export function returnsByRule(state: TrialState): boolean {
+  const isWatched = state.trial?.phase === 'watch' || state.trial?.phase === 'prune';
+  return isWatched && appliedRelease(state).snapshots?.returnsBy === 'rule';
+}
+
+/** Returns the snapshots that have the data of the release before the applied one. */
+export function usableSnapshots(state: TrialState): Snapshots | null {
+  const { snapshots } = appliedRelease(state);
+  return snapshots && snapshots.returnsBy !== 'nothing' && findObstacle(state, true) === null
+    ? snapshots
+    : null;
+}
+
+function withApplied(state: TrialState, release: ReleaseRecord): TrialState {
   const { trial } = state;
-  const release = { ...applied, barrier };
   const unproven = unprovenOf(state);
   if (trial === null || unproven === null) return { ...state, good: release };
   if (trial.phase !== 'prepare') return { ...state, trial: { ...trial, release } };
@@ -55,15 +82,39 @@ function withRunningTask(state: TrialState, { runningTask }: ReleaseLook): Trial
   return withBarrier(state, runningTask && `${runningTask} has begun to run`);
 }
 
-/** A release inherits the barrier of an unproven one, because an undo would go back behind both. */
+/**
+ * A release inherits the barrier and the snapshots of an unproven one, because an undo would go back behind
+ * both.
+ */
 export function successorOf(
   state: TrialState,
   release: ReleaseRecord,
   look: TrialObservation,
 ): ReleaseRecord {
-  const own = release.rules.undo === 'never' ? `${release.origin} has the rule "undo: never"` : null;
-  const barrier = unprovenRelease(withRunningTask(state, look))?.barrier ?? own;
-  return { ...release, barrier, earlierRuns: [...look.runs] };
+  const { origin, rules } = release;
+  const before = unprovenRelease(withRunningTask(state, look));
+  const snapshots = snapshotsOf(release, before, look);
+  const own =
+    (rules.undo === 'never' && `${origin} has the rule "undo: never"`) ||
+    (rules.undoData && look.snapshots && `${origin} may have changed its data`);
+  const barrier = before?.barrier ?? (own || null);
+  return { ...release, barrier, earlierRuns: [...look.runs], ...(snapshots && { snapshots }) };
+}
+
+function snapshotsOf(
+  { rules }: ReleaseRecord,
+  before: ReleaseRecord | null,
+  { snapshots }: TrialObservation,
+): Snapshots | undefined {
+  const earlier = before?.snapshots;
+  if (earlier && earlier.returnsBy !== 'nothing' && (before.barrier || !snapshots))
+    return { ...earlier, returnsBy: 'command' };
+  return (
+    snapshots && {
+      ...snapshots,
+      returnsBy: before?.barrier ? 'nothing' : rules.undoData ? 'rule' : 'command',
+    }
+  );
 }
 
 export function pass(state: TrialState, release: ReleaseRecord): TrialState {
@@ -86,21 +137,42 @@ export function fail(
   before: TrialState,
   release: ReleaseRecord,
   look: ReleaseLook,
-  { reason, outcome, force }: Condemnation,
+  { reason, outcome, force, withData }: Condemnation,
 ): TrialState {
   const subjects = [
     ...new Set(countedFindings(before, release, look.findings).map(({ subject }) => objectIn(subject))),
   ];
   if (release.id !== appliedRelease(before).id) return resume(record(before, release, 'undone', reason));
   const state = withRunningTask(before, look);
-  const obstacle = findObstacle(state, force);
-  if (obstacle !== null)
-    return resume(
-      record(state, release, 'stopped', `${reason} It is not undone, because ${obstacle}.`, subjects),
-    );
+  if ((withData || (!force && returnsByRule(state))) && usableSnapshots(state) !== null)
+    return { ...state, dataReturn: { outcome: outcome ?? 'undone', reason, log: '' } };
+  const obstacle = withData ? 'it has no snapshots' : findObstacle(state, force);
+  return obstacle === null
+    ? undo(state, release, outcome ?? 'undone', reason)
+    : stop(state, release, `${reason} It is not undone, because ${obstacle}.`, subjects);
+}
+
+/** @param obstacle a clause if the claims could not go back to their snapshots */
+export function endDataReturn({ dataReturn, ...state }: TrialState, obstacle: string | null): TrialState {
+  if (dataReturn === undefined) return state;
+  const { outcome, reason, log } = dataReturn;
+  const release = appliedRelease(state);
+  const returned = `The claims have their data of ${release.snapshots?.madeAt} again. The newer data stays as released volumes: see "trivet volumes".`;
+  const next =
+    obstacle === null
+      ? undo(state, release, outcome, `${reason} ${returned}`)
+      : stop(state, release, `${reason} It is not undone, because ${obstacle}.`);
+  return { ...next, failures: next.failures.map((one) => (one.id === release.id ? { ...one, log } : one)) };
+}
+
+function undo(state: TrialState, release: ReleaseRecord, outcome: Failure['outcome'], reason: string) {
   const back = unprovenOf(state) ? {} : { good: state.previous ?? state.good, previous: null };
-  const undone = { ...record(state, release, outcome ?? 'undone', reason), ...back, isRestored: true };
+  const undone = { ...record(state, release, outcome, reason), ...back, isRestored: true };
   return enter(undone, { phase: 'undo', release });
+}
+
+function stop(state: TrialState, release: ReleaseRecord, reason: string, subjects: string[] = []) {
+  return resume(record(withoutDataRule(state), release, 'stopped', reason, subjects));
 }
 
 /** Returns a clause on why the applied release cannot be undone; null if it can. */

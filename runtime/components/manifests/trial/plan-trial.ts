@@ -15,7 +15,17 @@ import {
   objectIn,
   type TrialObservation,
 } from './observation.ts';
-import { enter, fail, obey, pass, resume, successorOf, withBarrier } from './outcomes.ts';
+import {
+  enter,
+  fail,
+  obey,
+  pass,
+  resume,
+  returnsByRule,
+  successorOf,
+  withBarrier,
+  withoutDataRule,
+} from './outcomes.ts';
 import { isHeldBack } from './restored-data.ts';
 import {
   appliedRelease,
@@ -71,7 +81,8 @@ function considerOffer(state: TrialState, look: TrialObservation): TrialState {
   if (trial?.phase === 'prepare') return resume(state);
   if (offered.id === good.id && unproven === null) return forgetWithdrawn(state);
   if (state.barredOffer !== null) return state;
-  if (offered.id === good.id && unproven?.barrier === null && look.runningTask === null)
+  const canUndo = returnsByRule(state) || (unproven?.barrier === null && look.runningTask === null);
+  if (offered.id === good.id && unproven !== null && canUndo)
     return fail(state, unproven, look, { reason: 'It is no longer offered.', outcome: 'postponed' });
   const failure = state.failures.find(({ id }) => id === offered.id);
   if (failure !== undefined) {
@@ -114,7 +125,8 @@ function prepare(before: TrialState, trial: PreparingTrial, look: TrialObservati
     return fail(state, release, look, {
       reason: `None of its objects was applied. ${explainFindings(refusals)}`,
     });
-  if (look.awaitedImage !== null && state.timers.waited < imagesSeconds) return wait(look.awaitedImage);
+  const image = imageToAwait(state, look);
+  if (image !== null) return wait(image);
   if (look.awaitedBackup !== null) return wait(look.awaitedBackup);
   // If something has just broken, a missing machine may be the cause. That excuses only the first attempt.
   const isLossFresh =
@@ -133,6 +145,10 @@ function prepare(before: TrialState, trial: PreparingTrial, look: TrialObservati
       watch: { ...newWatch, absent, foreign: look.foreign, wasInterrupted, changed },
     },
   );
+}
+
+export function imageToAwait({ timers }: TrialState, look: Pick<TrialObservation, 'awaitedImage'>) {
+  return timers.waited < imagesSeconds ? look.awaitedImage : null;
 }
 
 /**
@@ -182,10 +198,10 @@ function watch(before: TrialState, last: WatchingTrial, look: TrialObservation):
   const state = { ...before, trial, timers: { waited, healthy } };
   if (findings.length === 0) return state;
   const reason = explainFindings(findings);
-  const postpone = (excuse: string) =>
+  const postpone = (excuse: string, from: TrialState = state) =>
     last.phase === 'prune'
       ? passed
-      : fail(state, release, look, { reason: `${reason} ${excuse}`, outcome: 'postponed' });
+      : fail(from, release, look, { reason: `${reason} ${excuse}`, outcome: 'postponed' });
   if (findings[0]?.isFinal)
     return wasInterrupted && !state.failures.some(({ id }) => id === release.id)
       ? postpone('A restart or a lost connection may be the cause.')
@@ -193,11 +209,11 @@ function watch(before: TrialState, last: WatchingTrial, look: TrialObservation):
   const hasRestarted = wasInterrupted && look.ledSeconds < restartSeconds;
   if (waited < limitSeconds * (hasRestarted ? 2 : 1)) return state;
   // While the old pods serve, an image may take as long as the uplink needs.
-  if (isOnlyPulling(findings)) return { ...state, trial: { ...trial, reason } };
+  if (isOnlyPulling(findings)) return withoutDataRule({ ...state, trial: { ...trial, reason } });
   if (look.restedSeconds !== null && look.restedSeconds < Math.min(readySeconds, trialSeconds)) return state;
   if (findings.some(({ isOfUplink }) => isOfUplink)) return postpone('The uplink may be the cause.');
   if (harmsOnlyBystanders(state, last, findings, look))
-    return postpone('The release has not changed that workload.');
+    return postpone('The release has not changed that workload.', withoutDataRule(state));
   return lost
     ? postpone(`The cause may be that ${lost} cannot be reached.`)
     : fail(state, release, look, { reason });

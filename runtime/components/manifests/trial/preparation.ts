@@ -1,11 +1,14 @@
-/** The steps before the first object of a release changes: a dry run, the images, and a backup. */
+/** The steps before the first object of a release changes: a dry run, images, backup and snapshots. */
 
-import type { Clock } from '../../../base/clock.ts';
+import { backoff } from '../../../base/backoff.ts';
+import { randomBytes } from '../../../base/host/random.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { ApiError } from '../../../kubernetes/api/status.ts';
+import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { findAbandoned } from '../claims/abandoned-claims.ts';
+import { claimsToCopy } from '../claims/listed-claims.ts';
 import { beforeRecreate, fitManifest } from '../fit-manifest.ts';
 import { describeInvalidRules, hasGeneratedValues } from '../generated/declarations.ts';
 import { annotationOf, eventsOf, releaseAnnotation } from '../hooks/annotations.ts';
@@ -26,44 +29,85 @@ import type { ReleaseRecord } from './state.ts';
 import type { TrialSite } from './trial-site.ts';
 import { changedWorkloads } from './workloads.ts';
 
-type Prepared = Pick<TrialObservation, 'refusals' | 'awaitedImage' | 'awaitedBackup' | 'changed'>;
+type Prepared = Pick<
+  TrialObservation,
+  'refusals' | 'awaitedImage' | 'awaitedBackup' | 'changed' | 'snapshots'
+>;
 
 export const unprepared: Prepared = { refusals: null, awaitedImage: null, awaitedBackup: null, changed: [] };
 
 const backupRetryMilliseconds = 600_000;
 const backingUp = 'A backup is being made first.';
+const snapshotRetryMilliseconds = { first: 10_000, max: 600_000 };
 
-/** One leader's work for one release. The next leader begins again, so the backup is never old. */
+/** One leader's work for one release. The next leader begins again, so no backup or snapshot is old. */
 export class Preparation {
   readonly #keeper: KeeperOptions;
   readonly #site: TrialSite;
-  readonly #clock: Clock;
+  readonly #context: ControllerContext;
   readonly #applied: readonly ApiObject[];
   #refusals: readonly Finding[] | null = null;
   #backup: { readonly wait: string | null; readonly dueAt: number } = { wait: backingUp, dueAt: -Infinity };
+  /** The ID of the snapshots that are being made, or that are complete. */
+  snapshotSet = '';
+  /** Why the last attempt to make the snapshots has failed. */
+  snapshotFailure: string | null = null;
+  #snapshots: Prepared['snapshots'] | 'due' = 'due';
+  #attempts = { count: 0, dueAt: -Infinity };
 
-  constructor(keeper: KeeperOptions, site: TrialSite, clock: Clock, applied: ManifestList) {
+  constructor(keeper: KeeperOptions, site: TrialSite, context: ControllerContext, applied: ManifestList) {
     this.#applied = asUpgrade(applied);
     this.#keeper = keeper;
     this.#site = site;
-    this.#clock = clock;
+    this.#context = context;
   }
 
   /** @param isCalm whether the running release has had its time to start, which the hooks of a backup need */
-  async look({ images, rules }: ReleaseRecord, list: ManifestList, isCalm: boolean): Promise<Prepared> {
+  async look(
+    { images, rules }: ReleaseRecord,
+    list: ManifestList,
+    { isCalm, mayBegin }: { readonly isCalm: boolean; readonly mayBegin: (prepared: Prepared) => boolean },
+  ): Promise<Prepared> {
+    const { clock } = this.#context;
     const objects = asUpgrade(list);
     this.#refusals ??= [
       ...(await findRefusals(this.#keeper, objects)),
       ...(await this.#findAbandoned(objects)),
     ];
     const [awaitedImage = null] = await this.#site.awaitedImages(images);
-    if (rules.backupFirst && isCalm && this.#clock.now() >= this.#backup.dueAt) void this.#backUp();
-    return {
+    if (rules.backupFirst && isCalm && clock.now() >= this.#backup.dueAt) void this.#backUp();
+    const prepared = {
       refusals: this.#refusals,
       awaitedImage,
       changed: changedWorkloads(this.#applied, objects),
       awaitedBackup: rules.backupFirst ? this.#backup.wait : null,
     };
+    if (!(rules.snapshotFirst || rules.undoData) || prepared.awaitedBackup !== null) return prepared;
+    if (this.#snapshots !== 'due') return { ...prepared, snapshots: this.#snapshots };
+    // The snapshots come last, because going back to them discards all later writes.
+    if (isCalm && mayBegin(prepared) && clock.now() >= this.#attempts.dueAt)
+      void this.#takeSnapshots(objects);
+    return { ...prepared, awaitedBackup: this.snapshotFailure ?? 'Its claims get snapshots first.' };
+  }
+
+  async #takeSnapshots(objects: readonly ApiObject[]): Promise<void> {
+    const { client, inventory } = this.#keeper;
+    const { clock, signal } = this.#context;
+    const { count } = this.#attempts;
+    this.#attempts = { count, dueAt: Infinity };
+    const id = randomBytes(5).toString('hex');
+    this.snapshotSet = id;
+    try {
+      const { items } = await client.list({ ...resources.persistentVolumeClaims, namespace: '' });
+      const set = { id, claims: claimsToCopy([...this.#applied, ...objects], items) };
+      const { takeSnapshots } = await this.#site.snapshots();
+      this.#snapshots =
+        set.claims.length > 0 ? { ...set, madeAt: await takeSnapshots(set, inventory, signal) } : undefined;
+      this.snapshotFailure = null;
+    } catch (error) {
+      this.snapshotFailure = `Its claims need snapshots first, and the site keeps trying. ${reasonOf(error)}`;
+      this.#attempts = { count: count + 1, dueAt: clock.now() + backoff(count, snapshotRetryMilliseconds) };
+    }
   }
 
   async #findAbandoned(objects: readonly ApiObject[]): Promise<readonly Finding[]> {
@@ -85,7 +129,7 @@ export class Preparation {
       () => ({ wait: null, dueAt: Infinity }),
       (error: unknown) => ({
         wait: `It needs a backup first, which is tried every ten minutes. ${reasonOf(error)}`,
-        dueAt: this.#clock.now() + backupRetryMilliseconds,
+        dueAt: this.#context.clock.now() + backupRetryMilliseconds,
       }),
     );
   }

@@ -2,6 +2,7 @@
 
 import { type Problem, problemOf } from '../../../base/problems/problem.ts';
 import { describeVerdict } from './describe-verdict.ts';
+import { usableSnapshots } from './outcomes.ts';
 import { retrySeconds } from './plan-trial.ts';
 import { restoredClause } from './restored-data.ts';
 import { appliedRelease, barrierSince, type TrialState } from './state.ts';
@@ -25,7 +26,7 @@ export function releaseProblems(state: TrialState, name: string): readonly Probl
     const remedy = {
       undone: `The site runs ${appliedRelease(state).origin}. Publish a repaired release.`,
       postponed: isRetried ? 'The site tries it again later.' : `To try it again: ${command('retry')}`,
-      stopped: `Publish a repaired release. If the previous release can use the data as it is now: ${command('rollback')} --force`,
+      stopped: `Publish a repaired release.${adviseDataReturn(state, `run "${command('rollback')} --with-data"`)} If the previous release can use the data as it is now: ${command('rollback')} --force`,
     }[outcome];
     const title = describeVerdict({ origin, outcome, reason: '' });
     return problemOf(codes[outcome], `Release ${origin}`, {
@@ -35,6 +36,12 @@ export function releaseProblems(state: TrialState, name: string): readonly Probl
     });
   });
   return [...problems, ...lateness(state), ...barredOffer(state)];
+}
+
+/** Returns a further sentence if the release has snapshots; otherwise ''. */
+export function adviseDataReturn(state: TrialState, words: string): string {
+  const madeAt = usableSnapshots(state)?.madeAt;
+  return madeAt ? ` To go back together with the data of ${madeAt}, ${words}.` : '';
 }
 
 function barredOffer(state: TrialState): readonly Problem[] {

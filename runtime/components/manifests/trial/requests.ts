@@ -8,13 +8,16 @@ import { messageOf } from '../../../base/message-of.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { fleetInventory, imageInventory, inventoryOf } from '../inventory.ts';
 import { listNameOf, reportedSources } from '../source-status.ts';
-import { findObstacle } from './outcomes.ts';
+import { findObstacle, usableSnapshots } from './outcomes.ts';
+import { adviseDataReturn } from './release-problems.ts';
 import { appliedRelease, type TrialState, unprovenOf, verdictsOf } from './state.ts';
 import { explainUnreadable, trialStateIn } from './stored-trial.ts';
+import type { TrialSite } from './trial-site.ts';
 import { requestIn, sendRequest, type TrialRequest, trialRef, type Verdict } from './verdicts.ts';
 
 const paramsSchema = z.object({
-  action: z.enum(['status', 'rollback', 'accept', 'retry']),
+  /** Version 0.4.0 would ignore a new option, but refuses a new action. */
+  action: z.enum(['status', 'rollback', 'rollback --with-data', 'accept', 'retry']),
   /** `image`, `fleet`, or the name of a source. Default: the only list that the site has. */
   list: z.string().max(100).optional(),
   force: z.boolean().optional(),
@@ -49,12 +52,20 @@ interface NamedList {
 }
 
 /** Rejects with `AdminRefusal`. */
-export async function answerAboutReleases(client: ApiClient, params: unknown): Promise<ReleaseAnswer> {
+export async function answerAboutReleases(
+  client: ApiClient,
+  params: unknown,
+  snapshots: TrialSite['snapshots'],
+): Promise<ReleaseAnswer> {
   const { action, list, force = false } = checkParams(paramsSchema, params);
   const all = await readLists(client, list).catch(unavailable);
   if (action === 'status') return { lists: all.map(describe) };
   const chosen = choose(all, list, action);
   const request = { id: randomUUID(), ...planRequest(chosen.state, action, force) };
+  const set = request.withData ? usableSnapshots(chosen.state) : null;
+  const obstacle = set && (await (await snapshots()).findObstacle(set));
+  if (obstacle)
+    throw new AdminRefusal('invalid', `The release of ${request.origin} is not undone, because ${obstacle}.`);
   await sendRequest(client, chosen.inventory, request).catch(unavailable);
   return { lists: [describe({ ...chosen, request })], origin: request.origin };
 }
@@ -94,16 +105,16 @@ function choose(all: readonly NamedList[], name: string | undefined, action: str
 
 function planRequest(
   state: TrialState,
-  action: 'rollback' | 'accept' | 'retry',
+  action: Exclude<z.infer<typeof paramsSchema>['action'], 'status'>,
   force: boolean,
 ): Omit<TrialRequest, 'id'> {
   const refuse = (text: string) => new AdminRefusal('invalid', text);
   const { trial } = state;
   const applied = appliedRelease(state);
-  if (trial?.phase === 'undo')
-    throw refuse(`The release of ${trial.release.origin} is being undone: wait two minutes.`);
+  if (trial?.phase === 'undo' || state.dataReturn)
+    throw refuse(`The release of ${(trial?.release ?? applied).origin} is being undone: wait two minutes.`);
   const failed = state.failures.findLast(({ isOutdated }) => !isOutdated);
-  if (action !== 'rollback') {
+  if (action === 'accept' || action === 'retry') {
     const origin = (action === 'accept' ? (trial?.release ?? failed) : failed)?.origin;
     if (origin === undefined)
       throw refuse(`There is no release to ${action}: the site runs ${applied.origin}.`);
@@ -114,6 +125,7 @@ function planRequest(
     throw refuse(
       `The release of ${failed.origin} is undone already. To leave ${applied.origin} too, add --force.`,
     );
+  if (action === 'rollback --with-data') return planDataReturn(state);
   // The machines may lack the images of the releases in between.
   const back = unprovenOf(state) ? state.good : state.previous;
   if (force && state.barredOffer !== null && state.barredOffer !== back?.origin)
@@ -122,7 +134,7 @@ function planRequest(
   if (obstacle !== null) {
     const advice = findObstacle(state, true)
       ? 'Publish the older application as a new release.'
-      : 'Volumes are never turned back. If the previous release can use the data as it is now, add --force.';
+      : `If the previous release can use the data as it is now, add --force.${adviseDataReturn(state, 'add --with-data')}`;
     throw refuse(`The release of ${applied.origin} is not undone, because ${obstacle}. ${advice}`);
   }
   return {
@@ -133,12 +145,30 @@ function planRequest(
   };
 }
 
+function planDataReturn(state: TrialState): Omit<TrialRequest, 'id'> {
+  const { origin } = appliedRelease(state);
+  if (state.trial?.phase === 'prepare')
+    throw new AdminRefusal(
+      'invalid',
+      `The release of ${state.trial.release.origin} has not changed any data yet: roll it back without --with-data.`,
+    );
+  if (usableSnapshots(state) === null)
+    throw new AdminRefusal(
+      'invalid',
+      `The site has no snapshots from before the release of ${origin}. Only the rules snapshotFirst and undoData make them. Restore its claims from a backup.`,
+    );
+  return { action: 'undo', origin, reason: 'An operator has asked for a rollback.', withData: true };
+}
+
 function describe({ name, state, request }: NamedList): ListReleases {
   const outdated = new Set(state.failures.filter(({ isOutdated }) => isOutdated).map(({ origin }) => origin));
   return {
     list: name,
     applied: appliedRelease(state).origin,
-    isPending: state.trial?.phase === 'undo' || (request !== null && request.id !== state.handled),
+    isPending:
+      state.trial?.phase === 'undo' ||
+      state.dataReturn !== undefined ||
+      (request !== null && request.id !== state.handled),
     verdicts: verdictsOf(state).filter(({ origin }) => !outdated.has(origin)),
   };
 }

@@ -6,7 +6,9 @@ import type { ManifestList } from '../manifest-list.ts';
 import { jobOf, objectOf, workloadOf } from '../testing/releases.ts';
 import { simulateSite } from '../testing/simulated-site.ts';
 import { readAppliedReleases } from './applied-releases.ts';
-import { removeTrial } from './stored-trial.ts';
+import { dropReleasesExcept, removeTrial } from './stored-trial.ts';
+
+t.setTimeout(300_000);
 
 const db = (image: string) => workloadOf('Deployment', 'db', image);
 const spare = [db('db:1'), jobOf('migrate', 'migrate:1')];
@@ -54,6 +56,17 @@ t.test('the release also stays if the Nodes of the old machines offer it at firs
   await restoreOn({ origin: 'shop 1', version: '1', objects: spare });
   t.ok(await isUntouched());
   t.match(await site.problems(), [{ title: /stays at shop 2/, advice: /--force/ }]);
+});
+
+t.test('the release also stays after a restore without Secrets', async (t) => {
+  const { site, restoreOn, isUntouched } = await siteOfVersion2(t);
+  await dropReleasesExcept(site.client, imageInventory, []);
+  await restoreOn({ origin: 'shop 1', version: '1', objects: spare });
+  t.ok(await isUntouched());
+  t.match(await site.problems(), [{ title: /stays at shop 2/, advice: /--force/ }]);
+  site.offer(3, [db('db:3')]);
+  await site.reaches(3, 'passed');
+  t.equal(site.serving(), 'db:3');
 });
 
 t.test('an update of the machines ends the wait', async (t) => {

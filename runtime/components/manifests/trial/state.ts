@@ -5,6 +5,16 @@ import { compareVersions } from '../../../base/version-order.ts';
 import { releaseSchema } from '../../../config/release-schema.ts';
 import type { Verdict } from './verdicts.ts';
 
+/** The snapshots from before a release. Version 0.4.0 drops them from the state. */
+const snapshotsSchema = z.object({
+  id: z.string(),
+  claims: z.array(z.string()),
+  madeAt: z.string(),
+  /** The way back to them. With `nothing`, they already have the changes of a stopped release. */
+  returnsBy: z.enum(['rule', 'command', 'nothing']),
+});
+export type Snapshots = z.infer<typeof snapshotsSchema>;
+
 export const recordSchema = z.object({
   /** A hash of the origin and the objects. */
   id: z.string(),
@@ -17,6 +27,7 @@ export const recordSchema = z.object({
   barrier: z.string().nullable(),
   /** The runs of Jobs that earlier releases had started (`../job-runs.ts`). */
   earlierRuns: z.array(z.string()),
+  snapshots: snapshotsSchema.optional(),
 });
 export type ReleaseRecord = z.infer<typeof recordSchema>;
 
@@ -113,6 +124,8 @@ export const historySchema = z.object({
    * machines have offered first (`restored-data.ts`). Version 0.4.0 drops this field.
    */
   restoredData: z.object({ release: z.string(), offer: z.string() }).optional(),
+  /** Set while the claims go back to their snapshots, before the undo. No manifests are applied meanwhile. */
+  dataReturn: failureSchema.pick({ outcome: true, reason: true, log: true }).optional(),
   /** Null while it is not known what works. */
   baseline: z.record(z.string(), z.enum(['critical', 'warning'])).nullable(),
   /** The newest comes last. */
@@ -173,7 +186,7 @@ export function keptReleases(state: TrialState): readonly ReleaseRecord[] {
 }
 
 /** Returns one verdict for each origin. */
-export function verdictsOf({ good, trial, failures }: TrialState): readonly Verdict[] {
+export function verdictsOf({ good, trial, failures, dataReturn }: TrialState): readonly Verdict[] {
   const verdicts: Verdict[] = [
     { origin: good.origin, outcome: 'passed', reason: '' },
     ...failures.map(({ id, origin, outcome, reason, unrepaired }): Verdict => {
@@ -186,6 +199,12 @@ export function verdictsOf({ good, trial, failures }: TrialState): readonly Verd
     }),
   ];
   if (trial?.phase === 'prepare' || trial?.phase === 'watch')
-    verdicts.push({ origin: trial.release.origin, outcome: 'trial', reason: trial.reason });
+    verdicts.push({
+      origin: trial.release.origin,
+      outcome: 'trial',
+      reason: dataReturn
+        ? `${dataReturn.reason} Its claims are going back to their snapshots.`
+        : trial.reason,
+    });
   return [...new Map(verdicts.map((one) => [one.origin, one])).values()];
 }

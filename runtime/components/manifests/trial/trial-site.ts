@@ -8,9 +8,10 @@ import type { HttpCheck } from '../../../config/release-schema.ts';
 import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import type { SignLasting } from '../../certificates/lasting-certificate.ts';
-import type { NodeServices } from '../../component.ts';
+import type { ComponentContext, NodeServices } from '../../component.ts';
 import { awaitedImages } from '../../images/system/awaited-images.ts';
 import { followHealth, type ReadHealth } from '../../problems/follow-health.ts';
+import type { ReleaseSnapshots } from '../../release-snapshots.ts';
 import { runChecks } from './http-checks.ts';
 import { readLastLines } from './last-lines.ts';
 
@@ -23,6 +24,8 @@ export interface TrialSite {
   readonly awaitedImages: (images: readonly string[]) => Promise<readonly string[]>;
   /** Rejects unless a complete backup was made. */
   readonly backUp: () => Promise<void>;
+  readonly snapshots: () => Promise<ReleaseSnapshots>;
+  readonly isOnline: (node: string) => boolean;
   /** Runs the HTTP checks of a list, and shows their problems in this node's status. */
   readonly check: (inventory: string, checks: readonly HttpCheck[]) => Promise<readonly Problem[]>;
   /** Shows problems of a list in this node's status, without a write to the datastore. */
@@ -32,12 +35,13 @@ export interface TrialSite {
 }
 
 export interface TrialSites {
+  readonly snapshots: TrialSite['snapshots'];
   readonly of: (term: ControllerContext) => TrialSite;
   /** Returns the checks that have failed on this node, and the problems that `show` got. */
   readonly problems: () => readonly Problem[];
 }
 
-export function openTrialSites(services: NodeServices): TrialSites {
+export function openTrialSites(services: ComponentContext): TrialSites {
   const { server } = services;
   const failed = new Map<string, readonly Problem[]>();
   const shown = new Map<string, readonly Problem[]>();
@@ -46,6 +50,7 @@ export function openTrialSites(services: NodeServices): TrialSites {
     start: () => services.startThread('siteCertificates'),
     restMilliseconds: 10_000,
   });
+  const snapshots = () => services.use('volume-backups');
   const of = (term: ControllerContext): TrialSite => {
     // A cluster without manifests does not follow its health.
     let health: ReadHealth | undefined;
@@ -66,6 +71,8 @@ export function openTrialSites(services: NodeServices): TrialSites {
       },
       awaitedImages: (images) => awaitedImages(services, images),
       backUp: () => backUp(services),
+      snapshots,
+      isOnline: services.members.isOnline,
       check: async (inventory, checks) => {
         const problems = await runChecks(server, checks);
         failed.set(inventory, problems);
@@ -76,7 +83,7 @@ export function openTrialSites(services: NodeServices): TrialSites {
       lastLines: (pods) => readLastLines(server, pods),
     };
   };
-  return { of, problems: () => [...failed.values(), ...shown.values()].flat() };
+  return { of, snapshots, problems: () => [...failed.values(), ...shown.values()].flat() };
 }
 
 async function backUp({ config }: NodeServices): Promise<void> {

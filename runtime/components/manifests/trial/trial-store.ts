@@ -9,7 +9,7 @@ import { inventoryRef } from '../inventory.ts';
 import type { ManifestList } from '../manifest-list.ts';
 import type { KeeperOptions } from '../manifests-keeper.ts';
 import { describeVerdict } from './describe-verdict.ts';
-import { fitsData, withRestoredData } from './restored-data.ts';
+import { fitsData, isHeldBack, withRestoredData } from './restored-data.ts';
 import {
   appliedRelease,
   firstTrialState,
@@ -113,6 +113,9 @@ export class TrialStore {
     const { client, inventory } = this.#options;
     const list = id === offer.release.id ? offer.list : await loadRelease(client, inventory, id);
     if (list !== null) return list;
+    // A restore without Secrets has lost them too. The objects then stay as they are, with their data.
+    if (this.#state !== null && isHeldBack(this.#state, offer.release))
+      return { origin: appliedRelease(this.#state).origin, objects: [] };
     const message = `a Secret with the earlier manifests was deleted, so ${offer.list.origin} has no trial`;
     this.#log.warn(message);
     await this.#begin(offer);

@@ -33,6 +33,8 @@ const requestSchema = z.object({
   reason: z.string(),
   /** An operator's consent to undo a release that forbids it, or whose Jobs have run. */
   force: z.boolean().optional(),
+  /** An operator's order to turn the claims back to the release's snapshots too. */
+  withData: z.boolean().optional(),
 });
 export type TrialRequest = z.infer<typeof requestSchema>;
 

@@ -3,6 +3,7 @@ import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts'
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { StorageClass } from '../../../kubernetes/api/schemas/generated/types/api-storage-v1.ts';
 import { keyOf } from '../../../kubernetes/client/object-ref.ts';
+import { cloneSourceOf } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
 import { claimSpecOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
 import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import { replacesAnnotation } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
@@ -41,8 +42,8 @@ export function whyRefused(
   const [parameter] = Object.keys(parameters);
   if (volumeMode === 'Block') return 'A replicated volume has a file system: remove spec.volumeMode.';
   if (selector) return 'A new volume has no labels: remove spec.selector.';
-  if (dataSource || dataSourceRef)
-    return 'A replicated volume begins empty: remove spec.dataSource and spec.dataSourceRef.';
+  if ((dataSource || dataSourceRef) && cloneSourceOf(claim) === '')
+    return 'A replicated volume can only be a copy of a PersistentVolumeClaim: change or remove spec.dataSource.';
   if (parameter) return `Replicated volumes have no parameters: remove "${parameter}" from the StorageClass.`;
   if (allowedTopologies.length > 0)
     return 'Copies follow the node selector of their pod: remove allowedTopologies from the StorageClass.';

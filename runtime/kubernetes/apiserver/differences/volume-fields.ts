@@ -67,8 +67,8 @@ export const volumeFields: SupportTable = {
       },
       {
         fields: 'dataSource dataSourceRef',
-        text: "Trivet's provisioner copies no data, so the new volume is empty; copy the data with a Job",
-        when: (_, claim) => isLocal(claim),
+        text: 'Trivet\'s provisioner copies only a PersistentVolumeClaim, so the new volume is empty; name a claim, such as one from "trivet volumes snapshot"',
+        when: (source, claim) => isLocal(claim) && stringAt(source, 'kind') !== 'PersistentVolumeClaim',
       },
       offUntil(34, 'volumeAttributesClassName', 'VolumeAttributesClass'),
       {

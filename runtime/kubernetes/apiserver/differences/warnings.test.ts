@@ -68,8 +68,11 @@ t.test('templates get warnings when they are applied or changed', async (t) => {
 
 t.test('volumes get warnings unless another provisioner is responsible', async (t) => {
   const send = await openClient(t);
-  const clone = { ...claim, dataSource: { kind: 'PersistentVolumeClaim', name: 'b' } };
+  const dataSource = { apiGroup: 'snapshot.storage.k8s.io', kind: 'VolumeSnapshot', name: 'b' };
+  const clone = { ...claim, dataSource };
   const claims = `${core}/persistentvolumeclaims?dryRun=All`;
+  const ofClaim = { ...claim, dataSource: { kind: 'PersistentVolumeClaim', name: 'b' } };
+  t.same(await send('POST', claims, { metadata, spec: ofClaim }), []);
   t.same(await send('POST', claims, { metadata, spec: clone }), ['spec.dataSource', 'spec.dataSourceRef']);
   t.same(await send('POST', claims, { metadata, spec: { ...clone, storageClassName: 'other' } }), []);
   const { accessModes, resources } = claim;

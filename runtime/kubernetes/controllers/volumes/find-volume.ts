@@ -11,6 +11,7 @@ import type {
 } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { selects } from '../../apiserver/kinds/meta/selection.ts';
 import { type LabelledNode, matchesTerm } from '../workloads/node-terms.ts';
+import { awaitsCopy } from './copy-marks.ts';
 import { replacementIdOf, restoreIdOf } from './restore-marks.ts';
 
 export type ClaimReference = NonNullable<NonNullable<PersistentVolume['spec']>['claimRef']>;
@@ -31,6 +32,7 @@ export function volumesFor(claim: ApiObject, volumes: readonly ApiObject[]): rea
     );
   });
   if (named !== undefined) return [named];
+  if (awaitsCopy(claim) && spec.storageClassName) return [];
   const wanted = bytesOf(spec.resources?.requests?.storage);
   return volumes
     .filter((volume) => {

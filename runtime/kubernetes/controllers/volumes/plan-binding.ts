@@ -11,6 +11,7 @@ import type { StorageClass } from '../../api/schemas/generated/types/api-storage
 import { resources } from '../../client/object-ref.ts';
 import { removalOf, type Write } from '../../client/writes.ts';
 import type { LabelledNode } from '../workloads/node-terms.ts';
+import { awaitsCopy } from './copy-marks.ts';
 import { askedAnnotation, driverOf, selectedNodeAnnotation } from './external-volumes.ts';
 import {
   type ClaimReference,
@@ -75,6 +76,7 @@ export function planBinding({
     return [reserve(fitting, claim)];
   if (defaultClass) return [withClass(claim, defaultClass)];
   if (storageClass === null || isWaiting || provisioner === noProvisioner) return [];
+  if (awaitsCopy(claim) && (isLocal || provisioner === replicatedProvisioner)) return [];
   if (!isLocal) return askProvisioner(claim, provisioner, waitsForPod(storageClass) ? node : null);
   return node === null ? [] : [localVolume(claim, storageClass, node.name)];
 }

@@ -12,7 +12,7 @@ export const awaitedNodesAnnotation = 'trivet/restore-awaits-nodes';
 export const replacementAnnotation = 'trivet/replacement';
 /** On the temporary claim of that volume: `NAMESPACE/NAME` of the claim that gets the volume. */
 export const replacesAnnotation = 'trivet/replaces';
-/** `restore` or `move`, if that has chosen the claim's volume, class and size in place of its manifest. */
+/** The kind of replacement that has chosen the claim's volume, class and size in place of its manifest. */
 export const reboundAnnotation = 'trivet/rebound';
 /** On a CSI volume whose reclaim policy was Delete before the site was restored. */
 export const retainedAnnotation = 'trivet/retained-by-restore';
@@ -23,7 +23,13 @@ export function replacementIdOf(claim: unknown): string {
 
 /** Whether the claim is about to get another volume, so that its pods must not be tied to a node. */
 export function isSwitching(claim: unknown): boolean {
-  return restoreIdOf(claim) !== '' && restoreIdOf(claim) === replacementIdOf(claim);
+  const id = restoreIdOf(claim);
+  return id !== '' && (id === replacementIdOf(claim) || id.startsWith(holdOf('')));
+}
+
+/** The value of `restoreAnnotation` while a list of manifests goes back to its snapshots. */
+export function holdOf(inventory: string): string {
+  return `rollback:${inventory}`;
 }
 
 /** Returns '' unless the claim is being restored. */

@@ -9,6 +9,7 @@ import { statSync } from '../../../base/host/files.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { PersistentVolume, Volume } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { resources } from '../../client/object-ref.ts';
+import { snapshotSetOf } from '../../controllers/volumes/copy-marks.ts';
 import { localProvisioner, provisionerAnnotation } from '../../controllers/volumes/local-class.ts';
 import { replicatedProvisioner } from '../../controllers/volumes/replicated-class.ts';
 import { restoreIdOf } from '../../controllers/volumes/restore-marks.ts';
@@ -81,6 +82,10 @@ async function findVolume({ api, pod, refuse }: VolumeContext, volume: Volume): 
     refuse(`the claim "${name}" was not created for this pod: delete the claim, or rename the volume`);
   if (restoreIdOf(claim) !== '')
     throw new ConfigError(`the claim "${name}" is being restored from a backup: see "trivet status"`);
+  if (snapshotSetOf(claim) !== '' && !volume.persistentVolumeClaim?.readOnly)
+    throw new ConfigError(
+      `the claim "${name}" is a snapshot: set persistentVolumeClaim.readOnly, or use a new claim with it as the dataSource`,
+    );
   const volumeName = claim.spec?.volumeName;
   // If the claim is not bound yet, the agent tries again: the controller binds it within seconds.
   if (!['Bound', 'Lost'].includes(claim.status?.phase ?? '') || !volumeName)

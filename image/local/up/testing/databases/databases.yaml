@@ -1,7 +1,6 @@
 # PostgreSQL and SQLite in one container. A POST to /cgi-bin/sql?NAME runs its body in the named database.
 extends: cloud-x86_64
 name: databases
-release: { trialSeconds: 30, stableSeconds: 5 }
 images:
   - name: databases
     debian: [postgresql-17, sqlite3, busybox-static, dash, coreutils]
@@ -17,11 +16,11 @@ images:
           if [ ! -d postgres ]; then
             rm -rf new
             initdb --no-sync --no-locale --data-checksums --wal-segsize=1 --auth=trust --username=postgres new
-            mv new postgres
+            sync -f . && mv new postgres && sync -f .
           fi
           chmod 700 postgres
           busybox httpd -p 8080 -h /srv
-          exec postgres -D postgres -k /tmp -c jit=off -c "$SETTING"
+          exec postgres -D postgres -k /tmp -c jit=off -c shared_buffers=16MB -c recovery_init_sync_method=syncfs -c "$SETTING"
       - path: /srv/cgi-bin/sql
         mode: "0755"
         content: |

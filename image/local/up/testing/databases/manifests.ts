@@ -8,9 +8,11 @@ export interface Release {
   readonly isBroken?: boolean;
   /** Whether a Job adds the table `added_NUMBER`. */
   readonly migrates?: boolean;
+  /** Whether a further program crashes, while the databases work. */
+  readonly hasCrashingWeb?: boolean;
 }
 
-export function manifestsOf({ number, name, isBroken, migrates }: Release): string {
+export function manifestsOf({ number, name, isBroken, migrates, hasCrashingWeb }: Release): string {
   return `
 apiVersion: v1
 kind: PersistentVolumeClaim
@@ -43,8 +45,20 @@ spec:
           envFrom: [{ configMapRef: { name: settings } }]
           volumeMounts: [{ name: data, mountPath: /data }]
           readinessProbe: { exec: { command: [pg_isready] }, periodSeconds: 2, timeoutSeconds: 5 }
-${migrates ? migrationOf(number) : ''}`;
+${migrates ? migrationOf(number) : ''}${hasCrashingWeb ? crashingWeb : ''}`;
 }
+
+const crashingWeb = `---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers: [{ name: main, image: "trivet.local/databases:1", command: [sh, -c, "exit 1"] }]
+`;
 
 function migrationOf(number: number): string {
   const post = `timeout 5 busybox wget -qO- --post-data 'CREATE TABLE IF NOT EXISTS added_${number} (a text)'`;

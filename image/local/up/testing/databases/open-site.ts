@@ -1,0 +1,118 @@
+/** One local node with the databases, and two clients that write all the time. */
+import { globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { setTimeout as pause } from 'node:timers/promises';
+import type { Test } from 'tap';
+import { imageInventory } from '../../../../../runtime/components/manifests/inventory.ts';
+import {
+  trialRef,
+  type Verdict,
+  verdictsIn,
+} from '../../../../../runtime/components/manifests/trial/verdicts.ts';
+import { until } from '../../../../../runtime/testing/until.ts';
+import { openWorkstation } from '../workstation.ts';
+import { DatabaseClient } from './client.ts';
+import { manifestsOf, type Release } from './manifests.ts';
+
+export interface Image extends Release {
+  /** The recipe's field `release`. */
+  readonly rules?: object;
+}
+
+export type DatabaseSite = Awaited<ReturnType<typeof openDatabaseSite>>;
+
+/** @param hasSlots makes each release an update of the system. Otherwise, images have no versions. */
+export async function openDatabaseSite(t: Test, first: Image, hasSlots: boolean) {
+  const writing = new AbortController();
+  const { up, trivet, kubectl, clusters } = openWorkstation(t);
+  t.teardown(() => writing.abort());
+  const folder = t.testdir();
+  const run = async (...words: string[]): Promise<string> => {
+    const { code, out, err } = await trivet(...words);
+    if (code !== 0) throw new Error(`trivet ${words.join(' ')}: ${out}${err}`);
+    return out.trim();
+  };
+  const writeRecipe = (image: Image): string => {
+    const recipe = {
+      extends: `${import.meta.dirname}/databases.yaml`,
+      ...(hasSlots && { version: String(image.number) }),
+      edition: 2027,
+      manifests: ['all.yaml'],
+      release: { trialSeconds: 30, stableSeconds: 5, ...image.rules },
+    };
+    writeFileSync(`${folder}/all.yaml`, manifestsOf(image));
+    writeFileSync(`${folder}/shop.yaml`, JSON.stringify(recipe));
+    return `${folder}/shop.yaml`;
+  };
+  const start = (image: Image, port: number) =>
+    up(writeRecipe(image), ...(hasSlots ? ['--slots'] : []), '--offline', '-p', `${port}:30080`);
+  const { port } = (await start(first, 0)).ports[0]!;
+  const clients = [new DatabaseClient('postgres', port), new DatabaseClient('sqlite', port)] as const;
+  for (const client of clients) await client.setUp();
+  for (const client of clients) void client.keepWriting(writing.signal, 500);
+  const readStatus = async () => JSON.parse(await run('status', '--json'));
+  const { clusterName } = await readStatus();
+  const readVerdicts = async () =>
+    verdictsIn(
+      JSON.parse(
+        await kubectl([
+          'get',
+          '--raw',
+          `/api/v1/namespaces/kube-system/configmaps/${trialRef(imageInventory).name}`,
+          '--request-timeout=10s',
+        ]),
+      ),
+    );
+  const settingsFile = `${clusters}/${clusterName}/disks/node-1/trivet.json`;
+  const readSettings = () => JSON.parse(readFileSync(settingsFile, 'utf8'));
+  let earlier: readonly Verdict[] = [];
+  const cutPower = async (): Promise<void> => {
+    await run('machines', 'off', 'node-1');
+    await run('machines', 'on', 'node-1');
+  };
+  return {
+    clients,
+    trivet,
+    run,
+    cutPower,
+    backupFile: `${folder}/backup`,
+    clusterName,
+    hasSlots,
+    publish: async (image: Image): Promise<void> => {
+      earlier = await until('the releases are known', readVerdicts, 180);
+      const recipe = writeRecipe(image);
+      if (hasSlots) await run('update', 'install', await run('build', recipe, '--local', '--out', folder));
+      // The command also fails if the release is undone at once.
+      else t.comment((await trivet('up', recipe)).err);
+    },
+    /** Returns the verdict on the release that was published or restored on last. */
+    untilVerdict: (): Promise<Verdict> =>
+      until(
+        'the release has a verdict',
+        async () =>
+          (await pause(2_000).then(readVerdicts)).find(
+            ({ origin, outcome }) =>
+              !earlier.some((one) => one.origin === origin) && !['trial', 'undoing'].includes(outcome),
+          ),
+        420,
+      ),
+    /** Replaces the machine by a new one with this image, and restores the site there. */
+    restoreOn: async (image: Image): Promise<void> => {
+      earlier = await readVerdicts();
+      const { secret } = readSettings().cluster;
+      await run('down');
+      await start(image, port);
+      // Each local cluster draws its own secret, but a real spare has that of the site.
+      const settings = readSettings();
+      writeFileSync(settingsFile, JSON.stringify({ ...settings, cluster: { ...settings.cluster, secret } }));
+      await cutPower();
+      const blank = await until('the machine is back', async () => (await readStatus()).clusterId);
+      await run('restore', `${folder}/backup`, '--confirm', clusterName, '--replace');
+      const hasRestarted = async (): Promise<boolean> => {
+        for (const known of globSync(`${clusters}/*/*/known-clusters`)) rmSync(known, { recursive: true });
+        return ![blank, null].includes((await pause(3_000).then(readStatus)).clusterId);
+      };
+      await until('the restored cluster answers', hasRestarted, 180);
+      await until('kubectl has access', () => run('kubeconfig', '--merge').then(readVerdicts), 120);
+    },
+  };
+}

@@ -1,0 +1,130 @@
+/**
+ * Turns claims back to their snapshots from before a release. A snapshot's own volume goes to the claim, so
+ * this needs neither room nor time. Each step can be repeated.
+ */
+
+import { randomUUID } from '../../../base/host/random.ts';
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { isSet, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { keyOf, resources, splitKey } from '../../../kubernetes/client/object-ref.ts';
+import { perform, removalOf } from '../../../kubernetes/client/writes.ts';
+import {
+  cloneSourceOf,
+  optOutAdvice,
+  snapshotSetLabel,
+  snapshotTimeOf,
+} from '../../../kubernetes/controllers/volumes/copy-marks.ts';
+import { isLost } from '../../../kubernetes/controllers/volumes/local-state.ts';
+import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
+import {
+  holdOf,
+  replacementIdOf,
+  restoreAnnotation,
+  restoreIdOf,
+} from '../../../kubernetes/controllers/volumes/restore-marks.ts';
+import { partOfLabel } from '../../manifest-labels.ts';
+import type { ReleaseSnapshots, SnapshotSet } from '../../release-snapshots.ts';
+import { usableCopies } from '../../storage/arbiter.ts';
+import { annotate, claimRefOf, findVolumeOf, placedUsersOf, refusal } from '../claims.ts';
+import { type BoundClaim, planSwitch } from '../replace/plan-switch.ts';
+import { replaceObjects } from '../restore/stored-changes.ts';
+import type { BackupContext } from '../site.ts';
+import { hasController, isManaged } from '../volumes/plan-volumes.ts';
+import { requireBound } from './plan-copies.ts';
+import { takeSnapshots } from './take-snapshots.ts';
+
+interface Pair {
+  readonly present: BoundClaim;
+  readonly snapshot: BoundClaim;
+}
+
+export function releaseSnapshotsOf(site: BackupContext): ReleaseSnapshots {
+  return {
+    takeSnapshots: async ({ id, claims }, owner, signal) => {
+      const sources = await Promise.all(claims.map((key) => requireBound(site, key)));
+      const foreign = sources.find(({ volume }) => !isManaged(volume));
+      if (foreign !== undefined)
+        throw refusal(
+          `Trivet cannot copy the volume of ${keyOf(foreign.claim)}. To leave it out, ${optOutAdvice}.`,
+        );
+      const order = { sources, setId: id, suffix: `before-${id}`, owner };
+      const made = await takeSnapshots(site, order, { signal, emit: () => {} });
+      const copies = await Promise.all(made.map((key) => site.client.get(claimRefOf(splitKey(key)))));
+      return copies.map(snapshotTimeOf).sort()[0] ?? '';
+    },
+    findObstacle: async (set) => {
+      const pairs = await readPairs(site, set);
+      return typeof pairs === 'string' ? pairs : null;
+    },
+    holdClaims: (set, inventory) => holdClaims(site, set, inventory),
+    switchClaims: async (set) => {
+      const pairs = await readPairs(site, set);
+      if (typeof pairs === 'string') return false;
+      const objects = pairs.flatMap(({ present, snapshot }) =>
+        planSwitch({ id: randomUUID(), kind: 'revert' }, present, snapshot),
+      );
+      return objects.length === 0 || (await replaceObjects(site.store, objects));
+    },
+  };
+}
+
+/** Returns the claims that are still to be switched, or a clause if one cannot be. */
+async function readPairs(
+  site: BackupContext,
+  { id, claims }: SnapshotSet,
+): Promise<readonly Pair[] | string> {
+  const { client } = site;
+  const labelSelector = `${snapshotSetLabel}=${id}`;
+  const { items } = await client.list({ ...resources.persistentVolumeClaims, namespace: '', labelSelector });
+  const sourceOf = (one: ApiObject) => `${one.metadata.namespace}/${cloneSourceOf(one)}`;
+  const pairs: Pair[] = [];
+  for (const key of claims) {
+    const claim = await client.find(claimRefOf(splitKey(key)));
+    const copy = items.find((one) => sourceOf(one) === key && snapshotTimeOf(one) !== '');
+    if (copy && copy.spec?.volumeName === claim?.spec?.volumeName) continue;
+    const saved =
+      copy && !isSet(copy.metadata, 'deletionTimestamp') ? await findVolumeOf(client, copy) : null;
+    if (!copy || saved === null || !hasFiles(site, saved)) return `the snapshot of ${key} is gone`;
+    const volume = claim && (await findVolumeOf(client, claim));
+    if (claim === null || volume === null || isSet(claim.metadata, 'deletionTimestamp'))
+      return `the claim ${key} is gone`;
+    const isRestored = restoreIdOf(claim) !== '' && !restoreIdOf(claim).startsWith(holdOf(''));
+    if (isRestored || replacementIdOf(claim) || replacementIdOf(copy))
+      return `the claim ${key} or its snapshot is being moved or restored`;
+    const bare = (await placedUsersOf(site, claim)).find(isIrreplaceable);
+    if (bare !== undefined) return `the pod ${keyOf(bare)} uses ${key}, and no controller would replace it`;
+    pairs.push({ present: { claim, volume }, snapshot: { claim: copy, volume: saved } });
+  }
+  return pairs;
+}
+
+function hasFiles({ members }: BackupContext, volume: ApiObject): boolean {
+  const record = recordOf(volume);
+  const isMember = (node: string) => members.known()?.some(({ name }) => name === node) ?? true;
+  if (isSet(volume.metadata, 'deletionTimestamp')) return false;
+  return record === null ? !isLost(volume) : usableCopies(record).some(({ node }) => isMember(node));
+}
+
+/** Manifests create their own pods again. */
+function isIrreplaceable(pod: ApiObject): boolean {
+  const isListed = stringAt(pod.metadata, 'labels', partOfLabel) !== '';
+  return !hasController(pod) && !isListed && !isSet(pod.metadata, 'deletionTimestamp');
+}
+
+/** A pod on an offline node is not awaited, because it can write only to the volume that is given up. */
+async function holdClaims(site: BackupContext, { claims }: SnapshotSet, inventory: string): Promise<boolean> {
+  const { client, members } = site;
+  let haveEnded = true;
+  for (const key of claims) {
+    const claim = await client.get(claimRefOf(splitKey(key)));
+    const isHeld = restoreIdOf(claim) === holdOf(inventory);
+    if (!isHeld)
+      await annotate(client, claimRefOf(claim.metadata), { [restoreAnnotation]: holdOf(inventory) }, claim);
+    const pods = await placedUsersOf(site, claim);
+    for (const pod of pods.filter((one) => !isSet(one.metadata, 'deletionTimestamp')))
+      await perform(client, removalOf(resources.pods, pod));
+    // The scheduler may place a pod before it sees a new mark.
+    haveEnded &&= isHeld && !pods.some((pod) => members.isOnline(stringAt(pod, 'spec', 'nodeName')));
+  }
+  return haveEnded;
+}

@@ -1,0 +1,36 @@
+/** Finds the claims that belong to a list of manifests. Pure. */
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { isSet, listAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { keyOf } from '../../../kubernetes/client/object-ref.ts';
+import { wantsSnapshots } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
+import { usedClaims, writtenClaims } from '../../claim-use.ts';
+
+/** Returns a function that tells whether the objects define or use the claim `NAMESPACE/NAME`. */
+export function claimsIn(objects: readonly ApiObject[], claimsOf = usedClaims): (key: string) => boolean {
+  const keyIn = ({ metadata }: ApiObject, name = metadata.name): string =>
+    `${metadata.namespace || 'default'}/${name}`;
+  const keys = new Set(
+    objects.flatMap((one) => (one.kind === 'PersistentVolumeClaim' ? keyIn(one) : claimsOf(one))),
+  );
+  const templates = new Set(
+    objects.flatMap((set) =>
+      listAt(set, 'spec', 'volumeClaimTemplates').map((one) =>
+        keyIn(set, `${stringAt(one, 'metadata', 'name')}-${set.metadata.name}-`),
+      ),
+    ),
+  );
+  return (key) => keys.has(key) || templates.has(key.replace(/\d+$/, ''));
+}
+
+/**
+ * Returns `NAMESPACE/NAME` of the claims that get snapshots before a release.
+ * @param manifests the objects of the running release, and of the new one
+ */
+export function claimsToCopy(manifests: readonly ApiObject[], claims: readonly ApiObject[]): string[] {
+  return claims
+    .filter((claim) => isSet(claim, 'spec', 'volumeName') && !isSet(claim.metadata, 'deletionTimestamp'))
+    .filter(wantsSnapshots)
+    .map(keyOf)
+    .filter(claimsIn(manifests, writtenClaims))
+    .sort();
+}

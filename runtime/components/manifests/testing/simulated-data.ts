@@ -1,0 +1,77 @@
+/**
+ * A simulated site whose database has the claim `data`. Snapshots are objects without files, and the real
+ * code turns the claim back to them.
+ */
+import type { Test } from 'tap';
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { resources } from '../../../kubernetes/client/object-ref.ts';
+import { until } from '../../../kubernetes/controllers/testing/virtual-time.ts';
+import * as marks from '../../../kubernetes/controllers/volumes/copy-marks.ts';
+import { restoreIdOf } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
+import type { BackupContext } from '../../backup/site.ts';
+import { releaseSnapshotsOf } from '../../backup/snapshots/release-snapshots.ts';
+import { hasEnded } from '../../problems/application-problems.ts';
+import type { ReleaseSnapshots } from '../../release-snapshots.ts';
+import { jobOf, objectOf, workloadOf, writerOf } from './releases.ts';
+import { simulateSite } from './simulated-site.ts';
+
+const size = { storage: '1Gi' };
+const shared = { accessModes: ['ReadWriteOnce'], storageClassName: '' };
+const claimSpec = { ...shared, resources: { requests: size } };
+const claims = { ...resources.persistentVolumeClaims, namespace: 'default' };
+
+/** The web server has a rolling update, and reaches the database through the network. */
+export function releaseOf(version: number, web: string, migration?: string): readonly ApiObject[] {
+  return [
+    objectOf('PersistentVolumeClaim', 'data', { spec: claimSpec }),
+    workloadOf('StatefulSet', 'db', '', writerOf('db', `db:${version}`)),
+    workloadOf('Deployment', 'web', `${web}:${version}`, { replicas: 2 }),
+    ...(migration ? [jobOf('migrate', `${migration}:${version}`)] : []),
+  ];
+}
+
+export async function simulateData(t: Test) {
+  const room = { isFull: false, copies: 0 };
+  const createVolume = (name: string, claim: string) =>
+    site.client.create(resources.persistentVolumes, {
+      ...objectOf('PersistentVolume', name),
+      spec: {
+        ...shared,
+        capacity: size,
+        hostPath: { path: `/${name}` },
+        claimRef: { namespace: 'default', name: claim },
+      },
+    });
+  const takeSnapshots: ReleaseSnapshots['takeSnapshots'] = async ({ id }, owner) => {
+    if (room.isFull) throw new Error('node-1 has no room.');
+    const name = `copy-${++room.copies}`;
+    await createVolume(name, name);
+    const annotations = { [marks.snapshotOwnerAnnotation]: owner, [marks.snapshotTimeAnnotation]: 'noon' };
+    await site.client.create(claims, {
+      ...objectOf('PersistentVolumeClaim', name),
+      metadata: { namespace: 'default', name, labels: { [marks.snapshotSetLabel]: id }, annotations },
+      spec: { ...claimSpec, volumeName: name, dataSource: { kind: 'PersistentVolumeClaim', name: 'data' } },
+    });
+    return 'noon';
+  };
+  const members = { isOnline: () => true, known: () => null };
+  const snapshots = async (): Promise<ReleaseSnapshots> => ({
+    ...releaseSnapshotsOf({ client: site.client, store: site.store, members } as unknown as BackupContext),
+    takeSnapshots,
+  });
+  const site = await simulateSite(t, releaseOf(1, 'web'), { snapshots });
+  await createVolume('first', 'data');
+  const readClaim = () => site.client.get({ ...claims, name: 'data' });
+  await until('the claim is bound', async () => (await readClaim()).status?.phase === 'Bound');
+  return Object.assign(site, {
+    room,
+    volume: async () => (await readClaim()).spec?.volumeName,
+    claimNames: async () => (await site.client.list(claims)).items.map(({ metadata }) => metadata.name),
+    /** Returns the images of the pods that could reach the data now. */
+    readers: async (): Promise<readonly string[]> => {
+      if (restoreIdOf(await readClaim()) !== '') return [];
+      const { items } = await site.client.list({ ...resources.pods, namespace: 'default' });
+      return items.filter((pod) => !hasEnded(pod)).map((pod) => pod.spec?.containers[0]?.image ?? '');
+    },
+  });
+}
