@@ -336,6 +336,36 @@ t.test('a lasting regression fails the version, unless something else may be its
   for (const excuse of excuses) t.equal(after(excuse).state.turn?.phase, 'settle');
 });
 
+t.test('a version that only a bystander has failed gets one more round, after the return', async (t) => {
+  const subject = 'Deployment d/mine';
+  const health = [problemOf('ApplicationDown', subject, { title: 'It is down.', namespace: 'd' })];
+  const updated = [machine('a'), machine('b', { system: facts('2') }), machine('c')];
+  const failing = (state: RolloutState, foreign: Record<string, number> = { [subject]: 1 }) => {
+    const before = { ...allWell, foreign };
+    const turn = turnSchema.parse({ node: 'b', version: '2', file: noFile, phase: 'settle', before });
+    return plan({
+      state: { ...state, turn },
+      machines: updated,
+      health,
+      foreign,
+      times: { regressed: 900_000 },
+    }).state;
+  };
+  const verdicts = [{ origin: 'kitchen 2', outcome: 'undone', reason: '' }] as const;
+  const later = (state: RolloutState, change: Partial<RolloutObservation> = {}) =>
+    plan({ state, verdicts, index: null, times: { doubt: 900_000 }, ...change });
+  const failed = failing({ ...firstState, offered: { ...image, version: '2', file: noFile } });
+  t.equal(later(failed, { machines: updated }).state.retrying, null, 'a machine still runs it');
+  const waiting = later(failed, { times: { doubt: 899_000 } }).state;
+  t.equal(waiting.retrying, null, 'the bystander may still recover');
+  const { state, request } = later(readState(encodeState(waiting))!);
+  t.has(request, { action: 'retry', origin: 'kitchen 2' });
+  const second = later(state, { verdicts: [] }).state;
+  t.equal(second.turn?.version, '2', 'the uploaded file is still offered');
+  t.equal(later(failing(second)).state.retrying, null, 'the second failure is final');
+  t.equal(later(failing(firstState, {})).state.retrying, null, 'so is that of the image’s own workload');
+});
+
 t.test('a return waits for the quorum and the volumes, and holds up no repair', async (t) => {
   const system = facts('2', { canReturn: true, other: { version: '1', state: 'good' } });
   const machines = [machine('a'), machine('b', { system }), machine('c')];

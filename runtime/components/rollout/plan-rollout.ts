@@ -11,6 +11,7 @@ import { beginTurn, fromFile } from './next-turn.ts';
 import type { RolloutObservation } from './observation.ts';
 import { beginReturn, planReturn } from './plan-return.ts';
 import { planTurn } from './plan-turn.ts';
+import { beginSecondRound, doubtedVersions, secondRoundRequest } from './second-round.ts';
 import { isOvertaken, undoRequest, verdictOn, withVerdicts } from './site-failures.ts';
 import { departureOf, type RolloutState } from './state.ts';
 import { returnLimitMilliseconds, type Step } from './step.ts';
@@ -29,6 +30,7 @@ export interface RolloutPlan extends Step {
 export function planRollout(seen: RolloutObservation): RolloutPlan {
   const observation = { ...seen, state: withVerdicts(seen) };
   const step = planStep(observation);
+  const after = { ...observation, state: step.state };
   const next = departureOf(step.state);
   const isAway = next !== null && (next.phase === 'drain' || next.phase === 'restart');
   return {
@@ -37,7 +39,7 @@ export function planRollout(seen: RolloutObservation): RolloutPlan {
     uncordon: seen.machines
       .filter(({ name, isCordoned }) => isCordoned && !(isAway && next.node === name))
       .map(({ name }) => name),
-    request: undoRequest({ ...observation, state: step.state }),
+    request: undoRequest(after) ?? secondRoundRequest(after),
   };
 }
 
@@ -53,7 +55,7 @@ function planStep(observation: RolloutObservation): Step {
   if (returning !== null) return planReturn(observation, returning);
   if (state.retrying !== null) return { state, text: 'The application’s trial forgets the failed versions.' };
   // A return goes first, because an installation would overwrite the last good version.
-  const steps = [beginReturn(observation), beginTurn(observation, machines)];
+  const steps = [beginReturn(observation), beginTurn(observation, machines), beginSecondRound(observation)];
   const acting = steps.find((step) => step !== null && step.state !== state);
   if (acting) return acting;
   const [waitingReturn, waitingTurn] = steps;
@@ -83,9 +85,10 @@ function rest(observation: RolloutObservation): Step {
     (one) => one.version === state.offered?.version && isAwaited(observation, one),
   );
   const isWaiting = index === null ? withoutIndex === undefined : index.paused;
+  const isDoubted = doubtedVersions(state).some((version) => version === state.offered?.version);
   const next: RolloutState = {
     ...withoutOldProblems(observation),
-    offered: absent || awaited ? state.offered : null,
+    offered: absent || awaited || isDoubted ? state.offered : null,
     startedByOperator: state.startedByOperator && isWaiting,
   };
   const say = (text: string): Step => ({
@@ -116,11 +119,12 @@ function withoutOldProblems(observation: RolloutObservation): RolloutState {
       ? !isOvertaken(machines, one.version)
       : isLacking(one.version) || isAwaited(observation, one);
   const setbacks = state.setbacks.filter(({ version }) => !isOvertaken(machines, version));
+  const doubts = state.doubts.filter(({ version }) => !isOvertaken(machines, version));
   const failures = state.failures.filter(isOpen);
   const stranded = state.stranded.filter(
     ({ node, version }) =>
       failures.some((one) => one.version === version) &&
       machines.some(({ name, system }) => name === node && system?.version === version),
   );
-  return { ...state, failures, stranded, setbacks, skipped: state.skipped.filter(isOpen) };
+  return { ...state, failures, stranded, setbacks, doubts, skipped: state.skipped.filter(isOpen) };
 }

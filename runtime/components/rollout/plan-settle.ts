@@ -1,6 +1,8 @@
 /** Decides the end of a turn: what worked before must work with the new version too. Pure. */
+import type { Problem } from '../../base/problems/problem.ts';
 import { findRegressions } from '../problems/regressions.ts';
 import { isRedundant, type RolloutObservation } from './observation.ts';
+import { deservesSecondRound } from './second-round.ts';
 import { explainUnproven, siteFailureOf } from './site-failures.ts';
 import {
   absenceOf,
@@ -21,11 +23,15 @@ export interface Condition {
   readonly kind: 'healthy' | 'regressed' | 'excused' | 'offline' | 'pending' | 'unknown';
   /** Sentences that say what the turn waits for. */
   readonly text: string;
+  /** With `regressed`: the problems that count against the version. */
+  readonly regressions?: readonly Problem[];
 }
 
 /** A version fails when the site was worse than before for this much longer than it was well. */
 const regressionLimitMilliseconds = 900_000;
 const maxNamedProblems = 3;
+const secondRoundNote =
+  ' That workload is not in the image, so the version gets one more round after the machines have left it.';
 const heldAdvice = ' If the version is not the cause, let the next machine follow: trivet update resume';
 
 export function settle(observation: RolloutObservation, turn: TurnIn<'settle'>): Step {
@@ -34,7 +40,7 @@ export function settle(observation: RolloutObservation, turn: TurnIn<'settle'>):
   const { healthy = 0, regressed = 0, offline = 0 } = times;
   const failure = siteFailureOf(state, version);
   if (failure !== undefined) return endTurn(state, explainFailure(failure));
-  const { kind, text } = conditionOf(observation, turn);
+  const { kind, text, regressions = [] } = conditionOf(observation, turn);
   if (kind === 'offline' && offline > returnLimitMilliseconds) {
     const reason = 'The machine started the new version, but has been offline for an hour since.';
     return fail(state, absenceOf(state, turn, reason));
@@ -43,7 +49,10 @@ export function settle(observation: RolloutObservation, turn: TurnIn<'settle'>):
   if (kind === 'regressed' && regressed >= limitMilliseconds) {
     const undoId = `rollout ${version} ${node} ${state.requestNumber}`;
     const reason = `This worked before ${node} was updated: ${text}`;
-    return fail(state, { kind, version, node: wholeSite, undoId, reason });
+    const failure = { kind, version, node: wholeSite, undoId, reason };
+    if (!deservesSecondRound(state, turn, regressions)) return fail(state, failure);
+    const doubts = [...state.doubts, { version, isRetried: false }];
+    return fail({ ...state, doubts }, { ...failure, reason: reason + secondRoundNote });
   }
   const isHeld = kind === 'unknown' && phaseMilliseconds >= limitMilliseconds && !observation.hasJustStarted;
   const next = isHeld === turn.isHeld ? state : { ...state, turn: { ...turn, isHeld } };
@@ -87,7 +96,7 @@ export function conditionOf(observation: RolloutObservation, turn: Turn): Condit
   if (counted.length === 0) return { kind: 'pending', text: `${text} The uplink may be the cause.` };
   if (lost !== undefined)
     return { kind: 'excused', text: `${text} The cause may be that ${lost} is offline.` };
-  return { kind: observation.hasJustStarted ? 'pending' : 'regressed', text };
+  return { kind: observation.hasJustStarted ? 'pending' : 'regressed', text, regressions: counted };
 }
 
 /** A repair may begin in a cluster that is not highly available, and must also be able to end there. */

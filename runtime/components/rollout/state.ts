@@ -32,7 +32,7 @@ export type Offered = z.infer<typeof offeredSchema>;
 
 /** Milliseconds, as `stopwatch.ts` counts them. */
 const timesSchema = z.partialRecord(
-  z.enum(['phase', 'retry', 'healthy', 'regressed', 'offline']),
+  z.enum(['phase', 'retry', 'healthy', 'regressed', 'offline', 'doubt']),
   z.number(),
 );
 export type Times = z.infer<typeof timesSchema>;
@@ -63,6 +63,8 @@ const stateSchema = z.object({
   /** Machines that could not install a version. The rollout skips them until there is another version. */
   skipped: z.array(skipSchema).default([]),
   setbacks: z.array(setbackSchema).default([]),
+  /** The versions that only bystanders have failed (`second-round.ts`). */
+  doubts: z.array(z.object({ version: z.string(), isRetried: z.boolean() })).default([]),
   /** The machine that returns to its other slot. It is not a turn, which earlier versions would carry out. */
   returning: returnSchema.nullable().default(null),
   /** Machines that cannot return. Each reason is a clause. */

@@ -4,6 +4,7 @@
  */
 import type { RolloutObservation } from './observation.ts';
 import { conditionOf } from './plan-settle.ts';
+import { leftVersion } from './second-round.ts';
 import { departureOf, type RolloutState, type Times } from './state.ts';
 
 /** A longer gap between two looks was a time without a quorum, about which nothing is known. */
@@ -49,10 +50,11 @@ function keyOf(state: RolloutState): string {
 
 function advance(before: Times, gap: number, observation: RolloutObservation): Times {
   const { state } = observation;
-  const { phase = 0, retry = 0, healthy = 0, regressed = 0, offline = 0 } = before;
+  const { phase = 0, retry = 0, healthy = 0, regressed = 0, offline = 0, doubt = 0 } = before;
   const times = {
     ...(departureOf(state) !== null && { phase: phase + gap }),
     ...(state.retrying !== null && { retry: retry + gap }),
+    ...(departureOf(state) === null && leftVersion(observation) !== undefined && { doubt: doubt + gap }),
   };
   if (state.turn?.phase !== 'settle') return times;
   const { kind } = conditionOf(observation, state.turn);
