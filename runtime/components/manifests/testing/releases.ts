@@ -36,6 +36,15 @@ export function jobOf(name: string, image: string, more: object = {}): ApiObject
   return objectOf('Job', name, { spec: { backoffLimit: 0, template, ...more } }, 'batch/v1');
 }
 
+/** Defines a kind in `a.test/v1` with one required field. */
+export function definitionOf(kind: string, field: string): ApiObject {
+  const plural = `${kind.toLowerCase()}s`;
+  const openAPIV3Schema = { type: 'object', required: [field], properties: { [field]: { type: 'string' } } };
+  const versions = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema } }];
+  const spec = { group: 'a.test', scope: 'Namespaced', names: { kind, plural }, versions };
+  return objectOf('CustomResourceDefinition', `${plural}.a.test`, { spec }, 'apiextensions.k8s.io/v1');
+}
+
 /** Makes an object part of the chart `shop`, and a hook if `event` is given. */
 export function inChart(object: ApiObject, event?: string): ApiObject {
   const annotations = { 'trivet/release': 'shop', ...(event && { 'helm.sh/hook': event }) };

@@ -1,20 +1,12 @@
 import t from 'tap';
 import { type ResourceName, resources } from '../../../kubernetes/client/object-ref.ts';
-import { jobOf, objectOf, workloadOf } from '../testing/releases.ts';
+import { definitionOf, jobOf, objectOf, workloadOf } from '../testing/releases.ts';
 import { simulateSite } from '../testing/simulated-site.ts';
 import { describeVerdict } from './describe-verdict.ts';
 
 t.setTimeout(300_000);
 
 const web = (image: string) => workloadOf('Deployment', 'web', image);
-
-function definitionOf(kind: string, field: string) {
-  const plural = `${kind.toLowerCase()}s`;
-  const openAPIV3Schema = { type: 'object', required: [field], properties: { [field]: { type: 'string' } } };
-  const versions = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema } }];
-  const spec = { group: 'a.test', scope: 'Namespaced', names: { kind, plural }, versions };
-  return objectOf('CustomResourceDefinition', `${plural}.a.test`, { spec }, 'apiextensions.k8s.io/v1');
-}
 
 t.test('a changed workload must become ready, even if it was down before', async (t) => {
   const db = (image: string) => workloadOf('StatefulSet', 'db', image);

@@ -18,6 +18,9 @@ const stepsClocks = ({ hasCronJob, faults, versions }: Plan): boolean =>
 const interruptsRestarts = ({ machines, hasWitness, restartRisk, faultCount }: Plan): boolean =>
   machines === 3 && !hasWitness && restartRisk >= 0.5 && faultCount === 0;
 
+const disturbsGoodVersion = ({ hazard, versions, faults }: Plan): boolean =>
+  hazard === 'bystander' && versions.join() === 'good' && !faults.includes('withdrawal');
+
 const siteFaults: readonly SiteFault[] = [
   {
     name: 'a machine that returns late with a bad version is not judged',
@@ -164,6 +167,53 @@ const siteFaults: readonly SiteFault[] = [
     name: 'a renamed database starts beside its predecessor',
     needs: ({ renames, versions }) => renames && versions[0] === 'good',
     changes: [['components/manifests/claims/plan-handovers.ts', 'losers.get(claim) ?? []', '[]']],
+  },
+  {
+    name: 'one refused object keeps an undo from deleting a policy',
+    needs: ({ hazard, versions }) => hazard === 'definition' && versions.length === 1,
+    changes: [
+      [
+        'components/manifests/manifests-keeper.ts',
+        "mode === 'restored' ? !(lacksIngress",
+        'false ? !(lacksIngress',
+      ],
+    ],
+  },
+  {
+    name: 'an undo is called complete although the page is still blocked',
+    needs: ({ hazard, versions }) => hazard === 'definition' && versions.length === 1,
+    changes: [
+      [
+        'components/manifests/manifests-keeper.ts',
+        "mode === 'restored' ? !(lacksIngress",
+        'false ? !(lacksIngress',
+      ],
+      ['components/manifests/trial/judge-undo.ts', 'findings.slice(0, maxNamed)', 'findings.slice(0, 0)'],
+    ],
+  },
+  {
+    name: 'a site that is just starting passes a release that never works',
+    needs: ({ versions, machines }) => versions[0] === 'never gets ready' && machines === 1,
+    changes: [
+      [
+        'components/manifests/trial/plan-trial.ts',
+        'if (baseline === null) return',
+        'if (unproven === null) return',
+      ],
+      ['components/manifests/trial/assess-release.ts', 'facts.changed.includes(subject) &&', 'false &&'],
+    ],
+  },
+  {
+    name: 'a bystander condemns a good release',
+    needs: disturbsGoodVersion,
+    changes: [
+      ['components/manifests/trial/plan-trial.ts', 'maxBystanderExcuses = 2', 'maxBystanderExcuses = 0'],
+    ],
+  },
+  {
+    name: 'a bystander condemns a good image',
+    needs: disturbsGoodVersion,
+    changes: [['components/rollout/second-round.ts', 'return workloads.length > 0 &&', 'return false &&']],
   },
 ];
 

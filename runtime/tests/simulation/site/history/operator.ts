@@ -1,6 +1,8 @@
 /** The commands of a site's operator. */
 import { messageOf } from '../../../../base/message-of.ts';
+import { workloadOf } from '../../../../components/manifests/testing/releases.ts';
 import { readStored } from '../../../../components/rollout/stored-state.ts';
+import { resources } from '../../../../kubernetes/client/object-ref.ts';
 import { clientAs, masterUser } from '../../../../kubernetes/client/open-context.ts';
 import { pick } from '../../../../raft/testing/seeded-random.ts';
 import type { Version } from '../models/publisher.ts';
@@ -28,6 +30,18 @@ export async function insist<Result>(
         site.journal.fail('5: the site recovers by itself', `a command keeps failing: ${messageOf(error)}`);
     }
   }
+}
+
+/** Creates a Deployment that is no part of any release, as kubectl would. */
+export async function createBystander(site: Site): Promise<void> {
+  const ref = { ...resources.deployments, namespace: 'default', name: 'bystander' };
+  const body = workloadOf('Deployment', ref.name, 'bystander:1');
+  await insist(site, async ({ agent, name }) => {
+    const services = agent?.services;
+    if (!agent || !services) throw new Error(`${name} has no API`);
+    await agent.call(() => clientAs(services, masterUser).patch(ref, { kind: 'apply', force: true, body }));
+  });
+  await site.sleep(10);
 }
 
 export async function release(site: Site, kind: VersionKind): Promise<void> {

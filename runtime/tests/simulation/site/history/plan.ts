@@ -20,8 +20,7 @@ const siteFaults = [
 const updateFaults = ['lostUplink', 'pause', 'pin', 'withdrawal', 'rollback'] as const;
 export type FaultKind = (typeof siteFaults | typeof updateFaults)[number];
 
-/** The kinds of versions, and whether each is good. */
-export const versionKinds = {
+const commonKinds = {
   good: true,
   'starts slowly': true,
   'migrates the data': true,
@@ -32,7 +31,21 @@ export const versionKinds = {
   'has no agent': false,
   'breaks the network': false,
 } as const;
+/** The kinds of versions, and whether each is good. Those outside of `commonKinds` come with a hazard. */
+export const versionKinds = {
+  ...commonKinds,
+  'never gets ready': false,
+  'renames a field and blocks the page': false,
+} as const;
 export type VersionKind = keyof typeof versionKinds;
+
+/**
+ * A trait of the site that can mislead a trial or its undo.
+ * - `definition`: the manifests have a custom object, which an undo cannot apply after its field was renamed.
+ * - `slow start`: the web servers of all versions need minutes to become ready, and have no startup probe.
+ * - `bystander`: a Deployment from kubectl stops answering during the first trial of each version.
+ */
+export type Hazard = 'definition' | 'slow start' | 'bystander';
 
 export interface Plan {
   readonly machines: number;
@@ -60,6 +73,7 @@ export interface Plan {
   readonly slowness: number;
   /** Whether each version gives the database's Deployment another name. */
   readonly renames: boolean;
+  readonly hazard: Hazard | null;
 }
 
 export function planHistory(seed: number): Plan {
@@ -69,13 +83,13 @@ export function planHistory(seed: number): Plan {
   const hasApplication = subject !== 'members';
   const machines = hasApplication ? oneOf(1, 1, 2, 3, 3, 3, 3, 3, 3, oneOf(4, 5)) : oneOf(2, 3, 3, 3, 4, 5);
   const claim = hasApplication ? oneOf(null, 'local', machines > 1 ? 'replicated' : 'local') : null;
-  const anyKind = (): VersionKind => pick(random, Object.keys(versionKinds) as VersionKind[]);
+  const anyKind = (): VersionKind => pick(random, Object.keys(commonKinds) as VersionKind[]);
   const versions = Array.from({ length: subject === 'updates' ? oneOf(1, 1, 1, 1, 2) : 0 }, () =>
     oneOf('good', machines > 2 ? 'fails on two machines' : anyKind(), anyKind(), anyKind()),
   );
   const kinds = subject === 'updates' ? [...siteFaults, ...updateFaults, ...updateFaults] : siteFaults;
   const faults = [...new Set([oneOf('powerCut', oneOf(...kinds)), oneOf(...kinds), oneOf(...kinds)])];
-  return {
+  const plan: Omit<Plan, 'hazard'> = {
     machines,
     hasWitness: machines === 3 && random() < 0.25,
     hasApplication,
@@ -94,6 +108,15 @@ export function planHistory(seed: number): Plan {
     slowness: oneOf(1, 1, 1, 15),
     renames: claim !== null && random() < 0.3,
   };
+  // New choices come last, so that the seeds of `found-faults.long.test.ts` keep their plans.
+  if (versions.length === 0 || random() < 0.6) return { ...plan, hazard: null };
+  const hazard = oneOf('definition', 'slow start', 'bystander');
+  const first = {
+    definition: 'renames a field and blocks the page',
+    'slow start': oneOf('never gets ready', 'never gets ready', 'good'),
+    bystander: oneOf('good', versions[0]!),
+  } as const;
+  return { ...plan, hazard, versions: versions.with(0, first[hazard]) };
 }
 
 export function describePlan({
@@ -102,10 +125,12 @@ export function describePlan({
   hasApplication,
   claim,
   certificateHours,
+  hazard,
 }: Plan): string {
   return [
     `machines: ${machines}${hasWitness ? ', the last is a witness' : ''}`,
     hasApplication ? `claim: ${claim ?? 'none'}` : 'no application',
     `certificates last ${certificateHours} h`,
+    ...(hazard === null ? [] : [`hazard: ${hazard}`]),
   ].join('; ');
 }

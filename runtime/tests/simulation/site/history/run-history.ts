@@ -12,7 +12,7 @@ import { Disk } from '../world/disk.ts';
 import { current, Program, World } from '../world/world.ts';
 import { faults, powerCut } from './faults.ts';
 import { Journal } from './journal.ts';
-import { release } from './operator.ts';
+import { createBystander, release } from './operator.ts';
 import { describePlan, type FaultKind, planHistory } from './plan.ts';
 
 const maxRestartCuts = 2;
@@ -71,6 +71,7 @@ async function live(site: Site): Promise<void> {
   watchTime(site);
   watchStatus(site);
   await awaitRecovery(site, new Set());
+  if (plan.hazard === 'bystander') await createBystander(site);
   const checkWrites = keepWriting(site);
   await awaitRecovery(site, await causeFaults(site));
   await checkWrites();

@@ -1,6 +1,11 @@
 /** The files that a machine's system image and kernel give to its agent. */
 import { manifestsFile } from '../../../../components/manifests/manifest-list.ts';
-import { jobOf, objectOf, workloadOf } from '../../../../components/manifests/testing/releases.ts';
+import {
+  definitionOf,
+  jobOf,
+  objectOf,
+  workloadOf,
+} from '../../../../components/manifests/testing/releases.ts';
 import { devicePaths } from '../../../../machine/updates/device.ts';
 import type { Plan } from '../history/plan.ts';
 import { randomUUID } from '../host/random.ts';
@@ -62,15 +67,23 @@ function configOf(plan: Plan, { name, isWitness }: Machine): object {
   };
 }
 
-function manifestsOf({ claim, hasCronJob, renames }: Plan, { name, kind }: Version): object[] {
+function manifestsOf({ claim, hasCronJob, renames, hazard }: Plan, { name, kind }: Version): object[] {
   const report = { schedule: '* * * * *', jobTemplate: { spec: jobOf('report', 'report:1').spec } };
+  const blocks = kind === 'renames a field and blocks the page';
+  const closed = { podSelector: {}, policyTypes: ['Egress'] };
   return [
     workloadOf('Deployment', 'web', `web:${name}`, { replicas: 2 }),
     objectOf('Service', 'web', { spec: { selector: { app: 'web' }, ports: [{ port: 80 }] } }),
     ...(claim === null ? [] : databaseOf(claim, name, renames ? `database-${name}` : 'database')),
     ...(kind.startsWith('migrates') ? [jobOf(`migration-${name}`, `migration:${name}`)] : []),
     ...(hasCronJob ? [objectOf('CronJob', 'report', { spec: report }, 'batch/v1')] : []),
+    ...(hazard === 'definition' ? menuOf(blocks ? 'meal' : 'dish') : []),
+    ...(blocks ? [objectOf('NetworkPolicy', 'closed', { spec: closed }, 'networking.k8s.io/v1')] : []),
   ];
+}
+
+function menuOf(field: string): object[] {
+  return [definitionOf('Menu', field), objectOf('Menu', 'lunch', { [field]: 'soup' }, 'a.test/v1')];
 }
 
 function databaseOf(storageClassName: string, version: string, name: string): object[] {

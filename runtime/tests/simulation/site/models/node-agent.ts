@@ -7,13 +7,14 @@ import type { ApiClient } from '../../../../kubernetes/client/api-client.ts';
 import { openInformers } from '../../../../kubernetes/client/machinery/informers.ts';
 import { resources } from '../../../../kubernetes/client/object-ref.ts';
 import { clientAs, masterUser } from '../../../../kubernetes/client/open-context.ts';
+import { networkPolicies } from '../../../../kubernetes/network/policies/observe-policies.ts';
 import type { NodeOptions } from '../../../../kubernetes/node/start-node.ts';
 import { awaitPredecessors } from '../../../../kubernetes/node/volumes/await-predecessors.ts';
 import { keepLocalVolumes } from '../../../../kubernetes/node/volumes/keep-local-volumes.ts';
 import { provideLocalDirectory } from '../../../../kubernetes/node/volumes/local-directory.ts';
 import { VolumeDrivers } from '../../../../kubernetes/node/volumes/volume-driver.ts';
 import { areConnected } from '../world/socket.ts';
-import { type ContainerState, startContainer, stateOf } from './application.ts';
+import { type ContainerState, isWarmingUp, startContainer, stateOf } from './application.ts';
 import { bindVolume, podDirectory, publishVolume, releasePod } from './helper.ts';
 import { type Container, thisMachine } from './site.ts';
 
@@ -38,7 +39,13 @@ export function startNode({ server, clock, log }: NodeOptions) {
     signal: ending.signal,
   });
   const runner = new PodRunner(client);
-  void site.every(1, () => pods.hasSynced() && !ending.signal.aborted && runner.step(pods.lister.all()));
+  const policies = site.plan.hazard === 'definition' ? informers.of(networkPolicies) : null;
+  void site.every(1, () => {
+    if (!pods.hasSynced() || policies?.hasSynced() === false || ending.signal.aborted) return;
+    for (const container of machine.containers.values())
+      container.isBlocked = !!policies?.lister.all().length;
+    runner.step(pods.lister.all());
+  });
   return {
     network: Promise.resolve({
       nodeName: name,
@@ -106,7 +113,8 @@ class PodRunner {
     if (hasEnded(pod)) return releasePod(this.#machine, uid);
     const container = containers.get(uid);
     const present = container === undefined ? 'waiting' : stateOf(site, container);
-    if (present === 'starting') site.pace.skipGently();
+    if (present === 'starting' || (container && isWarmingUp(site, container))) site.pace.skipGently();
+    if (present === 'ready' && container?.program === 'web') site.served.add(container.version);
     // The readiness probe begins only after the startup probe.
     const state = pod.status?.message === 'starting' && present === 'ready' ? 'unready' : present;
     const isReady =

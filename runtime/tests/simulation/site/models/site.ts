@@ -14,12 +14,14 @@ import { Pace } from './pace.ts';
 import { imageName, Publisher, type Version } from './publisher.ts';
 
 export interface Container {
-  readonly program: 'web' | 'database' | 'migration' | 'report';
+  readonly program: 'web' | 'database' | 'migration' | 'report' | 'bystander';
   readonly version: Version;
   /** On the clock of `Pace`. */
   readonly startedAt: number;
   /** The directory of its local volume, or the name of its replicated one; null without a claim. */
   readonly volume: string | null;
+  /** Whether its machine enforces a NetworkPolicy, which cuts web servers off from what they need. */
+  isBlocked?: boolean;
 }
 
 export class AgentProgram extends Program {
@@ -52,6 +54,10 @@ export class Site extends EventEmitter<SiteEvents> {
   readonly brokenLinks = new Set<readonly Computer[]>();
   /** The application's acknowledged records, its last migration, and the last start of its CronJob. */
   readonly application = { records: 0, writtenAt: -Infinity, schema: 1, reportedAt: -Infinity };
+  /** The versions whose web server has been ready. */
+  readonly served = new Set<Version>();
+  /** The last version during whose trial the bystander has broken, and the end of that outage by `Pace`. */
+  readonly bystander = { version: '1', brokenUntil: 0 };
   /** The number and the last time of all starts, ends and changes of the network. */
   readonly disturbances = { count: 0, lastAt: 0 };
   /** No machine has power until this time. */

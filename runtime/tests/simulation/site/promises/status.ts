@@ -91,12 +91,24 @@ async function checkVerdicts(site: Site, told: Map<string, string>): Promise<voi
   const answer = await anyMachine(site)
     .ask('update.release', { action: 'status' })
     .catch(() => null);
-  for (const { origin, outcome, reason } of answer?.lists[0]?.verdicts ?? []) {
-    const { kind, name } = site.publisher.version(origin.split(' ')[1] ?? '1');
+  for (const { origin, outcome, reason, unrepaired } of answer?.lists[0]?.verdicts ?? []) {
+    const version = site.publisher.version(origin.split(' ')[1] ?? '1');
+    const { name } = version;
     if (told.get(origin) !== outcome && name !== '1')
       site.journal.tell(`release ${name}: ${outcome}. ${reason}`);
     told.set(origin, outcome);
-    if (outcome === 'passed' && kind.includes('crashes'))
+    if (outcome === 'passed' && name !== '1' && !site.served.has(version))
       site.journal.fail('7: the status is true', `release ${name} has passed, although it has never served`);
+    if (outcome === 'undone' && !unrepaired && version.kind.includes('blocks') && isBlocked(site))
+      site.journal.fail(
+        '7: the status is true',
+        `release ${name} is called undone, but still blocks the page`,
+      );
   }
+}
+
+/** A machine with a fault may only have missed the end of the policy. */
+function isBlocked(site: Site): boolean {
+  const containers = site.machines.flatMap((machine) => [...machine.containers.values()]);
+  return isSteady(site) && hasNoFault(site) && containers.some((one) => one.isBlocked);
 }
