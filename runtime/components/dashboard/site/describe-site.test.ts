@@ -85,3 +85,15 @@ t.test('a command for a local cluster names no inner address', async (t) => {
   const reports = { own: reportOf(0), others: [], hasQuorum: true, isLocal: true };
   t.equal(withServer('trivet logs', reports, 'two'), 'trivet logs --node two');
 });
+
+t.test('a site that is well says that an application could stay down', async (t) => {
+  const ready = { spec: { nodeName: 'two' }, status: { conditions: [{ type: 'Ready', status: 'True' }] } };
+  const pods = [{ ...named('bare'), ...ready }];
+  const site = siteOf({ pods });
+  t.has(site.singlePoints, { stayDown: 1, workloads: [{ subject: 'Pod shop/bare', node: 'two' }] });
+  t.has(verdictOf({ ...site, survives: 1 }, false), {
+    tone: 'good',
+    text: 'This site would survive the loss of 1\u00a0machine, but 1\u00a0application could stay down.',
+  });
+  t.equal(siteOf({ pods }, [], false).singlePoints, null, 'without a quorum, it is not known');
+});
