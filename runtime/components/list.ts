@@ -60,6 +60,7 @@ export const components: readonly Component[] = [
       'restore.claim',
       'restore.claimFacts',
       'restore.claimFrom',
+      'restore.namespace',
       'volumes.move',
       'volumes.snapshot',
       'volumes.revert',

@@ -10,6 +10,8 @@ t.test('roleNeededFor asks for the role full unless a request is listed', async 
     ['kv.get', {}],
     ['monitoring.grafana', {}],
     ['backups.delete', {}],
+    ['restore.namespace', { isPlan: true }],
+    ['restore.secretKeys', {}],
     ['token', { action: 'create' }],
     ['team', { action: ['list'] }],
     ['logs', { unit: 'audit' }],

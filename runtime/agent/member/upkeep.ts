@@ -82,6 +82,7 @@ const restoreParams = openParams.extend({
 const finishParams = z.object({
   volumes: z.object({ manifest: manifestSchema, repository: repositorySchema }).optional(),
 });
+const keysParams = restoreParams.pick({ apiKeys: true, from: true }).extend({ password: z.string().min(1) });
 const writeParams = z.object({ data: z.base64() });
 const recoverParams = z.object({ confirm: z.string().optional() });
 
@@ -118,6 +119,7 @@ export class Upkeep {
     'restore.piece': (params) =>
       this.#takePiece(Buffer.from(checkParams(writeParams, params).data, 'base64')),
     'restore.finish': (params) => this.#finishRestore(checkParams(finishParams, params)),
+    'restore.secretKeys': (params) => this.#resealKeys(checkParams(keysParams, params)),
     recover: (params) => this.#recover(checkParams(recoverParams, params).confirm ?? null),
   };
 
@@ -126,8 +128,8 @@ export class Upkeep {
     const claims = await countClaims(member);
     const status = await member.storeCore.status();
     const { readStoredReleases } = await import('../../components/manifests/trial/applied-releases.ts');
-    const releases = await readStoredReleases(member.store);
     const opened: OpenedSnapshot = await member.storeCore.openSnapshot();
+    const releases = await readStoredReleases(member.store);
     const { id, ...copied } = opened;
     return {
       id,
@@ -184,7 +186,17 @@ export class Upkeep {
     throw new AdminRefusal('notBlank', text);
   }
 
-  #openKeys({ apiKeys, from, password }: z.infer<typeof restoreParams>): ApiKeys | null {
+  /** The cluster's own keys open its own backups, also if the enrolment secret has changed since. */
+  #resealKeys({ password, ...sealed }: z.infer<typeof keysParams>): AdminResult<'restore.secretKeys'> {
+    const own = this.#requireMember().apiKeys;
+    return { sealed: sealedKeysOf(this.#openKeys(sealed) ?? own, password) };
+  }
+
+  #openKeys({
+    apiKeys,
+    from,
+    password,
+  }: Pick<z.infer<typeof restoreParams>, 'apiKeys' | 'from' | 'password'>): ApiKeys | null {
     const secret = password ?? this.#parts.secretKeys(from);
     return apiKeys === null || secret === null ? null : openFromBackup(apiKeys, secret);
   }

@@ -66,15 +66,15 @@ export const backupCommands: readonly Command[] = [
     name: 'restore',
     group: 'data',
     takes: '[file]',
-    summary: 'Restore a site on a blank machine, or one claim',
+    summary: 'Restore a site on a blank machine, or one namespace or claim',
     details:
-      'With --claim and neither FILE nor --from, the files come from the repository of the addon backup.',
+      'It shows its plan first. Without FILE and --from, a namespace or claim comes from the repository of the addon backup.',
     options: [
       withRule(['--confirm <name>', "The cluster's name (cluster.name), to confirm"], {
         ignoredWith: ['--check'],
       }),
       withRule(['--check', 'Only check FILE and show its description; needs no agent'], {
-        excludes: ['--from', '--claim'],
+        excludes: ['--from', '--claim', '--namespace'],
       }),
       withRule(['--dry-run', 'Show the plan, and change nothing'], { excludes: ['--check'] }),
       withRule(
@@ -82,11 +82,18 @@ export const backupCommands: readonly Command[] = [
           '--allow-other-release',
           'Give the data to the running release even if that is older than the backup’s',
         ],
-        { needs: ['--claim'] },
+        { needs: ['--claim', '--namespace'] },
       ),
       withRule(['--allow-live-copy', 'Start programs even on files that were copied while they changed'], {
         ignoredWith: ['--check'],
       }),
+      withRule(
+        [
+          '--namespace <name>',
+          'Restore only this namespace, with its objects and claims, in the running cluster',
+        ],
+        { excludes: ['--claim'] },
+      ),
       ['--claim <namespace/name>', 'Restore only this claim, in the running cluster'],
       withRule(['--as <name>', 'Restore the claim under this NAME or NAMESPACE/NAME'], {
         needs: ['--claim'],
@@ -105,7 +112,7 @@ export const backupCommands: readonly Command[] = [
       ...repositoryOptions.map((option) => withRule(option, { excludes: ['FILE'] })),
       withRule(
         ['--replace', 'Also accept a machine that is the only member of a cluster, and give that cluster up'],
-        { excludes: ['--claim'], ignoredWith: ['--check'] },
+        { excludes: ['--claim', '--namespace'], ignoredWith: ['--check'] },
       ),
       withRule(
         [
@@ -125,11 +132,13 @@ export const backupCommands: readonly Command[] = [
       'trivet restore monday.backup --check',
       'trivet restore monday.backup --confirm kitchen',
       'trivet restore --from s3:https://s3.example.net/backups/kitchen --confirm kitchen --server 192.0.2.11',
+      'trivet restore monday.backup --namespace shop --dry-run',
       'trivet restore --claim default/data-db-0 --as yesterday --server 192.0.2.11',
     ],
     place: 'node',
     run: async (input) => {
-      const agent = input.text('claim') === undefined ? machineOf(input) : agentOf(input);
+      const agent =
+        (input.text('claim') ?? input.text('namespace')) === undefined ? machineOf(input) : agentOf(input);
       return (await import('../backup.ts')).restoreCommand(agent, input);
     },
   },

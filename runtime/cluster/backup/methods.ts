@@ -2,6 +2,7 @@
 import type { BackupHeader } from './backup-file.ts';
 import type { Manifest, SavedVolume, SourceFacts } from './manifest.ts';
 import type { FileAnswer, FileRequest, Repository, StoredBackup } from './repository.ts';
+import type { PlanItem } from './restore-plan.ts';
 import type { NamedRelease, SavedRelease } from './saved-release.ts';
 
 type ChosenBackup = { backup: StoredBackup; manifest: Manifest };
@@ -26,6 +27,16 @@ export type BackupEvent = { text?: string; id?: string; request?: FileRequest };
 type ClaimChoices = { as: string; confirm: string } & Destination;
 /** Where a claim gets its new volume. A missing field means: as before. */
 export type Destination = { [Field in 'storageClass' | 'node' | 'disk']?: string | undefined };
+/** A file's state and volumes are uploaded first. */
+export type NamespaceSource =
+  | { repository: Repository | 'addon'; id: string }
+  | {
+      file: Pick<BackupHeader, 'digest' | 'clusterName' | 'apiKeys' | 'madeAt'> & {
+        stateRoot: string;
+        volumesRoot?: string;
+        manifest: Manifest | null;
+      };
+    };
 type Progress = { text: string };
 
 declare module '../../admin/methods.ts' {
@@ -70,6 +81,31 @@ declare module '../../admin/methods.ts' {
         repository?: Repository | 'addon';
       };
       result: { running: readonly SavedRelease[]; exists: boolean; saved?: ChosenBackup };
+    };
+    'restore.namespace': {
+      params: Omit<RestoreChoices, 'replace'> & {
+        namespace: string;
+        source: NamespaceSource;
+        withoutSecrets: boolean;
+        /** Whether it only answers, and changes nothing. */
+        isPlan: boolean;
+      };
+      result: {
+        id?: string;
+        madeAt: string;
+        plan: readonly PlanItem[];
+        /** The folders of a file that must be uploaded. */
+        folders: readonly string[];
+        /** A clause on why it needs `confirm`; null if it does not. */
+        unconfirmed: string | null;
+        notes: readonly string[];
+      };
+      event: Progress;
+    };
+    /** Seals the keys for the Secrets of a backup file with a password. Null if the node has none. */
+    'restore.secretKeys': {
+      params: { apiKeys: string | null; from: string; password: string };
+      result: { sealed: string | null };
     };
     'volumes.move': {
       params: Destination & { claim: string };

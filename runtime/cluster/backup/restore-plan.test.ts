@@ -51,6 +51,7 @@ t.test('a backup of 0.4.0 needs no consent, and its plan says that it names no r
 t.test('the plan of a site says which release will run', async (t) => {
   const textOn = (origin: string) => planSiteReleases([image('shop 2')], image(origin))[0]?.text;
   t.match(textOn('shop 1'), /the older shop 1. The application stays at shop 2.*rollback image --force/);
+  t.match(planSiteReleases(undefined, image('shop 1'))[1], { text: /has shop 1, and applies it unless/ });
   t.match(textOn('shop 2'), /has the same/);
   t.match(textOn('shop 3'), /the newer shop 3, which replaces it/);
 });

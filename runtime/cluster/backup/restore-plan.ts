@@ -29,7 +29,14 @@ export function planSiteReleases(
   saved: readonly SavedRelease[] | undefined,
   offered: NamedRelease | null | undefined,
 ): readonly PlanItem[] {
-  if (saved === undefined) return [unnamed];
+  const unmatched = offered && !saved?.some(({ list }) => list === 'image') ? [offered] : [];
+  const own = unmatched.map(
+    ({ origin }): PlanItem => ({
+      topic: 'release',
+      text: `this machine has ${origin}, and applies it unless the data is of a newer or another image`,
+    }),
+  );
+  if (saved === undefined) return [unnamed, ...own];
   const fateOf = (release: SavedRelease): string => {
     if (release.list !== 'image') return 'the site keeps it until another one is published';
     if (offered === undefined)
@@ -40,7 +47,10 @@ export function planSiteReleases(
     if (order === 'newer') return `this machine has the newer ${offered.origin}, which replaces it at once`;
     return `this machine has ${describeRival(offered, order)}. The application stays at ${release.origin}, and may lack its container images, until you update the machines or run "trivet update rollback image --force"`;
   };
-  return saved.map((one) => ({ topic: 'release', text: `the backup has ${one.origin}; ${fateOf(one)}` }));
+  const named = saved.map(
+    (one): PlanItem => ({ topic: 'release', text: `the backup has ${one.origin}; ${fateOf(one)}` }),
+  );
+  return [...named, ...own];
 }
 
 /**

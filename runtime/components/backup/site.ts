@@ -13,10 +13,12 @@ export interface BackupContext extends ComponentContext, Pick<Machine, 'filesAt'
   readonly client: ApiClient;
 }
 
+export const fieldManager = 'trivet-backup';
+
 export function siteOf(context: ComponentContext): BackupContext {
   return {
     ...context,
-    client: clientAs({ server: context.server, userAgent: 'trivet-backup/1' }, masterUser),
+    client: clientAs({ server: context.server, userAgent: `${fieldManager}/1` }, masterUser),
     filesAt: (node, root, signal) => (request) =>
       backupCalls.send(
         context,

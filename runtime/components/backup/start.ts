@@ -18,6 +18,7 @@ import { backupCalls } from './calls.ts';
 import { restoreImages } from './images/restore-images.ts';
 import { saveOwnImages } from './images/save-images.ts';
 import { moveClaim } from './move/move-claim.ts';
+import { describeUnfinished } from './namespace/progress.ts';
 import { backupPaths } from './paths.ts';
 import { copyOldVolume, fillNewVolume, readSources, surveyDisks, surveyVolume } from './replace/node-jobs.ts';
 import { describeReplacement, isWorthReporting, readReplacements } from './replace/replacement.ts';
@@ -99,6 +100,7 @@ export function start(context: ComponentContext): RunningComponent & ReleaseSnap
     clusterProblems: async () =>
       listedProblems('RestoreIncomplete', 'Cluster', [
         ...(await readOrders(site.client)).map(describeOrder),
+        ...(await describeUnfinished(site.client)),
         ...(await readReplacements(site.client)).filter(isWorthReporting).flatMap(describeReplacement),
       ]),
   };
@@ -135,6 +137,8 @@ function methodsOf(site: BackupContext, relays: Relays): AdminHandlers {
       const { repository } = checkParams(z.object({ repository: repositorySchema }), params);
       return await restoreFromRepository(site, await reachRepository(site, repository), params, call);
     },
+    'restore.namespace': async (params, call) =>
+      (await import('./namespace/restore-namespace.ts')).restoreNamespace(site, params, call),
     'volumes.move': (params, call) => moveClaim(site, params, call),
     'volumes.snapshot': (params, call) => snapshotCommand(site, params, call),
     'volumes.revert': (params, call) => revertCommand(site, params, call),

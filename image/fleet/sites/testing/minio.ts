@@ -13,10 +13,20 @@ import { bucketKey } from '../../testing/seaweed.ts';
 const isInstalled = spawnSync('sh', ['-c', 'command -v minio && command -v mc']).status === 0;
 export const withMinio = { skip: !isInstalled && 'needs MinIO (minio and mc) in the PATH' };
 
-/** The server has the bucket `shops`, and the alias `s3` for `mc`. A host below `domain` names a bucket. */
-export async function startMinio(t: Pick<Test, 'teardown'>, region = '', domain = '') {
+/**
+ * The server has the bucket `shops`, and the alias `s3` for `mc`. A host below `domain` names a bucket.
+ * @param inside an address, and a process whose network namespace has it. Default: loopback
+ */
+export async function startMinio(
+  t: Pick<Test, 'teardown'>,
+  region = '',
+  domain = '',
+  inside?: { readonly address: string; readonly pid: number },
+) {
+  const command = (...words: string[]): [string, string[]] =>
+    inside ? ['nsenter', ['--target', String(inside.pid), '--net', ...words]] : [words[0]!, words.slice(1)];
   const directory = mkdtempSync(path.join(tmpdir(), 'minio-'));
-  const host = `127.0.0.1:${(await freePorts(1))[0]}`;
+  const host = `${inside?.address ?? '127.0.0.1'}:${(await freePorts(1))[0]}`;
   const { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: secret } = bucketKey;
   const env = {
     PATH: process.env.PATH,
@@ -29,17 +39,21 @@ export async function startMinio(t: Pick<Test, 'teardown'>, region = '', domain 
     MINIO_BROWSER: 'off',
     MC_HOST_s3: `http://${id}:${secret}@${host}`,
   };
-  const child = spawn('minio', ['server', '--quiet', '--address', host, path.join(directory, 'data')], {
-    env,
-    stdio: 'ignore',
-  });
+  const child = spawn(
+    ...command('minio', 'server', '--quiet', '--address', host, path.join(directory, 'data')),
+    {
+      env,
+      stdio: 'ignore',
+    },
+  );
   const ended = once(child, 'close');
   t.teardown(async () => {
     child.kill('SIGKILL');
     await ended;
     rmSync(directory, { recursive: true });
   });
-  const mc = async (words: string) => (await promisify(execFile)('mc', words.split(' '), { env })).stdout;
+  const mc = async (words: string) =>
+    (await promisify(execFile)(...command('mc', ...words.split(' ')), { env })).stdout;
   await until('MinIO has made the bucket', () => mc(`mb --region=${region} s3/shops`), 120);
   return {
     address: `s3:http://${host}/shops`,

@@ -5,11 +5,13 @@ import { faultsOf } from '../../../cluster/backup/manifest.ts';
 import { addonSettings } from '../../../config/addons/list.ts';
 import { readSchedule, type Schedule } from '../../../kubernetes/controllers/cron-jobs/schedule.ts';
 import { backupPaths } from '../paths.ts';
+import { chooseBackup } from '../repository/catalog.ts';
 import { reclaimSpace } from '../repository/reclaim-space.ts';
 import { noSpace } from '../restic/output.ts';
+import { runRestic } from '../restic/run-restic.ts';
 import { type BackupContext, oneAtATime } from '../site.ts';
 import { BucketCheck } from './bucket-check.ts';
-import { makeBackup, openForUpkeep, removeBackups } from './make-backup.ts';
+import { freeBucket, makeBackup, openForUpkeep, type Removal, removeBackups } from './make-backup.ts';
 import { readRecord, writeRecord } from './own-objects.ts';
 import { currentRecord, type RunRecord, verificationOf, whyDue } from './plan-schedule.ts';
 import type { Occasion } from './plan-verification.ts';
@@ -94,8 +96,9 @@ export class BackupLeader {
       if (noSpace.test(before.problem)) {
         await this.#tidy();
         // If this fails, the backup reports the same cause.
-        await reclaimSpace(() => openForUpkeep(site, this.signal)).catch(() => {});
+        await this.#reclaim().catch(() => {});
       }
+      await this.#repairIndex();
       const verifier = this.#verifier();
       const made = await verifier.around(
         () => makeBackup(site, this.signal),
@@ -125,9 +128,46 @@ export class BackupLeader {
   /** Reads all data, and records the result. Call this through `inTurn`. */
   async check(): Promise<void> {
     await this.#read();
+    await this.#repairIndex();
     const verifier = this.#verifier();
     await verifier.verify(everything);
     if (verifier.isDamaged) throw new Error('The repository is damaged: "trivet backups run" repairs it.');
+  }
+
+  /** Call this through `inTurn`. */
+  async delete(id: string): Promise<void> {
+    await this.#read();
+    const choose: Removal['choose'] = (all) => [chooseBackup(all, id)];
+    await removeBackups(this.#site, this.signal, { choose, markStaleIndex: this.#markStaleIndex });
+  }
+
+  readonly #markStaleIndex = (): Promise<void> => this.#change({ hasStaleIndex: true });
+
+  async #reclaim(): Promise<void> {
+    try {
+      await reclaimSpace(() => openForUpkeep(this.#site, this.signal));
+      await this.#change({ hasStaleIndex: false });
+    } catch (error) {
+      // While the repository is damaged, a pack that looks unused may be needed for its repair.
+      if (!noSpace.test(messageOf(error)) || this.#verifier().isDamaged) throw error;
+      await freeBucket(this.#site, this.signal, [], this.#markStaleIndex);
+    }
+  }
+
+  /**
+   * Rejects while the index lists deleted packs. A backup would rely on them, and a check take them for
+   * damage.
+   */
+  async #repairIndex(): Promise<void> {
+    if (!this.#record?.hasStaleIndex) return;
+    await using session = await openForUpkeep(this.#site, this.signal);
+    await runRestic(session, ['repair', 'index']).catch((error: unknown) => {
+      if (!noSpace.test(messageOf(error))) throw error;
+      throw new Error(
+        `The bucket is full. Delete backups with "trivet backups delete ID", keep fewer, or enlarge it. Its server may need many minutes to count the freed space. ${messageOf(error)}`,
+      );
+    });
+    await this.#change({ hasStaleIndex: false });
   }
 
   #verifier(): Verifier {
@@ -150,7 +190,7 @@ export class BackupLeader {
   async #tidy(): Promise<string> {
     // While the repository is damaged, an old backup may be the only good one.
     if (this.#verifier().isDamaged) return '';
-    return await this.#expire(this.#site, this.signal).then(
+    return await this.#expire(this.#site, this.signal, { markStaleIndex: this.#markStaleIndex }).then(
       () => '',
       (error: unknown) => `Old backups could not be removed. ${messageOf(error)}`,
     );

@@ -22,6 +22,7 @@ import {
   shortId,
   tagsOf,
 } from '../repository/catalog.ts';
+import { deleteWithoutLock } from '../repository/free-bucket.ts';
 import { writeOperatorCopies } from '../repository/operator-keys.ts';
 import { expiredBackups, unusedSnapshots } from '../repository/plan-retention.ts';
 import { reclaimSpace } from '../repository/reclaim-space.ts';
@@ -87,11 +88,17 @@ function withRestores(
   return { ...manifest, volumes: [...manifest.volumes, ...carried], leftOut };
 }
 
-/** @param choose returns the backups to remove. Default: those that the settings do not keep. */
+export interface Removal {
+  /** Returns the backups to remove. Default: those that the settings do not keep. */
+  readonly choose?: (backups: readonly StoredBackup[]) => readonly StoredBackup[];
+  /** Records that the repository needs a new index before its next backup. */
+  readonly markStaleIndex: () => Promise<void>;
+}
+
 export async function removeBackups(
   site: BackupContext,
   signal: AbortSignal,
-  choose?: (backups: readonly StoredBackup[]) => readonly StoredBackup[],
+  { choose, markStaleIndex }: Removal,
 ): Promise<void> {
   const { clusterId } = site.credentials();
   await using session = await openSession(site, (await readRepository(site)).repository, signal, 'upkeep');
@@ -106,9 +113,24 @@ export async function removeBackups(
   await runRestic(session, ['forget', ...(removed.length > 0 ? ['--prune'] : []), ...unused]).catch(
     async (error: unknown) => {
       if (!noSpace.test(messageOf(error))) throw error;
-      await reclaimSpace(() => openForUpkeep(site, signal));
+      if (!session.isBucket) return await reclaimSpace(() => openForUpkeep(site, signal));
+      const own = removed.map(({ snapshot }) => snapshot).filter((id) => unused.includes(id));
+      await freeBucket(site, signal, [...new Set([...own, ...unused])], markStaleIndex);
     },
   );
+}
+
+/** Deletes snapshots and unused data from a full bucket. It does nothing on a disk, which has a reserve. */
+export async function freeBucket(
+  site: BackupContext,
+  signal: AbortSignal,
+  snapshots: readonly string[],
+  markStaleIndex: Removal['markStaleIndex'],
+): Promise<void> {
+  await using session = await openForUpkeep(site, signal);
+  if (!session.isBucket) return;
+  await markStaleIndex();
+  await deleteWithoutLock(session, snapshots);
 }
 
 /** Returns a session without stale locks, which may use the disk's reserve. */

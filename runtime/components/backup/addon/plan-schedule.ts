@@ -18,6 +18,11 @@ export const recordSchema = z.object({
   problem: z.string(),
   /** Why the last attempt of `BucketCheck` has failed; otherwise ''. Versions up to 0.4.0 drop it. */
   bucketProblem: z.string().optional(),
+  /**
+   * Set while the index may list packs that were deleted from a full bucket. Versions up to 0.4.0 drop it,
+   * and then repair the index like any damage.
+   */
+  hasStaleIndex: z.boolean().optional(),
   /** Version 0.3.0 drops it. */
   verification: verificationSchema.optional(),
 });
@@ -38,7 +43,8 @@ export function currentRecord(
 ): RunRecord {
   if (stored?.address === address && stored.clusterId === clusterId) return stored;
   const triedAt = stored?.address === address ? now : null;
-  return { clusterId, address, since: now, triedAt, completeAt: null, failures: 0, problem: '' };
+  const fresh = { clusterId, address, since: now, triedAt, completeAt: null, failures: 0, problem: '' };
+  return stored?.address === address && stored.hasStaleIndex ? { ...fresh, hasStaleIndex: true } : fresh;
 }
 
 export function verificationOf(record: RunRecord | null): Verification {

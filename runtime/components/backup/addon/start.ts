@@ -23,7 +23,6 @@ import { planVolumes } from '../volumes/plan-volumes.ts';
 import { BackupLeader, occasionOf, scheduleOf } from './backup-leader.ts';
 import { leaderCalls } from './calls.ts';
 import { lastSaved, statusOfClaims } from './claim-status.ts';
-import { removeBackups } from './make-backup.ts';
 import { needsRepository, readRecord, readRepository, recordRef } from './own-objects.ts';
 import type { RunRecord } from './plan-schedule.ts';
 import { verificationOf, warningsOf } from './plan-schedule.ts';
@@ -57,10 +56,7 @@ export function start(context: ComponentContext): RunningComponent {
       'backups.leads': async () => leader() !== null,
       'backups.run': () => asLeader((own) => own.backUp('request')),
       'backups.check': () => asLeader((own) => own.check()).then(() => ({})),
-      'backups.delete': ({ id }) =>
-        asLeader(({ signal }) => removeBackups(site, signal, (all) => [chooseBackup(all, id)])).then(
-          () => ({}),
-        ),
+      'backups.delete': ({ id }) => asLeader((own) => own.delete(id)).then(() => ({})),
     }),
     methods: methodsOf(site),
     waitsFor,

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { timeOf } from '../../../base/clock.ts';
 import { backupsIn, chooseBackup } from './catalog.ts';
-import { chooseForClaim } from './choose-claim.ts';
+import { backupsForNamespace, chooseForClaim } from './choose-claim.ts';
 import { expiredBackups } from './plan-retention.ts';
 
 /** Each word is the backup of one day: its cluster, and the UID of the claim. `!` marks a restored claim. */
@@ -19,6 +19,13 @@ function history(text: string) {
 }
 const choose = (text: string) =>
   chooseForClaim(history(text), { claim: 'shop/data', id: '', clusterId: 'own' }).id;
+
+t.test('a namespace comes from the newest own backup, or from the last one with its claims', async (t) => {
+  const candidates = (text: string) => backupsForNamespace(history(text), 'shop', 'own').map(({ id }) => id);
+  t.strictSame(candidates('own:a own:a rehearsal:b!'), ['day1']);
+  t.strictSame(candidates('own:a own own'), ['day2', 'day0']);
+  t.throws(() => candidates('own:a own:b'), /created anew.*--backup day0/);
+});
 
 t.test('a claim comes from the newest own backup that has it', async (t) => {
   t.equal(choose('own:a own:a own'), 'day1');

@@ -46,6 +46,24 @@ export async function withClaims(
   return all;
 }
 
+/**
+ * Returns the backups in which to look for a namespace: the newest, and then the newest with a claim of it.
+ * Throws if one of its claims was created anew, because the manifests may have made it empty again.
+ */
+export function backupsForNamespace(
+  backups: readonly StoredBackup[],
+  namespace: string,
+  clusterId: string,
+): readonly StoredBackup[] {
+  const claimsOf = ({ claims }: StoredBackup) => claims.filter(({ key }) => key.startsWith(`${namespace}/`));
+  const newestOf = (some: readonly StoredBackup[]) =>
+    some.find((one) => one.clusterId === clusterId) ?? some[0];
+  const newest = newestOf(backups) ?? chooseBackup(backups, '');
+  const having = newestOf(backups.filter((one) => claimsOf(one).length > 0)) ?? newest;
+  for (const { key } of claimsOf(having)) chooseForClaim(backups, { claim: key, id: '', clusterId });
+  return [...new Set([newest, having])];
+}
+
 /** The cluster's own backups come first, because another cluster may be a rehearsal. */
 export function chooseForClaim(
   backups: readonly StoredBackup[],

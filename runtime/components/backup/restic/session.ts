@@ -33,6 +33,7 @@ export interface Session extends AsyncDisposable {
   /** Whether its results decide what is removed. A failed download then fails the command. */
   readonly isUpkeep?: boolean;
   readonly smallFiles: SmallFiles;
+  readonly isBucket?: boolean;
 }
 
 /** The reserve of a smaller disk holds only the smallest packs. */
@@ -93,6 +94,7 @@ export async function openSession(
     environment,
     directories,
     smallFiles,
+    isBucket,
     signal: ended,
     isUpkeep: purpose === 'upkeep',
     [Symbol.asyncDispose]: () => kept.disposeAsync(),

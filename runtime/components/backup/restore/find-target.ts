@@ -101,7 +101,7 @@ async function planFor(
   return plan;
 }
 
-function describeFate(plan: Target['plan'], volume: ApiObject | null): string {
+export function describeFate(plan: Target['plan'], volume: ApiObject | null): string {
   if (plan === null) return '';
   if (typeof plan === 'string') return ` The present files would be erased for good, because ${plan}`;
   const fate = isRetained(volume) ? 'stay in their retained volume' : 'go to the trash';

@@ -49,7 +49,7 @@ export interface ClaimRestore {
 }
 
 /** A claim that has a node gets its volume within this time. */
-const bindingSeconds = 60;
+export const bindingSeconds = 60;
 
 export async function restoreFromRepository(
   site: BackupContext,
@@ -197,10 +197,10 @@ async function order(
   );
 }
 
-async function untilFilled(
+export async function untilFilled(
   { client, clock }: BackupContext,
   id: string,
-  target: Target,
+  target: Parameters<typeof claimRefOf>[0],
   maxUnboundSeconds: number,
   signal: AbortSignal,
 ): Promise<RestoredClaim['state']> {

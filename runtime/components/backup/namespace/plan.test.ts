@@ -1,0 +1,161 @@
+import t from 'tap';
+import { joinManifests, type SavedVolume } from '../../../cluster/backup/manifest.ts';
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { localClass } from '../../../kubernetes/controllers/volumes/local-class.ts';
+import { partOfLabel } from '../../manifest-labels.ts';
+import { writerOf } from '../../manifests/testing/releases.ts';
+import { findRival } from './describe-plan.ts';
+import type { Observed } from './observe.ts';
+import { newClaim, planClaims } from './plan-claims.ts';
+import { planObjects } from './plan-objects.ts';
+import type { Progress } from './progress.ts';
+import { objectKey } from './saved-objects.ts';
+
+function objectOf(type: string, name: string, more: object = {}, metadata: object = {}): ApiObject {
+  const [kind = '', apiVersion = 'v1'] = type.split(' ');
+  return { kind, apiVersion, metadata: { name, namespace: 'shop', uid: name, ...metadata }, ...more };
+}
+
+function siteWith(present: readonly ApiObject[], more: Partial<Observed> = {}): Observed {
+  const none = new Set<string>();
+  const byKey = new Map(present.map((one) => [objectKey(one), one]));
+  return {
+    present: byKey,
+    services: [],
+    owned: none,
+    lists: none,
+    orders: none,
+    classes: [localClass],
+    served: [],
+    ...more,
+  };
+}
+
+const actionsOf = (saved: readonly ApiObject[], site = siteWith([]), mayReplace = true) =>
+  planObjects(saved, site, mayReplace).map(({ action, saved }) => `${action} ${saved.metadata.name}`);
+const controlled = { ownerReferences: [{ kind: 'Till', name: 'till', controller: true }] };
+
+t.test('settings come before operators’ objects, workloads and quotas', async (t) => {
+  const saved = [
+    objectOf('ResourceQuota', 'quota'),
+    objectOf('Deployment apps/v1', 'web'),
+    objectOf('Service serving.knative.dev/v1', 'custom'),
+    objectOf('Ingress networking.k8s.io/v1', 'route'),
+    objectOf('Secret', 'password', {}, controlled),
+  ];
+  t.strictSame(
+    actionsOf(saved),
+    ['password', 'route', 'custom', 'web', 'quota'].map((name) => `create ${name}`),
+  );
+  t.strictSame(planObjects(saved, siteWith([]), true)[0]?.body.metadata, {
+    name: 'password',
+    namespace: 'shop',
+  });
+});
+
+t.test('what controllers make again, what has ended, and Jobs stay out', async (t) => {
+  const saved = [
+    objectOf('Pod', 'owned', {}, controlled),
+    objectOf('Pod', 'ended', { status: { phase: 'Succeeded' } }),
+    objectOf('ConfigMap', 'deleted', {}, { deletionTimestamp: 'then' }),
+    objectOf('ConfigMap', 'kube-root-ca.crt'),
+    objectOf('Event', 'event'),
+    objectOf('Service', 'web', { spec: { selector: { app: 'web' } } }),
+    objectOf('Endpoints', 'web'),
+    objectOf('Endpoints', 'printer'),
+    objectOf('Job batch/v1', 'migrate'),
+  ];
+  t.strictSame(actionsOf(saved), ['create printer', 'job migrate', 'create web']);
+});
+
+t.test('only an object that differs is replaced', async (t) => {
+  const service = (clusterIP: string, port: number) =>
+    objectOf('Service', 'web', { spec: { clusterIP, ports: [{ port }] }, status: { port } });
+  const saved = [service('10.0.0.1', 80)];
+  t.strictSame(actionsOf(saved, siteWith([service('10.0.0.2', 80)])), ['keep web']);
+  const changed = siteWith([service('10.0.0.2', 81)]);
+  t.strictSame(planObjects(saved, changed, true)[0]?.body.spec, { ports: [{ port: 80 }] });
+  t.strictSame(actionsOf(saved, changed, false), ['keep web']);
+});
+
+t.test('the manifests keep their objects, but get the values of their Secrets back', async (t) => {
+  const ofList = { labels: { [partOfLabel]: 'list' } };
+  const secret = (data: object) => objectOf('Secret', 'db', { data }, ofList);
+  const saved = [
+    secret({ password: 'old' }),
+    ...['web', 'renamed'].map((name) => objectOf('Deployment apps/v1', name, {}, ofList)),
+  ];
+  const site = siteWith([secret({ password: 'new', added: 'a' })], {
+    owned: new Set(['Secret shop/db', 'Deployment.apps shop/web']),
+    lists: new Set(['list']),
+  });
+  t.strictSame(actionsOf(saved, site), ['replace db', 'manifests web', 'dropped renamed']);
+  t.strictSame(planObjects(saved, site, true)[0]?.body.data, { password: 'old', added: 'a' });
+  t.strictSame(
+    actionsOf(saved),
+    ['create db', 'create web', 'create renamed'],
+    'on a site without that list',
+  );
+});
+
+t.test('a workload is not created beside its successor on the same claim', async (t) => {
+  const writer = (name: string, replicas = 1) =>
+    objectOf('Deployment apps/v1', name, { spec: { replicas, ...writerOf(name, 'db') } });
+  const rivalOn = (site: Observed) =>
+    findRival({ objects: planObjects([writer('old')], site, true), claims: [] }, site);
+  t.match(rivalOn(siteWith([writer('new')])), /Deployment new and the backup’s Deployment old.*shop\/data/);
+  t.equal(rivalOn(siteWith([writer('new', 0)])), null);
+});
+
+const claimOf = (volumeName: string, annotations: object = {}) =>
+  objectOf(
+    'PersistentVolumeClaim',
+    'data',
+    { spec: { volumeName, storageClassName: 'gone' } },
+    { annotations },
+  );
+const withFiles = joinManifests([{ volumes: [{ uid: 'data', bytes: 1 } as SavedVolume] }]);
+const saved = { objects: [claimOf('saved', { 'meta.helm.sh/release-name': 'shop' })], volumes: [] };
+
+t.test('a repeated restore fills the claims that are left, and no other', async (t) => {
+  const begun: Progress = {
+    namespace: 'shop',
+    backup: '',
+    isConfirmed: true,
+    volumes: [{ claim: 'data', volume: 'old' }],
+    overwritten: [],
+  };
+  const actionOf = (present: ApiObject, progress: Progress | null = begun) =>
+    planClaims(saved, withFiles, {
+      ...siteWith([present], { orders: new Set(['namespace-2']) }),
+      progress,
+    })[0]?.action;
+  const rebound = { 'trivet/rebound': 'restore' };
+  t.equal(actionOf(claimOf('', { 'trivet/restore': 'namespace-1' })), 'fill');
+  t.equal(actionOf(claimOf('new', { 'trivet/restore': 'namespace-2' })), 'await');
+  t.equal(actionOf(claimOf('new', rebound)), 'done');
+  t.equal(actionOf(claimOf('old', rebound)), 'replace');
+  t.equal(actionOf(claimOf('old', rebound), { ...begun, overwritten: ['data'] }), 'done');
+  t.equal(actionOf(claimOf('empty')), 'replace', 'a StatefulSet has made it');
+  t.equal(actionOf(claimOf('new', rebound), null), 'replace', 'a new restore');
+});
+
+t.test('a claim that had files never comes back empty without a mark that holds its pods', async (t) => {
+  const create = (kind: 'empty' | 'failed' | null, volumes: ApiObject[] = []) => {
+    const manifest =
+      kind &&
+      joinManifests([{ leftOut: [{ namespace: 'shop', name: 'data', uid: 'data', kind, reason: '' }] }]);
+    return newClaim(
+      planClaims({ ...saved, volumes }, manifest, { ...siteWith([]), progress: null })[0]!,
+      [localClass],
+      '1',
+    );
+  };
+  for (const kind of ['failed', null] as const)
+    t.has(create(kind), {
+      metadata: { annotations: { 'trivet/restore': 'namespace-1', 'meta.helm.sh/release-name': 'shop' } },
+      spec: { storageClassName: 'local' },
+    });
+  t.strictSame(create('empty').metadata.annotations, { 'meta.helm.sh/release-name': 'shop' });
+  t.has(create(null, [objectOf('PersistentVolume', 'saved')]).spec as object, { volumeName: 'saved' });
+});

@@ -1,0 +1,70 @@
+/**
+ * Records that the restore of a namespace has begun, in a ConfigMap. After an interruption, `trivet status`
+ * shows it, and the repeated command knows which claims are restored already.
+ */
+import * as z from 'zod';
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
+import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
+import { perform } from '../../../kubernetes/client/writes.ts';
+import { readKey } from '../../manifests/trial/verdicts.ts';
+import { orderPrefix } from '../restore/orders.ts';
+
+const progressSchema = z.object({
+  namespace: z.string(),
+  /** `Saved.identity`. */
+  backup: z.string(),
+  /** Whether the operator has consented to replace present objects. */
+  isConfirmed: z.boolean(),
+  /** The volumes that the claims had before. */
+  volumes: z.array(z.object({ claim: z.string(), volume: z.string() })),
+  /** The claims that were restored in their old volume. */
+  overwritten: z.array(z.string()),
+});
+export type Progress = z.infer<typeof progressSchema>;
+
+const label = 'trivet/namespace-restore';
+
+/** The prefix makes the restore of a whole site drop the record. */
+function refOf(namespace: string) {
+  return refIn(resources.configMaps, { namespace: 'kube-system', name: `${orderPrefix}of.${namespace}` });
+}
+
+function progressIn(object: ApiObject | null): Progress | null {
+  return readKey(object, 'progress', progressSchema);
+}
+
+export async function readProgress(client: ApiClient, namespace: string): Promise<Progress | null> {
+  return progressIn(await client.find(refOf(namespace)));
+}
+
+export async function writeProgress(client: ApiClient, progress: Progress): Promise<void> {
+  const ref = refOf(progress.namespace);
+  const metadata = { name: ref.name, namespace: ref.namespace, labels: { [label]: 'true' } };
+  const body = {
+    kind: 'ConfigMap',
+    apiVersion: 'v1',
+    metadata,
+    data: { progress: JSON.stringify(progress) },
+  };
+  await client.patch(ref, { kind: 'apply', force: true, body });
+}
+
+export function removeProgress(client: ApiClient, namespace: string): Promise<void> {
+  return perform(client, { kind: 'remove', ref: refOf(namespace) });
+}
+
+/** Returns sentences for `trivet status`. */
+export async function describeUnfinished(client: ApiClient): Promise<readonly string[]> {
+  const { items } = await client.list({
+    ...resources.configMaps,
+    namespace: 'kube-system',
+    labelSelector: label,
+  });
+  return items
+    .flatMap((item) => progressIn(item) ?? [])
+    .map(
+      ({ namespace }) =>
+        `The restore of the namespace ${namespace} has not finished. If its command has ended, repeat it. To give it up: kubectl -n kube-system delete configmap ${refOf(namespace).name}`,
+    );
+}

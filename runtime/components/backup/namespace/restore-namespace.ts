@@ -1,0 +1,160 @@
+/** Answers `trivet restore --namespace`: first with the plan, and then by carrying it out. */
+import * as z from 'zod';
+import { checkParams } from '../../../admin/check-params.ts';
+import type { AdminResult } from '../../../admin/methods.ts';
+import { claimKey, objectName } from '../../../cluster/backup/manifest.ts';
+import { type PlanItem, planRunningReleases, withoutConsent } from '../../../cluster/backup/restore-plan.ts';
+import { isSet } from '../../../kubernetes/api/objects/read-path.ts';
+import { readAppliedReleases } from '../../manifests/trial/applied-releases.ts';
+import { refusal } from '../claims.ts';
+import type { Caller } from '../replace/replace-volumes.ts';
+import { describeFate, findTarget } from '../restore/find-target.ts';
+import { namedRepository } from '../restore/plan-facts.ts';
+import type { ClaimRestore } from '../restore/restore-claim.ts';
+import { type BackupContext, requireQuorum } from '../site.ts';
+import { carryOut, type NamespaceRestore } from './carry-out.ts';
+import { describeClaim, describeObjects, findRival } from './describe-plan.ts';
+import { observeNamespace } from './observe.ts';
+import { fileSchema, openSavedFile, openSavedInRepository, type Saved } from './open-saved.ts';
+import { type ClaimStep, planClaims, volumeNameOf } from './plan-claims.ts';
+import { planObjects } from './plan-objects.ts';
+import { type Progress, readProgress } from './progress.ts';
+import { kindOf } from './saved-objects.ts';
+
+const paramsSchema = z.object({
+  namespace: objectName,
+  source: z.union([
+    z.object({ file: fileSchema }),
+    z.object({ repository: namedRepository, id: z.string() }),
+  ]),
+  confirm: z.string(),
+  withoutVolumes: z.boolean(),
+  withoutSecrets: z.boolean(),
+  isPlan: z.boolean(),
+});
+type Params = z.infer<typeof paramsSchema>;
+
+export async function restoreNamespace(
+  site: BackupContext,
+  unchecked: unknown,
+  call: Caller,
+): Promise<AdminResult<'restore.namespace'>> {
+  const params = checkParams(paramsSchema, unchecked);
+  requireQuorum(site);
+  if (params.namespace === 'kube-system')
+    throw refusal(
+      'kube-system has the records of the cluster itself. It comes back only with the whole site.',
+    );
+  const earlier = await readProgress(site.client, params.namespace);
+  const saved = await openSaved(site, params, earlier, call.signal);
+  const resumed = earlier?.backup === saved.identity ? earlier : null;
+  const restore = await planRestore(site, params, saved, resumed);
+  const cluster = site.config().cluster.name;
+  const replaces = [...restore.objects, ...restore.claims].some(({ action }) => action === 'replace');
+  const unconfirmed =
+    replaces && params.confirm !== cluster
+      ? `this would replace objects or files that ${params.namespace} has now. To confirm: --confirm ${cluster}`
+      : null;
+  const answer = {
+    ...(saved.id && { id: saved.id }),
+    madeAt: saved.madeAt,
+    plan: await describe(site, params, restore, resumed !== null),
+    folders: restore.claims.flatMap((one) => (needsFiles(one) ? one.source.folder : [])),
+    unconfirmed,
+  };
+  if (params.isPlan) return { ...answer, notes: [] };
+  if (unconfirmed !== null) throw refusal(unconfirmed);
+  if ('file' in params.source && params.source.file.volumesRoot === undefined && answer.folders.length > 0)
+    throw refusal('the claims have just changed: try again.');
+  return { ...answer, notes: await carryOut(site, restore, call) };
+}
+
+function needsFiles(step: ClaimStep): step is Extract<ClaimStep, { source: unknown }> {
+  return step.action === 'fill' || step.action === 'replace';
+}
+
+async function openSaved(
+  site: BackupContext,
+  { namespace, source, withoutSecrets, withoutVolumes }: Params,
+  earlier: Progress | null,
+  signal: AbortSignal,
+): Promise<Saved> {
+  // A repeated command takes the same backup, even if there is a newer one. A file's digest is longer.
+  const begun = earlier?.backup.length === 8 ? earlier.backup : '';
+  const saved = await ('file' in source
+    ? openSavedFile(site, namespace, source.file)
+    : openSavedInRepository(site, namespace, { named: source.repository, id: source.id || begun }, signal));
+  if (saved.unreadable > 0 && !withoutSecrets)
+    throw refusal(
+      `this site cannot read ${saved.unreadable} Secrets of the backup, whose keys need the enrolment secret of its cluster. To restore everything else: --without-secrets`,
+    );
+  return {
+    ...saved,
+    objects: saved.objects.filter((one) => !withoutSecrets || kindOf(one) !== 'Secret'),
+    manifest: withoutVolumes ? null : saved.manifest,
+  };
+}
+
+async function planRestore(
+  site: BackupContext,
+  { namespace, confirm }: Params,
+  saved: Saved,
+  resumed: Progress | null,
+): Promise<NamespaceRestore> {
+  const observed = await observeNamespace(site.client, namespace, saved.objects);
+  if (isSet(observed.present.get(`Namespace ${namespace}`), 'metadata', 'deletionTimestamp'))
+    throw refusal(`${namespace} is being deleted: try again when it is gone.`);
+  const cluster = site.config().cluster.name;
+  const isConfirmed = confirm === cluster;
+  // An unconfirmed run has only created objects, so a difference now comes from their controllers.
+  const mayReplace = isConfirmed || resumed === null || resumed.isConfirmed;
+  const steps = {
+    objects: planObjects(saved.objects, observed, mayReplace),
+    claims: planClaims(saved, saved.manifest, { ...observed, progress: resumed }),
+  };
+  const rival = findRival(steps, observed);
+  if (rival !== null) throw refusal(rival);
+  const replaced: ClaimRestore[] = [];
+  for (const { source } of steps.claims.filter(needsFiles).filter(({ action }) => action === 'replace')) {
+    const facts = { ...(saved.id && { id: saved.id }), madeAt: saved.madeAt, bytes: source.bytes };
+    const target = await findTarget(site, { as: [namespace, source.name], confirm: cluster }, facts, source);
+    replaced.push({ target, source, facts, repository: saved.repository });
+  }
+  const names = replaced.map(({ target }) => target.name);
+  const progress = {
+    namespace,
+    backup: saved.identity,
+    isConfirmed: isConfirmed || (resumed?.isConfirmed ?? false),
+    volumes: [
+      ...(resumed?.volumes ?? []).filter(({ claim }) => !names.includes(claim)),
+      ...replaced.map(({ target }) => ({ claim: target.name, volume: volumeNameOf(target.claim) })),
+    ],
+    overwritten: resumed?.overwritten ?? [],
+  };
+  return { ...steps, saved, observed, progress, replaced };
+}
+
+async function describe(
+  site: BackupContext,
+  { namespace, source }: Params,
+  restore: NamespaceRestore,
+  isResumed: boolean,
+): Promise<readonly PlanItem[]> {
+  const { saved, claims, observed, replaced } = restore;
+  const running = await readAppliedReleases(site.client);
+  const releases = saved.manifest
+    ? planRunningReleases(saved.manifest.releases, running, { from: namespace, to: namespace })
+    : [];
+  return [
+    ...(isResumed ? [{ topic: 'note', text: 'this continues an unfinished restore' } as const] : []),
+    ...(claims.some(needsFiles) ? releases : releases.map(withoutConsent)),
+    ...describeObjects(restore, observed),
+    ...claims.flatMap((step) => describeClaim(step, observed, 'id' in source && source.id !== '')),
+    ...replaced.map(
+      ({ target }): PlanItem => ({
+        topic: 'note',
+        text: `${claimKey(target)} exists, and its pods restart.${describeFate(target.plan, target.volume)}`,
+      }),
+    ),
+  ];
+}
