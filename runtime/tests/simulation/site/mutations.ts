@@ -42,7 +42,7 @@ const siteFaults: readonly SiteFault[] = [
     name: 'an uploaded version is forgotten while a machine is off',
     needs: (plan) =>
       interruptsRestarts(plan) && plan.versions.join() === 'good' && plan.delivery === 'upload',
-    changes: [['components/rollout/plan-rollout.ts', 'offered: absent || awaited ?', 'offered: absent ?']],
+    changes: [['components/rollout/plan-rollout.ts', 'offered: absent || awaited ||', 'offered: absent ||']],
   },
   {
     name: 'the clock counts from the moment when a node notices a stored time',
