@@ -215,3 +215,36 @@ t.test('only one pod at a time gets a volume with ReadWriteOncePod', async (t) =
   await gate().release('a');
   await t.resolves(provide('b', volume));
 });
+
+t.test('a volume that cannot grow while it is in use is not asked again before its next mount', async (t) => {
+  const { api, create, provide, driver, later, gate, mounts } = await openCsi(t);
+  const size = { storage: '2Gi' };
+  await create(resources.persistentVolumes, 'PersistentVolume', 'pv', volumeOf());
+  const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: size } };
+  await create(resources.persistentVolumeClaims, 'PersistentVolumeClaim', 'data', { spec }, 'd');
+  const ref = { ...resources.persistentVolumeClaims, namespace: 'd', name: 'data', subresource: 'status' };
+  const pending = { allocatedResources: size, allocatedResourceStatuses: { storage: 'NodeResizePending' } };
+  await api.patch(ref, { kind: 'merge', body: { status: pending } });
+  driver.faults.set('Expand', status.FAILED_PRECONDITION);
+  await provide('a', volumeOf());
+  await provide('b', volumeOf());
+  t.equal(driver.calls.filter((name) => name === 'Expand').length, 1);
+  t.has((await api.get(ref)).status, { conditions: [{ type: 'NodeResizeError' }] });
+  driver.faults.clear();
+  for (const pod of ['a', 'b']) await gate().release(pod);
+  await later('it is unstaged', () => mounts.size === 0 && driver.calls.includes('Unstage'));
+  await provide('c', volumeOf());
+  t.strictSame((await api.get(ref)).status?.capacity, size);
+});
+
+t.test('a mounted volume that its driver cannot find stays until its object is deleted', async (t) => {
+  const { api, create, provide, driver, later, gate, mounts } = await openCsi(t);
+  await create(resources.persistentVolumes, 'PersistentVolume', 'pv', volumeOf());
+  const { path } = await provide('a', volumeOf());
+  for (const call of ['Unpublish', 'Unstage']) driver.faults.set(call, status.NOT_FOUND);
+  await t.rejects(gate().release('a'), /still mounted: if its storage is gone, delete its PersistentVolume/);
+  t.ok(mounts.has(path));
+  await api.remove({ ...resources.persistentVolumes, namespace: '', name: 'pv' });
+  await gate().release('a');
+  await later('nothing is mounted', () => mounts.size === 0);
+});

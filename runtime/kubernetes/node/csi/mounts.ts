@@ -24,6 +24,8 @@ export interface Publication {
 }
 
 export class Mounts {
+  /** The volumes whose drivers cannot grow them while they stay staged or published. */
+  readonly cannotGrow = new Set<string>();
   readonly #records: MountRecords;
   readonly #paths: MountPaths;
   readonly #tokens: PodTokens;
@@ -88,17 +90,26 @@ export class Mounts {
   /**
    * Undoes the call that a record stands for.
    * @param driver null to unmount without it
+   * @param isDeleted resolves with whether no PersistentVolume has the volume any more
    */
-  async undo(record: MountRecord, driver: Driver | null): Promise<void> {
+  async undo(record: MountRecord, driver: Driver | null, isDeleted: () => Promise<boolean>): Promise<void> {
     this.#records.unmark(record.path);
     this.#confirmed.delete(record.path);
     if (driver === null) await this.#paths.unmount(record.path);
     else {
       const method = record.pod === '' ? csiMethods.unstage : csiMethods.unpublish;
       const request = { volumeId: record.handle, path: driver.pathOf(record.path) };
-      if ((await unless('notFound', driver.call(method, request))) === null)
+      if ((await unless('notFound', driver.call(method, request))) === null) {
+        // The driver may find the volume again, and then has to write its caches. (spec.md: NodeUnstageVolume)
+        if (this.#paths.isMounted(record.path) && !record.isInline && !(await isDeleted()))
+          throw new Error(
+            `the CSI driver ${driver.name} cannot find the volume ${record.handle}, which is still mounted: if its storage is gone, delete its PersistentVolume`,
+          );
         await this.#paths.unmount(record.path);
+      }
     }
+    if (this.#records.ofVolume(volumeNameOf(record)).length <= 1)
+      this.cannotGrow.delete(volumeNameOf(record));
     await this.#paths.remove(record);
     this.#records.remove(record);
   }

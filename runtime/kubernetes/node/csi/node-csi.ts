@@ -3,6 +3,7 @@
 import { type Problem, problemOf, thisNode } from '../../../base/problems/problem.ts';
 import type { PersistentVolume, Volume } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { ApiError } from '../../api/status.ts';
+import { resources } from '../../client/object-ref.ts';
 import { volumeNameOf } from '../../controllers/csi/demands.ts';
 import { ConfigError } from '../container/config-error.ts';
 import type { Registration } from '../devices/registration-server.ts';
@@ -185,7 +186,16 @@ export class NodeCsi {
     return locks.run(name, `undo ${wanted.path} ${occasion}`, async () => {
       const record = records.at(wanted.path);
       if (record === null || (record.pod === '' && records.ofVolume(name).length > 1)) return;
-      await mounts.undo(record, record.isCalled ? await drivers.findOwner(record.driver) : null);
+      const driver = record.isCalled ? await drivers.findOwner(record.driver) : null;
+      await mounts.undo(record, driver, () => this.#isDeleted(record));
     });
+  }
+
+  async #isDeleted({ driver, handle }: MountRecord): Promise<boolean> {
+    const { items } = await this.#parts.master.list({ ...resources.persistentVolumes, namespace: '' });
+    return !items.some(
+      ({ metadata, spec }) =>
+        spec?.csi?.driver === driver && spec.csi.volumeHandle === handle && !metadata.deletionTimestamp,
+    );
   }
 }

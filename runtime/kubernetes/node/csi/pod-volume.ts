@@ -10,7 +10,7 @@ import { isOutage } from '../status/status-writer.ts';
 import type { VolumeContext } from '../volumes/volume-context.ts';
 import { VolumeNotReady } from '../volumes/volume-driver.ts';
 import type { Chore, Chores } from './chores.ts';
-import type { Driver } from './driver.ts';
+import { type Driver, isFinalError } from './driver.ts';
 import type { Drivers } from './drivers.ts';
 import { requireFreeDisk } from './free-disk.ts';
 import { growVolume } from './grow-volume.ts';
@@ -183,8 +183,17 @@ export class PodVolume {
     await this.#locked('grow', async () => {
       const record = records.at(volume.target);
       if (record === null || records.markOf(volume.target) === null) return;
+      if (mounts.cannotGrow.has(volume.uniqueName)) return;
       const staging = mounts.stagingOf(record)?.path ?? null;
-      const size = await growVolume(this.#parts, { volume, driver, staging, knownBytes: this.#knownBytes });
+      const growth = { volume, driver, staging, knownBytes: this.#knownBytes };
+      const size = await growVolume(this.#parts, growth).catch((error: unknown) => {
+        // The specification forbids a repetition. (spec.md: NodeExpandVolume Errors)
+        if (!isFinalError(error) || error.code !== 'failedPrecondition') throw error;
+        mounts.cannotGrow.add(volume.uniqueName);
+        throw new Error(
+          `${error.message}. It is tried again only after all its pods on this node have ended`,
+        );
+      });
       if (size === null) return;
       this.#knownBytes = bytesOf(size);
       const message = `MountVolume.NodeExpandVolume succeeded for volume "${volume.name}" ${nodeName}`;
