@@ -1,61 +1,14 @@
 /** The life of one replicated volume in the lab, with the failures that the random run does not cause. */
 import { readFileSync, rmSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
-import t, { type Test } from 'tap';
 import { countAcknowledged } from './history.ts';
-import { startLab } from './lab/lab.ts';
-import { clearLabDirectory, labDirectory } from './lab/lab-directory.ts';
-import type { LabMachine } from './lab/lab-machine.ts';
-import { Writers } from './writers.ts';
+import { claim, countCopies, mounted, pod, startOneVolume, untilText } from './one-volume.ts';
 
-const timeout = 7_200_000;
-t.setTimeout(timeout);
-
-await clearLabDirectory();
-const lab = await startLab(labDirectory);
-t.teardown(() => lab[Symbol.asyncDispose]());
-await lab.untilReady();
-await lab.trivet(['enable', 'storage', '--timeout', '120']);
-const writers = new Writers(lab, 1);
-await writers.start('replicated', 15);
-
-const pod = 'writer-0';
-const claim = `data-${pod}`;
-const copies = '/var/lib/trivet/pods/replicas';
-const mounted = '$(echo /var/lib/trivet/pods/replicated/*/data)';
+const { lab, writers, step } = await startOneVolume();
 const drbdsetup = '/usr/lib/drbd/drbdsetup-84';
 const stopReplicas = readFileSync('runtime/components/storage/scripts/stop-replicas', 'utf8');
 const starts = () => writers.historyOf(pod).length;
-/** A machine that never had a copy lacks the folder. So each step first proves that this finds a copy. */
-const countCopies = (machine: LabMachine) =>
-  machine.run(`[ -e ${copies} ] && ls ${copies} 2>&1 | wc -l || echo 0`);
 const volumes = () => lab.trivet(['volumes']);
-
-type Roles = Readonly<Record<'writer' | 'copy' | 'third', LabMachine>> & { readonly minor: number };
-
-/** Each step begins with a healthy volume, whose writer has lost no record. */
-async function step(name: string, body: (t: Test, roles: Roles) => Promise<void>): Promise<void> {
-  if (!t.passing()) return;
-  await t.test(name, { timeout }, async (t) => {
-    await writers.untilWriting();
-    await lab.untilAnswering();
-    const record = (await writers.untilComplete())[0]!;
-    const hasCopy = ({ name }: LabMachine) => record.copies.some(({ node }) => node === name);
-    const writer = lab.machines.find(({ name }) => name === record.writer)!;
-    const copy = lab.machines.find((one) => one !== writer && hasCopy(one))!;
-    t.match(await countCopies(copy), /^[1-9]/, 'the copy is where the test looks for it');
-    await body(t, { writer, copy, third: lab.machines.find((one) => !hasCopy(one))!, minor: record.minor });
-  });
-}
-
-async function untilText(read: () => Promise<string>, wanted: RegExp): Promise<string> {
-  let text = '';
-  for (const end = performance.now() + 180_000; performance.now() < end; await pause(2_000)) {
-    text = await read().catch(String);
-    if (wanted.test(text)) return text;
-  }
-  throw new Error(`${wanted} did not appear in: ${text}`);
-}
 
 await step('the volume grows, and agents restart, while the pod runs', async (t, { writer, copy }) => {
   const before = starts();

@@ -118,11 +118,25 @@ export type HelperRequest =
   | { readonly operation: 'detachFile'; readonly loop: number }
   /** `input` is a command line of `drbdsetup` or `drbdmeta`. */
   | { readonly operation: 'drbd'; readonly input: string }
+  /** Fails with `EUCLEAN` if the file system is damaged, or lacks its folder `data`. */
   | {
       readonly operation: 'mountReplica';
       readonly path: string;
       readonly minor: number;
       readonly formatIfBlank: boolean;
+      /** `salvage` makes it from the files that have lost their names. `create` fails if there are any. */
+      readonly ifDataMissing: 'refuse' | 'create' | 'salvage';
+    }
+  /** Runs e2fsck on a DRBD device. The text has its exit code, a line break, and its output. */
+  | { readonly operation: 'checkReplica'; readonly minor: number; readonly repair: boolean }
+  /** Fails with `EUCLEAN` if the root directory in the file of a copy is damaged. */
+  | { readonly operation: 'checkRoot'; readonly path: string }
+  /** The text has eight characters for each block of 4 KiB: its checksum, or dashes if it is unreadable. */
+  | {
+      readonly operation: 'checksumBlocks';
+      readonly loop: number;
+      readonly first: number;
+      readonly count: number;
     }
   | { readonly operation: 'growFileSystem'; readonly path: string; readonly sizeBytes: number }
   /** `input` has the settings for `wg syncconf`. */
@@ -169,6 +183,8 @@ export interface HelperAnswer {
   /** Set only in the answer to `measure`. */
   readonly bytes?: number;
   readonly files?: number;
+  /** Set only if the operation says so. */
+  readonly text?: string;
 }
 
 export type AskHelper = (request: HelperRequest) => Promise<HelperAnswer>;

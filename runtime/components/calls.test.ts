@@ -11,6 +11,7 @@ import { rolloutCalls } from './rollout/calls.ts';
 import { CallTable } from './runner/call-table.ts';
 import { peerWith } from './runner/testing/peer.ts';
 import { slotCalls } from './slots/calls.ts';
+import { storageCalls } from './storage/calls.ts';
 import { diskCalls, offerCalls } from './volumes/disks/calls.ts';
 
 type Exchange = readonly [name: string, params: object, result: unknown];
@@ -24,6 +25,7 @@ const tables = [
   sharingCalls,
   rolloutCalls,
   slotCalls,
+  storageCalls,
   diskCalls,
   offerCalls,
 ];
@@ -165,6 +167,7 @@ const since040: readonly Exchange[] = [
   ['updates.source', {}, ''],
   ['slots.read', { rootHash: hash, blocks: [block] }, {}],
   ['slots.read', { rootHash: hash, blocks: [block] }, { blocks: [{ ...block, base64: 'AA==' }] }],
+  ['replicas.checksums', { volume: 'v', first: 0, count: 1 }, { checksums: 'c71c0011' }],
   ['volumes.look', {}, { isLocked: false }],
   ['volumes.has', { name: 'v', copy: null }, true],
   ['volumes.stored', {}, [stored]],

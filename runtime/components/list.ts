@@ -92,6 +92,12 @@ export const components: readonly Component[] = [
     earlyMethods: ['deletedPods.list', 'deletedPods.read'],
     load: () => import('./deleted-pods/start.ts'),
   },
+  {
+    name: 'power',
+    methods: ['site.shutdown'],
+    earlyMethods: ['site.shutdown'],
+    load: () => import('./power/start.ts'),
+  },
   { name: 'slots', load: () => import('./slots/start.ts') },
   {
     name: 'uplink',
@@ -137,7 +143,7 @@ export const components: readonly Component[] = [
   },
   {
     ...addon('storage'),
-    methods: ['volumes.accept'],
+    methods: ['volumes.accept', 'volumes.compare'],
     load: () => import('./storage/start.ts'),
   },
   {

@@ -503,3 +503,15 @@ t.test('relay joins two sockets, and keeps the server for a while', { skip: cann
   t.equal(await received, 'request');
   t.ok(performance.now() - diedMilliseconds > 1_500, 'the server is closed only after lingerSeconds');
 });
+
+t.test('checkRoot finds each block whose loss would cost all files', { skip: cannotCreate }, async (t) => {
+  const { ask, pods, shell } = await startHelper(t);
+  const check = () => ask({ operation: 'checkRoot', path: `${pods}/disk` });
+  const make = 'rm -f disk; /usr/sbin/mke2fs -q -t ext4 -b 4096 disk 32M';
+  await shell(make);
+  await t.resolves(check());
+  for (const damage of ['zap_block 0', 'zap_block 1', 'clri <2>', 'zap_block -f / 0']) {
+    await shell(`${make}; /usr/sbin/debugfs -w -R '${damage}' disk 2>&1`);
+    await t.rejects(check(), { code: 'EUCLEAN' }, damage);
+  }
+});

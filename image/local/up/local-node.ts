@@ -28,7 +28,8 @@ import {
 import { holdDnsSockets, withDnsSockets } from './dns-sockets.ts';
 import type { LocalNetwork } from './local-network.ts';
 import { trimPreload } from './malloc-trim.ts';
-import { MachineUnits, type PowerAction, setBootId, slotEnvironment } from './slots/machine-units.ts';
+import { announceStop, type PowerAction, watchPowerRequests } from './power-requests.ts';
+import { MachineUnits, setBootId, slotEnvironment } from './slots/machine-units.ts';
 import { SlotDisk } from './slots/slot-disk.ts';
 import { SupervisedProgram } from './supervised-program.ts';
 
@@ -67,9 +68,9 @@ export class LocalNode {
   readonly #network: LocalNetwork;
   readonly #programs = new Map<ProgramName, SupervisedProgram>();
   readonly #slots: SlotDisk | null;
-  #units: MachineUnits | null = null;
+  #units: Disposable | null = null;
   #host: PrivateHost | null = null;
-  /** Starts and stops run one after the other, because a node with slots also restarts by itself. */
+  /** Starts and stops run one after the other, because a node also goes down by itself. */
   #switching: Promise<unknown> = Promise.resolve();
   /** Called when the node has restarted or shut down by itself. */
   onPower = (): void => {};
@@ -136,13 +137,14 @@ export class LocalNode {
     if (this.#slots && boot) {
       await setBootId(host, boot);
       this.#units = new MachineUnits(host, this.#slots, boot, (action) => void this.#goDown(host, action));
-    }
+    } else this.#units = watchPowerRequests(host, (action) => void this.#goDown(host, action));
     const proxy = isOffline ? {} : proxyEnvironment(process.env);
     const unit = unitEnvironment();
     const ofAgent = {
       ...proxy,
       ...unit,
       [localVariables.isNode]: '1',
+      [localVariables.power]: '1',
       ...(boot && slotEnvironment),
       NODE_OPTIONS: `${unit.NODE_OPTIONS ?? ''} --require=/${trimPreload}`,
       ...(existsSync(path.join(system, recipeAuthorities)) && {
@@ -186,6 +188,8 @@ export class LocalNode {
   }
 
   async #goDown(host: PrivateHost, action: PowerAction): Promise<void> {
+    this.#units?.[Symbol.dispose]();
+    announceStop(host);
     if (action !== 'watchdog') {
       const ended = this.#programs.get('agent')?.stop((helper) => killInside(helper, 'SIGTERM'));
       await Promise.race([ended?.catch(() => {}), pause(shutdownMilliseconds, null, { ref: false })]);

@@ -52,6 +52,8 @@ export async function placeNodeSystem(system: string, options: SystemOptions): P
   await placeMallocTrim(system, cache);
   await placeCompiled(system, cache, dnsSocketsProgram);
   await placeCopy(system, 'usr/lib/trivet/boot-node.sh', path.join(import.meta.dirname, 'boot-node.sh'));
+  const systemctl = await readFile(path.join(import.meta.dirname, 'systemctl.sh'), 'utf8');
+  await placeText(system, 'usr/bin/systemctl', systemctl, 0o755);
   await placeDirectory(system, 'usr/lib/modules');
   await placeText(
     system,

@@ -29,7 +29,10 @@ const steps: Readonly<Record<string, () => Promise<void>>> = {
   connect: () => drbd.connect([`${own}:23100`, `${peer}:23100`, 'bare']),
   mount: async () => {
     await drbd.promote(true);
-    await new VolumeMount(directories, 'bare', askHelper).mount(0, true);
+    await new VolumeMount(directories, 'bare', askHelper).mount(0, {
+      formatIfBlank: true,
+      ifDataMissing: 'create',
+    });
   },
 };
 for (const step of chosen) await steps[step]!();

@@ -114,6 +114,13 @@ export class LabMachine {
     for (const machine of running) machine.lostWrites += loseCache(machine.#disk);
   }
 
+  /** Cuts the power when the machine has finished its shutdown. */
+  async untilShutDown(): Promise<void> {
+    const mark = `/var/outside/${this.name}.off`;
+    await runScript(this.#host, `timeout 300 sh -c 'until [ -e ${mark} ]; do sleep 0.2; done' && rm ${mark}`);
+    await this.cutPower();
+  }
+
   /** Stops the kernel until `resume` is called. Its programs then stand at their next system call. */
   hang(): Promise<void> {
     return this.#withProcess('kill -STOP $pid');

@@ -15,6 +15,7 @@ import { unitEnvironment } from '../../../image/local/up/agent-environment.ts';
 import { agentDirectory } from '../../../image/local/up/cluster-plan.ts';
 import { commands } from '../../../image/local/up/local-node.ts';
 import { placeTree } from '../../../image/local/up/node-programs.ts';
+import { localVariables } from '../../../runtime/base/local-node.ts';
 
 const guest = path.join(import.meta.dirname, 'guest');
 const engineSettings = 'usr/lib/trivet/containerd.toml';
@@ -57,8 +58,11 @@ export async function placeLabSystem(system: string): Promise<void> {
   await placeCopy(system, 'usr/lib/lab/nft', path.join(system, 'usr/sbin/nft'));
   for (const [file, line] of Object.entries(standIns))
     await placeText(system, file, `#!/bin/sh\n${line}\n`, 0o755);
-  for (const name of ['init', 'serve-command', 'save-code.cjs'])
+  for (const name of ['init', 'serve-command', 'shut-down', 'save-code.cjs'])
     await placeCopy(system, `usr/lib/lab/${name}`, path.join(guest, name));
+  const script = new URL('../../../runtime/components/storage/scripts/stop-replicas', import.meta.url);
+  const stopReplicas = (await readFile(script, 'utf8')).replace('/usr/bin/busybox sh', '/bin/sh');
+  await placeText(system, 'usr/lib/trivet/stop-replicas', stopReplicas, 0o755);
   await compileWriter(path.join(system, 'usr/lib/lab/writer'));
   const { c } = await findToolchain(hostArchitecture);
   const library = [
@@ -88,6 +92,7 @@ async function placeCommands(system: string): Promise<void> {
   const environment = Object.entries({
     ...unit,
     NODE_OPTIONS: `${unit.NODE_OPTIONS} --require /usr/lib/lab/save-code.cjs`,
+    [localVariables.power]: '1',
     NODE_COMPILE_CACHE: '/outside/compiled',
   }).map(([name, value]) => `export ${name}='${value}'\n`);
   const { helper, containerd, agent } = commands;

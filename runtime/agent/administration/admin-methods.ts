@@ -27,6 +27,7 @@ import {
 } from '../../datastore/state-machine/model.ts';
 import type { Store } from '../../datastore/store.ts';
 import type { ClusterRequest, Forwarded } from '../member/member-requests.ts';
+import { membersParams } from '../member/shut-down-members.ts';
 import type { Upkeep } from '../member/upkeep.ts';
 import { describeNode } from './node-info.ts';
 
@@ -41,6 +42,8 @@ export interface AdminTarget {
   removeNode(params: RemoveParams): Promise<AdminResult<'node.remove'>>;
   /** Throws the same errors as `removeNode`. */
   askCluster(method: ClusterRequest, params: Readonly<Record<string, unknown>>): Promise<unknown>;
+  /** Throws `AdminRefusal` if the node is not a member. */
+  shutDownMembers(names: readonly string[] | null): Promise<AdminResult<'members.shutdown'>>;
   /** Why this machine is not a member, and so has no datastore. */
   reason(): string;
 }
@@ -86,6 +89,7 @@ function handlersOf(target: AdminTarget): AdminHandlers {
     'node.formation': () => target.formation(),
     'node.remove': (params) => target.removeNode(checkParams(removeParams, params)),
     'node.retire': (params) => askLeader('cluster.retire', checkParams(retireParams, params)),
+    'members.shutdown': (params) => target.shutDownMembers(checkParams(membersParams, params).names),
     'nodes.enrolment': (params) => askLeader('cluster.enrolment', checkParams(enrolmentActionParams, params)),
     ca: (params) => askLeader('cluster.authority', checkParams(authorityParams, params)),
     'api-keys': (params) => askLeader('cluster.apiKeyRotation', checkParams(apiKeysParams, params)),

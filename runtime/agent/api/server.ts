@@ -1,5 +1,6 @@
 /** Assembles the API server of this node: storage, access, aggregation and connections. */
 
+import { shutdownPath } from '../../admin/site-shutdown.ts';
 import { randomFraction } from '../../base/host/random.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import { floatingAddresses } from '../../config/addons/address-pool.ts';
@@ -28,6 +29,7 @@ import { kubernetesVersion } from './kubernetes-version.ts';
 import { openMetricPages } from './metric-pages.ts';
 import { openApiMetrics } from './metrics.ts';
 import type { NodeComponents } from './node-components.ts';
+import { serveShutdown } from './shutdown-path.ts';
 import { openApiStorage } from './storage.ts';
 
 export type OpenServer = ReturnType<typeof openServer>;
@@ -64,6 +66,10 @@ export function openServer(components: NodeComponents, keys: () => ApiKeys, serv
     nowMilliseconds,
   });
   const measured = measureAccess(access);
+  const authenticateForShutdown = withRecentTokens(
+    measured.access.authenticate,
+    () => serving.obstacle === null,
+  );
   const queues = measureQueues();
   const health = measureHealth();
   const aggregation = openApiAggregation({
@@ -88,7 +94,12 @@ export function openServer(components: NodeComponents, keys: () => ApiKeys, serv
     registry,
     store,
     kinds,
-    access: measured.access,
+    access: {
+      ...measured.access,
+      // The quorum may be gone by the time that a UPS runs out.
+      authenticate: (request) =>
+        (request.path === shutdownPath ? authenticateForShutdown : measured.access.authenticate)(request),
+    },
     dependencies,
     random: randomFraction,
     metrics: openApiMetrics(store, kinds, [...middleware.metrics, ...measured.metrics, ...queues.metrics]),
@@ -109,6 +120,7 @@ export function openServer(components: NodeComponents, keys: () => ApiKeys, serv
     around: nested([
       middleware.around,
       dashboardLinks(components.runner, access.authenticate, () => services.config().team),
+      serveShutdown(components.runner, measured.access, () => services.config().cluster.name),
     ]),
     onFault,
   });

@@ -161,6 +161,10 @@ export class Core implements AdminTarget {
     return this.#requireMember().requests.ask(method, params);
   }
 
+  async shutDownMembers(names: readonly string[] | null): Promise<AdminResult<'members.shutdown'>> {
+    return this.#requireMember().requests.shutDown(names);
+  }
+
   #requireMember(): MemberNode {
     if (this.#node.member !== null) return this.#node.member;
     const text = `This node is not a member of a cluster yet, so it does not know any other nodes. ${this.reason()}`;

@@ -6,6 +6,7 @@
 
 import type * as z from 'zod';
 import type { ClusterStatus } from '../../admin/protocol.ts';
+import type { MachineOutcome } from '../../admin/site-shutdown.ts';
 import { dateNow, monotonicNow, setTimeout } from '../../base/host/time.ts';
 import { problemsOfStatus, warnedOf } from '../../base/problems/sentences.ts';
 import { authorityParams } from '../../cluster/certificates/authority-rotation.ts';
@@ -51,6 +52,7 @@ import { RpcError } from '../../peers/rpc.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { LogEnd } from '../administration/recovery-plan.ts';
 import { askLeader, type LeaderRequest, minPatienceMilliseconds } from './ask-leader.ts';
+import { shutDownMachine, shutDownMembers, shutDownParams } from './shut-down-members.ts';
 
 type Params = Readonly<Record<string, unknown>>;
 
@@ -81,6 +83,7 @@ export interface MemberRequestsOptions {
 
 const relayMilliseconds = 30_000;
 const statusMilliseconds = 3_000;
+const shutDownMilliseconds = 5_000;
 /**
  * A removal may take this long, because it may have to wait for an election, and for a standby to catch up.
  */
@@ -169,6 +172,8 @@ export class MemberRequests {
         return duties.remove(removeParams.parse(params));
       case 'cluster.retire':
         return duties.retire(retireParams.parse(params));
+      case 'cluster.shutDown':
+        return shutDownMachine(shutDownParams.parse(params));
       case 'cluster.enrol': {
         return admit(this.#context, this.#issued, params, relaySchema.parse(params));
       }
@@ -246,6 +251,16 @@ export class MemberRequests {
         return { ...removed, done: true };
     }
     return { ...removed, done: false };
+  }
+
+  /** Needs no leader. Never rejects because of another member. */
+  async shutDown(names: readonly string[] | null): Promise<readonly MachineOutcome[]> {
+    const { identity, rpc } = this.#context;
+    const send = (id: string, params: Params) =>
+      id === identity.id
+        ? this.serve('cluster.shutDown', params, identity.id, '')
+        : rpc.request(id as NodeId, 'cluster.shutDown', params, shutDownMilliseconds);
+    return await shutDownMembers({ nodes: (await this.status()).nodes, ownId: identity.id, send }, names);
   }
 
   /** Returns a certificate for an operator whose key is verified. Rejects with `RpcError`. */

@@ -268,16 +268,31 @@ export const machineCommands: readonly Command[] = [
   {
     name: 'shutdown',
     group: 'members',
-    summary: 'Switch a machine off',
+    summary: 'Switch a machine off, or the whole site',
     options: [
-      ['--force', 'Proceed even if this stops the cluster until the machine is back'],
+      withRule(['--force', 'Proceed even if this stops the cluster until the machine is back'], {
+        excludes: ['--all'],
+      }),
+      withRule(['--all', 'Switch all machines of the cluster off together, and lose no data'], {
+        excludes: ['--node'],
+      }),
+      withRule(['--confirm <name>', 'The cluster’s name, to confirm --all; without it nothing is done'], {
+        needs: ['--all'],
+      }),
       json,
       ...nodeOptions,
     ],
-    examples: ['trivet shutdown --server 192.0.2.11'],
+    examples: [
+      'trivet shutdown --server 192.0.2.11',
+      'trivet shutdown --all --confirm kitchen --server 192.0.2.11',
+    ],
     place: 'node',
     run: async (input) => {
-      const { powerCommand } = await import('../power.ts');
+      const { powerCommand, shutDownSiteCommand } = await import('../power.ts');
+      if (input.flag('all')) {
+        const confirm = input.text('confirm') ?? null;
+        return shutDownSiteCommand({ agent: agentOf(input), confirm, json: input.flag('json') });
+      }
       const how = { agent: machineOf(input), force: input.flag('force'), json: input.flag('json') };
       return powerCommand('shutdown', how);
     },

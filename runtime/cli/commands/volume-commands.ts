@@ -20,12 +20,24 @@ export const volumeCommands: readonly Command[] = [
       'erase ID': 'Free the space of a deleted or found volume. The ID "trash" stands for the whole trash',
       'unlock-disk UUID': 'Let a machine open the encrypted disk of another one, with the operator’s key',
       'erase-disk UUID': 'Erase a disk of Trivet that a machine has, but does not use',
-      'accept NAMESPACE/CLAIM': 'Continue with the copy on --node, although it may lack the last writes',
+      'accept NAMESPACE/CLAIM': 'Continue with the copy on --node, although it may be older or damaged',
+      'compare NAMESPACE/CLAIM': 'Compare the two copies of a replicated volume now, block by block',
     },
     options: [
       ...onlyFor(['accept'], ['--node <name>', 'The node that has the copy']),
       ...onlyFor(
-        ['', 'list', 'move', 'snapshot', 'revert', 'bring-back', 'erase', 'unlock-disk', 'erase-disk'],
+        [
+          '',
+          'list',
+          'move',
+          'snapshot',
+          'revert',
+          'bring-back',
+          'erase',
+          'unlock-disk',
+          'erase-disk',
+          'compare',
+        ],
         memberOption,
       ),
       ...onlyFor(
@@ -53,6 +65,7 @@ export const volumeCommands: readonly Command[] = [
     ],
     place: 'node',
     run: async (input) => {
+      if (input.args[0] === 'compare') return (await import('../compare-copies.ts')).compareCommand(input);
       if (input.args[0] === 'move')
         return (await import('../backup.ts')).moveCommand(() => agentOf(input), input);
       if (input.args[0] === 'snapshot' || input.args[0] === 'revert')

@@ -98,6 +98,7 @@ export function withAccepted(record: VolumeRecord, accepted: Copy, origin: strin
     acceptedGeneration: trusted.generation,
     copies: [{ ...accepted, state: 'current', percent: null }],
     retired: other === undefined ? null : { ...other, state: 'outdated' },
+    damage: undefined,
   };
 }
 

@@ -10,6 +10,7 @@ export const needs = {
   units: [
     { name: 'trivet-storage.path', wantedBy: 'multi-user.target' },
     { name: 'trivet-storage.service', wantedBy: null },
+    { name: 'trivet-disk-guard.service', wantedBy: null },
   ],
   scripts: ['stop-replicas'],
   selfContained: ['replicated-volumes'],

@@ -11,6 +11,8 @@ export function rights(): AddonRights {
       rule(`${read} delete`, '-', 'pods'),
       rule(read, 'storage.k8s.io', 'storageclasses'),
       rule('create delete', 'storage.k8s.io', 'storageclasses', 'replicated'),
+      // Calls to the other copy's node.
+      rule('create', '-', 'nodes/proxy'),
       events,
     ],
     kubeSystem: [

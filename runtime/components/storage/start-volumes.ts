@@ -9,13 +9,16 @@ import { problemIf, problemOf } from '../../base/problems/problem.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
-import { replicationOf } from '../../kubernetes/controllers/volumes/replicated-class.ts';
+import { recordOf, replicationOf } from '../../kubernetes/controllers/volumes/replicated-class.ts';
 import type { ComponentContext, RunningComponent, Server } from '../component.ts';
 import { componentClient } from '../runner/rights.ts';
+import { storageCalls } from './calls.ts';
+import { explainDifferences } from './comparison.ts';
 import { runVolumes } from './leader/run-volumes.ts';
 import { hasPrograms, lacksDrbd, whyKernelWaits } from './node/kernel.ts';
 import type { Replicas } from './node/replicas.ts';
 import { runNode } from './node/run-node.ts';
+import { titleOf } from './volume-object.ts';
 
 export { rights } from './rights.ts';
 
@@ -56,6 +59,13 @@ export async function start(context: ComponentContext): Promise<RunningComponent
               `The volume ${title} has a fault on this node. It is tried again: ${problem}`,
             );
       }),
+    calls: storageCalls.serve({
+      'replicas.checksums': async ({ volume, first, count }) => {
+        const replica = replicas?.all().find(({ name }) => name === volume);
+        if (replica === undefined) throw new Error('Its copy is not attached yet.');
+        return { checksums: await replica.checksums(first, count) };
+      },
+    }),
     // The enabled addon reports them itself.
     clusterProblems: async () => (settings().enabled ? [] : readVolumeProblems(client)),
   };
@@ -72,7 +82,11 @@ export async function readVolumeProblems(client: ApiClient): Promise<readonly Pr
   const { items } = await client.list({ ...resources.persistentVolumes, namespace: '' });
   return items.flatMap((volume) => {
     const { state = 'healthy', sentence } = replicationOf(volume) ?? {};
-    return problemIf(codeOfState[state], `PersistentVolume ${volume.metadata.name}`, sentence);
+    const [subject, record] = [`PersistentVolume ${volume.metadata.name}`, recordOf(volume)];
+    return [
+      ...problemIf(codeOfState[state], subject, sentence),
+      ...problemIf('VolumeCopiesDiffer', subject, record && explainDifferences(record, titleOf(volume))),
+    ];
   });
 }
 

@@ -7,6 +7,8 @@ import { perform } from '../../kubernetes/client/writes.ts';
 import { replicatedProvisioner } from '../../kubernetes/controllers/volumes/replicated-class.ts';
 import type { ComponentContext, NodeServices, RunningComponent } from '../component.ts';
 import { acceptCopy } from './accept.ts';
+import { storageCalls } from './calls.ts';
+import { compareCopies } from './compare.ts';
 import { offerOf, writeOffer } from './offer.ts';
 import { ownClass } from './own-class.ts';
 import { clientOf, readVolumeProblems } from './start-volumes.ts';
@@ -29,6 +31,17 @@ export async function start(context: ComponentContext): Promise<RunningComponent
           { client, cluster, members: serving.obstacle === null ? members.known() : null },
           params,
         );
+      },
+      'volumes.compare': (params) => {
+        const probe = (node: string, volume: string) =>
+          storageCalls.send(
+            context,
+            node,
+            'replicas.checksums',
+            { volume, first: 0, count: 0 },
+            context.signal,
+          );
+        return compareCopies({ client, hasQuorum: serving.obstacle === null, probe }, params);
       },
     },
     clusterProblems: async () => {

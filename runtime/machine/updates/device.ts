@@ -51,6 +51,8 @@ export interface DevicePaths {
   readonly hasQuotas: string;
   /** When one of these files appears, a systemd unit restarts the machine or switches it off. */
   readonly powerRequests: { readonly reboot: string; readonly shutdown: string };
+  /** Exists while the other machines shut down too. */
+  readonly siteShutdown: string;
   /** The result of the last attempt to install, kept until the machine restarts. */
   readonly lastOutcome: string;
   /** The directory with the running version's boot loader. */
@@ -72,6 +74,7 @@ export const devicePaths: DevicePaths = {
   factoryReset: '/var/lib/.factory-reset',
   hasQuotas: '/run/trivet-has-quotas',
   powerRequests: { reboot: '/run/trivet/reboot', shutdown: '/run/trivet/shutdown' },
+  siteShutdown: '/run/trivet/site-shutdown',
   lastOutcome: '/run/trivet-update.json',
   bootLoader: '/usr/lib/trivet/boot-loader',
   bootLoaderOutcome: '/run/trivet-boot-loader.json',

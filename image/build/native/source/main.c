@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cni/plugin.h"
+#include "drbd/disk-guard.h"
 #include "drbd/handler.h"
 #include "exits/save-exits.h"
 #include "helper/server.h"
@@ -16,6 +17,8 @@ int main(int count, char **arguments) {
   if (strcmp(name, "helper") == 0) return run_helper(count, arguments);
   if (strcmp(name, "drbd-handler") == 0 && count == 3) return handle_drbd_event(arguments[1], arguments[2]);
   if (count == 4 && strcmp(arguments[1], "save-exits") == 0) return save_exits(arguments[2], arguments[3]);
+  if ((count == 3 || count == 4) && strcmp(arguments[1], "guard-disks") == 0)
+    return guard_disks(arguments[2], count == 4 ? arguments[3] : "");
   fprintf(stderr,
           "This program has no job under the name \"%s\". Start it through a link named trivet or loopback"
           " (CNI plugins), or helper.\n",

@@ -3,19 +3,16 @@
  * programs that it starts are those of a machine: `trivet update confirm`, `receive` and `slots`.
  */
 import { once } from 'node:events';
-import { closeSync, existsSync, openSync, writeFileSync } from 'node:fs';
+import { closeSync, openSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
 import { localVariables } from '../../../../runtime/base/local-node.ts';
 import { type PrivateHost, runScript } from '../../../../runtime/base/private-host/private-host.ts';
-import { devicePaths } from '../../../../runtime/machine/updates/device.ts';
 import { extraTrialSeconds } from '../../../../runtime/machine/updates/judge-trial.ts';
 import { agentDirectory } from '../cluster-plan.ts';
+import { inside, type PowerAction, watchPowerRequests } from '../power-requests.ts';
 import { type Boot, type SlotDisk, slotsFolder } from './slot-disk.ts';
 
-export type PowerAction = 'reboot' | 'shutdown' | 'watchdog';
-
 export const slotEnvironment = { [localVariables.slots]: `/var/${slotsFolder}` };
-const lookMilliseconds = 250;
 /** The trial may take this much longer than its own limits, before the node counts as hanging. */
 const watchdogSeconds = 60;
 
@@ -41,7 +38,7 @@ export class MachineUnits implements Disposable {
     const trial = boot.isTrial ? this.#confirm(boot) : Promise.resolve();
     this.#serve('update.sock', 'receive', trial).maxConnections = 1;
     this.#serve('slots.sock', 'slots', trial).maxConnections = 2;
-    this.#running.use(setInterval(() => this.#look(), lookMilliseconds));
+    this.#running.use(watchPowerRequests(host, (action) => this.#request(action)));
   }
 
   [Symbol.dispose](): void {
@@ -62,7 +59,7 @@ export class MachineUnits implements Disposable {
     });
     server.on('error', ({ message }) => this.#disk.say(`${socket} has failed: ${message}`));
     this.#running.defer(() => server.close());
-    return server.listen(this.#inside(`/run/trivet/${socket}`));
+    return server.listen(inside(this.#host, `/run/trivet/${socket}`));
   }
 
   /** Resolves with whether the program has succeeded. */
@@ -78,26 +75,10 @@ export class MachineUnits implements Disposable {
     );
   }
 
-  #look(): void {
-    const { powerRequests, factoryReset } = devicePaths;
-    const has = (file: string): boolean => existsSync(this.#inside(file));
-    if (has(powerRequests.shutdown)) this.#request('shutdown');
-    else if (has(powerRequests.reboot) || has(factoryReset)) this.#request('reboot');
-  }
-
   #request(action: PowerAction): void {
     if (this.#running.disposed) return;
     this.#running.dispose();
     this.#disk.say(`The node goes down: ${action}.`);
-    try {
-      writeFileSync(this.#inside('/run/trivet/stopping'), '');
-    } catch {
-      // The node has crashed, so no program is left to ask.
-    }
     this.#onPower(action);
-  }
-
-  #inside(file: string): string {
-    return `/proc/${this.#host.pid}/root${file}`;
   }
 }

@@ -46,8 +46,6 @@ async function unpack(archive: string, system: string): Promise<void> {
   await placeTree(path.join(system, agentDirectory), path.join(packed, packedFiles.agent));
   await placeNodeSystem(system, { cache: openCache(), content: { ...version, images } });
   await placeText(system, devicePaths.imageFacts, JSON.stringify(version.facts));
-  const systemctl = await readFile(path.join(import.meta.dirname, 'systemctl.sh'), 'utf8');
-  await placeText(system, 'usr/bin/systemctl', systemctl, 0o755);
   await copyFile(path.join(packed, packedFiles.description), path.join(system, packedFiles.description));
   await rm(packed, { recursive: true });
 }

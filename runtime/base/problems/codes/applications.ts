@@ -89,6 +89,10 @@ export const applicationCodes = {
     command: 'trivet volumes',
     help: 'A replicated volume has one usable copy. Keep that machine running, and provide a second one with free space.',
   },
+  VolumeCopiesDiffer: {
+    command: 'trivet volumes',
+    help: 'A disk has changed data of a replicated volume. [Choose the right copy](replicated-volumes.md#damaged-copies).',
+  },
   VolumeCannotGrow: {
     command: 'trivet volumes',
     help: 'A machine with a copy lacks the space for the requested size. Free space there.',

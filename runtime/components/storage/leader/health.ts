@@ -1,6 +1,7 @@
 /** Judges a volume for its operator. Pure. */
 import type { Copy, VolumeHealth } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import { peerOf, usableCopies } from '../arbiter.ts';
+import { explainDamage, heldDamageOf } from '../damage.ts';
 import { sizeText } from '../volume-object.ts';
 import { chooseMachine } from './placement.ts';
 import { machineOf, nodesWithoutRoom, type ObservedVolume } from './plan-volume.ts';
@@ -52,6 +53,8 @@ function explainLoss(seen: ObservedVolume, title: string): string {
   const { record, origin } = seen;
   const { copies, retired } = record;
   const isTrusted = record.origin === origin;
+  const damage = isTrusted ? heldDamageOf(record) : null;
+  if (damage !== null) return explainDamage(record, damage, title);
   const needed = copies.filter(({ state }) => !isTrusted || state === 'current' || record.phase === 'blank');
   const nodes = needed.map(({ node }) => node).join(' and ');
   const older = [...copies, ...(retired ? [retired] : [])].find(

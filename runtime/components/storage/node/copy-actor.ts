@@ -8,6 +8,7 @@ import type { TrashContext } from '../../../kubernetes/node/volumes/trash.ts';
 import { copyOn } from '../arbiter.ts';
 import { isDetached } from '../device.ts';
 import { titleOf } from '../volume-object.ts';
+import { CopyChecks } from './copy-checks.ts';
 import { CopyFolder } from './copy-folder.ts';
 import { DeviceHistory } from './device-history.ts';
 import { Drbd } from './drbd.ts';
@@ -47,6 +48,7 @@ export class CopyActor {
   readonly mount: VolumeMount;
   readonly history: DeviceHistory;
   readonly permits: PermitGate;
+  readonly checks: CopyChecks;
   readonly #node: StorageNode;
   readonly #name: string;
   #ownDetaches = 0;
@@ -60,25 +62,29 @@ export class CopyActor {
     this.mount = new VolumeMount(directories, name, ask);
     this.history = new DeviceHistory(`${this.mount.point}.failed`, clock.now);
     this.permits = new PermitGate(clock, () => this.drbd.state());
+    this.checks = new CopyChecks(node, name, this);
   }
 
-  /** Rises before each abort and each removal of the device. */
+  /** Rises before each abort, each removal of the device, and each forced unmount. */
   get ownDetaches(): number {
     return this.#ownDetaches;
   }
 
   async act(step: Step, seen: ObservedCopy, volume: ApiObject): Promise<void> {
-    const { drbd, folder, mount } = this;
+    const { drbd, folder, mount, checks } = this;
     const { records, ask } = this.#node;
     const { record, device, files } = seen;
     const { wantedBytes } = record;
     switch (step.kind) {
       case 'record':
-        await records.store(volume, step.record);
+        if (await records.store(volume, step.record)) checks.noteStored(seen, step.record);
         return;
       case 'promote':
-        if (await records.store(volume, step.record))
-          await drbd.promote(device !== null && needsForce(seen, device));
+        if (!(await records.store(volume, step.record))) return;
+        checks.noteStored(seen, step.record);
+        return await drbd.promote(device !== null && needsForce(seen, device));
+      case 'invalidate':
+        if (await records.store(volume, step.record)) await checks.overwrite();
         return;
       case 'makeFiles':
         return await this.#makeFiles(seen, volume);
@@ -96,7 +102,13 @@ export class CopyActor {
       case 'disconnect':
         return await this.#disconnect();
       case 'mount':
-        return await mount.mount(drbd.minor, record.phase !== 'formatted');
+        return await checks.mount(seen);
+      case 'repair':
+        return await checks.repair(seen);
+      case 'stopPods':
+        this.#ownDetaches += 1;
+        await mount.killPods(drbd.minor);
+        return await mount.unmount(drbd.minor);
       case 'growFileSystem':
         await this.#growDevice(seen);
         await ask({ operation: 'growFileSystem', path: mount.point, sizeBytes: wantedBytes });
@@ -168,13 +180,15 @@ export class CopyActor {
     return this.folder.save({ id: copyOn(record, node)?.id ?? 0, origin, title: titleOf(volume), record });
   }
 
-  async #attach({ node, record, origin, hasFailed }: ObservedCopy, volume: ApiObject): Promise<void> {
+  async #attach(seen: ObservedCopy, volume: ApiObject): Promise<void> {
+    const { node, record, origin, hasFailed } = seen;
     const verdict = this.history.verdict();
     if (verdict !== '' && copyOn(record, node)?.state !== 'current') throw new Error(verdict);
     if (hasFailed && record.origin === origin) {
       // This write makes sure that no decision from before the failure can call the copy current.
       if (!(await this.#node.records.store(volume, record))) return;
     }
+    await this.checks.checkRoot(seen, this.folder.directory());
     this.history.clearFailure();
     await this.drbd.attach(this.folder.directory());
   }

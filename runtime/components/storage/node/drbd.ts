@@ -141,6 +141,25 @@ export class Drbd {
     return this.#setUp(`secondary ${this.minor}`);
   }
 
+  /** Makes a secondary copy take every block that differs from its peer. */
+  invalidate(): Promise<void> {
+    return this.#setUp(`invalidate ${this.minor}`);
+  }
+
+  invalidateOther(): Promise<void> {
+    return this.#setUp(`invalidate-remote ${this.minor}`);
+  }
+
+  /** Chooses the disk that serves reads while both are complete. */
+  readFrom(disk: 'local' | 'remote'): Promise<void> {
+    return this.#setUp(`disk-options ${this.minor} --read-balancing=prefer-${disk}`);
+  }
+
+  /** Reads this node's own disk, past DRBD and all caches. */
+  async checksums(first: number, count: number): Promise<string> {
+    return (await this.#ask({ operation: 'checksumBlocks', loop: this.#dataLoop, first, count })).text ?? '';
+  }
+
   /** The added space is zeros in both files, so it needs no synchronization. */
   resize(hasPeer: boolean): Promise<void> {
     return this.#setUp(`resize ${this.minor} --assume-clean${hasPeer ? '' : ' --assume-peer-has-space'}`);

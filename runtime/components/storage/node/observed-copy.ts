@@ -29,8 +29,15 @@ export interface ObservedCopy extends Asking {
 }
 
 export type Step =
-  /** `promote` makes the device primary, after the record was stored. */
-  | { readonly kind: 'record' | 'promote'; readonly record: VolumeRecord; readonly why: string }
+  /**
+   * After the record was stored, `promote` makes the device primary, and `invalidate` makes it take all data
+   * from the other copy.
+   */
+  | {
+      readonly kind: 'record' | 'promote' | 'invalidate';
+      readonly record: VolumeRecord;
+      readonly why: string;
+    }
   | { readonly kind: Action };
 
 export type Action =
@@ -42,6 +49,10 @@ export type Action =
   | 'connect'
   | 'disconnect'
   | 'mount'
+  /** Repairs the file system, and mounts it. */
+  | 'repair'
+  /** Kills the volume's pods, and unmounts it. The device stays as it is. */
+  | 'stopPods'
   | 'growFileSystem'
   /** Unmounts the volume, and makes the device secondary. */
   | 'demote'

@@ -14,8 +14,10 @@ import {
   withWriter,
   withWriterDeposed,
 } from '../arbiter.ts';
+import { damageOf, isIsolated, isRepairing, whyDamaged } from '../damage.ts';
 import { type Device, isComplete, isDetached, isMirrored } from '../device.ts';
 import { deposeMilliseconds, type ObservedCopy, type Step } from './observed-copy.ts';
+import { planDamage } from './plan-damage.ts';
 
 /** A pod waits this long for the other copy, before it starts with one. */
 const patienceMilliseconds = 10_000;
@@ -67,6 +69,7 @@ export function planCopy(seen: ObservedCopy): readonly Step[] {
   if (link[0]?.kind === 'disconnect') return link;
   return [
     ...link,
+    ...planDamage(seen, own, device),
     ...(own.state === 'current' ? [...planPeer(seen, device), ...planWriting(seen, device)] : []),
     ...planRelease(seen, own),
     ...planReport(seen, own),
@@ -134,7 +137,11 @@ function planLink(seen: ObservedCopy, device: Device): readonly Step[] {
   const { node, record } = seen;
   // Without its peer, a recalled writer freezes, and then stops its pods.
   const isFencing = record.isRecalled && record.writer !== node;
-  const isWanted = peerOf(record, node) !== undefined && !isFencing && !needsForce(seen, device);
+  const isWanted =
+    peerOf(record, node) !== undefined &&
+    !isFencing &&
+    !needsForce(seen, device) &&
+    !isIsolated(record, node);
   return planConnection(seen, device, isWanted);
 }
 
@@ -161,6 +168,8 @@ function planPeer({ node, record, aloneMilliseconds }: ObservedCopy, device: Dev
     return isDetached(device.peerDisk)
       ? store(withPeerOutdated(record, node), 'the other disk has failed')
       : [];
+  // A copy that will be overwritten still counts as equal for the kernel.
+  if (damageOf(record)?.copy === peer.id) return [];
   if (!isMirrored(device)) return [];
   const mirrored = withCopy(record, peer.node, { state: 'current', percent: null });
   return store({ ...mirrored, retired: null }, 'both copies are current');
@@ -168,6 +177,7 @@ function planPeer({ node, record, aloneMilliseconds }: ObservedCopy, device: Dev
 
 function planWriting(seen: ObservedCopy, device: Device): readonly Step[] {
   const { node, record, wantedMilliseconds } = seen;
+  if (whyDamaged(record, node) !== '') return [];
   if (device.isPrimary) return device.isFrozen ? [] : planPrimary(seen, device);
   const isFree = (record.writer ?? node) === node && !device.isPeerPrimary;
   if (!isFree || (wantedMilliseconds === null && !needsForce(seen, device))) return [];
@@ -183,9 +193,10 @@ function planPrimary(seen: ObservedCopy, device: Device): readonly Step[] {
   const { record } = seen;
   const { copies, wantedBytes } = record;
   if (seen.wantedMilliseconds === null && !seen.isUsed) return [{ kind: 'demote' }];
+  if (isRepairing(record, seen.node)) return [{ kind: 'repair' }];
   if (!seen.isMounted) return [{ kind: 'mount' }];
-  // The next mount repairs the file system.
-  if (seen.needsRepair) return [{ kind: 'takeDown' }];
+  // The next mount checks both copies. After `takeDown`, DRBD would first copy the busy areas.
+  if (seen.needsRepair) return [{ kind: 'stopPods' }];
   if (record.phase !== 'formatted') return store({ ...record, phase: 'formatted' }, 'it has a file system');
   const hasRoom =
     copies.every(({ bytes }) => bytes >= wantedBytes) && (copies.length === 1 || isMirrored(device));

@@ -4,7 +4,7 @@ import { ApiError } from '../../../kubernetes/api/status.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import type { Informer } from '../../../kubernetes/client/machinery/informer.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
-import type { VolumeRecord } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
+import { recordOf, type VolumeRecord } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import { withRecord } from '../volume-object.ts';
 
 export class Records {
@@ -43,6 +43,17 @@ export class Records {
       if (!(error instanceof ApiError) || error.reason !== 'Conflict') throw error;
       await this.read(volume.metadata.name ?? '');
       return false;
+    }
+  }
+
+  /** Applies a change to the newest record, until it is stored. Returns false if the change returns null. */
+  async change(name: string, change: (record: VolumeRecord) => VolumeRecord | null): Promise<boolean> {
+    for (;;) {
+      const volume = this.known(name);
+      const record = recordOf(volume);
+      const next = record && change(record);
+      if (volume === null || next === null) return false;
+      if (await this.store(volume, next)) return true;
     }
   }
 

@@ -7,7 +7,8 @@ import { ApiError } from '../../../kubernetes/api/status.ts';
 import { recordOf, type VolumeRecord } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import { VolumeNotReady } from '../../../kubernetes/node/volumes/volume-driver.ts';
 import { copyOn, peerOf } from '../arbiter.ts';
-import { type Device, isComplete } from '../device.ts';
+import { whyDamaged } from '../damage.ts';
+import { type Device, isComplete, isMirrored } from '../device.ts';
 import { originOf } from '../volume-object.ts';
 import { CopyActor, type StorageNode } from './copy-actor.ts';
 import { explainWait } from './explain-wait.ts';
@@ -23,6 +24,7 @@ const lingerMilliseconds = 15_000;
 const unmountMilliseconds = 5_000;
 /** Each repair kills the volume's pods, so a file system that keeps failing is repaired only this often. */
 const repairMilliseconds = 600_000;
+const endingSteps: readonly (Step['kind'] | null)[] = ['demote', 'takeDown', 'stopPods'];
 
 export class Replica {
   readonly name: string;
@@ -70,7 +72,7 @@ export class Replica {
       for (const end = clock.now() + openMilliseconds; clock.now() < end && !signal.aborted; ) {
         if (this.#isReady()) {
           if (!this.#detachesAtOpen.has(holder)) this.#detachesAtOpen.set(holder, this.actor.ownDetaches);
-          return await this.actor.mount.dataDirectory();
+          return this.actor.mount.dataDirectory();
         }
         this.look();
         await pause(clock, pollMilliseconds, signal);
@@ -92,12 +94,27 @@ export class Replica {
     return this.#detachesAtOpen.get(holder) === this.actor.ownDetaches;
   }
 
+  /** Rejects unless the copies are mirrored, because only then must they be equal. */
+  async checksums(first: number, count: number): Promise<string> {
+    const requireMirror = (): void => {
+      const device = this.actor.drbd.state();
+      if (device === null || !isMirrored(device)) throw new Error('The copies are not connected.');
+    };
+    requireMirror();
+    const checksums = await this.actor.drbd.checksums(first, count);
+    requireMirror();
+    return checksums;
+  }
+
   /** A lasting failure that the record does not show; otherwise ''. */
   problem(): string {
     if (this.#hasErrors()) return 'its file system has an error, and is read-only until its next repair';
     return this.#failures.lasting(
       'promote',
       'mount',
+      'repair',
+      'stopPods',
+      'invalidate',
       'demote',
       'takeDown',
       'disconnect',
@@ -122,8 +139,10 @@ export class Replica {
   async shutDown(): Promise<void> {
     const { actor } = this;
     if (this.#readDevice()?.isPrimary) await within(unmountMilliseconds, actor.demote());
-    // Taking a writer down would drop its cache. The script `stop-replicas` has more time than the agent.
-    if (!this.#readDevice()?.isPrimary) await actor.takeDown();
+    // Taking a writer down would drop its cache. So would taking its peer down, if the quorum is gone too.
+    // The script `stop-replicas` has more time than the agent.
+    const device = this.#readDevice();
+    if (!device?.isPrimary && !device?.isPeerPrimary) await actor.takeDown();
   }
 
   #hasErrors(): boolean {
@@ -135,7 +154,7 @@ export class Replica {
   }
 
   #isReady(): boolean {
-    if (this.#isAborting || this.#step === 'demote' || this.#step === 'takeDown') return false;
+    if (this.#isAborting || endingSteps.includes(this.#step)) return false;
     const device = this.#readDevice();
     return device !== null && isComplete(device.disk) && !device.isFrozen && this.actor.mount.isMounted();
   }
@@ -169,6 +188,7 @@ export class Replica {
       const record = recordOf(volume);
       if (volume === null || record?.minor !== this.actor.drbd.minor) return;
       const seen = this.#observe(volume, record);
+      this.actor.checks.see(seen);
       const step = this.#failures.due(planCopy(seen)).find(({ kind }) => !taken.has(kind));
       if (step === undefined) return;
       if (step.kind !== 'record') taken.add(step.kind);
@@ -184,7 +204,7 @@ export class Replica {
     try {
       await this.actor.act(step, seen, volume);
       this.#failures.forget(step.kind);
-      if (step.kind === 'takeDown' && seen.needsRepair) {
+      if (step.kind === 'stopPods' && seen.needsRepair) {
         this.#repairedAt = this.#node.clock.now();
         log.warn(fields, 'the file system of a volume has an error: its pods restart after a repair');
       }
@@ -228,6 +248,7 @@ export class Replica {
     if (state !== 'new' && folder.read()?.id !== id) return folder.explainMissing();
     return (
       this.#failures.lasting('makeFiles', 'removeFiles', 'attach') ||
+      whyDamaged(record, this.#node.name) ||
       (state === 'current' ? '' : history.verdict())
     );
   }

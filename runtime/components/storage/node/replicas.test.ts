@@ -149,7 +149,7 @@ t.test('a holder learns that its volume was aborted, even after it has returned'
   const hasStayedOpen = () => replicas.hasStayedOpen('volume', 'backup');
   Object.assign(actor.mount, {
     isMounted: () => true,
-    dataDirectory: async () => '',
+    dataDirectory: () => '',
     killPods: async () => {},
   });
   Object.assign(actor.drbd, {
@@ -167,4 +167,14 @@ t.test('a holder learns that its volume was aborted, even after it has returned'
   await replicas.open('volume', 'backup');
   t.ok(hasStayedOpen(), 'the next job is not affected');
   t.notOk(replicas.hasStayedOpen('removed', 'backup'));
+});
+
+t.test('a shutdown leaves a copy connected while its peer writes', async (t) => {
+  const replicas = await replicasOfWriter(t);
+  const { actor } = replicas.all()[0]!;
+  Object.assign(actor.drbd, { state: () => ({ isPrimary: false, isPeerPrimary: true }) });
+  let takeDowns = 0;
+  Object.assign(actor, { takeDown: async () => (takeDowns += 1) });
+  await replicas.shutDown();
+  t.equal(takeDowns, 0);
 });

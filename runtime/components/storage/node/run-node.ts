@@ -3,6 +3,7 @@ import path from 'node:path';
 import { pause } from '../../../base/clock.ts';
 import { mkdirSync } from '../../../base/host/files.ts';
 import { randomFraction } from '../../../base/host/random.ts';
+import { timeoutSignal } from '../../../base/host/time.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { openInformers } from '../../../kubernetes/client/machinery/informers.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
@@ -12,8 +13,10 @@ import { Quorum } from '../../../kubernetes/node/local-copy/quorum.ts';
 import type { RunningNode } from '../../../kubernetes/node/start-node.ts';
 import { directoryForNewVolumes } from '../../../kubernetes/node/volumes/volume-data.ts';
 import type { ComponentContext } from '../../component.ts';
+import { storageCalls } from '../calls.ts';
 import { needsNewOffer, writeOffer } from '../offer.ts';
 import { repeatTask } from '../repeat-task.ts';
+import { Comparer } from './compare-copies.ts';
 import type { StorageNode } from './copy-actor.ts';
 import { roomIn } from './free-space.ts';
 import { serveHandler } from './handler-server.ts';
@@ -24,6 +27,8 @@ import { Replicas } from './replicas.ts';
 
 const lookMilliseconds = 1_000;
 const choreMilliseconds = 5_000;
+/** A card needs long for blocks that it cannot read. */
+const checksumsMilliseconds = 300_000;
 
 /** Resolves when the kernel and the node's network are ready; with null if the component has stopped. */
 export async function runNode(
@@ -67,6 +72,12 @@ export async function runNode(
   });
   void repeatTask(context, choreMilliseconds, () => replicas.tidy());
   void repeatTask(context, choreMilliseconds, () => links.filter());
+  const comparer = new Comparer(node, async (other, volume, first, count) => {
+    const limit = AbortSignal.any([signal, timeoutSignal(checksumsMilliseconds)]);
+    const params = { volume, first, count };
+    return (await storageCalls.send(context, other, 'replicas.checksums', params, limit)).checksums;
+  });
+  void repeatTask(context, choreMilliseconds, () => comparer.round(replicas.all()));
   void repeatTask(context, choreMilliseconds, async () => {
     await own.synced;
     const object = own.lister.byKey(name);

@@ -2,7 +2,7 @@
 
 import path from 'node:path';
 import { readTextIfPresent } from '../../../base/files/durable.ts';
-import type { AskHelper } from '../../../base/helper.ts';
+import { type AskHelper, HelperError, type HelperRequest } from '../../../base/helper.ts';
 import { existsSync, readFileSync, statSync, writeFileSync } from '../../../base/host/files.ts';
 import { namesIn } from '../../../kubernetes/node/logs/log-files.ts';
 import { localVolumePath } from '../../../kubernetes/node/volumes/kubelet-layout.ts';
@@ -13,7 +13,23 @@ export interface Directories {
   readonly kubelet: string;
 }
 
+type MountOptions = Pick<
+  Extract<HelperRequest, { operation: 'mountReplica' }>,
+  'formatIfBlank' | 'ifDataMissing'
+>;
+
 const drbdMajor = 147;
+
+/** Resolves with false if the helper reports damage. */
+export function isSound(answer: Promise<unknown>): Promise<boolean> {
+  return answer.then(
+    () => true,
+    (error: unknown) => {
+      if (error instanceof HelperError && error.code === 'EUCLEAN') return false;
+      throw error;
+    },
+  );
+}
 
 export class VolumeMount {
   readonly point: string;
@@ -47,27 +63,16 @@ export class VolumeMount {
     return this.#lastUser !== undefined;
   }
 
-  async mount(minor: number, formatIfBlank: boolean): Promise<void> {
+  /** Returns false if the file system is damaged. */
+  async mount(minor: number, how: MountOptions): Promise<boolean> {
     await this.remove();
     await this.#ask({ operation: 'makeDirectory', path: this.point, mode: 0o700 });
-    await this.#ask({ operation: 'mountReplica', path: this.point, minor, formatIfBlank }).catch(
-      (cause: Error) => {
-        if (!cause.message.startsWith('e2fsck failed with exit code 4:')) throw cause;
-        throw new Error(
-          'its file system cannot be repaired: restore the claim from a backup under another name (--as)',
-          {
-            cause,
-          },
-        );
-      },
-    );
+    return await isSound(this.#ask({ operation: 'mountReplica', path: this.point, minor, ...how }));
   }
 
   /** Pods get a folder of the file system, because databases refuse a directory that has `lost+found`. */
-  async dataDirectory(): Promise<string> {
-    const directory = path.join(this.point, 'data');
-    await this.#ask({ operation: 'makeDirectory', path: directory, mode: 0o777 });
-    return directory;
+  dataDirectory(): string {
+    return path.join(this.point, 'data');
   }
 
   /**

@@ -67,6 +67,8 @@ export interface ObservedCondition {
 
 /** The annotation with the ID of the Node's member. A Node without it was not created by Trivet. */
 export const memberAnnotation = 'trivet-member-id';
+/** Set from the shutdown of a whole site until the machine's next start. */
+export const switchedOffAnnotation = 'trivet/switched-off';
 
 /**
  * Returns the Node object with which a machine registers. If the machine is not ready yet, the Node has a

@@ -129,3 +129,14 @@ t.test('a machine that has returned gets five minutes to become ready', async (t
   await until('the pod is evicted', async () => (await evicted()).length > 0, 600);
   t.ok(clock.now() - beganMilliseconds >= 300_000);
 });
+
+t.test('after the shutdown of a site, a pod waits five minutes for its machine', async (t) => {
+  const { client, member, run, evicted } = await startSite(t);
+  await run('web');
+  const body = { metadata: { annotations: { 'trivet/switched-off': 'true' } } };
+  await client.patch(node, { kind: 'merge', body });
+  member.isOnline = false;
+  const beganMilliseconds = clock.now();
+  await until('the pod is evicted', async () => (await evicted()).length > 0, 400);
+  t.ok(clock.now() - beganMilliseconds >= 300_000);
+});

@@ -9,6 +9,7 @@ import type { Informer } from '../../client/machinery/informer.ts';
 import { isReady } from '../../client/machinery/pod-state.ts';
 import { keyOf, resources } from '../../client/object-ref.ts';
 import { perform, type Write } from '../../client/writes.ts';
+import { switchedOffAnnotation } from '../nodes/node-object.ts';
 import type { Member } from '../nodes/watch-nodes.ts';
 import { driverOf, isExclusiveDisk } from '../volumes/external-volumes.ts';
 import { canMove, type ObservedPlacement } from './can-move.ts';
@@ -71,7 +72,10 @@ export function runEvictions(
     );
     const marked = new Set(isSilent(node) ? unready.map(uidOf) : []);
     const known = members();
-    const isUp = known?.some((one) => one.name === name && (one.isOnline || one.isRestarting)) ?? false;
+    // The machines of a site that was shut down start at different speeds.
+    const isUp =
+      stringAt(node.metadata, 'annotations', switchedOffAnnotation) !== '' ||
+      (known?.some((one) => one.name === name && (one.isOnline || one.isRestarting)) ?? false);
     const upSinceMilliseconds = before.upSinceMilliseconds ?? (isUp ? nowMilliseconds : null);
     const mayRecover =
       known === null ||

@@ -59,6 +59,48 @@ export interface VolumeRecord {
   readonly phase: 'blank' | 'opened' | 'formatted';
   readonly wantedBytes: number;
   readonly fileSystemBytes: number;
+  /** Versions up to 0.4.0 keep these two fields, and ignore them. */
+  readonly damage?: Damage | undefined;
+  readonly comparison?: Comparison | undefined;
+}
+
+/** A damaged copy, and what happens to it. `components/storage/damage.ts` has the rules. */
+export interface Damage {
+  /** The id of the copy. */
+  readonly copy: number;
+  /**
+   * - `overwrite`: the other copy is right, and this one gets its data.
+   * - `repair`: it is repaired while it is disconnected.
+   * - `salvage`: the same, and an operator has accepted that files lose their names.
+   * - `yield`: the other copy has all acknowledged writes, and takes over when its machine is there.
+   *
+   * In the other states, both copies stay as they are until an operator chooses one:
+   * - `otherIsOlder`: the other copy lacks writes.
+   * - `bothDamaged`: the other copy has other damage.
+   * - `repairFailed`: the repair has not brought the volume's folder back.
+   */
+  readonly state:
+    | 'overwrite'
+    | 'repair'
+    | 'salvage'
+    | 'yield'
+    | 'otherIsOlder'
+    | 'bothDamaged'
+    | 'repairFailed';
+}
+
+/** The comparison of the copies, block by block. */
+export interface Comparison {
+  /** The ids of the copies that it is about. */
+  readonly pair: string;
+  /** When the last one ended, in milliseconds since 1970; null before the first. */
+  readonly endedAt: number | null;
+  /** How many blocks differed then. */
+  readonly differing: number;
+  /** Whether the file systems of both copies were checked since. */
+  readonly isChecked: boolean;
+  /** The first block that is left, and the differing ones before it; null while no comparison runs. */
+  readonly progress: { readonly next: number; readonly differing: number } | null;
 }
 
 /**

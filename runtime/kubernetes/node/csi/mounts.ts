@@ -100,7 +100,7 @@ export class Mounts {
       const method = record.pod === '' ? csiMethods.unstage : csiMethods.unpublish;
       const request = { volumeId: record.handle, path: driver.pathOf(record.path) };
       if ((await unless('notFound', driver.call(method, request))) === null) {
-        // The driver may find the volume again, and then has to write its caches. (spec.md: NodeUnstageVolume)
+        // The driver may find the volume again, and then has to write its caches.
         if (this.#paths.isMounted(record.path) && !record.isInline && !(await isDeleted()))
           throw new Error(
             `the CSI driver ${driver.name} cannot find the volume ${record.handle}, which is still mounted: if its storage is gone, delete its PersistentVolume`,

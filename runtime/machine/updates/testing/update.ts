@@ -71,6 +71,7 @@ export function makeDevice({
     hasQuotas: at('has-quotas'),
     factoryReset: at('.factory-reset'),
     powerRequests: { reboot: at('reboot'), shutdown: at('shutdown') },
+    siteShutdown: at('site-shutdown'),
     lastOutcome: at('outcome.json'),
     bootLoader: at('boot-loader'),
     bootLoaderOutcome: at('boot-loader.json'),

@@ -155,6 +155,10 @@ export class Machine {
         kernel?.demote();
       },
       takeDown: () => this.#takeDown(),
+      // The model's disks fail, but never change their data.
+      invalidate: () => {},
+      repair: () => {},
+      stopPods: () => {},
       growFiles: () => {},
       growFileSystem: () => {},
     };

@@ -7,6 +7,7 @@
 #include <linux/fs.h>
 #include <linux/loop.h>
 #include <linux/magic.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -99,5 +100,45 @@ bool detach_file(const struct json *request, struct problem *problem) {
     return fail(problem, errno, "The loop device cannot be detached: %s", strerror(errno));
   /* The kernel lets go of the file when the device is closed. */
   close(device);
+  return true;
+}
+
+/* CRC-32, as in zlib. */
+static uint32_t checksum_of(const unsigned char *bytes, size_t length) {
+  static uint32_t table[256];
+  if (table[255] == 0) {
+    for (uint32_t index = 0; index < 256; index += 1) {
+      table[index] = index;
+      for (int bit = 0; bit < 8; bit += 1) table[index] = table[index] >> 1 ^ (table[index] & 1 ? 0xedb88320 : 0);
+    }
+  }
+  uint32_t sum = 0xffffffff;
+  while (length-- > 0) sum = sum >> 8 ^ table[(sum ^ *bytes++) & 0xff];
+  return ~sum;
+}
+
+/* Answers with eight characters for each block: its checksum, or dashes if the disk cannot read it. */
+bool checksum_blocks(const struct json *request, struct problem *problem) {
+  enum { block_bytes = 4096, max_blocks = 1024, blocks_at_once = 64 };
+  const long long first = json_member(request, "first")->number, count = json_member(request, "count")->number;
+  if (count > max_blocks) return fail(problem, EINVAL, "checksumBlocks: \"count\" must be at most %d", max_blocks);
+  const int device = open_loop(request, problem);
+  if (device < 0) return false;
+  /* A cache would hide what the card has now. */
+  if (fcntl(device, F_SETFL, O_DIRECT) != 0 || lseek(device, 0, SEEK_END) < (first + count) * block_bytes)
+    return fail(problem, ENXIO, "The loop device does not have these blocks");
+  static _Alignas(block_bytes) unsigned char blocks[blocks_at_once][block_bytes];
+  for (long long done = 0; done < count; done += blocks_at_once) {
+    const long long some = count - done < blocks_at_once ? count - done : blocks_at_once;
+    const off_t start = (first + done) * block_bytes;
+    const bool has_all = pread(device, blocks, (size_t)some * block_bytes, start) == some * block_bytes;
+    for (long long index = 0; index < some; index += 1) {
+      char *text = answer_text + 8 * (done + index);
+      const ssize_t size = has_all ? block_bytes : pread(device, blocks[index], block_bytes, start + index * block_bytes);
+      if (size == block_bytes) sprintf(text, "%08x", checksum_of(blocks[index], block_bytes));
+      else if (size < 0 && errno == EIO) strcpy(text, "--------");
+      else return fail(problem, ENXIO, "The loop device has lost its file");
+    }
+  }
   return true;
 }

@@ -47,7 +47,12 @@ static const struct operation operations[] = {
     {"attachFile", attach_file, {{"path", PATH}, {"sizeBytes", SIZE}, {"loop", ID}}},
     {"detachFile", detach_file, {{"loop", ID}}},
     {"drbd", run_drbd, {{"input", TEXT}}},
-    {"mountReplica", mount_replica, {{"path", PATH}, {"minor", ID}, {"formatIfBlank", FLAG, true}}},
+    {"mountReplica",
+     mount_replica,
+     {{"path", PATH}, {"minor", ID}, {"ifDataMissing", TEXT}, {"formatIfBlank", FLAG, true}}},
+    {"checkReplica", check_replica, {{"minor", ID}, {"repair", FLAG, true}}},
+    {"checkRoot", check_root, {{"path", PATH}}},
+    {"checksumBlocks", checksum_blocks, {{"loop", ID}, {"first", ID}, {"count", ID}}},
     {"growFileSystem", grow_file_system, {{"path", PATH}, {"sizeBytes", SIZE}}},
     {"forgetConnections", forget_connections, {{"address", TEXT}, {"port", PORT}}},
     {"forgetAddress", forget_address, {{"address", TEXT}}},
@@ -139,9 +144,11 @@ static bool run_in_time(const struct operation *operation, const struct json *re
 FILE *client_output;
 long long measured_bytes;
 long long measured_files;
+char answer_text[max_answer_text];
 
 bool run_operation(const struct json *request, struct problem *problem) {
   measured_bytes = -1;
+  answer_text[0] = '\0';
   const char *name = json_string(json_member(request, "operation"));
   if (name == NULL)
     return fail(problem, EINVAL, "The request must be an object with the name of an \"operation\"");

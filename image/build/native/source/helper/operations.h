@@ -16,6 +16,9 @@ extern FILE *client_output;
 extern long long measured_bytes;
 /* The files and directories that `measure` has seen. */
 extern long long measured_files;
+/* The result of operations that answer with a text. Empty after other operations. */
+enum { max_answer_text = 32768 };
+extern char answer_text[max_answer_text];
 
 /*
  * Each function performs one operation. The request has all required fields, and their values were checked.
@@ -48,6 +51,9 @@ bool attach_file(const struct json *request, struct problem *problem);
 bool detach_file(const struct json *request, struct problem *problem);
 bool run_drbd(const struct json *request, struct problem *problem);
 bool mount_replica(const struct json *request, struct problem *problem);
+bool check_replica(const struct json *request, struct problem *problem);
+bool check_root(const struct json *request, struct problem *problem);
+bool checksum_blocks(const struct json *request, struct problem *problem);
 bool grow_file_system(const struct json *request, struct problem *problem);
 bool forget_connections(const struct json *request, struct problem *problem);
 bool forget_address(const struct json *request, struct problem *problem);

@@ -73,8 +73,14 @@ bool run_program(const struct program *program, const char *text, struct problem
   if (child < 0 || waitpid(child, &status, 0) != child) {
     return fail(problem, errno, "%s cannot be started: %s", program->name, strerror(errno));
   }
-  return (WIFEXITED(status) && WEXITSTATUS(status) <= program->max_code) ||
-         fail_with_output(program, output, status, problem);
+  if (!WIFEXITED(status) || WEXITSTATUS(status) > program->max_code)
+    return fail_with_output(program, output, status, problem);
+  if (program->answers_with_output) {
+    const int used = sprintf(answer_text, "%d\n", WEXITSTATUS(status));
+    const ssize_t length = pread(output, answer_text + used, max_answer_text - (size_t)used - 1, 0);
+    answer_text[used + (length > 0 ? length : 0)] = '\0';
+  }
+  return true;
 }
 
 /* Allows only lines that begin with one of `objects`, because other commands of `ip` can start programs. */

@@ -14,6 +14,8 @@ struct program {
   bool is_for_disks;
   /* The highest exit code that means success. */
   int max_code;
+  /* Whether the answer gets the exit code, a line break, and the beginning of the output. */
+  bool answers_with_output;
 };
 
 bool run_program(const struct program *program, const char *input, struct problem *problem);

@@ -69,6 +69,10 @@ static void answer(FILE *output, const struct problem *problem) {
     fprintf(output, "{\"ok\":true,\"bytes\":%lld,\"files\":%lld}\n", measured_bytes, measured_files);
   } else if (problem == NULL) {
     fputs("{\"ok\":true", output);
+    if (answer_text[0] != '\0') {
+      fputs(",\"text\":", output);
+      write_json_string(output, answer_text);
+    }
     report_floating(output);
     fputs("}\n", output);
   } else {

@@ -1,6 +1,6 @@
 /** The privileged helper, with the operations that volumes need. */
 import path from 'node:path';
-import type { HelperRequest } from '../../../../base/helper.ts';
+import type { HelperAnswer, HelperRequest } from '../../../../base/helper.ts';
 import { localVolumePath } from '../../../../kubernetes/node/volumes/kubelet-layout.ts';
 import { existsSync, renameSync, rmSync } from '../host/files.ts';
 import { createServer } from '../host/sockets.ts';
@@ -17,7 +17,7 @@ export function serveHelper(machine: Machine): void {
       .on('error', () => {})
       .once('data', async (line) => {
         const answer = await perform(machine, JSON.parse(String(line))).then(
-          () => ({ ok: true }),
+          (result) => ({ ok: true, text: (result as HelperAnswer | null)?.text }),
           ({ code, message }: NodeJS.ErrnoException) => ({ ok: false, error: code, message }),
         );
         socket.end(JSON.stringify(answer));
@@ -42,6 +42,9 @@ async function perform(machine: Machine, request: HelperRequest): Promise<unknow
       return loops.delete(`/dev/loop${request.loop}`);
     case 'mountReplica':
       return mount(machine, request);
+    // The models' disks never change their data.
+    case 'checksumBlocks':
+      return { text: '0'.repeat(8 * request.count) };
     case 'makeDirectory':
       return disk.makeDirectories(request.path);
     case 'remove':
@@ -59,6 +62,7 @@ async function perform(machine: Machine, request: HelperRequest): Promise<unknow
       );
     // The models have no firewall, and their volumes never fill up.
     case 'nft':
+    case 'checkRoot':
     case 'measure':
     case 'limitSize':
     case 'growFileSystem':
@@ -74,6 +78,7 @@ function mount(machine: Machine, request: Extract<HelperRequest, { operation: 'm
   if (copies.length === 0) throw systemError('EIO', 'the device cannot be written');
   for (const copy of copies) if (request.formatIfBlank) copy.writes = Math.max(0, copy.writes);
   mounts.set(request.path, request.minor);
+  machine.disk.makeDirectories(path.join(request.path, 'data'));
   const point = Object.assign(machine.disk.get(request.path), { device: drbdMajor << 8 });
   machine.kernel?.onEnd.add(() => Object.assign(point, { device: 0 }));
 }

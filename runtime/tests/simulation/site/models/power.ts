@@ -8,7 +8,7 @@ import { devicePaths } from '../../../../machine/updates/device.ts';
 import { programmingError } from '../../../../testing/tolerated-errors.ts';
 import { Program } from '../world/world.ts';
 import { writeRecords } from './application.ts';
-import { runDrbd } from './drbd.ts';
+import { drbdOf, runDrbd } from './drbd.ts';
 import { serveHelper } from './helper.ts';
 import { configFile, mountImage } from './image.ts';
 import { AgentProgram, type Machine } from './site.ts';
@@ -77,6 +77,8 @@ async function restart(machine: Machine): Promise<void> {
     ?.call(() => agent.running?.stop())
     .catch(() => site.journal.log(`${machine.name} kills its agent`));
   agent?.end();
+  // The script `stop-replicas`.
+  for (const device of drbdOf(machine).devices.values()) if (!device.isPrimary) device.disconnect();
   await site.sleep(0.1);
   machine.disk.syncAll();
   halt(machine);

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Answers the two requests to systemd that an update and a shutdown need. machine-units.ts is the other side.
+# Answers the two requests to systemd that an update and a shutdown need. power-requests.ts is the other side.
 case $1 in
 reboot) : >/run/trivet/reboot ;;
 is-system-running) [ -e /run/trivet/stopping ] && echo stopping || echo running ;;

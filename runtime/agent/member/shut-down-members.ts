@@ -1,0 +1,54 @@
+/**
+ * Tells members to switch themselves off. The requests go directly from member to member, so they need no
+ * quorum. `components/power` does the rest of a site's shutdown.
+ */
+import * as z from 'zod';
+import type { NodeStatus } from '../../admin/protocol.ts';
+import type { MachineOutcome } from '../../admin/site-shutdown.ts';
+import { writeFileSync } from '../../base/host/files.ts';
+import { hasPowerSwitch } from '../../base/local-node.ts';
+import { type DevicePaths, devicePaths, readImageFactsIfValid } from '../../machine/updates/device.ts';
+import { RpcError } from '../../peers/rpc.ts';
+
+export const shutDownParams = z.object({ isMeant: z.boolean() });
+export const membersParams = z.object({ names: z.array(z.string()).nullable() });
+
+export interface ShutDownOptions {
+  readonly nodes: readonly Pick<NodeStatus, 'id' | 'name'>[];
+  readonly ownId: string;
+  /** Sends `cluster.shutDown`, also to this member. */
+  readonly send: (id: string, params: z.infer<typeof shutDownParams>) => Promise<unknown>;
+}
+
+/** Answers `cluster.shutDown`. Only files are written: a unit of the machine does the rest. */
+export function shutDownMachine(
+  { isMeant }: z.infer<typeof shutDownParams>,
+  canSwitchOff = hasPowerSwitch || readImageFactsIfValid() !== null,
+  paths: Pick<DevicePaths, 'siteShutdown' | 'powerRequests'> = devicePaths,
+): Pick<MachineOutcome, 'state'> {
+  if (!canSwitchOff) return { state: 'unable' };
+  if (!isMeant) return { state: 'ready' };
+  writeFileSync(paths.siteShutdown, '');
+  writeFileSync(paths.powerRequests.shutdown, '');
+  return { state: 'off' };
+}
+
+/** @param names null only asks whether the members could do it */
+export async function shutDownMembers(
+  { nodes, ownId, send }: ShutDownOptions,
+  names: readonly string[] | null,
+): Promise<readonly MachineOutcome[]> {
+  const tell = async ({ id, name }: ShutDownOptions['nodes'][number]): Promise<MachineOutcome> => {
+    try {
+      return { name, state: ((await send(id, { isMeant: names !== null })) as MachineOutcome).state };
+    } catch (error) {
+      const isEarlier = error instanceof RpcError && error.code === 'unknownMethod';
+      return { name, state: isEarlier ? 'earlier' : 'unreachable' };
+    }
+  };
+  const chosen = nodes.filter(({ name }) => names?.includes(name) ?? true);
+  const others = await Promise.all(chosen.filter(({ id }) => id !== ownId).map(tell));
+  // This machine comes last, because its agent must live until the others have got the request.
+  const own = await Promise.all(chosen.filter(({ id }) => id === ownId).map(tell));
+  return [...others, ...own].sort((one, other) => one.name.localeCompare(other.name));
+}
