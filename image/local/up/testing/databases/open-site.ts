@@ -1,5 +1,5 @@
 /** One local node with the databases, and two clients that write all the time. */
-import { globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Test } from 'tap';
 import { imageInventory } from '../../../../../runtime/components/manifests/inventory.ts';
@@ -108,7 +108,10 @@ export async function openDatabaseSite(t: Test, first: Image, hasSlots: boolean)
       const blank = await until('the machine is back', async () => (await readStatus()).clusterId);
       await run('restore', `${folder}/backup`, '--confirm', clusterName, '--replace');
       const hasRestarted = async (): Promise<boolean> => {
-        for (const known of globSync(`${clusters}/*/*/known-clusters`)) rmSync(known, { recursive: true });
+        rmSync(`${clusters}/../running/${clusterName}.trivet/known-clusters`, {
+          recursive: true,
+          force: true,
+        });
         return ![blank, null].includes((await pause(3_000).then(readStatus)).clusterId);
       };
       await until('the restored cluster answers', hasRestarted, 180);
