@@ -32,12 +32,13 @@ export async function openDatabaseSite(t: Test, first: Image, hasSlots: boolean)
     return out.trim();
   };
   const writeRecipe = (image: Image): string => {
+    const isBad = image.isBroken || image.hasCrashingWeb;
     const recipe = {
       extends: `${import.meta.dirname}/databases.yaml`,
       ...(hasSlots && { version: String(image.number) }),
       edition: 2027,
       manifests: ['all.yaml'],
-      release: { trialSeconds: 30, stableSeconds: 5, ...image.rules },
+      release: { trialSeconds: isBad ? 15 : 120, stableSeconds: 3, ...image.rules },
     };
     writeFileSync(`${folder}/all.yaml`, manifestsOf(image));
     writeFileSync(`${folder}/shop.yaml`, JSON.stringify(recipe));
@@ -48,7 +49,7 @@ export async function openDatabaseSite(t: Test, first: Image, hasSlots: boolean)
   const { port } = (await start(first, 0)).ports[0]!;
   const clients = [new DatabaseClient('postgres', port), new DatabaseClient('sqlite', port)] as const;
   for (const client of clients) await client.setUp();
-  for (const client of clients) void client.keepWriting(writing.signal, 500);
+  for (const client of clients) void client.keepWriting(writing.signal, 1_000);
   const readStatus = async () => JSON.parse(await run('status', '--json'));
   const { clusterName } = await readStatus();
   const readVerdicts = async () =>
@@ -64,6 +65,7 @@ export async function openDatabaseSite(t: Test, first: Image, hasSlots: boolean)
     );
   const settingsFile = `${clusters}/${clusterName}/disks/node-1/trivet.json`;
   const readSettings = () => JSON.parse(readFileSync(settingsFile, 'utf8'));
+  let output = '';
   let earlier: readonly Verdict[] = [];
   const cutPower = async (): Promise<void> => {
     await run('machines', 'off', 'node-1');
@@ -82,12 +84,12 @@ export async function openDatabaseSite(t: Test, first: Image, hasSlots: boolean)
       const recipe = writeRecipe(image);
       if (hasSlots) await run('update', 'install', await run('build', recipe, '--local', '--out', folder));
       // The command also fails if the release is undone at once.
-      else t.comment((await trivet('up', recipe)).err);
+      else output = (await trivet('up', recipe)).err;
     },
     /** Returns the verdict on the release that was published or restored on last. */
     untilVerdict: (): Promise<Verdict> =>
       until(
-        'the release has a verdict',
+        `the release has a verdict. ${output}`,
         async () =>
           (await pause(2_000).then(readVerdicts)).find(
             ({ origin, outcome }) =>
