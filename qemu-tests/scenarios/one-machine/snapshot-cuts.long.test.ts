@@ -1,6 +1,6 @@
 /**
  * A booted machine loses its power ten times while releases take snapshots and go back to them. PostgreSQL
- * and SQLite keep every row from before the snapshots.
+ * on a local claim, and SQLite on a replicated one, keep every row from before the snapshots.
  */
 import path from 'node:path';
 import t, { type Test } from 'tap';
@@ -45,7 +45,10 @@ const isAtStep = (steps: string) => async () =>
   new RegExp(`step\\\\":\\\\"(${steps})`).test(await read('configmaps?labelSelector=trivet/replacement'));
 
 async function publish(release: Release, rules: object): Promise<void> {
-  const files = { 'all.yaml': manifestsOf(release), 'rules.json': JSON.stringify(rulesOf(rules)) };
+  const files = {
+    'all.yaml': manifestsOf({ ...release, hasSecondClaim: true }),
+    'rules.json': JSON.stringify(rulesOf(rules)),
+  };
   const { sha256 } = source.publish(`shop-${release.number}`, files);
   const sources = [{ name: 'shop', archive: `http://10.77.0.2/shop-${release.number}.tar.gz`, sha256 }];
   await wait('the source is set', () =>

@@ -29,5 +29,5 @@ images:
           sql=$(head -c "$CONTENT_LENGTH")
           case $QUERY_STRING in
             postgres) psql -XqAt -c "$sql" ;;
-            sqlite) sqlite3 -cmd '.timeout 5000' /data/sqlite.db "$sql" ;;
+            sqlite) sqlite3 -cmd '.timeout 5000' "${SQLITE_FOLDER:-/data}/sqlite.db" "$sql" ;;
           esac 2>&1 && echo DONE

@@ -10,9 +10,19 @@ export interface Release {
   readonly migrates?: boolean;
   /** Whether a further program crashes, while the databases work. */
   readonly hasCrashingWeb?: boolean;
+  /** Whether SQLite has a replicated claim of its own. */
+  readonly hasSecondClaim?: boolean;
 }
 
-export function manifestsOf({ number, name, isBroken, migrates, hasCrashingWeb }: Release): string {
+export function manifestsOf({
+  number,
+  name,
+  isBroken,
+  migrates,
+  hasCrashingWeb,
+  hasSecondClaim,
+}: Release): string {
+  const second = (text: string): string => (hasSecondClaim ? text : '');
   return `
 apiVersion: v1
 kind: PersistentVolumeClaim
@@ -38,15 +48,23 @@ spec:
     metadata: { labels: { app: databases, name: ${name} } }
     spec:
       securityContext: { fsGroup: 65534, fsGroupChangePolicy: OnRootMismatch }
-      volumes: [{ name: data, persistentVolumeClaim: { claimName: data } }]
+      volumes: [{ name: data, persistentVolumeClaim: { claimName: data } }${second(', { name: second, persistentVolumeClaim: { claimName: second } }')}]
       containers:
         - name: main
           image: trivet.local/databases:1
           envFrom: [{ configMapRef: { name: settings } }]
-          volumeMounts: [{ name: data, mountPath: /data }]
+          env: [${second('{ name: SQLITE_FOLDER, value: /second }')}]
+          volumeMounts: [{ name: data, mountPath: /data }${second(', { name: second, mountPath: /second }')}]
           readinessProbe: { exec: { command: [pg_isready] }, periodSeconds: 2, timeoutSeconds: 5 }
-${migrates ? migrationOf(number) : ''}${hasCrashingWeb ? crashingWeb : ''}`;
+${migrates ? migrationOf(number) : ''}${hasCrashingWeb ? crashingWeb : ''}${second(secondClaim)}`;
 }
+
+const secondClaim = `---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: { name: second }
+spec: { storageClassName: replicated, accessModes: [ReadWriteOnce], resources: { requests: { storage: 32Mi } } }
+`;
 
 const crashingWeb = `---
 apiVersion: apps/v1
