@@ -69,9 +69,9 @@ t.test('a site shuts down, and comes back', { ...withNodes, timeout }, async (t)
   await t.rejects(ups(['get', 'pods']), /forbidden/);
   await t.rejects(ups(post('?dryrun=All')), /only parameter is dryRun=All/);
   t.has(JSON.parse(await ups(post('?dryRun=All'))), { isDone: false });
-  t.match(await shutdown('--all'), { code: 1, stderr: /--confirm test/, stdout: /node-1, node-2, node-3/ });
-  t.match(await shutdown('--all', '--confirm', 'other'), { code: 1, stderr: /is named test/ });
-  t.match(await shutdown('--confirm', 'test'), { code: 2, stderr: /needs --all/ });
+  t.match(await shutdown('--all'), { code: 1, err: /--confirm test/, out: /node-1, node-2, node-3/ });
+  t.match(await shutdown('--all', '--confirm', 'other'), { code: 1, err: /is named test/ });
+  t.match(await shutdown('--confirm', 'test'), { code: 2, err: /needs --all/ });
 
   t.match(await shutdown('--all', '--confirm', 'test'), { code: 0 });
   await untilOff();
