@@ -47,6 +47,8 @@ const omissionSchema = z.object({
   kind: z.enum(['empty', 'foreign', 'failed']),
   /** A clause. */
   reason: z.string(),
+  /** A restore drops such a claim, because an empty snapshot would pass for one with files. */
+  isSnapshot: z.boolean().optional(),
 });
 export type Omission = z.infer<typeof omissionSchema>;
 

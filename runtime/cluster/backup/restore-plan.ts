@@ -114,7 +114,7 @@ export function planMissingData(manifest: Manifest | null): readonly PlanItem[] 
   };
   return manifest.leftOut.map((one) => ({
     topic: 'no data',
-    text: `${claimKey(one)} ${fates[one.kind]} (${one.reason.replace(/\.$/, '')})`,
+    text: `${claimKey(one)} ${one.isSnapshot ? 'is dropped' : fates[one.kind]} (${one.reason.replace(/\.$/, '')})`,
   }));
 }
 

@@ -1,6 +1,7 @@
 /** Decides which saved objects of a namespace can come back, and in which form. Pure. */
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { booleanAt, isSet, listAt, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { snapshotSetOf } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
 import { formatKey } from '../../manifests/object-key.ts';
 import { hasEnded } from '../volumes/plan-volumes.ts';
 
@@ -31,6 +32,8 @@ export function lastingObjects(saved: readonly ApiObject[]): readonly ApiObject[
     const { metadata } = object;
     const kind = kindOf(object);
     const owners = listAt(metadata, 'ownerReferences');
+    // A snapshot belongs to the site that has made it.
+    if (snapshotSetOf(object) !== '') return false;
     // A pod may still have used a claim that was being deleted, so the backup has its files.
     if (kind === 'PersistentVolumeClaim') return owners.every((one) => stringAt(one, 'kind') !== 'Pod');
     if (kind === 'Namespace') return true;

@@ -170,3 +170,28 @@ t.test('planVolumes saves a claim with an invalid annotation, and warns', async 
   t.strictSame(plan.leftOut, []);
   t.match(plan, { groups: [{ claims: [claim] }], notes: [/of shop.data must be "true" or "false"/] });
 });
+
+t.test('a backup leaves a snapshot out, and a restored site drops it', async (t) => {
+  const { metadata, spec } = claims.find((one) => one.metadata.name === 'cache')!;
+  const dataSource = { kind: 'PersistentVolumeClaim', name: 'data' };
+  const snapshot = object(
+    'Claim',
+    'cache',
+    { ...spec, dataSource },
+    { ...metadata, labels: { 'trivet/snapshot-set': 'a' } },
+  );
+  const objects = { claims: [snapshot], volumes: volumes.slice(3, 4), pods: [] };
+  const { leftOut } = planVolumes({ ...objects, isOnline: () => true });
+  t.match(leftOut, [{ reason: 'it is a snapshot', isSnapshot: true }]);
+  const { removed, written } = planSite(
+    { ...objects, classes: [localClass], nodes: [] },
+    {
+      manifest: { images: [], volumes: [], leftOut, problems: [] },
+      repository: repositorySchema.parse({ address: 'bucket' }),
+      self: 'self',
+      expectedNodes: 1,
+      newUid: () => 'new',
+    },
+  );
+  t.strictSame([shown(removed), written], ['Volume cache, Claim cache', []]);
+});

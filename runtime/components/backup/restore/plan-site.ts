@@ -8,6 +8,7 @@ import type { Repository } from '../../../cluster/backup/repository.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { isSet, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { isWitnessNode } from '../../../kubernetes/api/witness-node.ts';
+import { snapshotSetOf } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
 import { driverOf } from '../../../kubernetes/controllers/volumes/external-volumes.ts';
 import { claimSpecOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
 import { localClass } from '../../../kubernetes/controllers/volumes/local-class.ts';
@@ -51,7 +52,7 @@ export function planSite({ claims, volumes, pods, nodes, classes }: StoredObject
     // Other claims keep their volumes, which are reported as lost unless their machine returns.
     if (source === undefined && !isEmpty) continue;
     if (volume !== undefined) removed.push(volume);
-    if (isStaging(claim)) {
+    if (isStaging(claim) || (source === undefined && snapshotSetOf(claim) !== '')) {
       removed.push(claim);
       continue;
     }

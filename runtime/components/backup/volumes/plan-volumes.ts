@@ -5,6 +5,7 @@ import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts'
 import { listAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { PersistentVolume, Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { keyOf } from '../../../kubernetes/client/object-ref.ts';
+import { snapshotSetOf } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
 import { driverOf } from '../../../kubernetes/controllers/volumes/external-volumes.ts';
 import {
   localProvisioner,
@@ -97,6 +98,7 @@ function whyLeftOut(claim: ApiObject, volume: ApiObject | undefined): [Omission[
   if (driver !== '')
     return ['foreign', `the CSI driver ${driver} keeps its data: back it up on that storage`];
   if (volume !== undefined && !isManaged(volume)) return ['foreign', 'Trivet has not created its volume'];
+  if (choice === 'false' && snapshotSetOf(claim) !== '') return ['empty', 'it is a snapshot'];
   if (choice === 'false') return ['empty', `it has the annotation ${skipAnnotation}: "false"`];
   if (listAt(claim.metadata, 'ownerReferences').some((owner) => stringAt(owner, 'kind') === 'Pod'))
     return ['empty', 'it ends with its pod'];
@@ -107,9 +109,9 @@ function whyLeftOut(claim: ApiObject, volume: ApiObject | undefined): [Omission[
   return volume === undefined ? ['empty', 'it has no volume yet'] : null;
 }
 
-export function omit({ metadata }: ApiObject, kind: Omission['kind'], reason: string): Omission {
-  const { namespace = '', name = '', uid = '' } = metadata;
-  return { namespace, name, uid, kind, reason };
+export function omit(claim: ApiObject, kind: Omission['kind'], reason: string): Omission {
+  const { namespace = '', name = '', uid = '' } = claim.metadata;
+  return { namespace, name, uid, kind, reason, ...(snapshotSetOf(claim) !== '' && { isSnapshot: true }) };
 }
 
 /** Whether the volume is of the class `local` or `replicated`. */
