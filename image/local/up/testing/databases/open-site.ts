@@ -1,5 +1,5 @@
 /** One local node with the databases, and two clients that write all the time. */
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { globSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Test } from 'tap';
 import { imageInventory } from '../../../../../runtime/components/manifests/inventory.ts';
@@ -85,6 +85,7 @@ export async function openDatabaseSite(t: Test, first: Image, hasSlots: boolean)
       if (hasSlots) await run('update', 'install', await run('build', recipe, '--local', '--out', folder));
       // The command also fails if the release is undone at once.
       else output = (await trivet('up', recipe)).err;
+      if (output.includes('Nothing was changed')) throw new Error(output);
     },
     /** Returns the verdict on the release that was published or restored on last. */
     untilVerdict: (): Promise<Verdict> =>
@@ -106,18 +107,31 @@ export async function openDatabaseSite(t: Test, first: Image, hasSlots: boolean)
       // Each local cluster draws its own secret, but a real spare has that of the site.
       const settings = readSettings();
       writeFileSync(settingsFile, JSON.stringify({ ...settings, cluster: { ...settings.cluster, secret } }));
-      await cutPower();
-      const blank = await until('the machine is back', async () => (await readStatus()).clusterId);
+      const blank = (await readStatus()).clusterId;
+      killAgent(settingsFile);
+      await until('the agent is back', () => pause(3_000).then(readVerdicts), 120);
       await run('restore', `${folder}/backup`, '--confirm', clusterName, '--replace');
       const hasRestarted = async (): Promise<boolean> => {
-        rmSync(`${clusters}/../running/${clusterName}.trivet/known-clusters`, {
-          recursive: true,
-          force: true,
-        });
+        for (const keys of [`../running/${clusterName}.trivet`, `${clusterName}/keys`])
+          rmSync(`${clusters}/${keys}/known-clusters`, { recursive: true, force: true });
         return ![blank, null].includes((await pause(3_000).then(readStatus)).clusterId);
       };
       await until('the restored cluster answers', hasRestarted, 180);
       await until('kubectl has access', () => run('kubeconfig', '--merge').then(readVerdicts), 120);
     },
   };
+}
+
+/** Ends the agent that sees this file as its own settings. Its node starts it again. */
+function killAgent(settingsFile: string): void {
+  const { dev, ino } = statSync(settingsFile);
+  for (const folder of globSync('/proc/[0-9]*'))
+    try {
+      const own = statSync(`${folder}/root/var/trivet.json`);
+      const isAgent = readFileSync(`${folder}/cmdline`, 'utf8').includes('trivet.cjs\0agent\0');
+      if (isAgent && own.dev === dev && own.ino === ino)
+        process.kill(Number(folder.slice('/proc/'.length)), 'SIGKILL');
+    } catch {
+      // The process has ended, or belongs to no node.
+    }
 }
