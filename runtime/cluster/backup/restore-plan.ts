@@ -74,7 +74,9 @@ export function planRunningReleases(
       const order = compareReleases(present, release);
       if (order === 'same') return item('the site runs the same');
       if (order === 'newer')
-        return item(`the site runs the newer ${present.origin}, whose Jobs do not migrate the data again`);
+        return item(
+          `the site runs ${present.origin}, which is newer, and whose Jobs do not migrate the data again`,
+        );
       return {
         ...item(`the site runs ${describeRival(present, order)}, which can damage newer data`),
         needs: '--allow-other-release',

@@ -79,7 +79,7 @@ function claimsOf({ metadata, spec }: Pod): readonly string[] {
 function withSnapshot(claim: ApiObject, health: Health): Health {
   const time = snapshotTimeOf(claim);
   if (time === '' || health.state.tone !== 'good') return health;
-  const advice = `It has the files that ${cloneSourceOf(claim)} had at ${time}. To go back to them: trivet volumes revert ${keyOf(claim)}`;
+  const advice = `${keyOf(claim)} has the files that ${cloneSourceOf(claim)} had at ${time}. To go back to them: trivet volumes revert ${keyOf(claim)}`;
   return { ...health, state: { tone: 'good', text: 'Snapshot' }, advice };
 }
 

@@ -2,6 +2,7 @@
 import type { Manifest, SavedVolume } from '../../../cluster/backup/manifest.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { cloneSourceOf } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
 import { claimSpecOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
 import { localClass } from '../../../kubernetes/controllers/volumes/local-class.ts';
 import { annotationOf } from '../../../kubernetes/controllers/volumes/local-state.ts';
@@ -104,8 +105,9 @@ export function newClaim(step: ClaimStep, classes: readonly ApiObject[], id: str
     const keepsSpec = step.action === 'foreign' || volumeNameOf(plain) === '';
     return { ...plain, metadata: { ...plain.metadata, annotations }, spec: keepsSpec ? plain.spec : spec };
   }
-  // The files come from the backup, not from the claim's first source.
-  const { dataSource, dataSourceRef, ...spec } = objectAt(plain, 'spec');
+  // Trivet's classes refuse a driver's source. A clone keeps its own, or its manifest would not apply again.
+  const { dataSource, dataSourceRef, ...bare } = objectAt(plain, 'spec');
+  const spec = cloneSourceOf(plain) === '' ? bare : plain.spec;
   const size = sizeFor(requested, 'source' in step ? step.source : { bytes: 0 });
   const marks = { [restoreAnnotation]: `${blankPrefix}${id}` };
   return unboundClaim({ ...plain, spec }, id, marks, { storageClassName: classFor(plain, classes), size });

@@ -25,11 +25,14 @@ export interface CopyWish {
 }
 
 /** @param key `NAMESPACE/NAME` */
-export async function requireBound({ client }: BackupContext, key: string): Promise<BoundClaim> {
+export async function requireBound(
+  { client }: BackupContext,
+  key: string,
+  remedy = 'see "trivet volumes"',
+): Promise<BoundClaim> {
   const claim = await client.find(claimRefOf(splitKey(key)));
   const volume = claim?.status?.phase === 'Bound' ? await findVolumeOf(client, claim) : null;
-  if (claim === null || volume === null)
-    throw refusal(`there is no claim ${key} with a volume: see "trivet volumes".`);
+  if (claim === null || volume === null) throw refusal(`there is no claim ${key} with a volume: ${remedy}.`);
   return { claim, volume };
 }
 

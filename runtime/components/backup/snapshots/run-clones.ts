@@ -122,7 +122,11 @@ export class Clones {
 
   async #fill(target: ApiObject, node: string | undefined): Promise<void> {
     const site = this.#site;
-    const source = await requireBound(site, `${target.metadata.namespace}/${cloneSourceOf(target)}`);
+    const source = await requireBound(
+      site,
+      `${target.metadata.namespace}/${cloneSourceOf(target)}`,
+      'create it, or create the clone again with another dataSource',
+    );
     const [size, needed] = [target, source.claim].map((one) => claimSpecOf(one).resources?.requests?.storage);
     if (bytesOf(size) < bytesOf(needed))
       throw refusal(`it is smaller than its source: create it again with at least ${needed}.`);

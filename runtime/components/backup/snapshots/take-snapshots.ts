@@ -99,7 +99,10 @@ export async function takeSnapshots(
       );
   } catch (error) {
     for (const claim of created) await perform(client, removalOf(resources.persistentVolumeClaims, claim));
-    throw refusal(`the snapshot’s claim cannot be created: ${messageOf(error)}`);
+    const { namespace } = wishes[created.length]!.target.metadata;
+    throw refusal(
+      `the namespace ${namespace} takes no claim for a snapshot. Raise its quota, or change the policy that refuses it: ${messageOf(error)}`,
+    );
   }
   const names = order.sources.map(({ claim }) => keyOf(claim)).join(', ');
   caller.emit({ text: `Copying ${names} (${megabytes(bytes)}). This continues if you leave.` });

@@ -1,12 +1,15 @@
 /**
  * Finds the claims whose data a release would leave behind while it begins with an empty claim, as after the
- * renaming of a StatefulSet. The builder and the site both use it. Pure.
+ * renaming of a StatefulSet, or with an outdated copy. The builder and the site both use it. Pure.
  */
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { isSet, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
-import { usedClaims } from '../../claim-use.ts';
+import { keyOf } from '../../../kubernetes/client/object-ref.ts';
+import { cloneSourceOf } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
+import { usedClaims, writtenClaims } from '../../claim-use.ts';
 import { isKept, pruneAnnotation } from '../plan-manifests.ts';
 import { subjectOf } from '../trial/workloads.ts';
+import { claimsIn } from './listed-claims.ts';
 
 export interface Abandonment {
   /** Such as `PersistentVolumeClaim shop/data-db-0`. */
@@ -48,6 +51,35 @@ export function findAbandoned(
       title: `${subjectOf(successor)} would start with the empty ${claim}, while nothing uses ${subject} any more.`,
       advice: `Keep the earlier names. To leave the data behind, add "${subject}" to the release’s rule "ignore".`,
     }));
+}
+
+/**
+ * Finds the claims that a release would exchange for a clone with older files, such as one that an undone
+ * release has left.
+ * @param bound the site's claims that have a volume
+ */
+export function findOutdatedClones(
+  before: readonly ApiObject[],
+  after: readonly ApiObject[],
+  bound: readonly ApiObject[],
+): readonly Omit<Abandonment, 'successor'>[] {
+  const writersIn = (objects: readonly ApiObject[]) =>
+    claimsIn(
+      objects.filter(({ kind }) => kind !== 'Job' && kind !== 'PersistentVolumeClaim'),
+      writtenClaims,
+    );
+  const [wrote, writes] = [writersIn(before), writersIn(after)];
+  return bound.flatMap((clone) => {
+    const { namespace, name } = clone.metadata;
+    const [key, source] = [keyOf(clone), `${namespace}/${cloneSourceOf(clone)}`];
+    if (!writes(key) || wrote(key) || !wrote(source) || writes(source)) return [];
+    const subject = `PersistentVolumeClaim ${source}`;
+    return {
+      subject,
+      title: `The release would go on with the clone ${key}, which lacks what was written to ${source} since its copy.`,
+      advice: `For a new copy, run "kubectl -n ${namespace} delete pvc ${name}" and "trivet update retry". To leave the newer data behind, add "${subject}" to the release’s rule "ignore".`,
+    };
+  });
 }
 
 function claimsOf(workload: ApiObject): readonly string[] {

@@ -2,7 +2,9 @@
  * Orders the steps by which a claim passes from one workload to another, in a release or in its undo. The
  * old writer has ended before the new one is applied. Pure.
  */
+import { isSet, listAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { cloneSourceOf } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
 import { writtenClaims } from '../../claim-use.ts';
 import { hasEnded, idOf, ownerOf } from '../../problems/application-problems.ts';
 import type { Refusal } from '../inventory.ts';
@@ -23,13 +25,35 @@ export function gainedClaims({ manifest, live }: Pick<WantedObject, 'manifest' |
   return writtenClaims(manifest).filter((claim) => !before.includes(claim));
 }
 
+/**
+ * Returns the sources of the new clones that a workload begins to write to. A clone is copied for its first
+ * pod, and must have the last writes of the old writer.
+ */
+function copiedClaims(
+  workload: Pick<WantedObject, 'manifest' | 'live'>,
+  wanted: readonly WantedObject[],
+): readonly string[] {
+  const gained = gainedClaims(workload);
+  if (gained.length === 0) return [];
+  const namespace = workload.manifest.metadata.namespace || 'default';
+  const declared = wanted
+    .filter(({ live }) => !isSet(live, 'spec', 'volumeName'))
+    .filter(({ key }) => gained.some((claim) => key === `PersistentVolumeClaim ${claim}`))
+    .map(({ manifest }) => manifest);
+  return [...declared, ...listAt(workload.manifest, 'spec', 'volumeClaimTemplates')]
+    .map(cloneSourceOf)
+    .flatMap((source) => (source ? `${namespace}/${source}` : []));
+}
+
 /** @param pods those of the namespaces that have `gainedClaims` */
 export function planHandovers(
   { applies, removals }: ManifestsPlan,
   { wanted, left }: Observation,
   pods: readonly Pod[],
 ): Handovers {
-  const gains = applies.flatMap((apply) => gainedClaims(apply).map((claim) => ({ what: apply.key, claim })));
+  const gains = applies.flatMap((apply) =>
+    [...gainedClaims(apply), ...copiedClaims(apply, wanted)].map((claim) => ({ what: apply.key, claim })),
+  );
   const removed = new Set(removals.map(({ key }) => key));
   const dropped = left.filter(({ key, live }) => removed.has(key) || isTerminating(live));
   const podsOf = Map.groupBy(
@@ -48,7 +72,7 @@ export function planHandovers(
     });
   const losers = Map.groupBy(losses, ({ claim }) => claim);
   const handovers = gains.flatMap(({ what, claim }) =>
-    (losers.get(claim) ?? []).map(({ key }) => ({ what, claim, key })),
+    (losers.get(claim) ?? []).flatMap(({ key }) => (key === what ? [] : { what, claim, key })),
   );
   return {
     waits: [...new Map(handovers.map((one) => [one.what, one])).values()].map(({ what, claim, key }) => ({

@@ -3,9 +3,10 @@
  * code turns the claim back to them.
  */
 import type { Test } from 'tap';
+import { timeOf } from '../../../base/clock.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
-import { until } from '../../../kubernetes/controllers/testing/virtual-time.ts';
+import { clock, until } from '../../../kubernetes/controllers/testing/virtual-time.ts';
 import * as marks from '../../../kubernetes/controllers/volumes/copy-marks.ts';
 import { restoreIdOf } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
 import type { BackupContext } from '../../backup/site.ts';
@@ -52,7 +53,7 @@ export async function simulateData(t: Test) {
       metadata: { namespace: 'default', name, labels: { [marks.snapshotSetLabel]: id }, annotations },
       spec: { ...claimSpec, volumeName: name, dataSource: { kind: 'PersistentVolumeClaim', name: 'data' } },
     });
-    return 'noon';
+    return timeOf(clock.wallNow());
   };
   const members = { isOnline: () => true, known: () => null };
   const snapshots = async (): Promise<ReleaseSnapshots> => ({
@@ -65,6 +66,11 @@ export async function simulateData(t: Test) {
   await until('the claim is bound', async () => (await readClaim()).status?.phase === 'Bound');
   return Object.assign(site, {
     room,
+    /** Returns a further claim for a release, and creates its volume. */
+    addClaim: async (name: string, more: object = {}): Promise<ApiObject> => {
+      await createVolume(name, name);
+      return objectOf('PersistentVolumeClaim', name, { spec: { ...claimSpec, ...more } });
+    },
     volume: async () => (await readClaim()).spec?.volumeName,
     claimNames: async () => (await site.client.list(claims)).items.map(({ metadata }) => metadata.name),
     /** Returns the images of the pods that could reach the data now. */

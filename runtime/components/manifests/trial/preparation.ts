@@ -6,8 +6,8 @@ import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts'
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { ApiError } from '../../../kubernetes/api/status.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
-import { resources } from '../../../kubernetes/client/object-ref.ts';
-import { findAbandoned } from '../claims/abandoned-claims.ts';
+import { keyOf, resources } from '../../../kubernetes/client/object-ref.ts';
+import { findAbandoned, findOutdatedClones } from '../claims/abandoned-claims.ts';
 import { claimsToCopy } from '../claims/listed-claims.ts';
 import { beforeRecreate, fitManifest } from '../fit-manifest.ts';
 import { describeInvalidRules, hasGeneratedValues } from '../generated/declarations.ts';
@@ -112,10 +112,12 @@ export class Preparation {
 
   async #findAbandoned(objects: readonly ApiObject[]): Promise<readonly Finding[]> {
     const { items } = await this.#keeper.client.list({ ...resources.persistentVolumeClaims, namespace: '' });
-    const bound = items
-      .filter(({ spec }) => spec?.volumeName)
-      .map(({ metadata }) => `PersistentVolumeClaim ${metadata.namespace}/${metadata.name}`);
-    return findAbandoned(this.#applied, objects, new Set(bound)).map(({ subject, title, advice }) => ({
+    const bound = items.filter(({ spec }) => spec?.volumeName);
+    const subjects = new Set(bound.map((claim) => `PersistentVolumeClaim ${keyOf(claim)}`));
+    return [
+      ...findAbandoned(this.#applied, objects, subjects),
+      ...findOutdatedClones(this.#applied, objects, bound),
+    ].map(({ subject, title, advice }) => ({
       subject,
       severity: 'critical',
       title,

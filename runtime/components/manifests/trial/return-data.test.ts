@@ -2,7 +2,7 @@ import t from 'tap';
 import { type ResourceName, resources } from '../../../kubernetes/client/object-ref.ts';
 import { until } from '../../../kubernetes/controllers/testing/virtual-time.ts';
 import { isLongRun } from '../../../testing/long-run.ts';
-import { rulesOf, workloadOf } from '../testing/releases.ts';
+import { rulesOf, workloadOf, writerOf } from '../testing/releases.ts';
 import { releaseOf, simulateData } from '../testing/simulated-data.ts';
 import { readRules } from './read-rules.ts';
 
@@ -35,7 +35,7 @@ for (const period of isLongRun ? [Infinity, 2, 3, 4, 5] : [3])
         status: { phase: 'Released' },
       });
       t.match(await site.problems(), [
-        { code: 'ReleaseUndone', advice: /their data of noon again. The newer data stays/, log: /crash:2/ },
+        { code: 'ReleaseUndone', advice: /their data of \d\S+ again. The newer data stays/, log: /crash:2/ },
       ]);
     },
   );
@@ -46,7 +46,7 @@ t.test('with snapshotFirst, only a command turns the data back, also behind a re
   site.offer(2, releaseOf(2, 'crash', 'migrate'), { snapshotFirst: true });
   await site.reaches(2, 'stopped');
   t.match(await site.problems(), [
-    { advice: /data of noon, run "trivet update rollback image --with-data"/ },
+    { advice: /data of \d\S+, run "trivet update rollback image --with-data"/ },
   ]);
   site.offer(3, releaseOf(3, 'crash'), undoData);
   await site.reaches(3, 'stopped');
@@ -102,6 +102,34 @@ t.test('a bystander costs no writes, not even after a retry', async (t) => {
   await site.reaches(2, 'trial');
   await site.reaches(2, 'stopped');
   t.equal(await site.volume(), 'first');
+});
+
+t.test('the claims that a failed release has added go with its data', async (t) => {
+  const site = await simulateData(t);
+  site.offer(2, [...releaseOf(2, 'crash'), await site.addClaim('added')], undoData);
+  await site.reaches(2, 'undone');
+  t.strictSame(await site.claimNames(), ['data']);
+  t.has(await site.client.get({ ...resources.persistentVolumes, namespace: '', name: 'added' }), {
+    status: { phase: 'Released' },
+  });
+});
+
+t.test('a clone is copied after its source’s writer has ended, and is not used again later', async (t) => {
+  const site = await simulateData(t);
+  const clone = await site.addClaim('clone', { dataSource: { kind: 'PersistentVolumeClaim', name: 'data' } });
+  const moved = (image: string) => [
+    clone,
+    workloadOf('Deployment', 'new', '', writerOf('new', image, 'clone')),
+  ];
+  site.offer(2, moved('crash:2'));
+  await until('the new writer exists', async () => (await site.readers()).includes('crash:2'));
+  t.notOk((await site.readers()).includes('db:1'));
+  await site.reaches(2, 'undone');
+  site.offer(3, moved('db:3'));
+  await site.reaches(3, 'undone');
+  t.match((await site.problems())[0], {
+    advice: /clone default.clone, which lacks what was written to default.data/,
+  });
 });
 
 t.test('undoData excludes the rule undo, and leaves no trace in other rules', async (t) => {

@@ -8,12 +8,19 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
-import { type ResourceName, refIn, resources, splitKey } from '../../../kubernetes/client/object-ref.ts';
+import {
+  keyOf,
+  type ResourceName,
+  refIn,
+  resources,
+  splitKey,
+} from '../../../kubernetes/client/object-ref.ts';
 import { perform, removalOf } from '../../../kubernetes/client/writes.ts';
 import {
   snapshotOwnerAnnotation,
   snapshotSetOf,
 } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
+import { claimOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
 import { annotationOf } from '../../../kubernetes/controllers/volumes/local-state.ts';
 import {
   holdOf,
@@ -21,6 +28,7 @@ import {
   restoreIdOf,
 } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
 import { hasEnded, idOf, ownerOf } from '../../problems/application-problems.ts';
+import { claimsToCopy } from '../claims/listed-claims.ts';
 import { formsOf } from '../hooks/forms.ts';
 import { inventoryRef, keysIn, setIdOf } from '../inventory.ts';
 import type { ManifestList } from '../manifest-list.ts';
@@ -28,7 +36,7 @@ import type { KeeperOptions } from '../manifests-keeper.ts';
 import { parseKey } from '../object-key.ts';
 import { isPartOf, isTerminating } from '../plan-manifests.ts';
 import { spareData } from '../spare-data.ts';
-import type { ReleaseRecord } from './state.ts';
+import type { ReleaseRecord, Snapshots } from './state.ts';
 import type { TrialSite } from './trial-site.ts';
 import { subjectOf, subjectOfKey } from './workloads.ts';
 
@@ -62,7 +70,31 @@ export async function returnData(
   const namespaces = new Set(set.claims.map((key) => splitKey(key).namespace));
   const newer = findNewerWorkloads(lists, keysIn(await client.find(inventoryRef(inventory))), namespaces);
   const steps = [await snapshots.holdClaims(set, inventory), await endWorkloads(options, newer)];
-  return { kind: steps.every(Boolean) && (await snapshots.switchClaims(set)) ? 'done' : 'pending' };
+  if (!steps.every(Boolean) || !(await snapshots.switchClaims(set))) return { kind: 'pending' };
+  await releaseAddedClaims(options, set, lists.failed);
+  return { kind: 'done' };
+}
+
+/**
+ * The claims that came after the snapshots have only discarded writes, which the next release must not find.
+ * Their volumes stay, like the newer ones of the other claims.
+ */
+async function releaseAddedClaims({ client }: Options, set: Snapshots, failed: ManifestList): Promise<void> {
+  const { items } = await client.list({ ...resources.persistentVolumeClaims, namespace: '' });
+  const added = claimsToCopy(failed.objects.flatMap(formsOf), items).filter(
+    (key) => !set.claims.includes(key),
+  );
+  for (const claim of items.filter((one) => added.includes(keyOf(one)))) {
+    const volume = await client.find(
+      refIn(resources.persistentVolumes, { name: stringAt(claim, 'spec', 'volumeName') }),
+    );
+    const isOwn = volume !== null && claimOf(volume)?.uid === claim.metadata.uid;
+    // A repair may begin to use a claim that is older than the snapshots of its stopped predecessor.
+    if (!isOwn || String(claim.metadata.creationTimestamp) < set.madeAt) continue;
+    const body = { spec: { persistentVolumeReclaimPolicy: 'Retain' } };
+    await client.patch(refIn(resources.persistentVolumes, volume.metadata), { kind: 'merge', body });
+    await perform(client, removalOf(resources.persistentVolumeClaims, claim));
+  }
 }
 
 /**
@@ -79,7 +111,7 @@ function findNewerWorkloads(
     const groups = Map.groupBy(objects.flatMap(formsOf), subjectOf);
     const templateOf = (one: ApiObject) => {
       const spec = objectAt(one, 'spec');
-      return spec.template ?? spec.jobTemplate ?? spec;
+      return [spec.template ?? spec.jobTemplate ?? spec, spec.volumeClaimTemplates && spec.replicas];
     };
     return new Map([...groups].map(([subject, forms]) => [subject, forms.map(templateOf)]));
   };
