@@ -19,6 +19,7 @@ const rotatingFiles = {
     'many-connections',
     'thousand-sites',
     'floating-cuts',
+    'snapshot-cuts',
     'postgres',
   ],
   testsOfTests: ['old-faults', 'volumes/mutations', 'replacements'],
