@@ -177,7 +177,7 @@ t.test('a backup leaves a snapshot out, and a restored site drops it', async (t)
   const snapshot = object(
     'Claim',
     'cache',
-    { ...spec, dataSource },
+    { ...(spec as object), dataSource },
     { ...metadata, labels: { 'trivet/snapshot-set': 'a' } },
   );
   const objects = { claims: [snapshot], volumes: volumes.slice(3, 4), pods: [] };
