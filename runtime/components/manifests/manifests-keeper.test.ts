@@ -10,10 +10,10 @@ import { openCluster } from '../../kubernetes/controllers/testing/open-cluster.t
 import { until } from '../../testing/until.ts';
 import { signLasting } from '../certificates/lasting-certificate.ts';
 import { partOfLabel } from '../manifest-labels.ts';
-import { fastClock } from '../rollout/testing/fast-clock.ts';
 import { imageInventory, inventoryRef, setIdOf } from './inventory.ts';
 import { ManifestsKeeper } from './manifests-keeper.ts';
 import { isTerminating, pruneAnnotation } from './plan-manifests.ts';
+import { fastClock } from './testing/fast-clock.ts';
 
 t.setTimeout(180_000);
 

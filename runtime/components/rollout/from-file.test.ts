@@ -5,12 +5,11 @@ import t, { type Test } from 'tap';
 import { problemOf } from '../../base/problems/problem.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { makeDevice, makeUpdate, sha256 } from '../../machine/updates/testing/update.ts';
-import { until } from '../../testing/until.ts';
 import { imageInventory } from '../manifests/inventory.ts';
 import { requestIn, trialRef } from '../manifests/trial/verdicts.ts';
 import { serveRollout } from './requests.ts';
 import { serveRestart } from './serve-restart.ts';
-import { openSite } from './testing/open-site.ts';
+import { openSite, until } from './testing/open-site.ts';
 import { Upload } from './upload.ts';
 
 t.setTimeout(300_000);
@@ -21,7 +20,7 @@ const update = updateOf('2');
 const rules = { drainMilliseconds: 900_000, isStrict: false, settleMilliseconds: 0 };
 
 async function openOffline(t: Test) {
-  const site = await openSite(t, () => true, 1_000, { source: null, manifests: 'm' });
+  const site = await openSite(t, () => true, { source: null, manifests: 'm' });
   const { client } = site;
   const { device, directory: home } = makeDevice();
   t.teardown(() => rmSync(home, { recursive: true }));

@@ -2,14 +2,12 @@ import t from 'tap';
 import { problemOf } from '../../base/problems/problem.ts';
 import { isSet } from '../../kubernetes/api/objects/read-path.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
-import { until } from '../../testing/until.ts';
 import { readProblems, serveRollout } from './requests.ts';
 import { firstState } from './state.ts';
 import { changeStored, readStored, stateRef } from './stored-state.ts';
-import { openSite } from './testing/open-site.ts';
+import { openSite, until } from './testing/open-site.ts';
 import { noFile, turnSchema } from './turn.ts';
 
-// The time limit is long, because the simulated machines wait for many minutes on their faster clock.
 t.setTimeout(300_000);
 
 t.test(
@@ -76,11 +74,11 @@ t.test('an operator can pause the updates, and set the highest version', async (
 });
 
 t.test('each request of an operator makes the cluster read its source at once', async (t) => {
-  const { client, source, lead } = await openSite(t, () => true, 200);
+  const { client, source, lead } = await openSite(t, () => true);
   source.publish('1');
   lead();
   for (const count of [1, 2, 3]) {
-    await until('the source is read', () => source.countReads() === count, 10);
+    await until('the source is read', () => source.countReads() === count, 60);
     await serveRollout(client, { action: 'now', retry: false });
   }
 });
@@ -116,13 +114,13 @@ t.test('the leader stores the pause again if its write was lost', async (t) => {
 });
 
 t.test('the leader stores the number of the index again if its write was lost', async (t) => {
-  const { client, source, lead } = await openSite(t, () => true, 30);
+  const { client, source, lead } = await openSite(t, () => true);
   const isStored = async () => (await readStored(client))?.state.indexNumber === 1;
   source.publish('1');
   lead();
   await until('the number is stored', isStored);
   await changeStored(client, () => ({ state: firstState }));
-  await until('the number is stored again', isStored, 20);
+  await until('the number is stored again', isStored, 60);
   t.equal(source.countReads(), 1);
 });
 
@@ -139,9 +137,9 @@ t.test('a machine without a turn disarms what a rollout has armed, and nothing e
 t.test('a version without contact fails only if the old one has contact, twice', async (t) => {
   let hasUplink = false;
   const isConnected = (version: string) => hasUplink && version === '1';
-  const { client, source, started, lead } = await openSite(t, () => true, 1_000, { isConnected });
+  const { client, source, started, lead } = await openSite(t, () => true, { isConnected });
   const reported = (wanted: string) =>
-    until(wanted, async () => (await readProblems(client)).find(({ code }) => code === wanted), 120);
+    until(wanted, async () => (await readProblems(client)).find(({ code }) => code === wanted));
   source.publish('2');
   lead();
   t.match((await reported('UpdatePostponed')).advice, /but so did the old one/);
@@ -164,7 +162,7 @@ t.test('a damaged state is reported with its remedy, and does not count as a new
 });
 
 t.test('a turn without a baseline waits for an operator while the site has a problem', async (t) => {
-  const { client, machines, source, problems, started, lead } = await openSite(t, () => true, 1_000);
+  const { client, machines, source, problems, started, lead } = await openSite(t, () => true);
   const { slots } = machines[1]!;
   slots.installByHand('2');
   slots.boot();

@@ -14,11 +14,11 @@ import { clientAs, masterUser, openContext } from '../../../kubernetes/client/op
 import { namespaceOf, openCluster } from '../../../kubernetes/controllers/testing/open-cluster.ts';
 import { signLasting } from '../../certificates/lasting-certificate.ts';
 import type { Server } from '../../component.ts';
-import { fastClock } from '../../rollout/testing/fast-clock.ts';
 import { imageInventory } from '../inventory.ts';
 import { isFinished } from '../job-runs.ts';
 import { ManifestsKeeper } from '../manifests-keeper.ts';
 import type { KeepMode } from '../round.ts';
+import { fastClock } from './fast-clock.ts';
 
 export const secretRef = (name: string, namespace = 'default') => ({ ...resources.secrets, namespace, name });
 

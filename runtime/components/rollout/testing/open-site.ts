@@ -1,4 +1,4 @@
-/** A real API and the real rollout, with simulated machines. */
+/** A real API and the real rollout in virtual time, with simulated machines. */
 
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -8,16 +8,26 @@ import type { Problem } from '../../../base/problems/problem.ts';
 import { openInformers } from '../../../kubernetes/client/machinery/informers.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { openContext } from '../../../kubernetes/client/open-context.ts';
-import { openCluster } from '../../../kubernetes/controllers/testing/open-cluster.ts';
+import {
+  clock,
+  openVirtualCluster,
+  until as untilVirtual,
+} from '../../../kubernetes/controllers/testing/virtual-time.ts';
 import { signDocument } from '../../../machine/updates/source/signed-document.ts';
 import { makeKey, makeRoot, type RootKeys } from '../../../machine/updates/source/testing/source-keys.ts';
 import { runRollout } from '../run-rollout.ts';
 import { readSource } from '../source.ts';
-import { fastClock } from './fast-clock.ts';
 import { type MachineOptions, SimulatedMachine } from './simulated-machine.ts';
 
 const hash = 'a'.repeat(64);
 const keys: RootKeys = { root: [makeKey()], index: makeKey(), image: makeKey() };
+
+/** The read of a source that began last. It uses a real socket, so the clock waits for it. */
+let reading: Promise<unknown> = Promise.resolve();
+
+/** Lets virtual time pass until the condition holds. */
+export const until: typeof untilVirtual = (expected, condition, limitSeconds = 4 * 3_600) =>
+  untilVirtual(expected, () => reading.then(condition), limitSeconds);
 
 /** Serves an update source whose index the test can change. */
 async function openSource(t: Test) {
@@ -58,16 +68,14 @@ async function openSource(t: Test) {
   return { publish, setPaused, countReads: () => reads, url: `http://127.0.0.1:${port}/updates/` };
 }
 
-/** Opens a cluster of three simulated machines that is led by `n1`. Time passes `factor` times faster. */
+/** Opens a cluster of three simulated machines that is led by `n1`. */
 export async function openSite(
   t: Test,
   isGood: (version: string) => boolean,
-  factor = 600,
   more: Partial<MachineOptions> = {},
 ) {
-  const { client, server } = await openCluster(t);
+  const { client, server } = await openVirtualCluster(t);
   const source = await openSource(t);
-  const clock = fastClock(factor);
   const log = createLog(() => {});
   const problems: Problem[] = [];
   const started: string[] = [];
@@ -94,7 +102,7 @@ export async function openSite(
       {
         client,
         health: async () => ({ health: problems }),
-        startedAtMilliseconds: 0,
+        startedAtMilliseconds: Number.NEGATIVE_INFINITY,
         cluster: () => ({
           id: 'c',
           isHighlyAvailable: machines.every(({ isOnline }) => isOnline),
@@ -108,8 +116,11 @@ export async function openSite(
           timeZone: 'UTC',
           rules: { drainMilliseconds: 900_000, isStrict: false, settleMilliseconds: 600_000 },
         }),
-        read: ({ url, channel, root }, { roots, indexNumber }) =>
-          readSource({ url, channel, firstRoot: root, knownRoots: roots, indexNumber }),
+        read: ({ url, channel, root }, { roots, indexNumber }) => {
+          const read = readSource({ url, channel, firstRoot: root, knownRoots: roots, indexNumber });
+          reading = Promise.allSettled([read]);
+          return read;
+        },
       },
     );
     t.teardown(() => term.abort());
