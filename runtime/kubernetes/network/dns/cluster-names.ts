@@ -20,6 +20,8 @@ export interface ClusterNames {
   readonly hasNamespace: (name: string) => boolean;
   /** The keys of the Services that have this address, or that have an endpoint with it. */
   readonly servicesAt: (address: string) => readonly string[];
+  /** The keys of the Services that have this alias, `NAMESPACE/ALIAS`. Default: none. */
+  readonly servicesNamed?: (alias: string) => readonly string[];
   readonly isLost: (nodeName: string, address: string) => boolean;
   /** The addresses of the site's `.local` names. Default: none. */
   readonly siteNames?: ReadonlyMap<string, readonly string[]> | undefined;
@@ -58,7 +60,11 @@ export function findName(name: string, type: number, cluster: ClusterNames): Fou
   const [namespace, service, ...inner] = labels.reverse();
   if (namespace === undefined) return ofType(type, []);
   if (service === undefined) return cluster.hasNamespace(namespace) ? ofType(type, []) : missing;
-  return findService(`${namespace}/${service}`, inner, type, cluster);
+  const found = findService(`${namespace}/${service}`, inner, type, cluster);
+  if (found.kind !== 'missing') return found;
+  const keys = cluster.servicesNamed?.(`${namespace}/${[service, ...inner].reverse().join('.')}`) ?? [];
+  const named = keys.map((key) => findService(key, [], type, cluster)).filter((one) => one.kind === 'records');
+  return named.length === 0 ? missing : { kind: 'records', records: named.flatMap(({ records }) => records) };
 }
 
 /**

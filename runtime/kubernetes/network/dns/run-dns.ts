@@ -9,6 +9,7 @@ import { normalAddress, normalRange } from '../addresses.ts';
 import type { NetworkContext } from '../context.ts';
 import { lostMachines } from '../lost-machines.ts';
 import { dnsAddressesOf, dnsListener, dnsPort } from '../node-network.ts';
+import { aliasesOf } from '../service-annotations.ts';
 import type { ServiceIndex } from '../service-index.ts';
 import { serviceNetworks } from '../service-networks.ts';
 import { type AnswerQuestion, answerFrom } from './answer-questions.ts';
@@ -95,7 +96,10 @@ function clusterNames(options: DnsOptions): ClusterNames {
   nodes.listen(forget);
   members.listen(forget);
   services.listen(forget);
-  const byAddress = followAddresses(services);
+  const byAddress = followServices(services, addressesOf);
+  const byAlias = followServices(services, (key) =>
+    aliasesOf(services.service(key) ?? {}).map((alias) => `${key.split('/')[0]}/${alias}`),
+  );
   return {
     serverAddresses: dnsAddressesOf(options.serviceRanges).filter((address) => !address.includes(':')),
     siteNames: options.siteNames,
@@ -103,34 +107,33 @@ function clusterNames(options: DnsOptions): ClusterNames {
     slices: services.slices,
     hasNamespace: services.hasNamespace,
     servicesAt: (address) => [...(byAddress.get(address) ?? [])].sort(),
+    servicesNamed: (alias) => [...(byAlias.get(alias) ?? [])],
     isLost: (name, address) => current().isLost(name, address),
     ranges: () => current().ranges,
   };
 }
 
-/**
- * Returns the keys of Services by address. A headless Service has no address of its own, so it is listed
- * under the addresses of its endpoints.
- */
-function followAddresses(index: ServiceIndex): ReadonlyMap<string, ReadonlySet<string>> {
-  const byAddress = new Map<string, Set<string>>();
+/** Returns the keys of Services by each of the texts that `textsOf` gives them. */
+function followServices(
+  index: ServiceIndex,
+  textsOf: (key: string, index: ServiceIndex) => readonly string[],
+): ReadonlyMap<string, ReadonlySet<string>> {
+  const byText = new Map<string, Set<string>>();
   const known = new Map<string, readonly string[]>();
   index.listen((key) => {
-    for (const address of known.get(key) ?? []) {
-      byAddress.get(address)?.delete(key);
-      if (byAddress.get(address)?.size === 0) byAddress.delete(address);
+    for (const text of known.get(key) ?? []) {
+      byText.get(text)?.delete(key);
+      if (byText.get(text)?.size === 0) byText.delete(text);
     }
-    const addresses = addressesOf(key, index);
-    if (addresses.length === 0) known.delete(key);
-    else known.set(key, addresses);
-    for (const address of addresses) {
-      const keys = byAddress.get(address) ?? new Set<string>();
-      byAddress.set(address, keys.add(key));
-    }
+    const texts = textsOf(key, index);
+    if (texts.length === 0) known.delete(key);
+    else known.set(key, texts);
+    for (const text of texts) byText.set(text, (byText.get(text) ?? new Set<string>()).add(key));
   });
-  return byAddress;
+  return byText;
 }
 
+/** A headless Service has no address of its own, so it is listed under the addresses of its endpoints. */
 function addressesOf(key: string, index: ServiceIndex): readonly string[] {
   const spec = index.service(key)?.spec;
   if (spec === undefined) return [];

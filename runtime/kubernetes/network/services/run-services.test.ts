@@ -5,6 +5,7 @@ import { until } from '../../../testing/until.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { resources } from '../../client/object-ref.ts';
 import { dnsListener, dnsPort } from '../node-network.ts';
+import { aliasesAnnotation, allPortsAnnotation } from '../service-annotations.ts';
 import { object, startLab } from '../testing/lab.ts';
 import { whyNoMachines } from '../testing/machines.ts';
 import { podRangeElements, serviceRangeElements } from './node-elements.ts';
@@ -67,7 +68,7 @@ const datagramServer = `const socket = require('node:dgram').createSocket('udp4'
 /** A UDP client that sends requests again and again from the same port. */
 const datagramClient = `const socket = require('node:dgram').createSocket('udp4');
   socket.on('message', (answer) => process.send(String(answer)));
-  socket.bind(5000, () => setInterval(() => socket.send('?', 53, process.argv[1]), 50));`;
+  socket.bind(5000 + process.argv.length, () => setInterval(() => socket.send('?', Number(process.argv[2] ?? 53), process.argv[1]), 50));`;
 
 t.test('Services work between simulated machines', { skip: whyNoMachines() }, async (t) => {
   const { client, machines, outside, setLost, shareServiceRange, warnings } = await startLab(t);
@@ -279,6 +280,29 @@ t.test('Services work between simulated machines', { skip: whyNoMachines() }, as
       t.ok(await answered('b'));
     },
   );
+
+  await t.test('a Service with all ports and aliases stands for a host', async (t) => {
+    const annotations = { [allPortsAnnotation]: 'true', [aliasesAnnotation]: 'My_db, db.internal' };
+    const { spec } = await client.create(resources.services, {
+      ...object('Service', '', { spec: { ports: [{ port: 80 }] } }),
+      metadata: { namespace: 'default', name: 'host', annotations },
+    });
+    const get = (port: number) => first.get(`${spec?.clusterIP}:${port}`, 'a');
+    await until('it refuses without endpoints', async () => /refused/.test(await get(8080)), 10);
+    await putEndpoints(client, 'host', both.slice(0, 1));
+    await until('a port that it does not list answers', async () => /^a /.test(await get(8080)), 10);
+    t.match(await get(80), /^a /);
+    t.match(await second.get(`${spec?.clusterIP}:8080`), /^a /);
+    const program = await first.runInPod('a', datagramClient, [String(spec?.clusterIP), '8080']);
+    const answered = async (name: string): Promise<boolean> => (await once(program, 'message'))[0] === name;
+    await until('the first endpoint gets datagrams', () => answered('a'), 10);
+    await putEndpoints(client, 'host', both.slice(1));
+    await until('the second endpoint gets them', () => answered('b'), 5);
+    const ask = (name: string) => second.run(`nslookup -type=a ${name}.svc.cluster.local 10.96.0.10 || true`);
+    for (const alias of ['my_db', 'db.internal'])
+      t.match(await ask(`${alias}.default`), `Address: ${spec?.clusterIP}`);
+    t.match(await ask('my_db.kube-system'), /NXDOMAIN/);
+  });
 
   await t.test('pods and nodes ask the DNS server of their own node', async (t) => {
     const ask = 'nslookup web.default.svc.cluster.local 10.96.0.10';

@@ -7,6 +7,7 @@
 import type { Service, ServicePort } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { EndpointSlice } from '../../api/schemas/generated/types/api-discovery-v1.ts';
 import { type Family, isInRanges, normalAddress, normalRange, type Range } from '../addresses.ts';
+import { hasAllPorts } from '../service-annotations.ts';
 import {
   candidatesOf,
   chooseAnywhere,
@@ -57,7 +58,28 @@ export function serviceElements(
   if (!isForwarded(service) || whyTooLarge(service, slices) !== null) return new Map();
   if (spec.ipFamilies?.includes(addressType) === false) return new Map();
   const own = slices.filter((slice) => slice.addressType === addressType && !hasOptOutLabel(slice));
-  return new Map((spec.ports ?? []).flatMap((port) => elementsOfPort(service, port, own, family, view)));
+  return new Map([
+    ...(spec.ports ?? []).flatMap((port) => elementsOfPort(service, port, own, family, view)),
+    ...(hasAllPorts(service) ? otherPorts(service, own, family, view) : []),
+  ]);
+}
+
+/** All ports that the Service does not list lead to one endpoint, if possible on this node. */
+function otherPorts(
+  { spec = {} }: Service,
+  slices: readonly EndpointSlice[],
+  family: Family,
+  view: Viewpoint,
+): readonly Entry[] {
+  const { name = '', protocol = 'TCP' } = spec.ports?.[0] ?? {};
+  const all = candidatesOf(slices, name, protocol, view);
+  const serving = spec.internalTrafficPolicy === 'Local' ? chooseLocal(all) : chooseAnywhere(all, view.zone);
+  const target = serving.find(({ isLocal }) => isLocal) ?? serving[0];
+  if (target === undefined) return [];
+  return addressesIn(family, spec.clusterIPs ?? [spec.clusterIP ?? '']).map((address) => [
+    `other-ports ${address}`,
+    target.address,
+  ]);
 }
 
 /** Ports, addresses and endpoints multiply. A Service that needs more elements in one family gets none. */

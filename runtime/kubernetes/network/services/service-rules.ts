@@ -48,6 +48,7 @@ const maps = [
   'services',
   'services-outside',
   'endpoints',
+  'other-ports',
   'affinities',
   'node-services',
   'node-services-outside',
@@ -111,6 +112,7 @@ function declarations(family: Family): string {
   map services { type ${service} : verdict; }
   map services-outside { type ${service} : verdict; }
   map endpoints { type ${service} . mark : ${address} . inet_service; }
+  map other-ports { type ${address} : ${address}; }
   map affinities { type ${service} : verdict; }
   map node-services { type ${nodePort} : verdict; }
   map node-services-outside { type ${nodePort} : verdict; }
@@ -167,6 +169,7 @@ ${dns.translated}
     ${service} vmap @services
     ${isNodePort} ${isOutside} meta l4proto . th dport vmap @node-services-outside
     ${isNodePort} meta l4proto . th dport vmap @node-services
+    dnat to ${family} daddr map @other-ports
   }
   chain outgoing {
     ${spareOwnPorts}
@@ -174,6 +177,7 @@ ${dns.translated}
     meta mark set ${family} saddr . ${service} map @clients jump translate
     ${service} vmap @services
     ${isNodePort} meta l4proto . th dport vmap @node-services
+    dnat to ${family} daddr map @other-ports
   }
   chain sources {
     iifname != { "lo", ${podLinkElements}, "${tunnel}" } ${family} saddr @pod-ranges drop

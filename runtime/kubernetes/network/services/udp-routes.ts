@@ -12,6 +12,7 @@ import type { Elements } from './service-elements.ts';
 export interface UdpRoute {
   /** Null for all addresses of the node. */
   readonly address: string | null;
+  /** 0 for all ports that have no route of their own. The endpoint's port is then 0 too. */
   readonly port: string;
   /** `ADDRESS PORT` */
   readonly endpoint: string;
@@ -24,6 +25,8 @@ const udpEndpoint = /^(?:node-endpoints|endpoints (\S+) \.) udp \. (\d+) /;
 
 export function udpRoutesOf(elements: Elements): readonly UdpRoute[] {
   return [...elements].flatMap(([element, value]) => {
+    if (element.startsWith('other-ports '))
+      return [{ address: element.split(' ')[1]!, port: '0', endpoint: `${value} 0` }];
     const [, address = null, port] = udpEndpoint.exec(element) ?? [];
     return port === undefined ? [] : [{ address, port, endpoint: value.replace(' . ', ' ') }];
   });

@@ -4,7 +4,7 @@ import { hostPortsOf, isSamePort } from '../../apiserver/kinds/core/pods/host-po
 import { allContainersOf, type PodEnd } from '../plan/observed.ts';
 
 /** Kernel parameters that affect only the pod that sets them, and so cannot harm other pods. */
-const safeSysctls = new Set([
+export const safeSysctls = new Set([
   'kernel.shm_rmid_forced',
   'net.ipv4.ip_local_port_range',
   'net.ipv4.ip_local_reserved_ports',

@@ -47,7 +47,14 @@ bool parse_udp_routes(const char *text, struct udp_routes *routes, struct proble
   return true;
 }
 
+static bool has(const struct udp_routes *routes, const struct udp_route *route,
+                int (*compare)(const void *, const void *)) {
+  return bsearch(route, routes->sorted, routes->count, sizeof *route, compare) != NULL;
+}
+
 bool is_stale_route(const struct udp_routes *routes, const struct udp_route *route) {
-  return bsearch(route, routes->sorted, routes->count, sizeof *route, compare_frontends) != NULL &&
-         bsearch(route, routes->sorted, routes->count, sizeof *route, compare_routes) == NULL;
+  if (has(routes, route, compare_frontends)) return !has(routes, route, compare_routes);
+  struct udp_route portless = *route;
+  portless.frontend.port = portless.endpoint.port = 0;
+  return has(routes, &portless, compare_frontends) && !has(routes, &portless, compare_routes);
 }

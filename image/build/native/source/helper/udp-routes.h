@@ -24,5 +24,5 @@ struct udp_routes {
 /* Reads lines of the form `ADDRESS PORT [ADDRESS PORT]`. The caller frees `sorted`, also after a failure. */
 bool parse_udp_routes(const char *text, struct udp_routes *routes, struct problem *problem);
 
-/* Whether the route's frontend is listed, but not with the route's endpoint. */
+/* Whether the route's frontend is listed, but not with the route's endpoint. Port 0 lists all other ports. */
 bool is_stale_route(const struct udp_routes *routes, const struct udp_route *route);
