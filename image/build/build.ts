@@ -162,7 +162,11 @@ export async function buildImage(options: BuildOptions): Promise<BuildReport> {
 }
 
 function fetchesApplication({ images, charts, kustomize, pullImages }: Recipe): boolean {
-  return pullImages || charts.length + kustomize.length > 0 || images.some(({ pull }) => pull !== undefined);
+  return (
+    pullImages ||
+    charts.length + kustomize.length > 0 ||
+    images.some((one) => one.pull ?? one.from ?? one.node ?? one.build)
+  );
 }
 
 async function makeSigner(

@@ -1,4 +1,4 @@
-/** Pulls the images of a recipe and, on request, those that its objects name. */
+/** Provides the images of a recipe and, on request, those that its objects name. */
 import type { ParsedManifest } from '../../../runtime/components/manifests/parse/parse-manifests.ts';
 import {
   completeName,
@@ -8,15 +8,17 @@ import {
 } from '../../../runtime/kubernetes/node/registries/reference.ts';
 import { type Architecture, architectureOf } from '../../base/architecture.ts';
 import { BuildError } from '../../base/build-error.ts';
+import type { ApplicationLock } from '../packages/lock.ts';
 import { imageSchema, type RecipeImage } from '../recipe/images-schema.ts';
 import type { LocatedRecipe } from '../recipe/parse.ts';
 import { type ApplicationContext, atPlace } from './context.ts';
 import { findUnnamedImages, type NamedImage, namedImages } from './named-images.ts';
+import { provideOwnImage } from './provide-own-image.ts';
 import { pullImage } from './pull-image.ts';
 
 const localHost = 'trivet.local';
 
-/** Returns all images, the pulled ones with their digests. Without an architecture, nothing is pulled. */
+/** Returns all images, the pulled ones with their digests. Without an architecture, nothing is pulled or built. */
 export async function provideImages(
   { recipe, placeOf }: LocatedRecipe,
   manifests: readonly ParsedManifest[],
@@ -25,21 +27,27 @@ export async function provideImages(
 ): Promise<RecipeImage[]> {
   const images: RecipeImage[] = [];
   const covered = new Set<string>();
+  const targets = { made: architecture, ofRecipe: recipe.architecture.map(architectureOf) };
   const add = async (image: RecipeImage, place: string): Promise<void> => {
     const { pull } = image;
+    if (pull === undefined) {
+      covered.add(image.reference);
+      images.push(await atPlace(place, context, (own) => provideOwnImage(image, targets, own)));
+      return;
+    }
     const digests =
-      pull === undefined || architecture === null
+      architecture === null
         ? []
         : await atPlace(`${place}: ${pull}`, context, (own) =>
-            pullImage({ ...image, pull }, architecture, own),
+            pullImage({ ...image, pull }, architecture, own, targets.ofRecipe),
           );
     covered.add(image.reference);
-    for (const digest of pull === undefined ? [] : [...digests, image.digest, parseReference(pull).digest])
+    for (const digest of [...digests, image.digest, parseReference(pull).digest])
       if (digest) covered.add(nameWithDigest(image.reference, digest));
     images.push(digests.length === 0 ? image : { ...image, digest: digests[0] });
   };
   for (const [index, image] of recipe.images.entries()) await add(image, placeOf('images', index));
-  const platforms = architecture === null ? recipe.architecture.map(architectureOf) : [architecture];
+  const platforms = architecture === null ? targets.ofRecipe : [architecture];
   const named = namedImages(
     manifests,
     platforms.map(({ debian }) => debian),
@@ -71,6 +79,16 @@ export async function provideImages(
   );
   for (const sentence of findUnnamedImages(manifests)) context.warn(sentence);
   return images;
+}
+
+/** Returns the entries of the lock file for the result of `provideImages`. */
+export function pinsOf(images: readonly RecipeImage[]): ApplicationLock {
+  const pulled = images.flatMap(({ pull, from, digest }) => {
+    const name = pull ?? from;
+    return name && digest ? [{ name, digest }] : [];
+  });
+  const nodePackages = images.flatMap(({ name, installed }) => (installed ? [{ name, ...installed }] : []));
+  return { ...(pulled.length > 0 && { pulled }), ...(nodePackages.length > 0 && { nodePackages }) };
 }
 
 function isBuiltIn(name: string): boolean {

@@ -3,7 +3,7 @@
 import { parseReference } from '../../../runtime/kubernetes/node/registries/reference.ts';
 import type { Architecture } from '../../base/architecture.ts';
 import { BuildError } from '../../base/build-error.ts';
-import { openPulledImage } from '../containers/pulled-image.ts';
+import { findPlatformFault, openPulledImage } from '../containers/pulled-image.ts';
 import { Repository } from '../registry/repository.ts';
 import { type ApplicationContext, notLocked } from './context.ts';
 
@@ -12,16 +12,27 @@ export interface Pull {
   readonly digest?: string | undefined;
 }
 
-/** Returns the digests of `PulledImage`. The first one belongs into the lock file. */
+/**
+ * Returns the digests of `PulledImage`. The first one belongs into the lock file.
+ * @param ofRecipe the recipe's architectures. `trivet up` pulls for another one, and warns if the image would
+ * not exist for the devices.
+ */
 export async function pullImage(
   image: Pull,
   architecture: Architecture,
   context: ApplicationContext,
+  ofRecipe: readonly Architecture[] = [],
 ): Promise<readonly string[]> {
   const repository = new Repository(parseReference(image.pull), context);
   const digest = await chooseDigest(image, repository, context);
-  return (await openPulledImage(image.pull, digest, { cache: context.cache, architecture, repository }))
-    .digests;
+  const target = { cache: context.cache, architecture, repository };
+  const { digests } = await openPulledImage(image.pull, digest, target);
+  for (const other of context.offline || context.lock !== null ? [] : ofRecipe) {
+    if (other.name === architecture.name) continue;
+    const fault = await findPlatformFault(digest, { ...target, architecture: other });
+    if (fault !== null) context.warn(fault);
+  }
+  return digests;
 }
 
 async function chooseDigest(

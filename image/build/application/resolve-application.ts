@@ -21,7 +21,7 @@ import { askForUndo } from './ask-for-undo.ts';
 import type { ApplicationContext } from './context.ts';
 import type { PreviousVersion } from './previous/compare-versions.ts';
 import type { Removals } from './previous/removals.ts';
-import { provideImages } from './provide-images.ts';
+import { pinsOf, provideImages } from './provide-images.ts';
 import { withRecipeSecrets } from './recipe-secrets.ts';
 import { withReleaseRules } from './release-rules.ts';
 import { checkUnlessPassed } from './remember-check.ts';
@@ -97,11 +97,10 @@ export async function resolveApplication(
       await import('./previous/compare-versions.ts')
     ).compareWithPrevious(manifests, options.previous, options));
   const images = await provideImages(resolved, forms, options.architecture, context);
-  const pulled = images.flatMap(({ pull, digest }) => (pull && digest ? [{ name: pull, digest }] : []));
   return {
     ...withManifests(withImages(resolved, images), manifests),
     removals,
-    pins: { ...rendered.pins, ...(pulled.length > 0 && { pulled }) },
+    pins: { ...rendered.pins, ...pinsOf(images) },
   };
 }
 

@@ -1,5 +1,5 @@
 /**
- * Makes the content of a container image from Debian packages and the recipe's files. The packages'
+ * Makes the base of a container image from Debian packages. The packages'
  * installation scripts never run, and documentation is left out, as in the appliance's root file system.
  */
 
@@ -18,20 +18,15 @@ import {
 } from '../../base/file-tree/file-tree.ts';
 import { readDebPart } from '../packages/archives/deb.ts';
 import { authorityFiles, joinAuthorities } from '../packages/authorities.ts';
-import { contentOf } from '../recipe/file-schema.ts';
-import type { RecipeImage } from '../recipe/images-schema.ts';
-import { placeFolder } from './read-folder.ts';
+import { searchPath } from './run-settings.ts';
 import { groups, users } from './users.ts';
 import type { ImageContent } from './write-image.ts';
 
 export interface DebianImageOptions {
-  readonly image: RecipeImage;
   /** The paths of the packages' files, dependencies included. */
   readonly packageFiles: readonly string[];
   /** A directory for the unpacked archives. They must stay until the image has been written. */
   readonly workDirectory: string;
-  /** The image's `folders` are relative to this directory. */
-  readonly recipeDirectory?: string;
 }
 
 const directories: Readonly<Record<string, number>> = {
@@ -50,10 +45,9 @@ const mergedDirectories = ['bin', 'sbin', 'lib', 'lib64'];
 /** Documentation is left out, except the copyright files: an image must not be distributed without them. */
 const documentation =
   /^usr\/share\/((man|info|lintian|locale|bash-completion|bug)(\/|$)|doc\/[^/]+\/(?!copyright$))/;
-const searchPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
 export async function makeDebianImage(options: DebianImageOptions): Promise<ImageContent> {
-  const { image, packageFiles, workDirectory, recipeDirectory = '.' } = options;
+  const { packageFiles, workDirectory } = options;
   const root = newSystem();
   for (const [index, file] of packageFiles.entries()) {
     const archive = path.join(workDirectory, `${index}.tar`);
@@ -67,20 +61,7 @@ export async function makeDebianImage(options: DebianImageOptions): Promise<Imag
     ['etc/group', groups],
   ] as const)
     if (lookUp(root, name) === undefined) placeFile(root, name, Buffer.from(text), 0o644);
-  for (const folder of image.folders ?? [])
-    await placeFolder(root, folder.path, path.resolve(recipeDirectory, folder.source));
-  for (const file of image.files ?? [])
-    placeFile(root, file.path, contentOf(file), Number.parseInt(file.mode, 8));
-  const environment = { PATH: searchPath, ...image.environment };
-  return {
-    root,
-    settings: {
-      Entrypoint: image.command ?? [],
-      Env: Object.entries(environment).map(([name, value]) => `${name}=${value}`),
-      WorkingDir: '/',
-      ...(image.user === undefined ? {} : { User: image.user }),
-    },
-  };
+  return { root, settings: { Entrypoint: [], Env: [`PATH=${searchPath}`], WorkingDir: '/' } };
 }
 
 function newSystem(): DirectoryNode {

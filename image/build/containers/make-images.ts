@@ -15,6 +15,7 @@ import { localReference, pauseName, type RecipeImage } from '../recipe/images-sc
 import type { AddedArchive } from '../root/erofs.ts';
 import { placeCopy, placeDirectory } from '../root/place.ts';
 import { mergeLayers, readArchiveImage } from './archive-image.ts';
+import { composeImage } from './compose-image.ts';
 import { makeDebianImage } from './debian-image.ts';
 import { makePauseImage } from './pause-image.ts';
 import { openPulledImage } from './pulled-image.ts';
@@ -59,29 +60,31 @@ export async function makeImages(options: MakeImagesOptions): Promise<readonly M
   ];
   for (const image of options.images) {
     const packages = options.packages.find(({ name }) => name === image.name)?.packages ?? [];
-    // Leave out the archive's path: its digest identifies the archive, wherever the file is.
-    const inputs = [{ ...image, archive: null }, packages.map(({ sha256 }) => sha256)];
-    const read = async (workDirectory: string): Promise<ImageContent> => {
-      const { architecture, recipeDirectory } = options;
-      if (image.pull !== undefined) {
-        // `resolveApplication` has set the digest, and has filled the cache.
-        const { layout, digests } = await openPulledImage(image.pull, image.digest!, options);
-        const aliases = digests.map((digest) => nameWithDigest(image.reference, digest));
-        return { ...(await mergeLayers(layout, { architecture, workDirectory })), aliases };
-      }
-      if (image.archive === undefined)
-        return makeDebianImage({
-          image,
-          packageFiles: packages.map(options.packageFile),
-          workDirectory,
-          recipeDirectory,
-        });
-      const file = path.resolve(recipeDirectory, image.archive);
-      return readArchiveImage({ file, architecture, workDirectory });
-    };
+    // Leave out the paths of archives and projects: their digests identify them, wherever they are.
+    const pinned = { ...image, archive: null, build: undefined, node: image.node?.digest };
+    const inputs = [pinned, packages.map(({ sha256 }) => sha256)];
+    const files = packages.map(options.packageFile);
+    const read = (workDirectory: string) => readContent(image, files, { ...options, workDirectory });
     made.push(await makeImage(options, image.name, image.reference, inputs, read));
   }
   return made;
+}
+
+/** `resolveApplication` has set the digests, has run the engine for `build`, and has filled the cache. */
+async function readContent(
+  image: RecipeImage,
+  packageFiles: readonly string[],
+  options: MakeImagesOptions & { readonly workDirectory: string },
+): Promise<ImageContent> {
+  if (image.archive !== undefined)
+    return readArchiveImage({ ...options, file: path.resolve(options.recipeDirectory, image.archive) });
+  const pulled = image.pull ?? image.from;
+  if (pulled === undefined)
+    return composeImage(await makeDebianImage({ ...options, packageFiles }), image, options);
+  const { layout, digests } = await openPulledImage(pulled, image.digest!, options);
+  const content = await mergeLayers(layout, options);
+  if (image.from !== undefined) return composeImage(content, image, options);
+  return { ...content, aliases: digests.map((digest) => nameWithDigest(image.reference, digest)) };
 }
 
 /** @param inputs everything from which `read` makes the content. */

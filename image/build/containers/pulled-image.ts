@@ -65,6 +65,21 @@ export async function openPulledImage(
   return { layout, digests: [digest] };
 }
 
+/** Returns why an image that `openPulledImage` has fetched is not for another architecture. Downloads nothing. */
+export async function findPlatformFault(
+  digest: string,
+  { cache, architecture }: PullTarget,
+): Promise<string | null> {
+  const document = parseManifest(await readFile(blobFile(cache, digest)));
+  const platforms: readonly ({ os: string; architecture: string } | undefined)[] =
+    'manifests' in document
+      ? document.manifests.map(({ platform }) => platform)
+      : [JSON.parse(await readFile(blobFile(cache, document.config.digest), 'utf8'))];
+  const wanted = `linux/${architecture.debian}`;
+  const names = platforms.map((one) => (one === undefined ? wanted : `${one.os}/${one.architecture}`));
+  return names.includes(wanted) ? null : lacksPlatform(names, wanted).message;
+}
+
 function lacksPlatform(found: readonly string[], wanted: string): BuildError {
   const names = [...new Set(found)].filter((name) => name !== 'unknown/unknown').join(', ');
   return new BuildError(

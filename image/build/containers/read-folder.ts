@@ -1,4 +1,5 @@
 /** Reads a folder of the user for a container image. Owners, dates and the umask do not reach the image. */
+import type { Stats } from 'node:fs';
 import { lstat, readdir, readlink } from 'node:fs/promises';
 import path from 'node:path';
 import { messageOf } from '../../../runtime/base/message-of.ts';
@@ -16,10 +17,22 @@ import {
 import { sha256OfFile } from '../disk/write-disk.ts';
 import { digestOf } from './write-image.ts';
 
+/** Decides about the entries of a folder, by their paths relative to it. */
+export interface FolderFilter {
+  /** Whether the entry is read at all. */
+  readonly visits: (name: string) => boolean;
+  /** Whether a visited entry is kept. A directory with kept entries always stays. */
+  readonly keeps: (name: string) => boolean;
+}
+
 /** Adds the folder's content to the directory `target`, which keeps its other files. */
 export async function placeFolder(root: DirectoryNode, target: string, folder: string): Promise<void> {
+  placeTree(root, target, await readFolder(folder));
+}
+
+export function placeTree(root: DirectoryNode, target: string, tree: DirectoryNode): void {
   directoryAt(root, namesOf(target));
-  for (const { path: name, node } of walk(await readDirectory(folder))) {
+  for (const { path: name, node } of walk(tree)) {
     if (node.kind === 'directory') directoryAt(root, namesOf(`${target}/${name}`));
     else place(root, `${target}/${name}`, node);
   }
@@ -28,12 +41,7 @@ export async function placeFolder(root: DirectoryNode, target: string, folder: s
 /** @throws BuildError if the folder cannot be read */
 export async function folderDigest(folder: string): Promise<string> {
   try {
-    const entries: unknown[] = [];
-    for (const { path: name, node } of walk(await readDirectory(folder))) {
-      const hash = node.kind === 'file' ? await sha256OfFile(path.join(folder, name)) : '';
-      entries.push([name, node.kind, node.ownership.mode, node.kind === 'link' ? node.target : hash]);
-    }
-    return digestOf(JSON.stringify(entries));
+    return await treeDigest(await readFolder(folder), folder);
   } catch (error) {
     throw new BuildError(
       'recipe',
@@ -42,20 +50,37 @@ export async function folderDigest(folder: string): Promise<string> {
   }
 }
 
+/** @param tree the result of `readFolder` for `folder` */
+export async function treeDigest(tree: DirectoryNode, folder: string): Promise<string> {
+  const entries: unknown[] = [];
+  for (const { path: name, node } of walk(tree)) {
+    const hash = node.kind === 'file' ? await sha256OfFile(path.join(folder, name)) : '';
+    entries.push([name, node.kind, node.ownership.mode, node.kind === 'link' ? node.target : hash]);
+  }
+  return digestOf(JSON.stringify(entries));
+}
+
 /**
  * Unlike `file-tree/read-directory.ts`, ignores hard links and most of the mode, which differ between copies.
  */
-async function readDirectory(folder: string): Promise<DirectoryNode> {
+export async function readFolder(folder: string, filter?: FolderFilter, above = ''): Promise<DirectoryNode> {
   const directory = newDirectory();
-  // Git's files differ between clones, and may contain a login.
-  for (const name of await readdir(folder))
-    if (name !== '.git') directory.entries.set(name, await readNode(path.join(folder, name)));
+  for (const name of await readdir(folder)) {
+    const relative = `${above}${name}`;
+    // Git's files differ between clones, and may contain a login.
+    if (name === '.git' || filter?.visits(relative) === false) continue;
+    const file = path.join(folder, name);
+    const stats = await lstat(file);
+    const isKept = filter?.keeps(relative) ?? true;
+    if (stats.isDirectory()) {
+      const inner = await readFolder(file, filter, `${relative}/`);
+      if (isKept || inner.entries.size > 0) directory.entries.set(name, inner);
+    } else if (isKept) directory.entries.set(name, await readNode(file, stats));
+  }
   return directory;
 }
 
-async function readNode(file: string): Promise<TreeNode> {
-  const stats = await lstat(file);
-  if (stats.isDirectory()) return readDirectory(file);
+async function readNode(file: string, stats: Stats): Promise<TreeNode> {
   if (stats.isSymbolicLink())
     return { kind: 'link', ownership: ownedByRoot(0o777), target: await readlink(file) };
   if (!stats.isFile()) throw new Error(`${file} is a socket, pipe or device`);

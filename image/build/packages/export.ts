@@ -87,11 +87,15 @@ async function* listInputs(lock: InputLock, source: Cache): AsyncGenerator<Input
     const isIntact = async (file: string) => hasIntegrity(await readFile(file), item.integrity);
     yield { name: item.name, fileIn: (cache) => npmFile(cache, item), isIntact };
   }
-  for (const { name, digest } of [...(lock.pulled ?? []), ...(lock.charts ?? [])])
+  for (const { name, digest } of [
+    ...(lock.pulled ?? []),
+    ...(lock.charts ?? []),
+    ...(lock.nodePackages ?? []),
+  ])
     yield* listBlobs(name, digest, source);
 }
 
-/** Yields a chart's archive, or a manifest with its parts. Local charts and other platforms have no blob. */
+/** Yields an archive, or a manifest with its parts. Local charts and other platforms have no blob. */
 async function* listBlobs(name: string, digest: string, source: Cache): AsyncGenerator<Input> {
   if (!hasBlob(source, digest)) return;
   const blob = (one: string): Input => {

@@ -41,7 +41,6 @@ t.test('the build warns about packages that differ from an installation', async 
 t.test('a container image with ca-certificates has the bundle', async (t) => {
   const packageFiles = lock.images[0]!.packages.map((item) => packageFile(cache, item));
   const { root } = await makeDebianImage({
-    image: parsed.recipe.images[0]!,
     packageFiles,
     workDirectory: t.testdir(),
   });

@@ -19,6 +19,7 @@ import { installerNeeds } from '../installer/needs.ts';
 import { overlayTools } from '../plan/board-parts.ts';
 import type { ImagePlan } from '../plan/plan.ts';
 import { guestPackages } from '../recipe/guest-agents.ts';
+import { debianPackagesOf } from '../recipe/images-schema.ts';
 import { hostArchitecture, toolPackages } from '../tools/tools.ts';
 import { openApt, updateLists } from './apt.ts';
 import { barePackages, loaderPackages } from './base-packages.ts';
@@ -114,9 +115,11 @@ async function resolveAll(options: InputOptions): Promise<InputLock> {
       ? base
       : await resolvePackages(target, cache, [...plan.basePackages, ...plan.extraPackages]);
   const images: ImagePackages[] = [];
-  for (const { name, debian } of plan.images)
-    if (debian !== undefined)
-      images.push({ name, packages: [...(await resolvePackages(target, cache, debian))] });
+  for (const image of plan.images) {
+    const names = debianPackagesOf(image);
+    if (names)
+      images.push({ name: image.name, packages: [...(await resolvePackages(target, cache, names))] });
+  }
   images.push(...(await resolveAddonPackages(target, cache)));
   return {
     format: 1,

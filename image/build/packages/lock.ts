@@ -43,6 +43,10 @@ const applicationSchema = z.strictObject({
   charts: z.array(chartSchema).optional(),
   /** Container images from registries. */
   pulled: z.array(z.strictObject({ name: z.string(), digest: digestSchema })).optional(),
+  /** The installed packages of Node projects. `inputs` is a hash of npm's lock file and the platform. */
+  nodePackages: z
+    .array(z.strictObject({ name: z.string(), inputs: z.string(), digest: digestSchema }))
+    .optional(),
 });
 
 export type ApplicationLock = z.infer<typeof applicationSchema> & Pick<Lock, 'dates'>;

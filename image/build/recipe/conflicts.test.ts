@@ -60,11 +60,14 @@ t.test('parseRecipe reports each conflict between fields once, with its field an
       /images\[1\]\.name: .* has the name web/,
     ],
     ['images: [{ name: pause, archive: a }]', /images\[0\]\.name: is the name of a built-in image/],
-    ['images: [{ name: web }]', /images\[0\]: needs exactly one of "pull", "debian" and "archive"/],
+    [
+      'images: [{ name: web }]',
+      /images\[0\]: needs exactly one of "pull", "from", "node", "debian", "build" and "archive"/,
+    ],
     ['images: [{ name: web, debian: [nginx] }]', /images\[0\]: needs "command"/],
     [
       'images: [{ name: web, archive: a, user: "1" }]',
-      /images\[0\]\.user: is only for images from Debian packages/,
+      /images\[0\]\.user: is only for images with "debian", "from" or "node"/,
     ],
     [
       'images: [{ name: web, archive: a, reference: "Shop:1" }]',

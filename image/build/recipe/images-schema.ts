@@ -1,6 +1,6 @@
 /**
- * The schema of a container image that is part of the appliance image. Such a container image is made from
- * Debian packages, or comes from a registry or an archive.
+ * The schema of a container image that is part of the appliance image. Such a container image is composed of
+ * a base and the user's files, or comes complete from a registry, an archive or the user's container engine.
  */
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
@@ -48,7 +48,48 @@ const folderSchema = z.strictObject({
     ),
 });
 
-const forPackages = ['command', 'files', 'folders', 'environment', 'user'] as const;
+const nodeSchema = z.strictObject({
+  source: z.string().min(1).describe('The folder with package.json, relative to the recipe.'),
+  exclude: z
+    .array(z.string().min(1))
+    .optional()
+    .describe('Further files to leave out, as patterns like those of `.dockerignore`.'),
+  digest: folderSchema.shape.digest,
+});
+
+const buildSchema = z
+  .strictObject({
+    context: z.string().min(1).describe('The folder that the engine builds, relative to the recipe.'),
+    dockerfile: z
+      .string()
+      .min(1)
+      .optional()
+      .describe('The Dockerfile, relative to `context`. The default is `Dockerfile` or `Containerfile`.'),
+    dockerfileInline: z.string().min(1).optional().describe('The text of the Dockerfile, instead of a file.'),
+    args: z
+      .record(z.string().regex(/^[^=\s\0]+$/), z.string())
+      .optional()
+      .describe('Values for `ARG`. They are not written into the recipe beside the finished image.'),
+    target: z.string().min(1).optional().describe('The stage to build. The default is the last one.'),
+  })
+  .refine(({ dockerfile, dockerfileInline }) => dockerfile === undefined || dockerfileInline === undefined, {
+    message: 'has both "dockerfile" and "dockerfileInline": remove one',
+  });
+
+export type NodeSource = z.infer<typeof nodeSchema>;
+export type BuildSource = z.infer<typeof buildSchema>;
+
+/** The facts that resolving adds to an image. They are not fields of a recipe. */
+interface Resolved {
+  /** Decides which faults stop a build (`containers/checks/findings.ts`). Absent for released recipes. */
+  readonly rules?: 'edition' | 'strict';
+  /** The archive of a Node project's packages in the cache, and the hash of what it was installed from. */
+  readonly installed?: { readonly inputs: string; readonly digest: string };
+}
+
+const completeSources = ['pull', 'archive', 'build'] as const;
+const composedSources = ['debian', 'from', 'node'] as const;
+const forComposed = ['command', 'files', 'folders', 'environment', 'user', 'workingDirectory'] as const;
 
 export const imageSchema = z
   .strictObject({
@@ -69,12 +110,31 @@ export const imageSchema = z
       .array(packageName)
       .min(1)
       .optional()
-      .describe('Make the image from these Debian packages and their dependencies.'),
+      .describe('Make the image from these Debian packages and their dependencies. With `node`, add them.'),
+    from: referenceSchema
+      .optional()
+      .describe(
+        'Make the image from this image of a registry, such as `nginx:1.27`, and your own files. The lock file records its digest.',
+      ),
+    node: z
+      .union([z.string().min(1), nodeSchema])
+      .optional()
+      .describe(
+        'Make the image from the Node project in this folder, relative to the recipe, with the production packages of its package-lock.json.',
+      ),
+    build: z
+      .union([z.string().min(1), buildSchema])
+      .optional()
+      .describe(
+        'Build the Dockerfile in this folder, relative to the recipe, with Docker, Podman or Buildah.',
+      ),
     command: z
       .array(z.string())
       .min(1)
       .optional()
-      .describe('The program that containers of this image run, with its arguments. Required with `debian`.'),
+      .describe(
+        'The program that containers of this image run, with its arguments. Required with `debian`. The default is that of `from`, or the start script of `node`.',
+      ),
     files: z.array(containerFileSchema).optional().describe('Your own files in the image.'),
     folders: z
       .array(folderSchema)
@@ -89,7 +149,15 @@ export const imageSchema = z
       .regex(/^\d+(:\d+)?$/, 'must be a number in quotes, such as "1000" or "1000:1000"')
       .optional()
       .describe(
-        'The numeric user, and optionally group, that runs the command: `"1000"` or `"1000:1000"`. The default is root.',
+        'The numeric user, and optionally group, that runs the command: `"1000"` or `"1000:1000"`. The default is root, or the user of `from`.',
+      ),
+    workingDirectory: z
+      .string()
+      .regex(/^\/[^\0]*$/, 'must be an absolute path, such as /app')
+      .refine((text) => !text.split('/').includes('..'), 'must not contain ..')
+      .optional()
+      .describe(
+        'The directory in which the command starts. The default is `/`, that of `from`, or `/app` with `node`.',
       ),
     archive: z
       .string()
@@ -101,7 +169,7 @@ export const imageSchema = z
     digest: digestSchema
       .optional()
       .describe(
-        'The digest that the archive must have, or that is pulled. The build writes it into the recipe beside the finished image.',
+        'The digest that the archive must have, or that is pulled for `pull` or `from`. The build writes it into the recipe beside the finished image.',
       ),
   })
   .superRefine((image, context) => {
@@ -109,24 +177,32 @@ export const imageSchema = z
       context.addIssue({ code: 'custom', path: field === null ? [] : [field], message });
     };
     if (image.name === undefined && image.pull === undefined) refuse(null, 'needs "name", such as web');
-    const named = parseReference(image.pull ?? '').digest;
+    const named = parseReference(image.pull ?? image.from ?? '').digest;
     if (named !== null && (image.digest ?? named) !== named)
-      refuse('digest', 'differs from the digest in "pull": remove one');
-    if (![null, named].includes(parseReference(image.reference ?? '').digest))
+      refuse('digest', `differs from the digest in "${image.pull ? 'pull' : 'from'}": remove one`);
+    if (![null, image.pull ? named : null].includes(parseReference(image.reference ?? '').digest))
       refuse('reference', 'must have a tag, not a digest');
-    if ([image.pull, image.debian, image.archive].filter((source) => source !== undefined).length !== 1)
-      refuse(null, 'needs exactly one of "pull", "debian" and "archive"');
-    else if (image.debian !== undefined) {
-      if (image.command === undefined) refuse(null, 'needs "command": the program that its containers run');
-      if (image.digest !== undefined) refuse('digest', 'is only for images from an archive or a registry');
-    } else {
-      for (const field of forPackages)
-        if (image[field] !== undefined) refuse(field, 'is only for images from Debian packages');
-    }
+    const isComposed = composedSources.some((field) => image[field] !== undefined);
+    if (completeSources.filter((field) => image[field] !== undefined).length !== (isComposed ? 0 : 1))
+      return refuse(null, 'needs exactly one of "pull", "from", "node", "debian", "build" and "archive"');
+    if (image.digest !== undefined && (image.pull ?? image.from ?? image.archive) === undefined)
+      refuse('digest', 'is only for images from an archive or a registry');
+    if (image.debian !== undefined && image.from !== undefined)
+      refuse('debian', 'cannot be added to the image in "from": remove one of them, or use "build"');
+    else if (image.debian !== undefined && image.node === undefined && image.command === undefined)
+      refuse(null, 'needs "command": the program that its containers run');
+    const advice = image.pull === undefined ? '' : ': write "from" instead of "pull"';
+    for (const field of isComposed ? [] : forComposed)
+      if (image[field] !== undefined)
+        refuse(field, `is only for images with "debian", "from" or "node"${advice}`);
   })
-  .transform((image) => {
+  .transform(({ node, build, ...image }) => {
     const reference = completeName(image.reference ?? image.pull ?? localReference(image.name!));
-    return { ...image, name: image.name ?? nameFor(reference), reference };
+    const longForms: { node?: NodeSource; build?: BuildSource } & Resolved = {
+      ...(node !== undefined && { node: typeof node === 'string' ? { source: node } : node }),
+      ...(build !== undefined && { build: typeof build === 'string' ? { context: build } : build }),
+    };
+    return { ...image, ...longForms, name: image.name ?? nameFor(reference), reference };
   });
 
 /** The hash tells apart the tags of an image, and the images of different owners. */
@@ -139,3 +215,11 @@ function nameFor(reference: string): string {
 }
 
 export type RecipeImage = z.infer<typeof imageSchema>;
+
+/** The launchers of npm packages need `env` from coreutils, and start scripts need a shell. */
+const nodeBase = ['nodejs', 'ca-certificates', 'coreutils', 'dash'];
+
+/** Returns the Debian packages of an image, without their dependencies. Undefined if it has another base. */
+export function debianPackagesOf({ debian, node, from }: RecipeImage): readonly string[] | undefined {
+  return node === undefined || from !== undefined ? debian : [...new Set([...nodeBase, ...(debian ?? [])])];
+}

@@ -23,7 +23,11 @@ export function relocate(written: Written, from: string, to: string): Written {
   if (board?.overlays !== undefined) moved.set('board', { ...board, overlays: moveSources(board.overlays) });
   if (moved.has('registries')) moved.set('registries', changeEach(moved.get('registries'), 'ca', move));
   if (moved.has('images')) {
-    const images = changeEach(moved.get('images'), 'archive', move);
+    const moveFolder = (field: string) => (value: unknown) =>
+      typeof value === 'string' ? move(value) : (changeEach([value], field, move) as unknown[])[0];
+    const archives = changeEach(moved.get('images'), 'archive', move);
+    const projects = changeEach(archives, 'node', moveFolder('source'));
+    const images = changeEach(projects, 'build', moveFolder('context'));
     moved.set('images', changeEach(changeEach(images, 'files', moveSources), 'folders', moveSources));
   }
   if (moved.has('charts')) {

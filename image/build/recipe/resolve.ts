@@ -10,11 +10,13 @@ import type { Operator } from '../../../runtime/config/operators-schema.ts';
 import { findCaFault, isCaFile, type Registry } from '../../../runtime/config/registries-schema.ts';
 import { BuildError } from '../../base/build-error.ts';
 import { archiveDigest } from '../containers/archive-digest.ts';
+import { projectDigest, withoutOwnFiles } from '../containers/node/project-files.ts';
 import { folderDigest } from '../containers/read-folder.ts';
 import type { FileContent } from './file-schema.ts';
 import type { RecipeImage } from './images-schema.ts';
 import type { ParsedRecipe } from './parse.ts';
 import { readInput } from './read-input.ts';
+import type { Recipe } from './schema.ts';
 
 /**
  * @param file the recipe's file. Paths in the recipe are relative to it.
@@ -23,7 +25,9 @@ import { readInput } from './read-input.ts';
 export async function resolveRecipe({ recipe, written }: ParsedRecipe, file: string): Promise<ParsedRecipe> {
   const directory = path.dirname(file);
   const files = await Promise.all(recipe.files.map((one) => withContent(one, directory)));
-  const images = await Promise.all(recipe.images.map((one) => resolveImage(one, directory)));
+  const images = await Promise.all(
+    recipe.images.map((one) => resolveImage(withRules(one, recipe), file, recipe.keys)),
+  );
   const certificates = await Promise.all(recipe.certificates.map((one) => certificateText(one, directory)));
   const registries = await Promise.all(recipe.registries.map((one) => withCaText(one, directory)));
   const overlays = await Promise.all(
@@ -43,10 +47,11 @@ export async function resolveRecipe({ recipe, written }: ParsedRecipe, file: str
 
 export function withImages({ recipe, written }: ParsedRecipe, images: RecipeImage[]): ParsedRecipe {
   // Archives and folders are too large to embed. They must be beside the recipe when the image is built
-  // again.
-  const portable = images.map((image) => ({
+  // again. The archive that an engine has built replaces `build`, whose arguments can be secrets.
+  const portable = images.map(({ build: _build, rules: _rules, installed: _installed, ...image }) => ({
     ...image,
     ...(image.archive && { archive: path.basename(image.archive) }),
+    ...(image.node && { node: { ...image.node, source: image.name } }),
     ...(image.folders && {
       folders: image.folders.map((one) => ({ ...one, source: path.basename(one.source) })),
     }),
@@ -57,11 +62,23 @@ export function withImages({ recipe, written }: ParsedRecipe, images: RecipeImag
   };
 }
 
+/** A recipe that released versions accept must still build, so its images get no rules. */
+function withRules(image: RecipeImage, { edition, strict }: Recipe): RecipeImage {
+  const isNew = (edition ?? image.from ?? image.node ?? image.build) !== undefined;
+  return isNew ? { ...image, rules: strict ? 'strict' : 'edition' } : image;
+}
+
 /** Embeds the files of a container image, and records the digests of its archive or folders. */
-async function resolveImage(image: RecipeImage, directory: string): Promise<RecipeImage> {
+async function resolveImage(image: RecipeImage, file: string, keys?: string): Promise<RecipeImage> {
   const { archive, files, folders } = image;
-  const pin = async (kind: 'archive' | 'folder', name: string, required?: string): Promise<string> => {
-    const digest = await (kind === 'archive' ? archiveDigest : folderDigest)(path.resolve(directory, name));
+  const directory = path.dirname(file);
+  const pin = async (
+    kind: 'archive' | 'folder',
+    name: string,
+    required: string | undefined,
+    digestAt = kind === 'archive' ? archiveDigest : folderDigest,
+  ): Promise<string> => {
+    const digest = await digestAt(path.resolve(directory, name));
     if (required !== undefined && required !== digest)
       throw new BuildError(
         'recipe',
@@ -70,8 +87,15 @@ async function resolveImage(image: RecipeImage, directory: string): Promise<Reci
     return digest;
   };
   if (archive !== undefined) return { ...image, digest: await pin('archive', archive, image.digest) };
+  const node = image.node && withoutOwnFiles(image.node, directory, [path.basename(file), keys]);
   return {
     ...image,
+    ...(node && {
+      node: {
+        ...node,
+        digest: await pin('folder', node.source, node.digest, (at) => projectDigest(at, node.exclude)),
+      },
+    }),
     ...(files && { files: await Promise.all(files.map((one) => withContent(one, directory))) }),
     ...(folders && {
       folders: await Promise.all(

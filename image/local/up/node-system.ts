@@ -14,6 +14,7 @@ import {
 import { packageFile } from '../../build/packages/fetch.ts';
 import type { ImagePackages } from '../../build/packages/lock.ts';
 import type { ImagePlan } from '../../build/plan/plan.ts';
+import { debianPackagesOf } from '../../build/recipe/images-schema.ts';
 import { addCertificates } from '../../build/root/certificates.ts';
 import { placeExpectedFiles } from '../../build/root/expected-files.ts';
 import { placeCopy, placeDirectory, placeText } from '../../build/root/place.ts';
@@ -100,9 +101,11 @@ export async function makeNodeContent(
 ): Promise<NodeContent> {
   const { pause } = await provideNodePrograms(cache);
   const packages: ImagePackages[] = [];
-  for (const { name, debian } of image.images)
-    if (debian !== undefined)
-      packages.push({ name, packages: await providePackages(cache, debian, image.components) });
+  for (const one of image.images) {
+    const names = debianPackagesOf(one);
+    if (names)
+      packages.push({ name: one.name, packages: await providePackages(cache, names, image.components) });
+  }
   const images = await makeImages({
     images: image.images,
     packages,

@@ -1,0 +1,56 @@
+/**
+ * Turns the image that an engine has built into an archive with one layer. The engine's own archive is not
+ * kept, because its history has the values of `args`, and the dates of the run.
+ */
+import { mkdir, readFile, stat } from 'node:fs/promises';
+import path from 'node:path';
+import { blobName } from '../../../../runtime/base/image-archive/image-archive.ts';
+import { type Cache, cached, cacheKey } from '../../../base/cache/cache.ts';
+import { temporaryDirectory } from '../../../base/cache/temporary.ts';
+import { newDirectory, ownedByRoot, place } from '../../../base/file-tree/file-tree.ts';
+import { writeArchive } from '../../../base/file-tree/write-archive.ts';
+import { archiveDigest } from '../archive-digest.ts';
+import { readArchiveImage } from '../archive-image.ts';
+import { placeFile } from '../debian-image.ts';
+import { imageFiles, writeImage } from '../write-image.ts';
+import { type EngineJob, runEngine } from './run-engine.ts';
+
+/** Returns the archive's path in the cache, and its digest. The engine runs each time, with its own cache. */
+export async function buildArchive(
+  job: Omit<EngineJob, 'workDirectory'>,
+  cache: Cache,
+): Promise<{ readonly archive: string; readonly digest: string }> {
+  await using work = await temporaryDirectory(cache, 'building');
+  const { name, architecture } = job;
+  const file = await runEngine({ ...job, workDirectory: work.directory });
+  const archiveName = `${name}.${architecture.name}.oci.tar`;
+  const key = cacheKey([archiveName, await archiveDigest(file)]);
+  const directory = await cached(cache, 'built-images', key, async (result) => {
+    const output = path.join(work.directory, 'merged');
+    await mkdir(output);
+    const content = await readArchiveImage({ file, architecture, workDirectory: work.directory });
+    await writeImage(content, { reference: name, architecture, sourceDateEpoch: 0, output });
+    await packLayout(output, path.join(result, archiveName));
+  });
+  const archive = path.join(directory, archiveName);
+  return { archive, digest: await archiveDigest(archive) };
+}
+
+/** Packs the files of `writeImage` as an OCI archive. */
+async function packLayout(directory: string, archive: string): Promise<void> {
+  const at = (name: string): string => path.join(directory, name);
+  const { digest, configDigest, diffId } = JSON.parse(await readFile(at(imageFiles.description), 'utf8'));
+  const root = newDirectory();
+  const add = async (name: string, partDigest: string): Promise<number> => {
+    const content = { file: at(name), offset: 0, sizeBytes: (await stat(at(name))).size };
+    place(root, blobName(partDigest), { kind: 'file', ownership: ownedByRoot(0o644), content });
+    return content.sizeBytes;
+  };
+  await add(imageFiles.layer, diffId);
+  await add(imageFiles.config, configDigest);
+  const size = await add(imageFiles.manifest, digest);
+  const manifests = [{ mediaType: 'application/vnd.oci.image.manifest.v1+json', digest, size }];
+  placeFile(root, 'index.json', Buffer.from(JSON.stringify({ schemaVersion: 2, manifests })), 0o644);
+  placeFile(root, 'oci-layout', Buffer.from('{"imageLayoutVersion":"1.0.0"}'), 0o644);
+  await writeArchive(root, archive, 0);
+}

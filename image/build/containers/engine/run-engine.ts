@@ -1,0 +1,147 @@
+/** Builds a Dockerfile with the user's Docker, Podman or Buildah, and saves the image as an archive. */
+import { existsSync, statSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import type { Architecture } from '../../../base/architecture.ts';
+import { BuildError } from '../../../base/build-error.ts';
+import { cacheKey } from '../../../base/cache/cache.ts';
+import { isInstalled } from '../../../base/process/is-installed.ts';
+import { run } from '../../../base/process/run.ts';
+import type { BuildSource } from '../../recipe/images-schema.ts';
+
+export interface EngineJob {
+  readonly name: string;
+  /** Its `context` is an absolute path. */
+  readonly build: BuildSource;
+  readonly architecture: Architecture;
+  /** The user's environment, which tells the engine its daemon, proxy and logins. */
+  readonly environment: Readonly<Record<string, string | undefined>>;
+  readonly workDirectory: string;
+}
+
+type Environment = Readonly<Record<string, string>>;
+
+/** In the order of preference. Without Docker's format, Podman and Buildah drop HEALTHCHECK. */
+const engines = [
+  { program: 'docker', options: [], save: (tag: string, file: string) => ['save', '--output', file, tag] },
+  {
+    program: 'podman',
+    options: ['--format=docker'],
+    save: (tag: string, file: string) => ['save', '--output', file, tag],
+  },
+  {
+    program: 'buildah',
+    options: ['--format=docker', '--layers'],
+    save: (tag: string, file: string) => ['push', tag, `docker-archive:${file}`],
+  },
+] as const;
+
+const alternatives =
+  'Without an engine, use "node" for a Node project, "from" to add files to a pulled image, or "archive" for an image that was built elsewhere.';
+
+/** Variables with these names would change how the engine itself runs. */
+const engineVariable =
+  /^(BUILDAH|BUILDKIT|BUILDX|CONTAINERS?|DOCKER|PODMAN|LD|XDG)_|_PROXY$|^(HOME|TMPDIR)$/i;
+/** Shorter values of `args`, such as `1`, are not hidden in the engine's output, which would be unreadable. */
+const minSecretLength = 4;
+
+/** Returns the path of the Dockerfile, or null for an inline one. @throws BuildError if it is missing */
+export function findDockerfile({ context, dockerfile, dockerfileInline }: BuildSource): string | null {
+  if (statSync(context, { throwIfNoEntry: false })?.isDirectory() !== true)
+    throw new BuildError(
+      'recipe',
+      `there is no folder ${context}: correct "build", which is relative to the recipe.`,
+    );
+  if (dockerfileInline !== undefined) return null;
+  const names = dockerfile === undefined ? ['Dockerfile', 'Containerfile'] : [dockerfile];
+  const file = names.map((name) => path.resolve(context, name)).find(existsSync);
+  if (file !== undefined) return file;
+  throw new BuildError(
+    'recipe',
+    `${context} has no ${names[0]}: write one, or set "build.dockerfile". A Node project needs none with "node".`,
+  );
+}
+
+/** Returns a sentence if no engine is on the PATH. Starts no program. */
+export function findMissingEngine(environment: EngineJob['environment']): string | null {
+  if (engines.some(({ program }) => isInstalled(program, environment.PATH ?? ''))) return null;
+  return `"build" needs Docker, Podman or Buildah, but none is on the PATH: install one. ${alternatives}`;
+}
+
+/**
+ * Returns the path of the archive, in `workDirectory`.
+ * @throws BuildError, whose message continues a line that names the image. It has no value of `args`.
+ */
+export async function runEngine(job: EngineJob): Promise<string> {
+  const { name, build, architecture, workDirectory } = job;
+  const dockerfile = findDockerfile(build) ?? path.join(workDirectory, 'Dockerfile');
+  if (build.dockerfileInline !== undefined) await writeFile(dockerfile, build.dockerfileInline);
+  const env = Object.fromEntries(
+    Object.entries(job.environment).filter(([, value]) => value !== undefined),
+  ) as Environment;
+  const { program, options, save } = await chooseEngine(env);
+  const platform = `linux/${architecture.debian}`;
+  // The tag stays in the engine, so that the next build finds its layers.
+  const tag = `localhost/trivet-build/${name}:${architecture.debian}-${cacheKey(build.context).slice(0, 8)}`;
+  const archive = path.join(workDirectory, 'built.tar');
+  const { words, variables } = passArguments(build.args ?? {}, env);
+  const target = build.target === undefined ? [] : [`--target=${build.target}`];
+  const usual = [`--platform=${platform}`, `--tag=${tag}`, `--file=${dockerfile}`];
+  try {
+    await run(program, ['build', ...options, ...usual, ...target, ...words, build.context], {
+      env: { ...env, ...variables },
+    });
+    await run(program, save(tag, archive), { env });
+  } catch (error) {
+    const output = hideValues(outputOf(error), build.args ?? {});
+    const advice = /exec format error/i.test(output)
+      ? `Its RUN steps need an emulator for ${platform}: install qemu-user-static with binfmt support.`
+      : 'Correct the cause above.';
+    // The error has no cause, because the cause has the values of `args`.
+    throw new BuildError(
+      'command-failed',
+      `${program} could not build ${build.context} for ${platform}:\n${output}\n${advice} ${alternatives}`,
+    );
+  }
+  return archive;
+}
+
+/** Takes the first engine that works, because Docker's command is often installed without a running daemon. */
+async function chooseEngine(env: Environment): Promise<(typeof engines)[number]> {
+  const missing = findMissingEngine(env);
+  if (missing !== null) throw new BuildError('missing-tool', missing);
+  const failures: string[] = [];
+  for (const engine of engines.filter(({ program }) => isInstalled(program, env.PATH))) {
+    const failure = await run(engine.program, ['info'], { env }).then(() => null, outputOf);
+    if (failure === null) return engine;
+    failures.push(`"${engine.program} info" fails:\n${failure}`);
+  }
+  throw new BuildError(
+    'command-failed',
+    `"build" needs a working container engine, but ${failures.join('\n')}\nStart the engine, or get the permission to use it. ${alternatives}`,
+  );
+}
+
+/** Passes values in the environment where that is safe, because all users can read a command line. */
+function passArguments(args: Environment, env: Environment): { words: string[]; variables: Environment } {
+  const isFree = (name: string): boolean => env[name] === undefined && !engineVariable.test(name);
+  const all = Object.entries(args);
+  return {
+    words: all.map(([name, value]) => `--build-arg=${isFree(name) ? name : `${name}=${value}`}`),
+    variables: Object.fromEntries(all.filter(([name]) => isFree(name))),
+  };
+}
+
+/** Returns the end of a program's output. The first line of the error has the command, with its arguments. */
+function outputOf(error: unknown): string {
+  if (!(error instanceof BuildError)) throw error;
+  return error.message.replace(/^A program of the build failed .*\n/, '');
+}
+
+function hideValues(output: string, args: Environment): string {
+  return Object.values(args)
+    .flatMap((value) => value.split('\n').map((line) => line.trim()))
+    .filter((value) => value.length >= minSecretLength)
+    .sort((a, b) => b.length - a.length)
+    .reduce((text, value) => text.replaceAll(value, '***'), output);
+}

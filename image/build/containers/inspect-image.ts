@@ -1,0 +1,79 @@
+/** Answers questions about a pulled image whose parts are in the cache, such as its volumes and its users. */
+import { readFile } from 'node:fs/promises';
+import path from 'node:path';
+import * as z from 'zod';
+import type { Architecture } from '../../base/architecture.ts';
+import { type Cache, cacheKey } from '../../base/cache/cache.ts';
+import { replaceFile } from '../../base/cache/replace-file.ts';
+import { temporaryDirectory } from '../../base/cache/temporary.ts';
+import type { DirectoryNode } from '../../base/file-tree/file-tree.ts';
+import { mergeLayers } from './archive-image.ts';
+import { chooseImage } from './choose-image.ts';
+import { readDocument } from './oci-layout.ts';
+import { openPulledImage } from './pulled-image.ts';
+import { nodeAt, readTextAt } from './read-tree.ts';
+import type { RunSettings } from './write-image.ts';
+
+export interface ImageToInspect {
+  readonly name: string;
+  /** The digest of the index or of the manifest. */
+  readonly digest: string;
+  readonly architecture: Architecture;
+  readonly cache: Cache;
+}
+
+export interface InspectedImage {
+  readonly settings: RunSettings;
+  /** Returns the file at an absolute path, or null if there is none. Follows links within the image. */
+  readText(file: string): Promise<string | null>;
+  /** Returns the C library for which the image's programs are linked. */
+  readLibc(): Promise<Libc>;
+}
+
+export type Libc = 'glibc' | 'musl';
+
+type Question = (root: DirectoryNode) => Promise<string | null>;
+
+const configSchema = z.object({ config: z.record(z.string(), z.unknown()).nullish() });
+
+/** Merging takes seconds, so each merge also answers these usual questions. */
+const usualQuestions: Readonly<Record<string, Question>> = {
+  'text /etc/passwd': (root) => readTextAt(root, '/etc/passwd'),
+  'text /etc/group': (root) => readTextAt(root, '/etc/group'),
+  libc: async (root) => libcOf(root),
+};
+
+/** Reads only the configuration. The layers are merged when the cache lacks the answer to a question. */
+export async function inspectImage(image: ImageToInspect): Promise<InspectedImage> {
+  const { name, digest, architecture, cache } = image;
+  const { layout, digests } = await openPulledImage(name, digest, { cache, architecture });
+  const { config } = await readDocument(
+    layout,
+    (await chooseImage(layout, architecture)).config,
+    configSchema,
+  );
+  const fileOf = (key: string) =>
+    path.join(cache.directory, 'pulled', `fact-${cacheKey([digests.at(-1), key])}`);
+  const ask = async (key: string, question: Question): Promise<string | null> => {
+    const known = await readFile(fileOf(key), 'utf8').catch(() => null);
+    if (known !== null) return JSON.parse(known);
+    await using work = await temporaryDirectory(cache, 'inspecting');
+    const { root } = await mergeLayers(layout, { architecture, workDirectory: work.directory });
+    for (const [other, answer] of Object.entries({ ...usualQuestions, [key]: question }))
+      await replaceFile(fileOf(other), JSON.stringify(await answer(root)));
+    return await question(root);
+  };
+  return {
+    settings: config ?? {},
+    readText: (file) => ask(`text ${file}`, (root) => readTextAt(root, file)),
+    readLibc: async () => (await ask('libc', async (root) => libcOf(root))) as Libc,
+  };
+}
+
+/** Alpine can have glibc's loader for compatibility, and Debian can have musl's. Only Debian has ld.so.conf. */
+function libcOf(root: DirectoryNode): Libc {
+  const libraries = nodeAt(root, '/lib');
+  const names = libraries?.kind === 'directory' ? [...libraries.entries.keys()] : [];
+  const hasMusl = names.some((name) => name.startsWith('ld-musl-'));
+  return hasMusl && nodeAt(root, '/etc/ld.so.conf') === undefined ? 'musl' : 'glibc';
+}
