@@ -92,6 +92,7 @@ export async function makeParts(options: PartsOptions, executable: Promise<Execu
       packageFile: (item) => packageFile(cache, item),
       pause: native.pause,
       recipeDirectory: options.recipeDirectory,
+      warn: (text) => progress.warn(text),
       architecture,
       sourceDateEpoch,
       cache,

@@ -15,6 +15,7 @@ import type { Progress } from '../base/progress.ts';
 import { deviceTreeDirectory, deviceTreeFiles } from './boot/raspberry-pi.ts';
 import { raspberryPi5UpdateFiles } from './boot/raspberry-pi-5.ts';
 import { archivesOf } from './containers/make-images.ts';
+import { listNodePackages } from './containers/node/list-packages.ts';
 import { writeBlockMap } from './disk/block-map.ts';
 import { compressImage } from './disk/compress.ts';
 import { writeFormat } from './disk/formats.ts';
@@ -182,6 +183,7 @@ async function writeDocuments(options: PublishOptions, files: Files, sha256: Dig
         release: releaseNumber,
         packages: [...packages, ...inImages],
         integrities: npm,
+        nodePackages: await listNodePackages(plan.images, options.cache, path.dirname(options.recipeFile)),
         builderVersion,
         notices: parts.binary.notices.components,
         sourceDateEpoch: plan.sourceDateEpoch,
@@ -195,6 +197,9 @@ async function writeDocuments(options: PublishOptions, files: Files, sha256: Dig
   const lock = { ...inputs.lock, node: parts.binary.nodeVersion, kernel: parts.modules.kernelVersion };
   await writeFile(at(files.lock), `${JSON.stringify(lock, null, 2)}\n`);
   await writeFile(at(files.recipe), formatResolvedRecipe(options.parsed, plan));
+  // An engine does not build the same bytes twice, so the recipe beside the image names its result.
+  for (const { build, archive } of plan.images)
+    if (build && archive) await copyFile(archive, at(path.basename(archive)));
 }
 
 /** Describes the packages that are used only in container images. */

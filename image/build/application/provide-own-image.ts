@@ -1,11 +1,25 @@
 /** Fetches, installs or builds what an image with the user's own code needs, and checks that code. */
 import path from 'node:path';
 import type { Architecture } from '../../base/architecture.ts';
+import {
+  checkOwnCommand,
+  checkOwnFiles,
+  type OwnFiles,
+  readOwnFiles,
+} from '../containers/checks/check-own-files.ts';
+import { type Finding, reportFindings } from '../containers/checks/findings.ts';
+import { findForeign, nameBinaries } from '../containers/checks/foreign-programs.ts';
 import { buildArchive } from '../containers/engine/build-archive.ts';
 import { findDockerfile, findMissingEngine } from '../containers/engine/run-engine.ts';
-import { inspectImage } from '../containers/inspect-image.ts';
-import { installPackages } from '../containers/node/install-packages.ts';
-import { readProject } from '../containers/node/read-project.ts';
+import { inspectImage, type Libc } from '../containers/inspect-image.ts';
+import { warnAboutScripts } from '../containers/node/check-packages.ts';
+import {
+  findInstalled,
+  type Installed,
+  installPackages,
+  type NodePlatform,
+} from '../containers/node/install-packages.ts';
+import { type NodeProject, readProject } from '../containers/node/read-project.ts';
 import type { BuildSource, RecipeImage } from '../recipe/images-schema.ts';
 import { type ApplicationContext, atPlace } from './context.ts';
 import { pullImage } from './pull-image.ts';
@@ -25,23 +39,76 @@ export async function provideOwnImage(
 ): Promise<RecipeImage> {
   if (given.archive !== undefined) return given;
   if (given.build !== undefined) return provideBuilt(given, given.build, targets.made, context);
-  const image = await withBase(given, targets, context);
-  const { cache, offline } = context;
-  const { made: architecture } = targets;
-  if (!image.node) return image;
-  const project = await readProject(path.resolve(context.directory, image.node.source));
-  if (architecture === null || project.lockFile === null) return image;
-  const libc = image.from
-    ? await (await inspectImage({ name: image.from, digest: image.digest!, architecture, cache })).readLibc()
-    : 'glibc';
-  return {
-    ...image,
-    installed: await installPackages(
-      project,
-      { architecture, libc },
-      { cache, offline, locked: context.lock?.nodePackages ?? [] },
-    ),
+  return provideComposed(await withBase(given, targets, context), targets, context);
+}
+
+async function provideComposed(
+  image: RecipeImage,
+  targets: Targets,
+  context: ApplicationContext,
+): Promise<RecipeImage> {
+  const { made, ofRecipe } = targets;
+  const warn = (text: string): void => context.warn(`image ${image.name}: ${text}`);
+  const project = image.node ? await readProject(path.resolve(context.directory, image.node.source)) : null;
+  const aboutScripts = project && warnAboutScripts(project);
+  if (aboutScripts) warn(aboutScripts);
+  const libc = await libcOf(image, made, context);
+  const read = async (architecture: Architecture): Promise<OwnFiles> => {
+    const platform = { architecture, libc: libc ?? 'glibc' };
+    const installed = project?.lockFile ? await providePackages(project, platform, targets, context) : null;
+    const options = { cache: context.cache, recipeDirectory: context.directory };
+    return readOwnFiles({ ...image, ...(installed && { installed }) }, options);
   };
+  const findings: Finding[] = [];
+  let result: OwnFiles | undefined;
+  for (const architecture of ofRecipe) {
+    const own = await read(architecture);
+    findings.push(...(await checkOwnFiles(own, { architecture, libc, project })));
+    // `makeImages` checks the command again. Here it is checked to fail early, but not to warn twice.
+    if (made === null || image.rules !== undefined)
+      findings.push(...(await checkOwnCommand(own, architecture)));
+    if (architecture.name === made?.name) result = own;
+  }
+  reportFindings(image, findings, context.warn);
+  if (made === null || result !== undefined) return result?.image ?? image;
+  const local = await read(made);
+  const foreign = findForeign(local.binaries, made, libc);
+  if (foreign.length > 0)
+    warn(`local nodes are ${made.name}, so these files need an emulator there: ${nameBinaries(foreign)}`);
+  return local.image;
+}
+
+/**
+ * Installs the packages for the image that is made now. For a device's architecture, which is only checked,
+ * `trivet up` installs them too. Other commands take them from the cache, or return null.
+ */
+async function providePackages(
+  project: NodeProject,
+  platform: NodePlatform,
+  { made, ofRecipe }: Targets,
+  { cache, offline, lock, warn }: ApplicationContext,
+): Promise<Installed | null> {
+  const options = { cache, offline, locked: lock?.nodePackages ?? [] };
+  const isForLocalNodes = made !== null && !ofRecipe.some(({ name }) => name === made.name);
+  if (platform.architecture.name !== made?.name && !isForLocalNodes)
+    return findInstalled(project, platform, options);
+  const installed = await installPackages(project, platform, options);
+  if (options.locked.some(({ inputs, digest }) => inputs === installed.inputs && digest !== installed.digest))
+    warn(
+      'npm has installed other files than the lock file records: use --inputs, or the npm of the first build',
+    );
+  return installed;
+}
+
+/** Returns null if it is unknown. The layers of a base are read only if Node packages depend on the answer. */
+async function libcOf(
+  { from, digest, node }: RecipeImage,
+  architecture: Architecture | null,
+  { cache }: ApplicationContext,
+): Promise<Libc | null> {
+  if (from === undefined) return 'glibc';
+  if (node === undefined || architecture === null) return null;
+  return (await inspectImage({ name: from, digest: digest!, architecture, cache })).readLibc();
 }
 
 async function provideBuilt(

@@ -15,6 +15,8 @@ import { localReference, pauseName, type RecipeImage } from '../recipe/images-sc
 import type { AddedArchive } from '../root/erofs.ts';
 import { placeCopy, placeDirectory } from '../root/place.ts';
 import { mergeLayers, readArchiveImage } from './archive-image.ts';
+import { checkMadeImage } from './checks/check-made-image.ts';
+import { reportFindings } from './checks/findings.ts';
 import { composeImage } from './compose-image.ts';
 import { makeDebianImage } from './debian-image.ts';
 import { makePauseImage } from './pause-image.ts';
@@ -37,6 +39,8 @@ export interface MakeImagesOptions extends ImageTarget {
   readonly pause: string;
   /** The directory of the recipe, to which the paths of archives are relative. */
   readonly recipeDirectory: string;
+  /** Gets the faults of images that do not stop the build. */
+  readonly warn?: (text: string) => void;
 }
 
 export interface MadeImage {
@@ -65,7 +69,10 @@ export async function makeImages(options: MakeImagesOptions): Promise<readonly M
     const inputs = [pinned, packages.map(({ sha256 }) => sha256)];
     const files = packages.map(options.packageFile);
     const read = (workDirectory: string) => readContent(image, files, { ...options, workDirectory });
-    made.push(await makeImage(options, image.name, image.reference, inputs, read));
+    const result = await makeImage(options, image.name, image.reference, inputs, read);
+    const findings = await checkMadeImage(image, { ...options, directory: result.directory, packages });
+    reportFindings(image, findings, options.warn ?? (() => {}));
+    made.push(result);
   }
   return made;
 }

@@ -18,29 +18,43 @@ export async function warnAboutPackages(
       (name) =>
         `packages: ${name} belongs to the base system, which has only the files that Trivet needs: use its other programs from a container image`,
     );
-  const check = async (
-    field: string,
-    packages: readonly Package[],
-    context: ScriptContext,
-  ): Promise<void> => {
-    for (const item of packages) {
-      const effects = findScriptEffects(await readScript(cache, item), context);
-      if (effects.length > 0)
-        warnings.push(
-          `${field}: the installation script of ${item.name} does not run. It would ${effects.join(', ')}. If your program needs that, add the result under "files"`,
-        );
-    }
-  };
-  await check('packages', wantedOf(lock.extra, recipe.packages), {
-    files: recipe.files.map(({ path }) => path),
-    createsAccounts: true,
-  });
-  for (const { name, debian = [], files = [] } of recipe.images) {
-    const packages = lock.images.find((image) => image.name === name)?.packages ?? [];
-    await check(`image ${name}`, wantedOf(packages, debian), {
-      files: files.map(({ path }) => path),
-      createsAccounts: false,
-    });
+  const context = { files: recipe.files.map(({ path }) => path), createsAccounts: true };
+  return [
+    ...warnings,
+    ...(await warnAboutScripts(cache, 'packages', wantedOf(lock.extra, recipe.packages), context)),
+    ...(await warnAboutImagePackages(cache, recipe.images, lock.images)),
+  ];
+}
+
+/** Warns about the packages of container images. They must be in the cache. */
+export async function warnAboutImagePackages(
+  cache: Cache,
+  images: Readonly<Recipe['images']>,
+  locked: InputLock['images'],
+): Promise<readonly string[]> {
+  const warnings: string[] = [];
+  for (const { name, debian = [], files = [], user, rules } of images) {
+    const packages = wantedOf(locked.find((image) => image.name === name)?.packages ?? [], debian);
+    const accounts = user !== undefined && rules !== undefined ? ['/etc/passwd'] : [];
+    const context = { files: [...files.map(({ path }) => path), ...accounts], createsAccounts: false };
+    warnings.push(...(await warnAboutScripts(cache, `image ${name}`, packages, context)));
+  }
+  return warnings;
+}
+
+async function warnAboutScripts(
+  cache: Cache,
+  field: string,
+  packages: readonly Package[],
+  context: ScriptContext,
+): Promise<readonly string[]> {
+  const warnings: string[] = [];
+  for (const item of packages) {
+    const effects = findScriptEffects(await readScript(cache, item), context);
+    if (effects.length > 0)
+      warnings.push(
+        `${field}: the installation script of ${item.name} does not run. It would ${effects.join(', ')}. If your program needs that, add the result under "files"`,
+      );
   }
   return warnings;
 }

@@ -1,5 +1,6 @@
 /** Collects all components of an image, in the form that both formats of the bill of materials need. Pure. */
 import type { Notice } from '../../../runtime/machine/licenses/notices.ts';
+import type { NodePackageFacts } from '../containers/node/list-packages.ts';
 import { derivedUuid } from '../plan/plan.ts';
 import type { PackageFacts, SourcePackage } from './package-facts.ts';
 
@@ -42,6 +43,8 @@ export interface BillInput {
     readonly version: string;
     readonly integrity: string;
   }[];
+  /** The npm packages in container images. */
+  readonly nodePackages?: readonly NodePackageFacts[];
   readonly builderVersion: string;
   readonly sourceDateEpoch: number;
 }
@@ -66,6 +69,7 @@ export function makeBill(input: BillInput): Bill {
     ...[...embedded.values()].map((source) => embeddedComponent(source, input.release)),
     ...input.packages.map((item) => packageComponent(item, input.release)),
     ...input.notices.map((notice) => noticeComponent(notice, input)),
+    ...(input.nodePackages ?? []).map(nodePackageComponent),
   ];
   return {
     input,
@@ -155,7 +159,6 @@ function noticeComponent(notice: Notice, input: BillInput): BillComponent {
   const integrity = input.integrities.find(
     (item) => item.name === name && item.version === version,
   )?.integrity;
-  const hash = /^sha512-(.+)$/.exec(integrity ?? '')?.[1];
   return {
     id: `${isNpm ? 'npm' : 'part'}-${idText(name)}-${idText(version)}`,
     kind: name === 'trivet' ? 'application' : 'library',
@@ -166,13 +169,33 @@ function noticeComponent(notice: Notice, input: BillInput): BillComponent {
     ...(cpeNames.has(name) &&
       /^[\d.]+$/.test(version) && { cpe: `cpe:2.3:a:${cpeNames.get(name)}:${version}:*:*:*:*:*:*:*` }),
     ...(source === 'Debian package' && linkedPackage(notice, input.release)),
-    checksum:
-      hash === undefined ? null : { algorithm: 'SHA512', hex: Buffer.from(hash, 'base64').toString('hex') },
+    checksum: checksumOf(integrity),
     supplier: null,
     maintainer: null,
     homepage: null,
     origin: `in the executable /usr/bin/trivet: ${source}`,
   };
+}
+
+function nodePackageComponent({ name, version, license, integrity, image }: NodePackageFacts): BillComponent {
+  return {
+    ...unknown,
+    id: `npm-${idText(name)}-${idText(version)}`,
+    kind: 'library',
+    name,
+    version,
+    license,
+    purl: purlOf({ name, version }, true),
+    checksum: checksumOf(integrity),
+    origin: `npm package in the container image ${image}`,
+  };
+}
+
+function checksumOf(integrity = ''): BillComponent['checksum'] {
+  const hash = /^sha512-(\S+)/.exec(integrity)?.[1];
+  return hash === undefined
+    ? null
+    : { algorithm: 'SHA512', hex: Buffer.from(hash, 'base64').toString('hex') };
 }
 
 /** The executable has the static libraries of glibc and GCC. */
@@ -195,7 +218,7 @@ function debianPurl(
   return `pkg:deb/debian/${encode(name)}@${encode(version)}?${qualifiers}${upstream}`;
 }
 
-function purlOf({ name, version }: Notice, isNpm: boolean): string {
+function purlOf({ name, version }: Pick<Notice, 'name' | 'version'>, isNpm: boolean): string {
   const plainVersion = encode(version.replace(/^in /, ''));
   if (isNpm) return `pkg:npm/${name.split('/').map(encode).join('/')}@${plainVersion}`;
 

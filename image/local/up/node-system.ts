@@ -13,6 +13,7 @@ import {
 } from '../../build/containers/make-images.ts';
 import { packageFile } from '../../build/packages/fetch.ts';
 import type { ImagePackages } from '../../build/packages/lock.ts';
+import { warnAboutImagePackages } from '../../build/packages/package-warnings.ts';
 import type { ImagePlan } from '../../build/plan/plan.ts';
 import { debianPackagesOf } from '../../build/recipe/images-schema.ts';
 import { addCertificates } from '../../build/root/certificates.ts';
@@ -98,6 +99,7 @@ export async function makeNodeContent(
   cache: Cache,
   image: ImagePlan,
   recipeDirectory: string,
+  warn = (text: string): void => void process.stderr.write(`warning: ${text}\n`),
 ): Promise<NodeContent> {
   const { pause } = await provideNodePrograms(cache);
   const packages: ImagePackages[] = [];
@@ -106,7 +108,9 @@ export async function makeNodeContent(
     if (names)
       packages.push({ name: one.name, packages: await providePackages(cache, names, image.components) });
   }
+  for (const warning of await warnAboutImagePackages(cache, image.images, packages)) warn(warning);
   const images = await makeImages({
+    warn,
     images: image.images,
     packages,
     packageFile: (item) => packageFile(cache, item),

@@ -2,7 +2,7 @@
  * Turns the image that an engine has built into an archive with one layer. The engine's own archive is not
  * kept, because its history has the values of `args`, and the dates of the run.
  */
-import { mkdir, readFile, stat } from 'node:fs/promises';
+import { mkdir, readdir, readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { blobName } from '../../../../runtime/base/image-archive/image-archive.ts';
 import { type Cache, cached, cacheKey } from '../../../base/cache/cache.ts';
@@ -23,21 +23,23 @@ export async function buildArchive(
   await using work = await temporaryDirectory(cache, 'building');
   const { name, architecture } = job;
   const file = await runEngine({ ...job, workDirectory: work.directory });
-  const archiveName = `${name}.${architecture.name}.oci.tar`;
-  const key = cacheKey([archiveName, await archiveDigest(file)]);
+  const key = cacheKey([name, await archiveDigest(file)]);
   const directory = await cached(cache, 'built-images', key, async (result) => {
     const output = path.join(work.directory, 'merged');
     await mkdir(output);
     const content = await readArchiveImage({ file, architecture, workDirectory: work.directory });
     await writeImage(content, { reference: name, architecture, sourceDateEpoch: 0, output });
-    await packLayout(output, path.join(result, archiveName));
+    await packLayout(output, path.join(result, name));
   });
-  const archive = path.join(directory, archiveName);
+  const archive = path.join(directory, (await readdir(directory))[0]!);
   return { archive, digest: await archiveDigest(archive) };
 }
 
-/** Packs the files of `writeImage` as an OCI archive. */
-async function packLayout(directory: string, archive: string): Promise<void> {
+/**
+ * Packs the files of `writeImage` as an OCI archive. Its name is `start` and a part of its digest, because
+ * several versions and architectures share the directory of a build's output.
+ */
+async function packLayout(directory: string, start: string): Promise<void> {
   const at = (name: string): string => path.join(directory, name);
   const { digest, configDigest, diffId } = JSON.parse(await readFile(at(imageFiles.description), 'utf8'));
   const root = newDirectory();
@@ -52,5 +54,5 @@ async function packLayout(directory: string, archive: string): Promise<void> {
   const manifests = [{ mediaType: 'application/vnd.oci.image.manifest.v1+json', digest, size }];
   placeFile(root, 'index.json', Buffer.from(JSON.stringify({ schemaVersion: 2, manifests })), 0o644);
   placeFile(root, 'oci-layout', Buffer.from('{"imageLayoutVersion":"1.0.0"}'), 0o644);
-  await writeArchive(root, archive, 0);
+  await writeArchive(root, `${start}-${digest.replace('sha256:', '').slice(0, 12)}.oci.tar`, 0);
 }

@@ -1,0 +1,132 @@
+/** Finds the packages of a Node project that will not work in its image. No install script runs there. */
+import type { DirectoryNode } from '../../../base/file-tree/file-tree.ts';
+import type { Finding } from '../checks/findings.ts';
+import { type Binary, runsOn } from '../checks/foreign-programs.ts';
+import { nodeAt, readTextAt } from '../read-tree.ts';
+import { cpuOf, type NodePlatform } from './install-packages.ts';
+import { projectDirectory } from './node-image.ts';
+import { type LockEntry, type NodeProject, packageNameOf } from './read-project.ts';
+
+/** The tree of an image's own files, with the installed packages. */
+export interface InstalledTree {
+  readonly root: DirectoryNode;
+  readonly binaries: readonly Binary[];
+}
+
+/** A package that depends on one of these downloads its addon in its install script. */
+const downloaders = ['prebuild-install', 'node-pre-gyp', '@mapbox/node-pre-gyp'];
+const compilingScript = /gyp|prebuild|cmake-js|napi|cargo/;
+
+/** @param tree null if the packages are not installed. Then only the lock file is read. */
+export async function checkAddons(
+  project: NodeProject,
+  platform: NodePlatform,
+  tree: InstalledTree | null,
+): Promise<readonly Finding[]> {
+  const findings: Finding[] = [];
+  const { name: target } = platform.architecture;
+  for (const [location, entry] of productionPackages(project)) {
+    const name = packageNameOf(location);
+    const unlocked = findUnlockedBuild(project, entry, platform);
+    if (unlocked !== undefined) {
+      const text = `${project.lockFile} lacks ${unlocked}, which ${name} needs on ${target}: delete node_modules and ${project.lockFile}, and run "npm install"`;
+      findings.push({ text, isFatal: false });
+    } else if (
+      !entry.optional &&
+      entry.hasInstallScript &&
+      (await lacksAddon(location, entry, platform, tree))
+    ) {
+      const text = `the package ${name} gets its addon from its install script, which does not run: choose a package or version that includes a build for ${target}, or use "build" with a Dockerfile. If the program works without the addon, list the package in "optionalDependencies"`;
+      // A dependency of a dependency often has a fallback in JavaScript.
+      findings.push({
+        text,
+        isFatal:
+          tree !== null && location === `node_modules/${name}` && name in project.manifest.dependencies,
+      });
+    }
+  }
+  return findings;
+}
+
+/** Returns a finding if the start script needs a package that only developers get. */
+export function checkStartPackage({ packages }: NodeProject, program: string): readonly Finding[] {
+  const owners = Object.entries(packages).filter(
+    ([location, { bin }]) => location && Object.hasOwn(bin, program),
+  );
+  if (owners.length === 0 || owners.some(([, { dev }]) => !dev)) return [];
+  const name = packageNameOf(owners[0]![0]);
+  const text = `the command ${program} belongs to ${name}, which is only in "devDependencies": move it to "dependencies", or set "command"`;
+  return [{ text, isFatal: true }];
+}
+
+/** Returns a sentence if the project has scripts that `npm ci` would run. `prepare` mostly installs Git hooks. */
+export function warnAboutScripts({ manifest }: NodeProject): string | null {
+  const names = ['preinstall', 'install', 'postinstall'].filter((name) => manifest.scripts[name]);
+  if (names.length === 0) return null;
+  return `package.json has the script ${names.join(' and ')}, which does not run. If the program needs its result, use "build" with a Dockerfile`;
+}
+
+/** Compares `engines.node` of the project and of its direct dependencies with the image's Node. */
+export function checkNodeVersion({ manifest, packages }: NodeProject, version: string): readonly Finding[] {
+  const ranges = [
+    ['the project', manifest.engines.node] as const,
+    ...Object.keys(manifest.dependencies).map(
+      (name) => [name, packages[`node_modules/${name}`]?.engines.node] as const,
+    ),
+  ];
+  const unmet = ranges.filter(([, range]) => range !== undefined && isBelow(version, range));
+  if (unmet.length === 0) return [];
+  const needs = unmet.map(([name, range]) => `${name} needs Node ${range}`).join(', ');
+  const text = `${needs}, but the image has ${version}: name a newer base in "from", such as node:lts-slim`;
+  return [{ text, isFatal: false }];
+}
+
+/** Whether the version is below each alternative of npm's range. Upper limits are not checked. */
+function isBelow(version: string, range: string): boolean {
+  return range.split('||').every((alternative) => {
+    const lowest = /^\s*(?:>=?|[~^=])?\s*v?(\d+(?:\.\d+)*)/.exec(alternative)?.[1];
+    return lowest !== undefined && version.localeCompare(lowest, 'en', { numeric: true }) < 0;
+  });
+}
+
+export function productionPackages({ packages }: NodeProject): readonly (readonly [string, LockEntry])[] {
+  return Object.entries(packages).filter(
+    ([location, { dev, link }]) => location.includes('node_modules/') && !dev && !link,
+  );
+}
+
+/** Some versions of npm lock only the build for the computer, if node_modules exists already. */
+function findUnlockedBuild(
+  { packages }: NodeProject,
+  { optionalDependencies }: LockEntry,
+  { architecture, libc }: NodePlatform,
+): string | undefined {
+  const ending = new RegExp(
+    `linux${libc === 'musl' ? '(musl)?' : ''}-${cpuOf(architecture)}(-${libc === 'musl' ? 'musl' : '(gnu|glibc)'})?$`,
+  );
+  const builds = Object.keys(optionalDependencies).filter((name) => ending.test(name));
+  const isLocked = (name: string) =>
+    Object.keys(packages).some((location) => packageNameOf(location) === name);
+  return builds.some(isLocked) ? undefined : builds[0];
+}
+
+async function lacksAddon(
+  location: string,
+  entry: LockEntry,
+  { architecture, libc }: NodePlatform,
+  tree: InstalledTree | null,
+): Promise<boolean> {
+  if (tree === null) return downloaders.some((name) => name in entry.dependencies);
+  const directory = `${projectDirectory}/${location}`;
+  const { scripts } = JSON.parse((await readTextAt(tree.root, `${directory}/package.json`))?.trim() ?? '{}');
+  const script = [scripts?.preinstall, scripts?.install, scripts?.postinstall].join(' ');
+  if (!compilingScript.test(script) && nodeAt(tree.root, `${directory}/binding.gyp`) === undefined)
+    return false;
+  const places = [
+    `${directory}/`,
+    ...Object.keys(entry.optionalDependencies).map((name) => `/node_modules/${name}/`),
+  ];
+  return !tree.binaries.some(
+    (one) => places.some((place) => one.path.includes(place)) && runsOn(one, architecture, libc),
+  );
+}
