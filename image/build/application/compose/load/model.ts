@@ -24,6 +24,7 @@ export type ComposeProject = Extensible<{
   readonly name: string;
   /** Only the services of the active profiles. */
   readonly services: Readonly<Record<string, ComposeService>>;
+  /** Only the networks that these services use. The same holds for volumes, secrets and configs. */
   readonly networks: Readonly<Record<string, ComposeResource>>;
   readonly volumes: Readonly<Record<string, ComposeResource>>;
   readonly secrets: Readonly<Record<string, ComposeFile>>;
@@ -81,6 +82,7 @@ export type ComposeService = Extensible<{
   readonly secrets?: readonly ComposeFileUse[];
   readonly configs?: readonly ComposeFileUse[];
   readonly devices?: readonly Extensible<{ readonly source: string; readonly target: string }>[];
+  /** Includes implied dependencies. A dependency that is not `required` may name an inactive service. */
   readonly depends_on?: Readonly<
     Record<string, Extensible<{ readonly condition: string; readonly required: boolean }>>
   >;
@@ -107,6 +109,10 @@ export type ComposeService = Extensible<{
   readonly sysctls?: Texts;
   readonly pid?: string;
   readonly ipc?: string;
+  readonly uts?: string;
+  readonly cgroup?: string;
+  readonly platform?: string;
+  readonly profiles?: readonly string[];
 }>;
 
 export type ComposeAmounts = Extensible<{ readonly cpus?: number; readonly memory?: number }>;
@@ -115,6 +121,7 @@ export type ComposeBuild = Extensible<{
   /** An absolute path, or a URL. */
   readonly context: string;
   readonly dockerfile?: string;
+  readonly dockerfile_inline?: string;
   readonly args?: Readonly<Record<string, string | null>>;
   readonly target?: string;
 }>;
@@ -136,12 +143,14 @@ export type ComposeMount = Extensible<{
   readonly read_only?: boolean;
   readonly bind?: Extensible<{ readonly propagation?: string }>;
   readonly volume?: Extensible<{ readonly nocopy?: boolean; readonly subpath?: string }>;
-  readonly tmpfs?: Extensible<{ readonly size?: number }>;
+  readonly tmpfs?: Extensible<{ readonly size?: number; readonly mode?: number }>;
 }>;
 
 export type ComposeFileUse = Extensible<{
   readonly source: string;
   readonly target?: string;
+  readonly uid?: string;
+  readonly gid?: string;
   readonly mode?: number;
 }>;
 
@@ -151,5 +160,7 @@ export type ComposeHealthcheck = Extensible<{
   readonly disable?: boolean;
   readonly interval?: number;
   readonly timeout?: number;
+  readonly start_period?: number;
+  readonly start_interval?: number;
   readonly retries?: number;
 }>;

@@ -1,0 +1,164 @@
+/**
+ * Parses the text of a Compose file into one tree for each document. Aliases and `<<` are expanded here,
+ * within the limits, because the parser's own expansion loses the lines. Pure.
+ */
+import {
+  Composer,
+  type CST,
+  isAlias,
+  isMap,
+  isScalar,
+  Lexer,
+  LineCounter,
+  type ParsedNode,
+  Parser,
+  type Scalar,
+  type YAMLMap,
+} from 'yaml';
+import { indentFlowValues } from '../../../../../../runtime/components/manifests/parse/indent-flow.ts';
+import { describeSyntaxError, findStructureTrap } from '../../../../../../runtime/config/yaml-traps.ts';
+import { type Count, maxNesting } from '../limits.ts';
+import { listNode, mapNode, type Node, type Origin, originBelow, refuse, scalarNode } from '../tree.ts';
+import { readPlainScalar } from './plain-scalar.ts';
+
+interface Source {
+  readonly lines: LineCounter;
+  readonly count: Count;
+  /** The latest node with each anchor. */
+  readonly anchors: Map<string, ParsedNode>;
+  /** The target of each alias, fixed at the first visit, because a later anchor may have the same name. */
+  readonly targets: Map<ParsedNode, ParsedNode>;
+  readonly visited: Set<ParsedNode>;
+}
+
+const tooDeep = `this is nested more than ${maxNesting} levels deep, or an alias contains itself: flatten it`;
+const standardTag = 'tag:yaml.org,2002:';
+
+/** Empty documents are left out. @param file the file's name in messages */
+export function parseYaml(written: string, file: string, count: Count): Node[] {
+  const text = written.replace(/\r\n?/g, '\n');
+  const first = parse(text, file);
+  const { documents, lines, error } = first.error === undefined ? first : parse(indentFlowValues(text), file);
+  if (error !== undefined && first.error !== undefined) {
+    const trap = findStructureTrap(text, []);
+    const line = first.lines.linePos(trap?.offset ?? first.error.pos[0]).line;
+    throw refuse({ file, line }, trap?.message ?? describeSyntaxError(first.error));
+  }
+  const source: Source = { lines, count, anchors: new Map(), targets: new Map(), visited: new Set() };
+  return documents
+    .map(({ contents }) => convert(contents, { file, line: lineOf(contents, source) }, source, 0))
+    .filter((node) => node.kind !== 'scalar' || node.value !== null);
+}
+
+function parse(text: string, file: string) {
+  const lines = new LineCounter();
+  // The parser's own check for repeated keys takes quadratic time.
+  const composer = new Composer({ schema: 'failsafe', uniqueKeys: false, resolveKnownTags: false });
+  const documents = [];
+  for (const document of composer.compose(tokensOf(text, file, lines), true, text.length)) {
+    documents.push(document);
+    if (document.errors.length > 0) break;
+  }
+  return { documents, lines, error: documents.at(-1)?.errors[0] };
+}
+
+/** Checks the nesting while it parses, because the composer is recursive. */
+function* tokensOf(text: string, file: string, lines: LineCounter): Generator<CST.Token> {
+  const parser = new Parser(lines.addNewLine);
+  lines.addNewLine(0);
+  for (const lexeme of new Lexer().lex(text)) {
+    for (const token of parser.next(lexeme)) {
+      yield token;
+      if (token.type === 'error') return;
+    }
+    if (parser.stack.length > maxNesting + 2) throw refuse({ file, line: lines.lineStarts.length }, tooDeep);
+  }
+  yield* parser.end();
+}
+
+function lineOf(node: ParsedNode | null, { lines }: Source): number {
+  return lines.linePos(node?.range[0] ?? 0).line;
+}
+
+function convert(written: ParsedNode | null, origin: Origin, source: Source, depth: number): Node {
+  if (depth > maxNesting) throw refuse(origin, tooDeep);
+  source.count('values', 1, origin);
+  if (written === null) return scalarNode(null, origin);
+  const node = followAlias(written, origin, source);
+  if (node.tag === '!reset') return { ...scalarNode(null, origin), tag: 'reset' };
+  if (node.tag !== undefined && node.tag !== '!override' && !node.tag.startsWith(standardTag))
+    throw refuse(origin, 'a value that begins with ! needs quotes; the only tags are !reset and !override');
+  const converted = convertContent(node, origin, source, depth);
+  return node.tag === '!override' ? { ...converted, tag: 'override' } : converted;
+}
+
+function followAlias(node: ParsedNode, origin: Origin, { anchors, targets, visited }: Source): ParsedNode {
+  if (!isAlias(node)) {
+    if (node.anchor !== undefined && !visited.has(node)) {
+      anchors.set(node.anchor, node);
+      visited.add(node);
+    }
+    return node;
+  }
+  const target = targets.get(node) ?? anchors.get(node.source);
+  if (target === undefined)
+    throw refuse(origin, 'this alias has no anchor (&name) above it; a text that begins with * needs quotes');
+  targets.set(node, target);
+  return target;
+}
+
+function convertContent(node: ParsedNode, origin: Origin, source: Source, depth: number): Node {
+  if (isScalar(node)) return convertScalar(node, origin, source);
+  if (isMap(node)) return convertMap(node, origin, source, depth);
+  const items = (isAlias(node) ? [] : node.items).map((item, index) =>
+    convert(item, originBelow(origin, index, lineOf(item, source)), source, depth + 1),
+  );
+  return listNode(
+    items.filter(({ tag }) => tag !== 'reset'),
+    origin,
+  );
+}
+
+function convertScalar({ source: text, type, tag }: Scalar.Parsed, origin: Origin, { count }: Source): Node {
+  count('characters', text.length, origin);
+  if (tag === `${standardTag}binary`) return scalarNode(Buffer.from(text, 'base64').toString(), origin);
+  const isText = tag === undefined ? type !== 'PLAIN' : !/:(int|float|bool|null)$/.test(tag);
+  return isText ? scalarNode(text, origin) : readPlainScalar(text, origin);
+}
+
+function convertMap(node: YAMLMap.Parsed, origin: Origin, source: Source, depth: number): Node {
+  const entries = new Map<string, Node>();
+  const ownLines = new Map<string, number>();
+  for (const pair of node.items) {
+    const line = lineOf(pair.key, source);
+    const key = followAlias(pair.key, { ...origin, line }, source);
+    if (!isScalar(key))
+      throw refuse({ ...origin, line }, 'a key must be text; a value that begins with { or [ needs quotes');
+    const name = key.source;
+    const below = originBelow(origin, name, line);
+    source.count('characters', name.length, below);
+    if (ownLines.has(name)) throw refuse(below, `this key is also in line ${ownLines.get(name)}: delete one`);
+    ownLines.set(name, line);
+    if (name !== '<<' || key.type !== 'PLAIN')
+      entries.set(name, convert(pair.value, below, source, depth + 1));
+    else addMerged(entries, pair.value, { ...origin, line }, source, depth + 1);
+  }
+  return mapNode(entries, origin);
+}
+
+/** Adds the entries of `<<`. A map's own keys win, and then those of the earlier maps of a list. */
+function addMerged(
+  entries: Map<string, Node>,
+  written: ParsedNode | null,
+  origin: Origin,
+  source: Source,
+  depth: number,
+): void {
+  const value = written && followAlias(written, origin, source);
+  for (const part of value !== null && 'items' in value && !isMap(value) ? value.items : [value]) {
+    const merged = convert(part, origin, source, depth);
+    if (merged.kind !== 'map')
+      throw refuse(origin, '<< needs a map or a list of maps, such as <<: *defaults');
+    for (const [name, node] of merged.entries) if (!entries.has(name)) entries.set(name, node);
+  }
+}
