@@ -11,7 +11,7 @@ import { completeService } from './complete/complete-service.ts';
 import { selectResources } from './complete/select-resources.ts';
 import type { Context } from './context.ts';
 import { isNull, textOf } from './forms/rules.ts';
-import { type Count, startCounting } from './limits.ts';
+import { startCounting } from './limits.ts';
 import type { ComposeProject, KeyPath, LoadedProject } from './model.ts';
 import { interpolateTree } from './read/interpolate.ts';
 import { findDotEnv, isPresent, readDocuments, readEnvFiles } from './read/read-files.ts';
@@ -67,7 +67,7 @@ export async function loadProject(options: LoadOptions): Promise<LoadedProject> 
   const tree = withEntries(active, selectResources(active, name));
   return {
     // The rules in `forms/` have checked each type that the model names.
-    project: toPlain(tree, context.count) as ComposeProject,
+    project: toPlain(tree) as ComposeProject,
     directory: context.directory,
     placeOf: (keys) => placeOf(tree, keys),
     shellVariables: [...shellVariables].sort(),
@@ -155,14 +155,11 @@ async function selectServices(project: Node, chosen: readonly string[], context:
   return mapNode(active, section.origin);
 }
 
-function toPlain(node: Node, count: Count): unknown {
-  if (node.kind === 'list') return node.items.map((item) => toPlain(item, count));
-  if (node.kind === 'scalar') {
-    count('characters', String(node.value).length, node.origin);
-    return node.value;
-  }
+function toPlain(node: Node): unknown {
+  if (node.kind === 'list') return node.items.map(toPlain);
+  if (node.kind === 'scalar') return node.value;
   // `fromEntries` makes `__proto__` an ordinary key.
-  return Object.fromEntries([...node.entries].map(([name, value]) => [name, toPlain(value, count)]));
+  return Object.fromEntries([...node.entries].map(([name, value]) => [name, toPlain(value)]));
 }
 
 function placeOf(tree: Node, keys: KeyPath): string {

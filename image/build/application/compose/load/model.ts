@@ -34,6 +34,7 @@ export type ComposeProject = Extensible<{
 export type ComposeResource = Extensible<{
   readonly name: string;
   readonly external?: boolean;
+  readonly labels?: Texts;
   readonly internal?: boolean;
   readonly driver?: string;
   readonly driver_opts?: Texts;

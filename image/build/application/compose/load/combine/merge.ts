@@ -35,14 +35,17 @@ function hasOtherDriver(base: Node, over: Node): boolean {
   return before !== undefined && after !== undefined && before !== after;
 }
 
-/** Removes the values with `!reset`, and all tags. */
+/** Removes the values with `!reset`, and all tags. Counts the size, because `extends` repeats the value. */
 export function withoutTags(node: Node, context: Context): Node {
   context.count('values', 1, node.origin);
+  if (node.kind === 'scalar') context.count('characters', String(node.value).length, node.origin);
   if (node.kind === 'scalar') return node.tag === undefined ? node : { ...node, tag: undefined };
   if (node.kind === 'list')
     return { ...node, tag: undefined, items: node.items.map((item) => withoutTags(item, context)) };
   const entries = new Map<string, Node>();
-  for (const [name, value] of node.entries)
+  for (const [name, value] of node.entries) {
+    context.count('characters', name.length, value.origin);
     if (value.tag !== 'reset') entries.set(name, withoutTags(value, context));
+  }
   return { ...node, tag: undefined, entries };
 }

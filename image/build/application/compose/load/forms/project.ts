@@ -33,7 +33,7 @@ const topLevelKeys = ['services', ...resourceSections, 'name', 'include', 'model
 
 /** Files of version 2 name an external resource as `external: { name: … }`. */
 function resource(rules: Readonly<Record<string, Rule>>): Rule {
-  const long = fields({ ...rules, name: text, external: boolean });
+  const long = fields({ ...rules, name: text, external: boolean, labels: dictionary(() => '') });
   return (node, context) => {
     const external = nodeAt(node, 'external');
     if (external?.kind !== 'map') return long(node, context);

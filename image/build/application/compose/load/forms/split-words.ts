@@ -18,7 +18,7 @@ export function splitWords(command: string): SplitWords {
     if (character === '\\' && closer !== "'") {
       index += 1;
       if (index === command.length) return { kind: 'malformed' };
-      character = command[index]!;
+      character = { n: '\n', t: '\t' }[command[index]!] ?? command[index]!;
     } else if (closer !== '') {
       if (character === closer) closer = '';
       if (closer === '' && `"'`.includes(character)) character = '';

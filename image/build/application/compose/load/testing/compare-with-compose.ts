@@ -46,7 +46,8 @@ export async function loadBoth(comparison: Comparison): Promise<Record<'ours' | 
 }
 
 /** Only one side has these keys: Compose prints neither secrets nor most extensions as JSON. */
-const oneSided = /\.(x-[^.]*|volumes\.\d+\.(isRelative|bind\.create_host_path))$|^\.secrets\..*\.content$/;
+const oneSided =
+  /\.(x-[^.]*|label_file|volumes\.\d+\.(isRelative|bind\.create_host_path))$|^\.secrets\..*\.content$/;
 /** The loader leaves these keys as they were written, and Compose converts them. */
 const untyped =
   /^\.services\.[^.]+\.(ulimits|memswap_limit|build\.(secrets|labels|extra_hosts|shm_size)|deploy\.(restart_policy|labels|resources\.reservations\.devices))$/;
@@ -63,7 +64,8 @@ function normalize(value: unknown, key: string): unknown {
   }
   if (value === null) return null;
   if (typeof value !== 'object') return normalizeScalar(value, key);
-  const entries = Object.entries(value)
+  const isFromVariable = key.startsWith('.configs.') && 'environment' in value;
+  const entries = Object.entries(isFromVariable ? { ...value, content: null } : value)
     .filter(([name]) => !oneSided.test(`${key}.${name}`) && !untyped.test(`${key}.${name}`))
     .map(([name, item]) => [name, normalize(item, `${key}.${name}`)] as const)
     .filter(([name, item]) => dictionary.test(key) || !isDefault(name, JSON.stringify(item)));
