@@ -1,0 +1,143 @@
+/** Fetches, installs or builds what an image with the user's own code needs, and checks that code. */
+import path from 'node:path';
+import type { Architecture } from '../../base/architecture.ts';
+import {
+  checkOwnCommand,
+  checkOwnFiles,
+  type OwnFiles,
+  readOwnFiles,
+} from '../containers/checks/check-own-files.ts';
+import { type Finding, reportFindings } from '../containers/checks/findings.ts';
+import { findForeign, nameBinaries } from '../containers/checks/foreign-programs.ts';
+import { buildArchive } from '../containers/engine/build-archive.ts';
+import { findDockerfile, findMissingEngine } from '../containers/engine/run-engine.ts';
+import { inspectImage, type Libc } from '../containers/inspect-image.ts';
+import { warnAboutScripts } from '../containers/node/check-packages.ts';
+import {
+  findInstalled,
+  type Installed,
+  installPackages,
+  type NodePlatform,
+} from '../containers/node/install-packages.ts';
+import { type NodeProject, readProject } from '../containers/node/read-project.ts';
+import type { BuildSource, RecipeImage } from '../recipe/images-schema.ts';
+import { type ApplicationContext, atPlace } from './context.ts';
+import { pullImage } from './pull-image.ts';
+
+export interface Targets {
+  /** The architecture for which images are made now. Null: download and build nothing. */
+  readonly made: Architecture | null;
+  /** The architectures of the devices. `trivet up` makes images for the computer instead. */
+  readonly ofRecipe: readonly Architecture[];
+}
+
+/** Returns the image with everything that `makeImages` needs. */
+export async function provideOwnImage(
+  given: RecipeImage,
+  targets: Targets,
+  context: ApplicationContext,
+): Promise<RecipeImage> {
+  if (given.archive !== undefined) return given;
+  if (given.build !== undefined) return provideBuilt(given, given.build, targets.made, context);
+  return provideComposed(await withBase(given, targets, context), targets, context);
+}
+
+async function provideComposed(
+  image: RecipeImage,
+  targets: Targets,
+  context: ApplicationContext,
+): Promise<RecipeImage> {
+  const { made, ofRecipe } = targets;
+  const warn = (text: string): void => context.warn(`image ${image.name}: ${text}`);
+  const project = image.node ? await readProject(path.resolve(context.directory, image.node.source)) : null;
+  const aboutScripts = project && warnAboutScripts(project);
+  if (aboutScripts) warn(aboutScripts);
+  const libc = await libcOf(image, made, context);
+  const read = async (architecture: Architecture): Promise<OwnFiles> => {
+    const platform = { architecture, libc: libc ?? 'glibc' };
+    const installed = project?.lockFile ? await providePackages(project, platform, targets, context) : null;
+    const options = { cache: context.cache, recipeDirectory: context.directory };
+    return readOwnFiles({ ...image, ...(installed && { installed }) }, options);
+  };
+  const findings: Finding[] = [];
+  let result: OwnFiles | undefined;
+  for (const architecture of ofRecipe) {
+    const own = await read(architecture);
+    findings.push(...(await checkOwnFiles(own, { architecture, libc, project })));
+    // `makeImages` checks the command again. Here it is checked to fail early, but not to warn twice.
+    if (made === null || image.rules !== undefined)
+      findings.push(...(await checkOwnCommand(own, architecture)));
+    if (architecture.name === made?.name) result = own;
+  }
+  reportFindings(image, findings, context.warn);
+  if (made === null || result !== undefined) return result?.image ?? image;
+  const local = await read(made);
+  const foreign = findForeign(local.binaries, made, libc);
+  if (foreign.length > 0)
+    warn(`local nodes are ${made.name}, so these files need an emulator there: ${nameBinaries(foreign)}`);
+  return local.image;
+}
+
+/**
+ * Installs the packages for the image that is made now. For a device's architecture, which is only checked,
+ * `trivet up` installs them too. Other commands take them from the cache, or return null.
+ */
+async function providePackages(
+  project: NodeProject,
+  platform: NodePlatform,
+  { made, ofRecipe }: Targets,
+  { cache, offline, lock, warn }: ApplicationContext,
+): Promise<Installed | null> {
+  const options = { cache, offline, locked: lock?.nodePackages ?? [] };
+  const isForLocalNodes = made !== null && !ofRecipe.some(({ name }) => name === made.name);
+  if (platform.architecture.name !== made?.name && !isForLocalNodes)
+    return findInstalled(project, platform, options);
+  const installed = await installPackages(project, platform, options);
+  if (options.locked.some(({ inputs, digest }) => inputs === installed.inputs && digest !== installed.digest))
+    warn(
+      'npm has installed other files than the lock file records: use --inputs, or the npm of the first build',
+    );
+  return installed;
+}
+
+/** Returns null if it is unknown. The layers of a base are read only if Node packages depend on the answer. */
+async function libcOf(
+  { from, digest, node }: RecipeImage,
+  architecture: Architecture | null,
+  { cache }: ApplicationContext,
+): Promise<Libc | null> {
+  if (from === undefined) return 'glibc';
+  if (node === undefined || architecture === null) return null;
+  return (await inspectImage({ name: from, digest: digest!, architecture, cache })).readLibc();
+}
+
+async function provideBuilt(
+  image: RecipeImage,
+  source: BuildSource,
+  architecture: Architecture | null,
+  { directory, environment, cache, warn }: ApplicationContext,
+): Promise<RecipeImage> {
+  const build = { ...source, context: path.resolve(directory, source.context) };
+  if (architecture !== null) {
+    const built = await buildArchive({ name: image.name, build, architecture, environment }, cache);
+    return { ...image, ...built, build: { context: source.context } };
+  }
+  findDockerfile(build);
+  // Another computer may do the build.
+  const missing = findMissingEngine(environment);
+  if (missing !== null) warn(missing);
+  return image;
+}
+
+async function withBase(
+  image: RecipeImage,
+  { made, ofRecipe }: Targets,
+  context: ApplicationContext,
+): Promise<RecipeImage> {
+  const { from: pull, digest: required } = image;
+  if (pull === undefined || made === null) return image;
+  const [digest] = await atPlace(pull, context, (own) =>
+    pullImage({ pull, digest: required }, made, own, ofRecipe),
+  );
+  return { ...image, digest };
+}
