@@ -55,12 +55,18 @@ export async function resolveApplication(
   restoring.defer(() => serveRelease(before));
   // Charts and checks follow this release.
   serveRelease(located.recipe.agent.api?.version ?? newestRelease);
-  const resolved = { ...located, ...(await resolveRecipe(located, file)) };
-  const { certificates, registries, strict } = resolved.recipe;
+  const { compose } = located.recipe;
+  // Compose adds images, so these are resolved later.
+  const bare = await resolveRecipe({ ...located, recipe: { ...located.recipe, images: [], files: [] } }, file);
+  const { certificates, registries, strict } = bare.recipe;
   const faults: string[] = [];
   const fault = strict ? (text: string): void => void faults.push(text) : options.warn;
   const context = { ...options, certificates, registries, fault, directory: path.dirname(file) };
-  const plain = await readManifests(resolved.recipe.manifests, context);
+  const composed = compose
+    ? await (await import('./compose/with-compose.ts')).withCompose(located, compose, { ...options, file }, context)
+    : { located, manifests: [] };
+  const resolved = { ...composed.located, ...(await resolveRecipe(composed.located, file)) };
+  const plain = [...composed.manifests, ...(await readManifests(resolved.recipe.manifests, context))];
   const rendered = await renderAll(resolved, plain, context);
   const { warn } = options;
   const merged = mergeManifests(withRecipeSecrets(mergeManifests(rendered.manifests, warn), resolved), warn);
@@ -97,8 +103,11 @@ export async function resolveApplication(
       await import('./previous/compare-versions.ts')
     ).compareWithPrevious(manifests, options.previous, options));
   const images = await provideImages(resolved, forms, options.architecture, context);
+  const tagged = compose
+    ? (await import('./compose/tag-own-images.ts')).tagOwnImages(resolved.recipe, images, manifests)
+    : { images, manifests };
   return {
-    ...withManifests(withImages(resolved, images), manifests),
+    ...withManifests(withImages(resolved, tagged.images), tagged.manifests),
     removals,
     pins: { ...rendered.pins, ...pinsOf(images) },
   };

@@ -1,6 +1,7 @@
 /** Converts the relative paths of a base recipe, so that they are relative to the extending recipe. Pure. */
 import path from 'node:path';
 import { type RecipeChart, sourceOf } from './charts-schema.ts';
+import { composeOptionsOf, type RecipeCompose } from './compose-schema.ts';
 
 type Written = Readonly<Record<string, unknown>>;
 
@@ -17,6 +18,9 @@ export function relocate(written: Written, from: string, to: string): Written {
   for (const field of pathFields) {
     if (moved.has(field)) moved.set(field, move(moved.get(field)));
   }
+  // The base recipe has passed the schema.
+  if (moved.has('compose'))
+    moved.set('compose', composeOptionsOf(moved.get('compose') as RecipeCompose, (one) => String(move(one))));
   const moveSources = (files: unknown): unknown => changeEach(files, 'source', move);
   if (moved.has('files')) moved.set('files', moveSources(moved.get('files')));
   const board = moved.get('board') as Written | undefined;
@@ -31,7 +35,6 @@ export function relocate(written: Written, from: string, to: string): Written {
     moved.set('images', changeEach(changeEach(images, 'files', moveSources), 'folders', moveSources));
   }
   if (moved.has('charts')) {
-    // The base recipe has passed the schema.
     const charts = changeEach(moved.get('charts'), 'values', move) as readonly RecipeChart[];
     moved.set(
       'charts',

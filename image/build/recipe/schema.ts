@@ -21,6 +21,7 @@ import { type ArchitectureName, architectureNames } from '../../base/architectur
 import { type TargetName, targetNames } from '../targets.ts';
 import { boardSchema } from './board-schema.ts';
 import { chartsSchema, kustomizeSchema } from './charts-schema.ts';
+import { composeSchema } from './compose-schema.ts';
 import { fileSchema } from './file-schema.ts';
 import { guestAgentNames } from './guest-agents.ts';
 import { imageSchema } from './images-schema.ts';
@@ -138,6 +139,7 @@ export const recipeFields = z.strictObject({
   registries: recipeRegistriesSchema
     .default([])
     .describe('Mirrors, CAs and credentials for the registries of container images.'),
+  compose: composeSchema,
   manifests: manifestsSchema,
   charts: chartsSchema,
   kustomize: kustomizeSchema,
@@ -150,7 +152,7 @@ export const recipeFields = z.strictObject({
   pullImages: z
     .boolean()
     .default(false)
-    .describe('`true`: include every container image that the manifests, charts and kustomizations name.'),
+    .describe('`true`: include every container image that the manifests, charts and kustomizations name. Those of `compose` are included unless you write `false`.'),
   edition: z
     .literal(newestEdition)
     .optional()

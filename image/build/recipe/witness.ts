@@ -5,7 +5,7 @@ import type { Recipe } from './schema.ts';
 type Fields = Readonly<Record<string, unknown>>;
 
 const applicationLists = ['images', 'manifests', 'charts', 'kustomize'] as const;
-const ofApplication = [...applicationLists, 'secrets', 'release', 'pullImages'];
+const ofApplication = [...applicationLists, 'compose', 'secrets', 'release', 'pullImages'];
 /** `data` and `secureBoot` are inherited, so that no protection of the cluster's keys ends unnoticed. */
 const ofTarget = ['installer', 'formats', 'guestAgents', 'board', 'kernel', 'console', 'sizes'];
 
@@ -19,7 +19,8 @@ export function witnessConflicts(recipe: Recipe): readonly Conflict[] {
   if (!recipe.node?.witness) return [];
   const message =
     'is of no use on a witness, which runs no pods: move node.witness into a recipe that extends this one, or use "trivet flash --witness"';
-  return applicationLists.flatMap((field) => (recipe[field].length > 0 ? { path: [field], message } : []));
+  const used = [...applicationLists.filter((field) => recipe[field].length > 0), ...(recipe.compose ? ['compose'] : [])];
+  return used.map((field) => ({ path: [field], message }));
 }
 
 /** Whether the other machines would take the witness's image as their own update. */

@@ -6,11 +6,13 @@ import { recipeSecretsSchema } from '../../../../runtime/config/secrets-schema.t
 import { listAt, objectAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { BuildError } from '../../../base/build-error.ts';
 import { chartsSchema, kustomizeSchema, sourceOf } from '../../../build/recipe/charts-schema.ts';
+import { composeSchema } from '../../../build/recipe/compose-schema.ts';
 import type { OpenDataKey } from '../sops/age-keys.ts';
 import { type FleetFile, readFleetFile, valuesIn } from './read-file.ts';
 import { isMap, mergeValues, type Scope, substitute, type Values } from './substitute.ts';
 
 const schema = z.strictObject({
+  compose: composeSchema,
   charts: chartsSchema,
   kustomize: kustomizeSchema,
   secrets: recipeSecretsSchema.default([]),
@@ -46,7 +48,7 @@ export function applicationFor({ file, fields }: Application, scope: Scope) {
   const { data, error } = schema.safeParse(substitute(fields, scope, placeOf));
   if (error) {
     const { path: field, message } = error.issues[0]!;
-    const advice = field.length === 0 ? ' The fields are charts, kustomize and secrets.' : '';
+    const advice = field.length === 0 ? ' The fields are compose, charts, kustomize and secrets.' : '';
     throw new BuildError(
       'recipe',
       `${[placeOf(field), field.join('.') || [], message].flat().join(': ')}.${advice}`,
@@ -54,6 +56,7 @@ export function applicationFor({ file, fields }: Application, scope: Scope) {
   }
   const absolute = (name: string): string => path.resolve(path.dirname(file.name), name);
   return {
+    compose: data.compose && { place: `${file.name}: compose`, directory: absolute('.'), compose: data.compose },
     charts: data.charts.map((chart, index) => ({
       place: `${file.name}: charts[${index}]`,
       chart: sourceOf(chart) === 'path' ? { ...chart, chart: absolute(chart.chart) } : chart,

@@ -1,5 +1,5 @@
 /**
- * Runs the builder's Helm and Kustomize for a fleet: once for each distinct input, however many sites share
+ * Runs the builder's Helm, Kustomize and Compose for a fleet: once for each distinct input, however many sites share
  * it.
  */
 import { hash } from 'node:crypto';
@@ -20,6 +20,7 @@ import { findNeighbours } from '../../../build/application/render/lookup-copies.
 import type { Release, RenderedChart } from '../../../build/application/render/render-chart.ts';
 import { outputReader } from '../../../build/application/render/run-renderer.ts';
 import { operatorKind } from '../sops/decrypt-sops.ts';
+import type { FleetCompose, renderForFleet } from './fleet-compose.ts';
 import { Spool } from './spool.ts';
 
 type Rendering = readonly ParsedManifest[];
@@ -87,6 +88,12 @@ export class Renderings implements Disposable {
       return manifests.map((one) => inNamespace(one, chart.namespace, kinds));
     });
     return { manifests, lookedUp: this.#lookedUp.get(key) ?? [] };
+  }
+
+  ofCompose(named: FleetCompose, site: Parameters<typeof renderForFleet>[1]): Promise<Rendering> {
+    return this.#once(keyOf([named, site]), async () =>
+      (await import('./fleet-compose.ts')).renderForFleet(named, site, this.#context.warn),
+    );
   }
 
   ofKustomization(folder: string, place: string): Promise<Rendering> {

@@ -1,0 +1,54 @@
+/** Makes the claims of a project, and finds the pods that their claims tie to one machine. Pure. */
+import { keepAnnotation } from '../../../../../runtime/components/manifests/kept-fields.ts';
+import type { Conversion } from './conversion.ts';
+import type { PodGroup } from './pod-groups.ts';
+import type { Claim, Mount } from './sources.ts';
+
+/** A local claim reserves no room, and Docker has no limit. A replicated one reserves its size twice. */
+const [localSize, replicatedSize] = ['1Ti', '2Gi'];
+
+export function claimsIn(mounts: readonly Mount[]): readonly Claim[] {
+  return [...new Set(mounts.flatMap(({ source }) => (source.kind === 'claim' ? source : [])))];
+}
+
+export function classOf({ settings }: Claim, { site }: Conversion): string {
+  return settings.class ?? (site.hasStorage ? 'replicated' : 'local');
+}
+
+export function addClaim(conversion: Conversion, claim: Claim): void {
+  const { at, name, settings } = claim;
+  const storageClassName = classOf(claim, conversion);
+  const storage = settings.size ?? (storageClassName === 'local' ? localSize : replicatedSize);
+  // The defaults depend on the recipe's addons. They must not change a claim that exists.
+  const kept = ['spec.storageClassName', ...(settings.size ? [] : ['spec.resources.requests.storage'])];
+  conversion.add(
+    at,
+    'v1',
+    'PersistentVolumeClaim',
+    { name, annotations: { [keepAnnotation]: kept.join(', ') } },
+    { spec: { storageClassName, accessModes: ['ReadWriteOnce'], resources: { requests: { storage } } } },
+  );
+}
+
+/**
+ * Returns the pods that share claims with a pod, directly or through others, if these have several claims.
+ * Two such claims could otherwise begin on different machines, and a pod that needs both would never start.
+ */
+export function tiedGroups(claims: ReadonlyMap<PodGroup, readonly Claim[]>): ReadonlyMap<PodGroup, readonly PodGroup[]> {
+  const uses = [...claims].flatMap(([group, own]) => own.map((claim) => ({ group, claim })));
+  const users = Map.groupBy(uses, ({ claim }) => claim);
+  const tied = new Map<PodGroup, readonly PodGroup[]>();
+  for (const first of claims.keys()) {
+    if (tied.has(first)) continue;
+    const [groups, seen] = [new Set([first]), new Set<Claim>()];
+    for (const group of groups)
+      for (const claim of claims.get(group)!)
+        if (!seen.has(claim)) {
+          seen.add(claim);
+          for (const use of users.get(claim)!) groups.add(use.group);
+        }
+    const all = groups.size > 1 && seen.size > 1 ? [...groups] : [];
+    for (const group of groups) tied.set(group, all);
+  }
+  return tied;
+}

@@ -1,0 +1,154 @@
+/** Turns one service into a container. Pure. */
+import { listAt, objectAt } from '../../../../../runtime/kubernetes/api/objects/read-path.ts';
+import type { ComposeService } from '../load/model.ts';
+import { type Conversion, unlessEmpty } from './conversion.ts';
+import { literal, objectName } from './names.ts';
+import { reportIgnored } from './other-keys.ts';
+import type { Member, PodGroup } from './pod-groups.ts';
+import type { PodInputs, PodVolumes } from './pod-volumes.ts';
+import { httpsOf, isLoopback, publishedPorts } from './ports.ts';
+import { readinessOf } from './probes.ts';
+import { stopWith } from './scripts.ts';
+
+/** These accounts have the same number in all common images. */
+const knownAccounts = new Map([
+  ['root', 0],
+  ['nobody', 65_534],
+  ['nogroup', 65_534],
+]);
+
+export function containerOf(member: Member, group: PodGroup, volumes: PodVolumes, inputs: PodInputs): object {
+  const { conversion } = inputs;
+  const { key, service } = member;
+  const { runAsUser, runAsGroup } = userOf(conversion, member);
+  const owner = runAsUser === undefined ? '' : `${runAsUser}:${runAsGroup ?? 0}`;
+  const mounts = volumes.mountsOf(member, owner);
+  const tcpPorts = [
+    ...(service.ports ?? []).flatMap(({ protocol, target }) => (protocol === 'tcp' ? target : [])),
+    ...[httpsOf(member)?.port ?? []].flat(),
+  ];
+  const readiness = group.runsOnce ? null : readinessOf(member, [...new Set(tcpPorts)]);
+  const signal = stopSignalOf(conversion, member, group);
+  const preStop = hookOf(conversion, member, 'pre_stop') ?? (signal && { exec: { command: stopWith(signal) } });
+  const lifecycle = { postStart: hookOf(conversion, member, 'post_start'), preStop };
+  checkDevices(conversion, member);
+  return {
+    name: objectName(key),
+    image: service.image,
+    imagePullPolicy: 'IfNotPresent',
+    ...commandOf(conversion, member),
+    workingDir: service.working_dir,
+    ...environmentOf(conversion, member),
+    ports: conversion.site.publishing === 'none' ? unlessEmpty(hostPorts(member, group)) : undefined,
+    readinessProbe: readiness?.probe,
+    lifecycle: lifecycle.postStart || lifecycle.preStop ? lifecycle : undefined,
+    resources: resourcesOf(service),
+    securityContext: { runAsUser, runAsGroup, ...securityOf(conversion, member) },
+    stdin: service.stdin_open || undefined,
+    tty: service.tty || undefined,
+    volumeMounts: unlessEmpty([...mounts, ...(readiness?.needsTools || signal ? [volumes.tools()] : [])]),
+  };
+}
+
+/** An empty entrypoint switches the image's own off, so the command is then the program. */
+function commandOf(conversion: Conversion, { at, service: { entrypoint, command } }: Member): object {
+  const args = unlessEmpty(command?.map(literal));
+  if (entrypoint === undefined) return { args };
+  if (entrypoint.some((word) => word !== '')) return { command: entrypoint.map(literal), args };
+  if (args === undefined) conversion.refuse([...at, 'entrypoint'], 'it is empty, so add a "command".');
+  return { command: args };
+}
+
+/** Variables often have passwords, so they are in a Secret. Kubernetes does not interpret its values. */
+function environmentOf(conversion: Conversion, { key, at, service }: Member): object {
+  const all = Object.entries(service.environment ?? {}).filter((entry): entry is [string, string] => entry[1] !== null);
+  const { usual = [], odd = [] } = Object.groupBy(all, ([name]) => (/^[A-Za-z_][\w.-]*$/.test(name) ? 'usual' : 'odd'));
+  const name = `${objectName(key)}-environment`;
+  if (usual.length > 0) conversion.add([...at, 'environment'], 'v1', 'Secret', { name }, { stringData: Object.fromEntries(usual) });
+  return {
+    envFrom: usual.length > 0 ? [{ secretRef: { name } }] : undefined,
+    env: unlessEmpty(odd.map(([variable, value]) => ({ name: variable, value: literal(value) }))),
+  };
+}
+
+function userOf(conversion: Conversion, { at, service }: Member) {
+  const [runAsUser, runAsGroup] = (service.user ?? '').split(':').map((word) => {
+    const number = accountNumber(word);
+    if (number === undefined && word !== '')
+      conversion.refuse([...at, 'user'], `write the number of ${word}, such as "1000:1000". "id ${word}" in the image prints it.`);
+    return number;
+  });
+  return { runAsUser, runAsGroup };
+}
+
+export function accountNumber(word: string): number | undefined {
+  return /^\d+$/.test(word) ? Number(word) : knownAccounts.get(word);
+}
+
+function securityOf(conversion: Conversion, { at, service }: Member): object {
+  const names = (list: readonly string[] = []) => unlessEmpty(list.map((one) => one.toUpperCase().replace(/^CAP_/, '')));
+  const [add, drop] = [names(service.cap_add), names(service.cap_drop)];
+  const options = (service.security_opt ?? []).map((one) => one.replace('=', ':'));
+  // Machines have neither AppArmor nor SELinux, so switching these off is what they do already.
+  const known = /^(no-new-privileges(:true|:false)?|(seccomp|apparmor):unconfined|label:disable)$/;
+  for (const [index, option] of options.entries())
+    if (!known.test(option))
+      conversion.refuse([...at, 'security_opt', index], 'only no-new-privileges and "unconfined" are supported. Remove it.');
+  const isConfined = !service.privileged && !options.includes('seccomp:unconfined');
+  const mayBeRestricted = !service.privileged && !add?.includes('SYS_ADMIN');
+  const forbidsNew = options.some((one) => /^no-new-privileges(:true)?$/.test(one));
+  return {
+    privileged: service.privileged || undefined,
+    readOnlyRootFilesystem: service.read_only || undefined,
+    allowPrivilegeEscalation: forbidsNew && mayBeRestricted ? false : undefined,
+    capabilities: add || drop ? { add, drop } : undefined,
+    seccompProfile: isConfined ? { type: 'RuntimeDefault' } : undefined,
+  };
+}
+
+/** Without a request, Kubernetes would reserve the whole limit. */
+function resourcesOf(service: ComposeService): object | undefined {
+  const { limits = {}, reservations = {} } = service.deploy?.resources ?? {};
+  const cpu = (cores?: number) => (cores ? `${Math.ceil(cores * 1000)}m` : undefined);
+  const memory = (bytes?: number) => (bytes && bytes > 0 ? `${Math.ceil(bytes / 2 ** 20)}Mi` : undefined);
+  const most = { cpu: cpu(limits.cpus ?? service.cpus), memory: memory(limits.memory ?? service.mem_limit) };
+  const requests = {
+    cpu: cpu(reservations.cpus) ?? (most.cpu && '0'),
+    memory: memory(reservations.memory ?? service.mem_reservation) ?? (most.memory && '0'),
+  };
+  return requests.cpu || requests.memory ? { limits: most, requests } : undefined;
+}
+
+function hostPorts(member: Member, group: PodGroup): readonly object[] {
+  return publishedPorts(member, group)
+    .filter((port) => !isLoopback(port))
+    .map(({ target, number, protocol }) => ({ containerPort: target, hostPort: number, protocol: protocol.toUpperCase() }));
+}
+
+function stopSignalOf(conversion: Conversion, { at, service }: Member, group: PodGroup): string | undefined {
+  const signal = service.stop_signal?.toUpperCase();
+  if (signal === undefined || /^((SIG)?TERM|15)$/.test(signal)) return undefined;
+  const isFirstProcess = group.members.every((one) => !one.service.init && one.service.pid === undefined);
+  if (isFirstProcess && service.pre_stop === undefined) return signal;
+  conversion.warn([...at, 'stop_signal'], 'has no effect together with "init", "pid" or "pre_stop". The program gets its image’s signal.');
+  return undefined;
+}
+
+function hookOf(conversion: Conversion, { at, service }: Member, key: 'post_start' | 'pre_stop'): object | undefined {
+  const [first, ...others] = listAt(service, key);
+  if (first === undefined) return undefined;
+  if (others.length > 0) conversion.refuse([...at, key, 1], 'a service can have one such hook. Join the commands in a script.');
+  reportIgnored(conversion, [...at, key, 0], objectAt(first), 'command', 'The hook runs like the service’s own program.');
+  const { command } = objectAt(first);
+  return { exec: { command: typeof command === 'string' ? ['/bin/sh', '-c', command] : command } };
+}
+
+/** A privileged container has all devices of its machine under their own names. */
+function checkDevices(conversion: Conversion, { at, service }: Member): void {
+  for (const [index, { source, target }] of (service.devices ?? []).entries())
+    if (!service.privileged || source !== target)
+      conversion.refuse(
+        [...at, 'devices', index],
+        `single devices cannot be passed on. Set "privileged: true", and let the program open ${source} itself.`,
+      );
+}

@@ -1,0 +1,75 @@
+/** Turns a Compose project into objects. docs/compose.md describes the result for users. Pure. */
+import { addClaim, claimsIn, classOf, tiedGroups } from './claims.ts';
+import { unlessEmpty } from './conversion.ts';
+import { nameLabel } from './names.ts';
+import { orderOneTime } from './one-time-order.ts';
+import { reportOtherKeys } from './other-keys.ts';
+import { podOf, replicasOf } from './pod.ts';
+import { groupServices, type PodGroup } from './pod-groups.ts';
+import type { PodInputs } from './pod-volumes.ts';
+import { addPolicies } from './policies.ts';
+import { addPublishing, isLoopback, publishedPorts } from './ports.ts';
+import { addNames } from './service-names.ts';
+
+/** A one-time service often fails at first because its database is being replaced. */
+const maxJobRetries = 4;
+
+/** Adds the objects and findings to `inputs.conversion`. */
+export function convertProject(inputs: PodInputs): void {
+  const { conversion } = inputs;
+  reportOtherKeys(conversion);
+  const byService = groupServices(conversion);
+  const groups = [...new Set(byService.values())];
+  const claims = new Map(groups.map((group) => [group, claimsIn(mountsOf(group, inputs))]));
+  for (const claim of new Set([...claims.values()].flat())) addClaim(conversion, claim);
+  const tied = tiedGroups(claims);
+  const annotationsOf = orderOneTime(conversion, byService);
+  for (const group of groups) {
+    const pod = podOf(group, byService, inputs);
+    const isPinned = claims.get(group)!.every((claim) => classOf(claim, conversion) === 'local');
+    const template = { ...pod, spec: { ...pod.spec, affinity: affinityTo(tied.get(group)!, isPinned) } };
+    const { name, leader, runsOnce } = group;
+    const metadata = { name, labels: { [nameLabel]: name }, annotations: unlessEmpty(annotationsOf(group)) };
+    if (runsOnce) {
+      const spec = { backoffLimit: maxJobRetries, template: { ...template, spec: { ...template.spec, restartPolicy: 'Never' } } };
+      conversion.add(leader.at, 'batch/v1', 'Job', metadata, { spec });
+      continue;
+    }
+    const common = { selector: { matchLabels: { [nameLabel]: name } }, template };
+    const strategy = { type: mustNotOverlap(group, inputs) ? 'Recreate' : 'RollingUpdate' };
+    if (leader.service.deploy?.mode === 'global') conversion.add(leader.at, 'apps/v1', 'DaemonSet', metadata, { spec: common });
+    else conversion.add(leader.at, 'apps/v1', 'Deployment', metadata, { spec: { replicas: replicasOf(leader.service), strategy, ...common } });
+  }
+  addNames(conversion, byService);
+  addPublishing(conversion, groups);
+  addPolicies(conversion, groups);
+}
+
+function mountsOf({ members }: PodGroup, { mounts }: PodInputs) {
+  return members.flatMap(({ key }) => mounts.get(key) ?? []);
+}
+
+/** Whether the old and the new pod would compete for data, a port or a device. */
+function mustNotOverlap(group: PodGroup, inputs: PodInputs): boolean {
+  const hasHostPort = (member: PodGroup['leader']) =>
+    inputs.conversion.site.publishing === 'none' && publishedPorts(member, group).some((port) => !isLoopback(port));
+  return (
+    group.hasHostNetwork ||
+    group.members.some((member) => member.service.privileged || hasHostPort(member)) ||
+    mountsOf(group, inputs).some(({ source }) => source.kind === 'claim' || (source.kind === 'volume' && !('emptyDir' in source.volume)))
+  );
+}
+
+/** A required affinity would keep pods with replicated claims waiting for their lost machine. */
+function affinityTo(groups: readonly PodGroup[], isRequired: boolean): object | undefined {
+  if (groups.length === 0) return undefined;
+  const term = {
+    topologyKey: 'kubernetes.io/hostname',
+    labelSelector: { matchExpressions: [{ key: nameLabel, operator: 'In', values: groups.map(({ name }) => name) }] },
+  };
+  return {
+    podAffinity: isRequired
+      ? { requiredDuringSchedulingIgnoredDuringExecution: [term] }
+      : { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm: term }] },
+  };
+}

@@ -1,0 +1,85 @@
+/** Decides which services share a pod, and whether that pod runs once or all the time. Pure. */
+import type { ComposeService, KeyPath } from '../load/model.ts';
+import type { Conversion } from './conversion.ts';
+import { type ServiceExtension, serviceExtension } from './extensions.ts';
+import { objectName } from './names.ts';
+
+export interface Member {
+  /** The service's name in the Compose file. */
+  readonly key: string;
+  readonly at: KeyPath;
+  readonly service: ComposeService;
+  readonly extension: ServiceExtension;
+}
+
+export interface PodGroup {
+  /** The name of the workload and of its Service. */
+  readonly name: string;
+  /** The service whose network the others use. */
+  readonly leader: Member;
+  /** The leader comes first. */
+  readonly members: readonly Member[];
+  readonly runsOnce: boolean;
+  readonly hasHostNetwork: boolean;
+}
+
+/** Returns the group of each service, by the service's name. */
+export function groupServices(conversion: Conversion): ReadonlyMap<string, PodGroup> {
+  const { services } = conversion.project;
+  const members = Object.keys(services)
+    .sort()
+    .map((key) => ({
+      key,
+      at: ['services', key],
+      service: services[key]!,
+      extension: serviceExtension(conversion, key),
+    }));
+  const awaited = new Set(members.flatMap(({ service }) => dependenciesOf(service, completed)));
+  const runsOnce = ({ key, extension }: Member): boolean => extension.once ?? awaited.has(key);
+  // The loader has refused cycles.
+  const leaderOf = (key: string): string => {
+    const [, other] = /^service:(.+)$/.exec(services[key]?.network_mode ?? '') ?? [];
+    return other === undefined ? key : leaderOf(other);
+  };
+  const groups = new Map<string, PodGroup>();
+  for (const [key, together] of Map.groupBy(members, (one) => leaderOf(one.key))) {
+    const leader = together.find((one) => one.key === key) ?? together[0]!;
+    const group = {
+      name: objectName(key),
+      leader,
+      members: [leader, ...together.filter((one) => one !== leader)],
+      runsOnce: runsOnce(leader),
+      hasHostNetwork: leader.service.network_mode === 'host',
+    };
+    for (const member of together) {
+      groups.set(member.key, group);
+      checkMember(conversion, member, group, runsOnce(member));
+    }
+  }
+  return groups;
+}
+
+export const completed = 'service_completed_successfully';
+
+export function dependenciesOf(service: ComposeService, wanted?: string): readonly string[] {
+  return Object.entries(service.depends_on ?? {}).flatMap(([name, { condition }]) =>
+    condition === (wanted ?? condition) ? name : [],
+  );
+}
+
+function checkMember(conversion: Conversion, member: Member, group: PodGroup, runsOnce: boolean): void {
+  const { at, service, extension } = member;
+  const { network_mode: mode = 'bridge', restart } = service;
+  if (!/^(bridge|default|host|none|service:.+)$/.test(mode))
+    conversion.refuse([...at, 'network_mode'], 'use host, none, bridge or service:NAME.');
+  if (group.members.length > 1 && runsOnce)
+    conversion.refuse(
+      [...at, 'network_mode'],
+      'a service that runs once cannot share a network. Let it reach the other service by its name.',
+    );
+  if (restart === 'no' && !runsOnce && extension.once === undefined)
+    conversion.warn(
+      [...at, 'restart'],
+      'the service is started again whenever it ends. If it should run once for each version, add "x-trivet: { once: true }".',
+    );
+}

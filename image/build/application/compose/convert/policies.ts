@@ -1,0 +1,59 @@
+/** Keeps services apart that have no network in common. Pure. */
+import type { Conversion } from './conversion.ts';
+import { nameLabel, objectName, projectLabel } from './names.ts';
+import type { PodGroup } from './pod-groups.ts';
+import { isLoopback, publishedPorts } from './ports.ts';
+
+const dns = {
+  to: [
+    {
+      namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'kube-system' } },
+      podSelector: { matchLabels: { 'k8s-app': 'kube-dns' } },
+    },
+  ],
+  ports: ['UDP', 'TCP'].map((protocol) => ({ protocol, port: 53 })),
+};
+
+/** The ingress, and workloads from manifests, are what the host is for Docker: they reach every service. */
+const outsiders = {
+  namespaceSelector: {},
+  podSelector: { matchExpressions: [{ key: projectLabel, operator: 'DoesNotExist' }] },
+};
+
+function networksOf({ leader: { service } }: PodGroup): readonly string[] {
+  if (service.network_mode === undefined) return Object.keys(service.networks ?? { default: null });
+  return service.network_mode === 'none' ? [] : ['default'];
+}
+
+export function networkLabels(group: PodGroup): Readonly<Record<string, string>> {
+  return Object.fromEntries(networksOf(group).map((name) => [`trivet/network-${objectName(name)}`, 'true']));
+}
+
+export function addPolicies(conversion: Conversion, groups: readonly PodGroup[]): void {
+  const own = groups.filter(({ hasHostNetwork }) => !hasHostNetwork);
+  const sizes = Map.groupBy(own.flatMap(networksOf), (name) => name);
+  const isOpen = [...sizes.values()].some(({ length }) => length === own.length);
+  for (const group of own) {
+    const networks = networksOf(group);
+    const isInternal = networks.every((name) => conversion.project.networks[name]?.internal);
+    if (isOpen && !isInternal) continue;
+    const neighbours = Object.entries(networkLabels(group)).map(([key, value]) => ({ podSelector: { matchLabels: { [key]: value } } }));
+    const ports = group.members
+      .flatMap((member) => publishedPorts(member, group))
+      .filter((port) => !isLoopback(port))
+      .map(({ target, protocol }) => ({ port: target, protocol: protocol.toUpperCase() }));
+    const isCutOff = networks.length === 0;
+    const spec = {
+      podSelector: { matchLabels: { [nameLabel]: group.name } },
+      policyTypes: ['Ingress', ...(isInternal ? ['Egress'] : [])],
+      ingress: isCutOff ? undefined : [{ from: [...neighbours, outsiders] }, ...(ports.length > 0 ? [{ ports }] : [])],
+      egress: isCutOff ? [dns] : isInternal ? [{ to: neighbours }, dns] : undefined,
+    };
+    conversion.add([...group.leader.at, 'networks'], 'networking.k8s.io/v1', 'NetworkPolicy', { name: group.name }, { spec });
+  }
+  for (const { leader } of groups.filter(({ hasHostNetwork }) => hasHostNetwork && own.length > 0))
+    conversion.warn(
+      [...leader.at, 'network_mode'],
+      `the other services may run on other machines. Reach them by their names${isOpen ? '' : ' and published ports'}, not at localhost.`,
+    );
+}

@@ -1,0 +1,111 @@
+/**
+ * The scripts of init containers, for BusyBox. They take users' text only as arguments. A power cut can end
+ * them at any line, and the pods of several services can run them on one claim at once. Pure.
+ */
+
+/** A claim has the volume in this folder, so that the scripts' own marks and `lost+found` are not in it. */
+export const dataFolder = 'data';
+/** A pod that has the tools finds BusyBox and its commands here, whatever its image is. */
+export const toolsFolder = '/.trivet/tools';
+
+const start = `set -eu
+export PATH=${toolsFolder}
+`;
+
+export const copyTools = `set -eu
+busybox cp /bin/busybox ${toolsFolder}/busybox
+${toolsFolder}/busybox --install -s ${toolsFolder}
+`;
+
+/**
+ * Arguments: SECONDS NAME, repeated. The wait is limited, because after a power cut a service must also start
+ * if another one is lost, as under Docker.
+ */
+export const waitForNames = `${start}while [ $# -gt 0 ]; do
+  left=$1
+  until timeout 5 nslookup -type=a "$2" >/dev/null 2>&1; do
+    [ "$left" != "$1" ] || echo "waiting until $2 is ready"
+    left=$((left - 1))
+    if [ "$left" -le 0 ]; then echo "$2 is still not ready; starting anyway"; break; fi
+    sleep 1
+  done
+  shift 2
+done
+`;
+
+/** Arguments: FROM TO. */
+export const copyContent = `${start}rm -rf "$2"
+cp -a "$1" "$2"
+`;
+
+/** Fills a new claim with shipped content. Arguments: FROM CLAIM. */
+export const seedClaim = `${start}cd "$2"
+[ ! -e ${dataFolder} ] || exit 0
+new=$(mktemp -d new-XXXXXX)
+cp -a "$1" "$new/content"
+chmod -R u+w "$new"
+chown -hR 1000:1000 "$new"
+touch seeded
+sync -f .
+[ -e ${dataFolder} ] || mv -T "$new/content" ${dataFolder} || [ -e ${dataFolder} ]
+rm -rf "$new"
+sync -f .
+`;
+
+/**
+ * Runs in the service's own image, without its mounts. Arguments: SERVICE USER, and then for each mount
+ * HOW CLAIM BELOW TARGET. `fill` gives an empty volume the image's files, `own` gives a new folder an owner
+ * who can write to it, and `make` only creates it. The link `filling` is both a lock and the sign of an
+ * unfinished copy.
+ */
+export const prepareClaims = `${start}service=$1 user=$2
+shift 2
+is_empty() { [ -d "$1" ] && [ -z "$(find "$1" -mindepth 1 -print -quit)" ]; }
+fill() {
+  waited=0
+  while [ -L filling ] && [ "$(readlink filling)" != "$service" ]; do
+    waited=$((waited + 1))
+    [ "$waited" -lt 600 ] || rm -f filling
+    sleep 1
+  done
+  [ -d "$2" ] || return 0
+  if [ ! -L filling ]; then
+    is_empty "$1" || return 0
+    ln -s "$service" filling 2>/dev/null || { [ -L filling ] && fill "$@"; return; }
+    is_empty "$1" || { rm -f filling; return; }
+    sync -f .
+  fi
+  cp -a "$2/." "$1"
+  chown "$(stat -Lc %u:%g "$2")" "$1"
+  chmod "$(stat -Lc %a "$2")" "$1"
+  sync -f .
+  rm -f filling
+  sync -f .
+}
+own() {
+  [ -e seeded ] || is_empty "$1" || return 0
+  owner=\${user:-$(stat -Lc %u:%g "$2" 2>/dev/null || echo 0)}
+  if [ "\${owner%:*}" != 0 ]; then chown -hR "$owner" "$1"; elif [ -d "$1" ]; then chmod 777 "$1"; fi
+  [ "$1" != ./${dataFolder} ] || rm -f seeded
+  sync -f .
+}
+make() { :; }
+while [ $# -gt 0 ]; do
+  cd "$2"
+  [ -e "./$3" ] || (umask 0; mkdir -p "./$3")
+  "$1" "./$3" "$4"
+  shift 4
+done
+`;
+
+/** Whether any of the TCP ports has a listener. */
+export function listensOnAny(ports: readonly number[]): readonly string[] {
+  const numbers = ports.map((port) => port.toString(16).toUpperCase().padStart(4, '0')).join('|');
+  const pattern = `:(${numbers}) [0-9A-F:]+ 0A `;
+  return [`${toolsFolder}/sh`, '-c', `${toolsFolder}/grep -hs '' /proc/net/tcp /proc/net/tcp6 | ${toolsFolder}/grep -qE '${pattern}'`];
+}
+
+/** Sends a signal to the container's first process. The hook ends with that process, or with the grace period. */
+export function stopWith(signal: string): readonly string[] {
+  return [`${toolsFolder}/sh`, '-c', `kill -s "$0" 1 && ${toolsFolder}/sleep 86400`, signal.replace(/^SIG/, '')];
+}

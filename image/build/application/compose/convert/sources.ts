@@ -1,0 +1,249 @@
+/** Decides what each mount of a project becomes: a claim, shipped files, or something of the machine. Pure. */
+import path from 'node:path';
+import type { ComposeMount, KeyPath } from '../load/model.ts';
+import type { Conversion } from './conversion.ts';
+import { volumeExtensions, type VolumeExtension } from './extensions.ts';
+import { objectName } from './names.ts';
+
+export interface Claim {
+  readonly kind: 'claim';
+  readonly name: string;
+  readonly at: KeyPath;
+  readonly settings: VolumeExtension;
+  /** The path of a bind mount on this computer. A volume has none. */
+  readonly localPath?: string;
+  /** Whether the local content fills the new claim. */
+  readonly isSeeded: boolean;
+}
+
+export type Source =
+  | Claim
+  /** A file or folder of the project. */
+  | { readonly kind: 'shipped'; readonly localPath: string }
+  /** A volume of the pod that needs no preparation. */
+  | { readonly kind: 'volume'; readonly volume: object };
+
+export interface Mount {
+  readonly at: KeyPath;
+  readonly written: ComposeMount;
+  readonly source: Source;
+  /** The path below the source that is mounted; '' for all of it. */
+  readonly below: string;
+}
+
+/** What the builder has found at a path of the project. */
+export type LocalKind = 'file' | 'folder' | 'empty' | 'missing';
+
+export interface LocalView {
+  readonly kindOf: (localPath: string) => LocalKind;
+  readonly home: string;
+}
+
+const ofMachine = /^\/($|(dev|sys|proc|run\/udev|(usr\/)?lib\/(modules|firmware)|var\/log|etc\/(machine-id|os-release|hostname))(\/|$))/;
+const ofEngine = /(docker|podman|balena(-engine)?|containerd)\.sock$|^\/var\/lib\/docker(\/|$)/;
+const leftOut: readonly (readonly [RegExp, string])[] = [
+  [/^\/(etc\/(localtime|timezone)$|usr\/share\/zoneinfo)/, 'The machines run in UTC: set the variable TZ instead.'],
+  [/^(\/var)?\/run\/dbus(\/|$)/, 'Containers cannot reach the machine’s D-Bus.'],
+];
+
+/** Returns the mounts of each service. */
+export function planMounts(conversion: Conversion, view: LocalView): ReadonlyMap<string, readonly Mount[]> {
+  const planner = new MountPlanner(conversion, view);
+  const { services } = conversion.project;
+  const mounts = new Map<string, readonly Mount[]>();
+  // The loader has refused cycles.
+  const mountsOf = (key: string): readonly Mount[] => {
+    const known = mounts.get(key);
+    if (known !== undefined) return known;
+    const { volumes = [], volumes_from: from = [] } = services[key] ?? {};
+    const inherited = from.flatMap((item, index) => {
+      const [other = '', mode] = item.split(':');
+      if (!Object.hasOwn(services, other))
+        conversion.refuse(['services', key, 'volumes_from', index], 'name a service of this project.');
+      return mountsOf(other).map((one) =>
+        mode === 'ro' ? { ...one, written: { ...one.written, read_only: true } } : one,
+      );
+    });
+    const own = volumes.flatMap((one, index) => planner.plan(key, ['services', key, 'volumes', index], one) ?? []);
+    const all = [...new Map([...inherited, ...own].map((one) => [one.written.target, one])).values()];
+    mounts.set(key, all);
+    return all;
+  };
+  for (const key of Object.keys(services)) mountsOf(key);
+  planner.reportUnusedSettings();
+  return mounts;
+}
+
+export function isInside(inner: string, outer: string): boolean {
+  const relative = path.relative(outer, inner);
+  return relative.split(path.sep)[0] !== '..' && !path.isAbsolute(relative);
+}
+
+class MountPlanner {
+  readonly #conversion: Conversion;
+  readonly #view: LocalView;
+  /** By the name of a volume, or by an absolute path. */
+  readonly #settings = new Map<string, { readonly key: string; readonly value: VolumeExtension }>();
+  readonly #claims = new Map<string, Claim>();
+  /** The local paths that some service writes to. */
+  readonly #writable = new Set<string>();
+
+  constructor(conversion: Conversion, view: LocalView) {
+    this.#conversion = conversion;
+    this.#view = view;
+    for (const [key, value] of volumeExtensions(conversion)) {
+      const absolute = path.resolve(conversion.loaded.directory, key.replace(/^~(?=\/|$)/, view.home));
+      this.#settings.set(/^[./~]/.test(key) ? absolute : key, { key, value });
+    }
+    for (const { volumes = [] } of Object.values(conversion.project.services))
+      for (const mount of volumes) if (this.#holdsData(mount)) this.#writable.add(mount.source!);
+  }
+
+  plan(service: string, at: KeyPath, written: ComposeMount): Mount | null {
+    const found = this.#sourceOf(service, at, written);
+    return found && { at, written, below: written.volume?.subpath ?? '', ...found };
+  }
+
+  reportUnusedSettings(): void {
+    for (const [id, { key, value }] of this.#settings) {
+      const at = ['x-trivet', 'volumes', key];
+      const claim = this.#claims.get(id);
+      if (claim === undefined)
+        this.#conversion.warn(at, 'has no effect. Name a volume, or the outermost folder that a service writes to.');
+      else if (value.seed && !claim.isSeeded)
+        this.#conversion.refuse([...at, 'seed'], 'only an existing file or folder of the project can fill a claim.');
+    }
+  }
+
+  #sourceOf(service: string, at: KeyPath, written: ComposeMount): { source: Source; below?: string } | null {
+    const { type, source, target } = written;
+    if (type === 'tmpfs') return inMemory(written.tmpfs?.size);
+    if (type === 'bind' && source !== undefined) return this.#ofBind(at, written, source);
+    if (type !== 'volume') return this.#refuse([...at, 'type'], 'use volume, bind or tmpfs.');
+    if (source === undefined)
+      return { source: this.#claim(`${service} ${target}`, objectName(`${service}-${target}`), at) };
+    const { name, external, driver = 'local', driver_opts: options = {} } = this.#conversion.project.volumes[source]!;
+    const defined = ['volumes', source];
+    if (external) return { source: plain({ persistentVolumeClaim: { claimName: objectName(name) } }) };
+    if (driver !== 'local')
+      return this.#refuse([...defined, 'driver'], 'remove it, and choose a class under "x-trivet.volumes".');
+    if (options.type === 'tmpfs' && this.#countUsers(source) === 1) return inMemory();
+    const [, server] = /\baddr=([^,]+)/.exec(options.o ?? '') ?? [];
+    if (/^nfs4?$/.test(options.type ?? '') && server !== undefined)
+      return { source: plain({ nfs: { server, path: (options.device ?? '').replace(/^[^/]*:/, '') } }) };
+    if (!['none', 'tmpfs', undefined].includes(options.type))
+      return this.#refuse(
+        [...defined, 'driver_opts'],
+        'only NFS with "addr" is supported. Put a claim under "manifests", and mark the volume as external.',
+      );
+    if (Object.keys(options).length > 0 && !this.#claims.has(source))
+      this.#conversion.warn([...defined, 'driver_opts'], 'has no effect. The volume becomes a claim.');
+    return { source: this.#claim(source, objectName(source), defined) };
+  }
+
+  #ofBind(at: KeyPath, written: ComposeMount, localPath: string): { source: Source; below?: string } | null {
+    const isOwn = this.#isOfProject(written);
+    if (!isOwn && ofEngine.test(localPath))
+      return this.#refuse(at, 'the machines have no Docker engine whose socket or files a container could use. Remove the mount, or the service.');
+    if (!isOwn && ofMachine.test(localPath)) return { source: plain({ hostPath: { path: localPath } }) };
+    const [, advice] = leftOut.find(([pattern]) => !isOwn && pattern.test(localPath)) ?? [];
+    if (advice !== undefined) {
+      this.#conversion.warn(at, `is left out. ${advice}`);
+      return null;
+    }
+    const kind = isOwn ? this.#view.kindOf(localPath) : 'missing';
+    const root = this.#outermostWritable(localPath);
+    // A file of the project is a setting, also if it lies in a folder that becomes a claim.
+    if (root !== undefined && (kind !== 'file' || this.#settings.get(root)?.value.seed)) {
+      const source = this.#claim(root, this.#claimNameOf(root, isOwn), at, { localPath: root, isOwn });
+      return { source, below: path.relative(root, localPath).replaceAll(path.sep, '/') };
+    }
+    if (kind === 'file' && !written.read_only)
+      this.#conversion.warn(
+        at,
+        `the file is shipped read-only: add ":ro". If the program changes it, add ${this.#seedLine(localPath)}.`,
+      );
+    if (kind !== 'missing') return { source: { kind: 'shipped', localPath } };
+    return this.#refuse(
+      at,
+      isOwn
+        ? `${localPath} does not exist. Create it, or remove the mount.`
+        : `the machines have no ${localPath}. Copy it into the project’s folder, and mount it by a relative path.`,
+    );
+  }
+
+  #holdsData(mount: ComposeMount): boolean {
+    const { type, source, read_only: isReadOnly } = mount;
+    if (type !== 'bind' || source === undefined || isReadOnly) return false;
+    const isOwn = this.#isOfProject(mount);
+    const special = [ofMachine, ofEngine, ...leftOut.map(([pattern]) => pattern)];
+    if (!isOwn && special.some((pattern) => pattern.test(source))) return false;
+    const kind = isOwn ? this.#view.kindOf(source) : 'missing';
+    if (kind === 'file') return this.#settings.get(source)?.value.seed === true;
+    // Docker would create a folder, but a name like this means a file.
+    return kind !== 'missing' || !/\.(conf|cfg|cnf|ini|json|ya?ml|toml|xml|env|pem|crt|key|sh|sql|txt|sock)$/.test(source);
+  }
+
+  #isOfProject({ source = '', isRelative }: ComposeMount): boolean {
+    return isRelative === true || isInside(source, this.#conversion.loaded.directory);
+  }
+
+  #outermostWritable(localPath: string): string | undefined {
+    const parent = path.dirname(localPath);
+    const above = parent === localPath ? undefined : this.#outermostWritable(parent);
+    return above ?? (this.#writable.has(localPath) ? localPath : undefined);
+  }
+
+  /** The name must not depend on where the project lies, or on who builds it. */
+  #claimNameOf(localPath: string, isOwn: boolean): string {
+    const { home } = this.#view;
+    if (!isOwn)
+      return objectName(isInside(localPath, home) ? `home/${path.relative(home, localPath)}` : `path${localPath}`);
+    const steps = path.relative(this.#conversion.loaded.directory, localPath).split(path.sep);
+    return objectName(['folder', ...steps.map((step) => (step === '..' ? 'up' : step))].join('/'));
+  }
+
+  #claim(id: string, name: string, at: KeyPath, bind?: { localPath: string; isOwn: boolean }): Claim {
+    const known = this.#claims.get(id);
+    if (known !== undefined) return known;
+    const settings = this.#settings.get(id)?.value ?? {};
+    const kind = bind?.isOwn ? this.#view.kindOf(bind.localPath) : 'missing';
+    const isSeeded = settings.seed === true && kind !== 'missing';
+    if (kind === 'folder' && settings.seed === undefined)
+      this.#conversion.warn(
+        at,
+        `the folder is writable, so it becomes the empty claim ${name}, and its files are not shipped. To ship them with each version, add ":ro". To fill only a new claim, add ${this.#seedLine(id)}; "seed: false" ends this warning.`,
+      );
+    const claim: Claim = { kind: 'claim', name, at, settings, isSeeded, ...(bind && { localPath: bind.localPath }) };
+    this.#claims.set(id, claim);
+    return claim;
+  }
+
+  #seedLine(localPath: string): string {
+    const key = path.relative(this.#conversion.loaded.directory, localPath).replaceAll(path.sep, '/');
+    return `"x-trivet: { volumes: { ./${key}: { seed: true } } }" at the top level`;
+  }
+
+  #countUsers(volume: string): number {
+    return Object.values(this.#conversion.project.services).filter(({ volumes = [] }) =>
+      volumes.some(({ type, source }) => type === 'volume' && source === volume),
+    ).length;
+  }
+
+  #refuse(at: KeyPath, text: string): null {
+    this.#conversion.refuse(at, text);
+    return null;
+  }
+}
+
+function plain(volume: object): Source {
+  return { kind: 'volume', volume };
+}
+
+function inMemory(sizeBytes?: number): { source: Source } {
+  return { source: plain(memoryVolume(sizeBytes)) };
+}
+
+export function memoryVolume(sizeBytes?: number | string): object {
+  return { emptyDir: { medium: 'Memory', sizeLimit: sizeBytes ? String(sizeBytes) : undefined } };
+}

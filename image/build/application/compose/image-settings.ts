@@ -1,0 +1,49 @@
+/** Adds to a service what Docker takes from its image, and Kubernetes does not. */
+import path from 'node:path';
+import { listAt, objectAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
+import type { InspectedImage } from '../../containers/inspect-image.ts';
+import type { ComposeService } from './load/model.ts';
+
+export async function withImageSettings(service: ComposeService, image: InspectedImage): Promise<ComposeService> {
+  const [user, group] = service.user?.split(':') ?? [];
+  const account = user && (await numberOf(image, '/etc/passwd', user));
+  return {
+    ...service,
+    ...(account && { user: group ? `${account}:${await numberOf(image, '/etc/group', group)}` : account }),
+    ...(service.group_add && { group_add: await Promise.all(service.group_add.map((one) => numberOf(image, '/etc/group', one))) }),
+    ...healthcheckOf(service, image),
+    volumes: [...(service.volumes ?? []), ...missingVolumes(service, image).map((target) => ({ type: 'volume', target }))],
+  };
+}
+
+/** For a check that pulls no image. Names of accounts are then left out. */
+export function withoutAccountNames(service: ComposeService): ComposeService {
+  const { user = '', group_add: groups = [] } = service;
+  return { ...service, user: /^[\d:]*$/.test(user) ? user : '', group_add: groups.filter((one) => /^\d+$/.test(one)) };
+}
+
+/** Returns a name that the image lacks unchanged, so that the conversion reports it. */
+async function numberOf(image: InspectedImage, file: string, name: string): Promise<string> {
+  if (/^\d+$/.test(name)) return name;
+  const lines = (await image.readText(file))?.split('\n') ?? [];
+  return lines.find((line) => line.startsWith(`${name}:`))?.split(':')[2] ?? name;
+}
+
+function healthcheckOf({ healthcheck = {} }: ComposeService, { settings }: InspectedImage): Partial<ComposeService> {
+  const test = listAt(settings, 'Healthcheck', 'Test').map(String);
+  if (healthcheck.test !== undefined || healthcheck.disable || !test[0]?.startsWith('CMD')) return {};
+  const { Interval, Timeout, Retries } = objectAt(settings, 'Healthcheck');
+  const [interval, timeout] = [Number(Interval ?? 0) / 1e9, Number(Timeout ?? 0) / 1e9];
+  return { healthcheck: { interval, timeout, retries: Number(Retries ?? 0), ...healthcheck, test } };
+}
+
+/** Compose keeps the data of an image's `VOLUME`, also when the file does not mention it. */
+function missingVolumes({ volumes = [], tmpfs = [], volumes_from: from }: ComposeService, { settings }: InspectedImage): readonly string[] {
+  const asFolder = (text: string) => path.posix.join('/', text, '/');
+  const mounted = [...volumes.map(({ target }) => target), ...tmpfs.map((one) => one.split(':')[0]!)].map(asFolder);
+  // A volume of its own would hide the one that it gets from the other service.
+  if (from !== undefined) return [];
+  return Object.keys(objectAt(settings, 'Volumes'))
+    .filter((volume) => !mounted.some((one) => asFolder(volume).startsWith(one)))
+    .map((volume) => path.posix.resolve('/', volume));
+}

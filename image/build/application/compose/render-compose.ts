@@ -1,0 +1,124 @@
+/** Renders Compose files to objects, for a recipe or a fleet. `README.md` has the steps. */
+import { homedir } from 'node:os';
+import path from 'node:path';
+import { messageOf } from '../../../../runtime/base/message-of.ts';
+import type { ParsedManifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
+import { BuildError } from '../../../base/build-error.ts';
+import { composeOptionsOf, type RecipeCompose } from '../../recipe/compose-schema.ts';
+import { missingNamespaces } from '../render/chart-objects.ts';
+import { type ComposeSite, Conversion } from './convert/conversion.ts';
+import { convertProject } from './convert/convert-project.ts';
+import { type LocalContent, Shipping } from './convert/shipped.ts';
+import { isInside, type Mount, planMounts } from './convert/sources.ts';
+import { findComposeFiles, loadProject } from './load/load-project.ts';
+import type { ComposeService, KeyPath } from './load/model.ts';
+import { kindOf, readSmall } from './local-files.ts';
+
+/** A recipe can make images, and a fleet can only name them. */
+export interface ImageSupply {
+  /** Returns the service with `image` set to what its pods run, and with what that image adds. */
+  readonly ofService: (conversion: Conversion, key: string, service: ComposeService) => Promise<ComposeService>;
+  /** An image with a static BusyBox. */
+  readonly toolsImage: string;
+  /** Returns an image that has a file or folder. Null if there can be none. */
+  readonly ofContent: (at: string, localPath: string, isFolder: boolean) => string | null;
+  /** Files of up to this size together travel in the manifests. */
+  readonly inlineBytes: number;
+}
+
+export interface ComposeRendering {
+  readonly compose: RecipeCompose;
+  /** The place of the field, for messages. */
+  readonly place: string;
+  /** The folder to which the field's paths are relative. */
+  readonly directory: string;
+  readonly name: string;
+  readonly site: Omit<ComposeSite, 'namespace'>;
+  readonly images: ImageSupply;
+  readonly shell: Readonly<Record<string, string | undefined>>;
+  /** Files and folders that must not be shipped as part of a folder, such as signing keys. */
+  readonly privatePaths: readonly string[];
+  readonly warn: (text: string) => void;
+}
+
+/** @throws BuildError that names each key that cannot work */
+export async function renderCompose(rendering: ComposeRendering): Promise<readonly ParsedManifest[]> {
+  const { place, name, images, shell, warn } = rendering;
+  const options = composeOptionsOf(rendering.compose, (one) => path.resolve(rendering.directory, one));
+  const { profiles = [], variables = {}, namespace = 'default', envFiles } = options;
+  const loaded = await loadProject({
+    files: (await Promise.all(options.files.map((one) => filesAt(one, place)))).flat(),
+    ...(envFiles && { envFiles }),
+    variables: Object.fromEntries(Object.entries(variables).map(([key, value]) => [key, String(value)])),
+    name,
+    profiles,
+    shell,
+    warn,
+  });
+  const fromShell = loaded.shellVariables.filter((one) => one !== 'PWD');
+  if (fromShell.length > 0)
+    warn(`${place}: these variables come from your shell: ${fromShell.join(', ')}. For the same result everywhere, set them under "variables".`);
+  const conversion = new Conversion(loaded, { ...rendering.site, namespace }, warn);
+  const services = Object.entries(loaded.project.services);
+  if (services.length === 0) conversion.refuse(['services'], 'no service would run. Add one, or name a profile under "profiles".');
+  for (const [key, service] of services) conversion.replaceService(key, await images.ofService(conversion, key, service));
+  const mounts = planMounts(conversion, { kindOf, home: homedir() });
+  const privatePaths = [...rendering.privatePaths, path.join(loaded.directory, '.env'), ...(envFiles ?? [])];
+  const contents = readContents(conversion, [...mounts.values()].flat(), { ...rendering, privatePaths });
+  convertProject({ conversion, mounts, shipping: new Shipping(conversion, contents), toolsImage: images.toolsImage });
+  conversion.requireNoRefusal();
+  return [...missingNamespaces([{ namespace }], []), ...conversion.manifests];
+}
+
+async function filesAt(localPath: string, place: string): Promise<readonly string[]> {
+  if (!['folder', 'empty'].includes(kindOf(localPath))) return [localPath];
+  const files = await findComposeFiles(localPath);
+  if (files.length > 0) return files;
+  throw new BuildError('recipe', `${place}: the folder ${localPath} has no compose.yaml: name the Compose file.`);
+}
+
+/** Reads the files of secrets, configs and mounts, by their absolute paths. */
+function readContents(
+  conversion: Conversion,
+  mounts: readonly Mount[],
+  { images, privatePaths }: ComposeRendering,
+): ReadonlyMap<string, LocalContent> {
+  const { project, loaded } = conversion;
+  const defined = (section: 'secrets' | 'configs') =>
+    Object.values(project.services)
+      .flatMap((service) => service[section] ?? [])
+      .flatMap(({ source }) => {
+        const localPath = project[section][source]?.file;
+        return localPath === undefined ? [] : { localPath, at: [section, source, 'file'] };
+      });
+  const mounted = mounts.flatMap(({ at, source }) =>
+    source.kind === 'shipped' || (source.kind === 'claim' && source.isSeeded) ? { at, localPath: source.localPath! } : [],
+  );
+  const claimed = mounts.flatMap(({ source }) => (source.kind === 'claim' ? (source.localPath ?? []) : []));
+  const excluded = new Set([...privatePaths, ...claimed, ...defined('secrets').map(({ localPath }) => localPath)]);
+  const contents = new Map<string, LocalContent>();
+  let leftBytes = images.inlineBytes;
+  const read = (at: KeyPath, localPath: string): LocalContent => {
+    const files = readSmall(localPath, excluded, leftBytes);
+    leftBytes -= (files ?? []).reduce((sum, { bytes }) => sum + bytes.length, 0);
+    if (files !== null) return { files };
+    const inner = [...excluded].find((one) => one !== localPath && isInside(one, localPath) && kindOf(one) !== 'missing');
+    const image = inner === undefined ? images.ofContent(loaded.placeOf(at), localPath, kindOf(localPath) !== 'file') : null;
+    if (image !== null) return { image };
+    conversion.refuse(
+      at,
+      inner === undefined
+        ? `the shipped files are too many, or have more than ${images.inlineBytes / 1024} KiB together. Put them into an image.`
+        : `the folder is so large that it is shipped whole, but ${inner} must stay out. Mount only the folders that the service needs.`,
+    );
+    return { files: [] };
+  };
+  for (const { at, localPath } of [...defined('secrets'), ...defined('configs'), ...mounted])
+    try {
+      if (!contents.has(localPath)) contents.set(localPath, read(at, localPath));
+    } catch (error) {
+      if (!(error instanceof Error && 'errno' in error)) throw error;
+      conversion.refuse(at, `it cannot be read (${messageOf(error)}). Correct the path or the permissions.`);
+    }
+  return contents;
+}

@@ -1,0 +1,59 @@
+/** Adds to a recipe what its field `compose` implies: objects, images, addons and the edition. */
+import path from 'node:path';
+import type { ParsedManifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
+import { addonsSchema, expandNames } from '../../../../runtime/config/addons/schema.ts';
+import { newestEdition } from '../../../../runtime/config/release-schema.ts';
+import { objectAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
+import type { Architecture } from '../../../base/architecture.ts';
+import type { RecipeCompose } from '../../recipe/compose-schema.ts';
+import type { LocatedRecipe } from '../../recipe/parse.ts';
+import type { ApplicationContext } from '../context.ts';
+import { neededAddons, siteOf } from './needed-addons.ts';
+import { RecipeImages } from './recipe-images.ts';
+import { renderCompose } from './render-compose.ts';
+
+export interface Composed {
+  readonly located: LocatedRecipe;
+  readonly manifests: readonly ParsedManifest[];
+}
+
+export async function withCompose(
+  located: LocatedRecipe,
+  compose: RecipeCompose,
+  { file, architecture }: { readonly file: string; readonly architecture: Architecture | null },
+  context: ApplicationContext,
+): Promise<Composed> {
+  const { recipe } = located;
+  const { directory, environment, warn } = context;
+  const place = `${file}: compose`;
+  const images = new RecipeImages(located, architecture, context);
+  const manifests = await renderCompose({
+    compose,
+    place,
+    directory,
+    name: recipe.name,
+    site: siteOf(recipe.addons, recipe.cluster?.address, true),
+    images,
+    shell: environment,
+    privatePaths: [path.basename(file), 'out', recipe.keys ?? []].flat().map((one) => path.resolve(directory, one)),
+    warn,
+  });
+  if (manifests.some(({ object }) => JSON.stringify(object).includes(images.toolsImage))) images.addTools(place);
+  const { compose: _, ...written } = located.written;
+  const named = objectAt(expandNames(written.addons ?? {}));
+  const needed = Object.entries(neededAddons(manifests)).map(([name, settings]) => [
+    name,
+    named[name] === false ? false : { ...settings, ...objectAt(named[name]) },
+  ]);
+  const addons = { ...named, ...Object.fromEntries(needed) };
+  const edition = recipe.edition ?? newestEdition;
+  return {
+    manifests,
+    located: {
+      ...located,
+      recipe: { ...recipe, compose: undefined, edition, addons: addonsSchema.parse(addons), images: images.entries.map(({ image }) => image) },
+      written: { ...written, edition, addons },
+      placeOf: (field, index) => (field === 'images' ? images.entries[index]!.place : located.placeOf(field, index)),
+    },
+  };
+}

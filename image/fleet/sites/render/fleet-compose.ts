@@ -1,0 +1,38 @@
+/** Renders the field `compose` of a fleet's `application.yaml`. A fleet makes no images and enables no addons. */
+import type { ParsedManifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
+import type { ComposeSite } from '../../../build/application/compose/convert/conversion.ts';
+import { type ImageSupply, renderCompose } from '../../../build/application/compose/render-compose.ts';
+import type { RecipeCompose } from '../../../build/recipe/compose-schema.ts';
+
+export interface FleetCompose {
+  readonly compose: RecipeCompose;
+  readonly place: string;
+  readonly directory: string;
+}
+
+const images: ImageSupply = {
+  // This variant is linked statically.
+  toolsImage: 'docker.io/library/busybox:1.37.0-musl',
+  inlineBytes: 700 * 1024,
+  ofContent: () => null,
+  ofService: async (conversion, key, service) => {
+    const { image, build } = service;
+    const at = ['services', key];
+    if (image === undefined)
+      conversion.refuse([...at, 'build'], 'a fleet builds no images. Add "image" with a tag, build it, and run "trivet fleet image add".');
+    else if (!/[:@][^/]+$/.test(image) || image.endsWith(':latest'))
+      conversion.warn([...at, 'image'], 'each site gets what this tag means at its pull, and cannot go back. Name a version or a digest.');
+    else if (build !== undefined)
+      conversion.warn([...at, 'build'], `has no effect in a fleet. Push ${image}, or run "trivet fleet image add".`);
+    return service;
+  },
+};
+
+export function renderForFleet(
+  named: FleetCompose,
+  site: Omit<ComposeSite, 'namespace'>,
+  warn: (text: string) => void,
+): Promise<readonly ParsedManifest[]> {
+  // Colleagues and CI jobs must publish the same objects, so the shell has no say.
+  return renderCompose({ ...named, name: 'fleet', site, images, shell: {}, privatePaths: [], warn });
+}
