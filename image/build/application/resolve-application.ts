@@ -18,6 +18,8 @@ import type { LocatedRecipe, ParsedRecipe } from '../recipe/parse.ts';
 import { readManifests } from '../recipe/read-manifests.ts';
 import { resolveRecipe, withImages } from '../recipe/resolve.ts';
 import { askForUndo } from './ask-for-undo.ts';
+import { checkApplication } from './consistency/check-application.ts';
+import { siteOfRecipe } from './consistency/site-of-recipe.ts';
 import type { ApplicationContext } from './context.ts';
 import type { PreviousVersion } from './previous/compare-versions.ts';
 import type { Removals } from './previous/removals.ts';
@@ -78,6 +80,8 @@ export async function resolveApplication(
       fault(
         `${placeOf()}: ${titleOf(object)} does not set the kept field ${field}: correct it, or take it out.`,
       );
+  // This check is fast and depends on the whole recipe, so its result is not cached.
+  checkApplication(forms, siteOfRecipe(resolved.recipe, merged), context);
   // The API's code is large, so only recipes with objects load it.
   const { addons } = resolved.recipe;
   const check = async (own: typeof context) =>

@@ -4,7 +4,10 @@ import { hash } from 'node:crypto';
 import path from 'node:path';
 import { newestRelease, servedRelease, serveRelease } from '../../../../runtime/base/kubernetes-release.ts';
 import { oneAtATime } from '../../../../runtime/components/backup/site.ts';
-import { applyDefaults } from '../../../../runtime/components/manifests/defaults/apply-defaults.ts';
+import {
+  applyDefaults,
+  hasEditionInRules,
+} from '../../../../runtime/components/manifests/defaults/apply-defaults.ts';
 import { withStandIns } from '../../../../runtime/components/manifests/generated/declarations.ts';
 import { formsOf } from '../../../../runtime/components/manifests/hooks/forms.ts';
 import { mergeManifests } from '../../../../runtime/components/manifests/parse/list-manifests.ts';
@@ -13,7 +16,10 @@ import type {
   ParsedManifest,
 } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
 import { YamlFaultsError } from '../../../../runtime/config/yaml-faults.ts';
+import { booleanAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { BuildError } from '../../../base/build-error.ts';
+import type { Site } from '../../../build/application/consistency/application.ts';
+import { checkApplication } from '../../../build/application/consistency/check-application.ts';
 import type { DryApi } from '../../../build/application/dry-api.ts';
 import { withRecipeSecrets } from '../../../build/application/recipe-secrets.ts';
 import { missingNamespaces } from '../../../build/application/render/chart-objects.ts';
@@ -58,7 +64,7 @@ export class SiteRenderer implements Disposable {
   readonly #inTurn = oneAtATime();
   /** By the release of Kubernetes. */
   readonly #apis = new Map<string, DryApi | null>();
-  /** Hashes of the objects that the API has checked. */
+  /** Hashes of the objects, and of the whole applications, that have been checked. */
   readonly #checked = new Set<string>();
   readonly #searched = new WeakSet<Manifest>();
 
@@ -97,12 +103,13 @@ export class SiteRenderer implements Disposable {
     const scope = { site: { name: site.name }, labels: site.labels, values };
     const settings = mergeSettings(folders.map(({ settingsFor }) => settingsFor(scope)));
     serveRelease((settings['api.version'] as typeof newestRelease | undefined) ?? newestRelease);
+    const written = await this.#objectsOf(folders, scope);
     const objects = mergeManifests(
-      applyDefaults(await this.#objectsOf(folders, scope), { warn: this.#context.warn, fault: refuse }),
+      applyDefaults(written, { warn: this.#context.warn, fault: refuse }),
       () => {},
     );
     const content = planConfiguration(site, settings, objects, this.#fleet.readers);
-    await this.#check(objects, site);
+    await this.#check(objects, site, { settings, hasEdition: hasEditionInRules(written) });
     return { ...content, ...this.#imagesFor(objects.map(({ object }) => object)) };
   }
 
@@ -151,23 +158,23 @@ export class SiteRenderer implements Disposable {
     return one;
   }
 
-  async #check(objects: readonly ParsedManifest[], site: SiteEntry): Promise<void> {
-    const fresh = new Set(
-      objects.filter(({ object }) => {
-        const key = hash('sha256', servedRelease() + JSON.stringify(object), 'base64');
-        return !this.#checked.has(key) && this.#checked.add(key);
-      }),
+  async #check(objects: readonly ParsedManifest[], site: SiteEntry, facts: SiteFacts): Promise<void> {
+    const keys = objects.map(({ object }) =>
+      hash('sha256', servedRelease() + JSON.stringify(object), 'base64'),
     );
-    if (fresh.size === 0) return;
+    const isFresh = (key: string): boolean => !this.#checked.has(key) && Boolean(this.#checked.add(key));
+    const fresh = new Set(objects.filter((_, index) => isFresh(keys[index]!)));
+    // Known objects can lack something in another combination.
+    const addons = Object.entries(facts.settings).filter(([name]) => name.startsWith('addons.'));
+    if (!isFresh(hash('sha256', JSON.stringify([keys, addons, facts.hasEdition]), 'base64'))) return;
     const forms = objects.flatMap((one) =>
       formsOf(one.object).map((form) => ({ ...one, object: withStandIns(form), isChecked: !fresh.has(one) })),
     );
     const { warn, fault } = this.#context;
-    const context = {
-      warn,
-      fault: (text: string) => fault(`The site ${site.name}: ${text}`),
-      api: await this.#api(),
-    };
+    const reports = { warn, fault: (text: string) => fault(`The site ${site.name}: ${text}`) };
+    checkApplication(forms, describeSite(facts), reports);
+    if (fresh.size === 0) return;
+    const context = { ...reports, api: await this.#api() };
     await (await import('../../../build/application/check-manifests.ts')).checkManifests(forms, context);
   }
 
@@ -180,6 +187,17 @@ export class SiteRenderer implements Disposable {
       );
     return this.#apis.get(servedRelease()) ?? null;
   }
+}
+
+type SiteFacts = Pick<Content, 'settings'> & Pick<Site, 'hasEdition'>;
+
+/** The site's image can have further objects and addons, so only an addon that the fleet disables is off. */
+function describeSite({ settings, hasEdition }: SiteFacts): Site {
+  return {
+    hasEdition,
+    isPartial: true,
+    isOff: (name) => booleanAt(settings, `addons.${name}`, 'enabled') === false,
+  };
 }
 
 function refuse(text: string): never {

@@ -34,6 +34,11 @@ export function applyDefaults(
   return withChecksums(changed, true, reports);
 }
 
+/** Call this before `applyDefaults`, which takes the edition out of the rules. */
+export function hasEditionInRules(all: readonly ParsedManifest[]): boolean {
+  return parseRules(all.find(({ object }) => isRules(object))?.object).edition !== undefined;
+}
+
 function withDefaultStrategy(object: Manifest): Manifest {
   return stringAt(object, 'spec', 'strategy', 'type') === '' ? withoutOverlap(object) : object;
 }

@@ -58,13 +58,21 @@ export function parseTexts(
         if (!(error instanceof YamlFaultsError)) throw error;
         // The faults of templates and patches follow from this one.
         if (tool !== null) throw new YamlFaultsError([`${name}: ${notRendered[tool]}`], 1);
-        faults.push(error.message);
+        faults.push(adviseCompose(name, text) ?? error.message);
         return [];
       }
     }),
   );
   if (faults.length > 0) throw new YamlFaultsError(faults, faults.length);
   return parsed;
+}
+
+/** Looks at the text, because a Compose file may have values that manifests refuse, such as `restart: no`. */
+function adviseCompose(name: string, text: string): string | null {
+  const at = text.search(/^\uFEFF?services:/m);
+  if (at < 0 || /^(kind|apiVersion):/m.test(text)) return null;
+  const line = text.slice(0, at).split('\n').length;
+  return `${name}, line ${line}: this is a Compose file, not a manifest: name it under "compose" in the recipe, and keep it out of the folders of "manifests".`;
 }
 
 export const notRendered = {

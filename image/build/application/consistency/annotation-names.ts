@@ -1,0 +1,66 @@
+/** Finds misspelled annotations and labels of Trivet. The test keeps both lists complete. Pure. */
+import { nearestWord } from '../../../../runtime/config/did-you-mean.ts';
+import { objectAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
+import type { Application, Finding } from './application.ts';
+import { itemsAt, partAt, rootOf } from './pod-templates.ts';
+
+const wordsOf = (text: string): readonly string[] => text.trim().split(/\s+/);
+
+/** The names after `trivet/` that users write. Only these are suggested. */
+const ofUsers = wordsOf(`
+  address addresses backup backup-after backup-before backup-container backup-mode backup-on-error
+  backup-timeout external generate ignore-protections issuer keep monitoring-reader patch prune
+  release-rules renew replace-first restart-on-change run-each-version shared-address shares-claims
+  snapshot start-without-quorum values
+`);
+/** Trivet writes these itself, so objects that were exported from a cluster have them. */
+const ofTrivet = wordsOf(`
+  acme-order addon at-upgrade certificate-digest checksum copies-claims cordoned-for-update dropped
+  expires exposed-ca-key filled fixed-amounts gateway generated grace-seconds hosts image ingress
+  ingress-boot issued-by leaving link load-balancer manifests manifests-source monitoring monitoring-port
+  namespace-restore only-at privileged-files rebound release released-objects replacement replaces
+  replaces-volumes restore restore-awaits-nodes retained-by-restore retention revision root-image run
+  served-before served-by-host short-runs snapshot-owner snapshot-set snapshot-time spare-copy
+  stalled-seconds storage switched-off system system-copy trial v1 wanted-image wireguard-key witness
+`);
+/** Users write these after `trivet.local/`. */
+const withOldPrefix = ['enforce-size'];
+
+export const knownNames: ReadonlySet<string> = new Set(
+  [...ofUsers, ...ofTrivet].map((name) => `trivet/${name}`),
+);
+
+export function checkAnnotationNames({ manifests, pods }: Application): readonly Finding[] {
+  const places = [
+    ...manifests.flatMap((manifest) =>
+      [rootOf(manifest), ...itemsAt(rootOf(manifest), 'spec', 'volumeClaimTemplates')].map((part) => ({
+        manifest,
+        metadata: partAt(part, 'metadata'),
+      })),
+    ),
+    ...pods,
+  ];
+  return places.flatMap(({ manifest, metadata }) =>
+    (['annotation', 'label'] as const).flatMap((type) =>
+      Object.keys(objectAt(metadata.value, `${type}s`)).flatMap((key) => {
+        const fault = explainName(type, key);
+        return fault === null ? [] : { manifest, path: [...metadata.path, `${type}s`, key], ...fault };
+      }),
+    ),
+  );
+}
+
+function explainName(type: string, key: string): Pick<Finding, 'message' | 'isCertain'> | null {
+  const [, domain, name] = /^trivet(\.[a-z]+)?\/(.{1,63})$/i.exec(key) ?? [];
+  if (name === undefined || knownNames.has(key)) return null;
+  // Trivet has other names below `trivet.local/`, and users may have such a domain.
+  if (domain !== undefined && !ofUsers.includes(name)) return null;
+  const meant = nearestWord(name, [...ofUsers, ...withOldPrefix]);
+  const prefix = withOldPrefix.includes(meant ?? '') ? 'trivet.local' : 'trivet';
+  const correction =
+    meant === undefined ? 'correct its name, or take it out.' : `did you mean ${prefix}/${meant}?`;
+  return {
+    message: `Trivet has no ${type} ${key}: ${correction}`,
+    isCertain: meant !== undefined && domain === undefined,
+  };
+}
