@@ -161,8 +161,9 @@ export async function buildImage(options: BuildOptions): Promise<BuildReport> {
   });
 }
 
-function fetchesApplication({ images, charts, kustomize, pullImages }: Recipe): boolean {
+function fetchesApplication({ images, charts, kustomize, compose, pullImages }: Recipe): boolean {
   return (
+    compose !== undefined ||
     pullImages ||
     charts.length + kustomize.length > 0 ||
     images.some((one) => one.pull ?? one.from ?? one.node ?? one.build)

@@ -36,10 +36,11 @@ export const builderCommands: readonly Command[] = [
     takes: '<operation> [...recipes]',
     summary: 'Write, check and show recipes',
     operations: {
-      'new NAME': 'Write a new recipe, NAME.yaml, with a newly generated secret',
+      'new NAME': 'Write a new recipe, NAME.yaml, with a new secret and the folder’s Compose file',
       'check FILE…': 'Check recipes',
       'check-devices FILE LIST': 'Check that the image has drivers for a list from lspci -nn, lsusb or sysfs',
       'show FILE': 'Show a recipe, merged with the recipes that it extends',
+      'render FILE': 'Print the Kubernetes objects of a recipe’s Compose files, charts and manifests',
       schema: 'Print the JSON Schema of recipes, for editors',
     },
     options: [
@@ -54,7 +55,8 @@ export const builderCommands: readonly Command[] = [
         ['check-devices'],
         ['--arch <name>', 'The machine’s architecture, if the recipe has several'],
       ),
-      withRule(json, { ignoredWith: ['new'] }),
+      ...onlyFor(['render'], ['--secrets', 'Also print the values of Secrets']),
+      withRule(json, { ignoredWith: ['new', 'render'] }),
     ],
     examples: [
       'trivet recipe new kitchen --extends raspberry-pi-4',
@@ -73,6 +75,7 @@ export const builderCommands: readonly Command[] = [
         base,
         architecture: input.text('arch'),
         previous: input.text('previous'),
+        showsSecrets: input.flag('secrets'),
         json: input.flag('json'),
       });
     },

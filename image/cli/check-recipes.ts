@@ -96,7 +96,7 @@ async function checkRecipe(file: string, previous: string | undefined): Promise<
   });
   const unchecked = [
     ...(['packages', 'enable'] as const).filter((field) => recipe[field].length > 0),
-    ...(recipe.pullImages || recipe.images.some(({ archive }) => archive === undefined) ? ['images'] : []),
+    ...(recipe.pullImages || resolved.images.some(({ archive }) => archive === undefined) ? ['images'] : []),
   ];
   const memory = memoryNeedsOf(resolved);
   warnings.push(...warnAboutMemory(recipe, memory));

@@ -11,9 +11,16 @@ const remedies = new Map([
   ['machines', virtualMachine],
   ['boot', `${virtualMachine}, or import the image into your own hypervisor`],
   ['flash', 'Write the .raw.zst file with Raspberry Pi Imager, or the .raw file with balenaEtcher'],
-  ...['build', 'binary', 'recipe check', 'inspect', 'verify', 'prepare-installer', 'licenses'].map(
-    (name) => [name, build] as const,
-  ),
+  ...[
+    'build',
+    'binary',
+    'recipe check',
+    'recipe render',
+    'inspect',
+    'verify',
+    'prepare-installer',
+    'licenses',
+  ].map((name) => [name, build] as const),
   ...['install', 'uninstall', 'agent', 'disks', 'console'].map((name) => [name, member] as const),
 ]);
 

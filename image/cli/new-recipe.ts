@@ -1,27 +1,35 @@
 /** `trivet recipe new NAME`: writes a small recipe that extends a published one and has its own secret. */
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
+import path from 'node:path';
 import { newestEdition } from '../../runtime/config/release-schema.ts';
 import { BuildError } from '../base/build-error.ts';
+import { findComposeFiles } from '../build/application/compose/load/load-project.ts';
 import { findRecipe, publishedRecipe } from '../build/recipe/find-recipe.ts';
 import { recipeFields } from '../build/recipe/schema.ts';
 
 const secretBytes = 16;
 
 /** @param base the name of a published recipe */
-export function newRecipe(name: string, base: string): void {
+export async function newRecipe(name: string, base: string): Promise<void> {
   const checked = recipeFields.shape.name.safeParse(name);
   if (!checked.success)
     throw new BuildError('usage', `${name}: the name ${checked.error.issues[0]?.message}`);
   // If there is no such recipe, findRecipe throws an error that lists the existing recipes.
   if (publishedRecipe(base) === null) findRecipe(base);
   const file = `${name}.yaml`;
+  // An override file is for the developer's computer.
+  const [compose] = (await findComposeFiles('.')).map((one) => path.basename(one));
+  const application =
+    compose === undefined
+      ? ''
+      : `# Its services run on the cluster (docs/compose.md).\ncompose: ${compose}\n`;
   const text = `# Build it: trivet build ${file}
 # Its settings, with the inherited ones: trivet recipe show ${file}
 # All fields: docs/recipe-fields.md in Trivet's package or sources.
 extends: ${base}
 name: ${name}
-# The newest defaults for workloads.
+${application}# The newest defaults for workloads.
 edition: ${newestEdition}
 # Manifests that the cluster would refuse stop the build.
 strict: true
@@ -45,5 +53,7 @@ cluster:
       ? new BuildError('usage', `${file} exists already: choose another name, or delete the file`)
       : error;
   }
-  process.stdout.write(`${file} is ready, with a secret of its own. Next: trivet build ${file}\n`);
+  process.stdout.write(
+    `${file} is ready, with a secret of its own${compose ? ` and ${compose}` : ''}. Next: trivet build ${file}\n`,
+  );
 }

@@ -1,6 +1,6 @@
 /**
- * `trivet recipe new|check|show|schema`: writes a new recipe, checks recipes, prints one merged with those
- * that it extends, or prints the schema for editors.
+ * `trivet recipe new|check|show|render|schema`: writes a new recipe, checks recipes, prints one merged with
+ * those that it extends, prints its objects, or prints the schema for editors.
  */
 import { stringify } from 'yaml';
 import { BuildError } from '../base/build-error.ts';
@@ -10,6 +10,7 @@ import { readRecipe } from '../build/recipe/parse.ts';
 import { checkDevices } from './check-devices.ts';
 import { checkRecipes } from './check-recipes.ts';
 import { newRecipe } from './new-recipe.ts';
+import { renderRecipe } from './render-recipe.ts';
 
 export interface RecipeCommandOptions {
   readonly action: string;
@@ -21,6 +22,7 @@ export interface RecipeCommandOptions {
   readonly previous: string | undefined;
   /** The architecture that `check-devices` checks. */
   readonly architecture: string | undefined;
+  readonly showsSecrets: boolean;
   readonly json: boolean;
 }
 
@@ -30,6 +32,7 @@ export async function recipeCommand({
   base,
   previous,
   architecture,
+  showsSecrets,
   json,
 }: RecipeCommandOptions): Promise<void> {
   if (previous !== undefined && recipes.length > 1)
@@ -50,10 +53,10 @@ export async function recipeCommand({
     process.stdout.write(recipeJsonSchema());
     return;
   }
-  if (!['new', 'check', 'show'].includes(action)) {
+  if (!['new', 'check', 'show', 'render'].includes(action)) {
     throw new BuildError(
       'usage',
-      `trivet recipe ${action}: there is no such action; use new NAME, check FILE, check-devices FILE LIST, show FILE or schema.`,
+      `trivet recipe ${action}: there is no such action; use new NAME, check FILE, check-devices FILE LIST, show FILE, render FILE or schema.`,
     );
   }
   const [first, ...others] = recipes;
@@ -63,7 +66,8 @@ export async function recipeCommand({
   }
   if (others.length > 0 && action !== 'check')
     throw new BuildError('usage', `trivet recipe ${action} takes one recipe: leave out ${others.join(' ')}.`);
-  if (action === 'new') newRecipe(first, base);
+  if (action === 'new') await newRecipe(first, base);
+  else if (action === 'render') await renderRecipe(fileOf(first), showsSecrets);
   else if (action === 'show') await showRecipe(fileOf(first), json);
   else await checkRecipes(recipes.map(fileOf), json, previous);
 }

@@ -18,6 +18,7 @@ import type { LocatedRecipe, ParsedRecipe } from '../recipe/parse.ts';
 import { readManifests } from '../recipe/read-manifests.ts';
 import { resolveRecipe, withImages } from '../recipe/resolve.ts';
 import { askForUndo } from './ask-for-undo.ts';
+import type { Composed } from './compose/with-compose.ts';
 import { checkApplication } from './consistency/check-application.ts';
 import { siteOfRecipe } from './consistency/site-of-recipe.ts';
 import type { ApplicationContext } from './context.ts';
@@ -57,17 +58,12 @@ export async function resolveApplication(
   restoring.defer(() => serveRelease(before));
   // Charts and checks follow this release.
   serveRelease(located.recipe.agent.api?.version ?? newestRelease);
-  const { compose } = located.recipe;
-  // Compose adds images, so these are resolved later.
-  const bare = await resolveRecipe({ ...located, recipe: { ...located.recipe, images: [], files: [] } }, file);
-  const { certificates, registries, strict } = bare.recipe;
+  const composed = await composeRecipe(located, file, options);
+  const resolved = { ...composed.located, ...(await resolveRecipe(composed.located, file)) };
+  const { certificates, registries, strict } = resolved.recipe;
   const faults: string[] = [];
   const fault = strict ? (text: string): void => void faults.push(text) : options.warn;
   const context = { ...options, certificates, registries, fault, directory: path.dirname(file) };
-  const composed = compose
-    ? await (await import('./compose/with-compose.ts')).withCompose(located, compose, { ...options, file }, context)
-    : { located, manifests: [] };
-  const resolved = { ...composed.located, ...(await resolveRecipe(composed.located, file)) };
   const plain = [...composed.manifests, ...(await readManifests(resolved.recipe.manifests, context))];
   const rendered = await renderAll(resolved, plain, context);
   const { warn } = options;
@@ -107,7 +103,7 @@ export async function resolveApplication(
       await import('./previous/compare-versions.ts')
     ).compareWithPrevious(manifests, options.previous, options));
   const images = await provideImages(resolved, forms, options.architecture, context);
-  const tagged = compose
+  const tagged = located.recipe.compose
     ? (await import('./compose/tag-own-images.ts')).tagOwnImages(resolved.recipe, images, manifests)
     : { images, manifests };
   return {
@@ -115,6 +111,27 @@ export async function resolveApplication(
     removals,
     pins: { ...rendered.pins, ...pinsOf(images) },
   };
+}
+
+/** Replaces the field `compose` by what it implies. Only recipes with this field load its code. */
+export async function composeRecipe(
+  located: LocatedRecipe,
+  file: string,
+  options: ApplicationOptions,
+): Promise<Composed> {
+  const { recipe, written } = located;
+  if (recipe.compose === undefined) return { located, manifests: [] };
+  const access = await resolveRecipe({ written, recipe: { ...recipe, images: [], files: [] } }, file);
+  const { certificates, registries } = access.recipe;
+  const context = {
+    ...options,
+    certificates,
+    registries,
+    fault: options.warn,
+    directory: path.dirname(file),
+  };
+  const { withCompose } = await import('./compose/with-compose.ts');
+  return withCompose(located, recipe.compose, { ...options, file }, context);
 }
 
 /** Embeds all objects as one text, so that the recipe beside the image needs no other file. */

@@ -8,7 +8,9 @@ const optionsSchema = z.strictObject({
     'Compose files, relative to the recipe. Later ones override earlier ones. A folder stands for its compose.yaml and compose.override.yaml.',
   ),
   profiles: z.array(z.string().min(1)).optional().describe('The profiles whose services run.'),
-  envFiles: pathsSchema.optional().describe('Files with variables. The default is `.env` beside the first file.'),
+  envFiles: pathsSchema
+    .optional()
+    .describe('Files with variables. The default is `.env` beside the first file.'),
   variables: z
     .record(z.string(), z.union([z.string(), z.number(), z.boolean()]))
     .optional()
@@ -32,7 +34,12 @@ export type ComposeOptions = z.infer<typeof optionsSchema>;
 
 /** Returns the long form, with each path changed by `move`. */
 export function composeOptionsOf(written: RecipeCompose, move: (path: string) => string) {
-  const options: ComposeOptions = typeof written === 'string' || Array.isArray(written) ? { files: written } : written;
+  const options: ComposeOptions =
+    typeof written === 'string' || Array.isArray(written) ? { files: written } : written;
   const { files, envFiles, ...rest } = options;
-  return { ...rest, files: [files].flat().map(move), ...(envFiles && { envFiles: [envFiles].flat().map(move) }) };
+  return {
+    ...rest,
+    files: [files].flat().map(move),
+    ...(envFiles && { envFiles: [envFiles].flat().map(move) }),
+  };
 }

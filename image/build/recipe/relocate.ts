@@ -20,7 +20,10 @@ export function relocate(written: Written, from: string, to: string): Written {
   }
   // The base recipe has passed the schema.
   if (moved.has('compose'))
-    moved.set('compose', composeOptionsOf(moved.get('compose') as RecipeCompose, (one) => String(move(one))));
+    moved.set(
+      'compose',
+      composeOptionsOf(moved.get('compose') as RecipeCompose, (one) => String(move(one))),
+    );
   const moveSources = (files: unknown): unknown => changeEach(files, 'source', move);
   if (moved.has('files')) moved.set('files', moveSources(moved.get('files')));
   const board = moved.get('board') as Written | undefined;

@@ -152,7 +152,9 @@ export const recipeFields = z.strictObject({
   pullImages: z
     .boolean()
     .default(false)
-    .describe('`true`: include every container image that the manifests, charts and kustomizations name. Those of `compose` are included unless you write `false`.'),
+    .describe(
+      '`true`: include every container image that the manifests, charts and kustomizations name. Those of `compose` are included unless you write `false`.',
+    ),
   edition: z
     .literal(newestEdition)
     .optional()

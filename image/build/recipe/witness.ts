@@ -19,7 +19,10 @@ export function witnessConflicts(recipe: Recipe): readonly Conflict[] {
   if (!recipe.node?.witness) return [];
   const message =
     'is of no use on a witness, which runs no pods: move node.witness into a recipe that extends this one, or use "trivet flash --witness"';
-  const used = [...applicationLists.filter((field) => recipe[field].length > 0), ...(recipe.compose ? ['compose'] : [])];
+  const used = [
+    ...applicationLists.filter((field) => recipe[field].length > 0),
+    ...(recipe.compose ? ['compose'] : []),
+  ];
   return used.map((field) => ({ path: [field], message }));
 }
 

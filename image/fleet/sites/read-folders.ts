@@ -35,7 +35,7 @@ export interface Folder {
 }
 
 /** These folders are for what the sites' folders refer to, and for replaced keys. */
-const otherFolders = ['charts', 'bases', formerFolder];
+const otherFolders = ['charts', 'bases', 'compose', formerFolder];
 const toolFile = /(^|\/)(Chart\.yaml|kustomization\.ya?ml|Kustomization)$/;
 
 /** Returns the folders by their paths in the directory. @throws BuildError, YamlFaultsError */

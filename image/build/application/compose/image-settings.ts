@@ -4,22 +4,34 @@ import { listAt, objectAt } from '../../../../runtime/kubernetes/api/objects/rea
 import type { InspectedImage } from '../../containers/inspect-image.ts';
 import type { ComposeService } from './load/model.ts';
 
-export async function withImageSettings(service: ComposeService, image: InspectedImage): Promise<ComposeService> {
+export async function withImageSettings(
+  service: ComposeService,
+  image: InspectedImage,
+): Promise<ComposeService> {
   const [user, group] = service.user?.split(':') ?? [];
   const account = user && (await numberOf(image, '/etc/passwd', user));
   return {
     ...service,
     ...(account && { user: group ? `${account}:${await numberOf(image, '/etc/group', group)}` : account }),
-    ...(service.group_add && { group_add: await Promise.all(service.group_add.map((one) => numberOf(image, '/etc/group', one))) }),
+    ...(service.group_add && {
+      group_add: await Promise.all(service.group_add.map((one) => numberOf(image, '/etc/group', one))),
+    }),
     ...healthcheckOf(service, image),
-    volumes: [...(service.volumes ?? []), ...missingVolumes(service, image).map((target) => ({ type: 'volume', target }))],
+    volumes: [
+      ...(service.volumes ?? []),
+      ...missingVolumes(service, image).map((target) => ({ type: 'volume', target })),
+    ],
   };
 }
 
 /** For a check that pulls no image. Names of accounts are then left out. */
 export function withoutAccountNames(service: ComposeService): ComposeService {
   const { user = '', group_add: groups = [] } = service;
-  return { ...service, user: /^[\d:]*$/.test(user) ? user : '', group_add: groups.filter((one) => /^\d+$/.test(one)) };
+  return {
+    ...service,
+    user: /^[\d:]*$/.test(user) ? user : '',
+    group_add: groups.filter((one) => /^\d+$/.test(one)),
+  };
 }
 
 /** Returns a name that the image lacks unchanged, so that the conversion reports it. */
@@ -29,7 +41,10 @@ async function numberOf(image: InspectedImage, file: string, name: string): Prom
   return lines.find((line) => line.startsWith(`${name}:`))?.split(':')[2] ?? name;
 }
 
-function healthcheckOf({ healthcheck = {} }: ComposeService, { settings }: InspectedImage): Partial<ComposeService> {
+function healthcheckOf(
+  { healthcheck = {} }: ComposeService,
+  { settings }: InspectedImage,
+): Partial<ComposeService> {
   const test = listAt(settings, 'Healthcheck', 'Test').map(String);
   if (healthcheck.test !== undefined || healthcheck.disable || !test[0]?.startsWith('CMD')) return {};
   const { Interval, Timeout, Retries } = objectAt(settings, 'Healthcheck');
@@ -38,9 +53,14 @@ function healthcheckOf({ healthcheck = {} }: ComposeService, { settings }: Inspe
 }
 
 /** Compose keeps the data of an image's `VOLUME`, also when the file does not mention it. */
-function missingVolumes({ volumes = [], tmpfs = [], volumes_from: from }: ComposeService, { settings }: InspectedImage): readonly string[] {
+function missingVolumes(
+  { volumes = [], tmpfs = [], volumes_from: from }: ComposeService,
+  { settings }: InspectedImage,
+): readonly string[] {
   const asFolder = (text: string) => path.posix.join('/', text, '/');
-  const mounted = [...volumes.map(({ target }) => target), ...tmpfs.map((one) => one.split(':')[0]!)].map(asFolder);
+  const mounted = [...volumes.map(({ target }) => target), ...tmpfs.map((one) => one.split(':')[0]!)].map(
+    asFolder,
+  );
   // A volume of its own would hide the one that it gets from the other service.
   if (from !== undefined) return [];
   return Object.keys(objectAt(settings, 'Volumes'))

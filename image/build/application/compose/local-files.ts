@@ -12,7 +12,9 @@ export function kindOf(localPath: string): LocalKind {
   const stats = statOf(localPath);
   if (!stats?.isDirectory()) return stats?.isFile() ? 'file' : 'missing';
   try {
-    return readdirSync(localPath).some((name) => !/^\.(git)?keep$|^\.gitignore$/.test(name)) ? 'folder' : 'empty';
+    return readdirSync(localPath).some((name) => !/^\.(git)?keep$|^\.gitignore$/.test(name))
+      ? 'folder'
+      : 'empty';
   } catch {
     // A database's folder often belongs to the user of its container.
     return 'folder';
@@ -31,7 +33,11 @@ function statOf(localPath: string): Stats | undefined {
  * Returns null if the content has more than `maxBytes`, or too many files. Links are followed.
  * @param excluded absolute paths below the folder that are left out
  */
-export function readSmall(localPath: string, excluded: ReadonlySet<string>, maxBytes: number): readonly LocalFile[] | null {
+export function readSmall(
+  localPath: string,
+  excluded: ReadonlySet<string>,
+  maxBytes: number,
+): readonly LocalFile[] | null {
   const files: LocalFile[] = [];
   let leftBytes = maxBytes;
   const read = (steps: readonly string[]): boolean => {
@@ -39,10 +45,17 @@ export function readSmall(localPath: string, excluded: ReadonlySet<string>, maxB
     const stats = statSync(place);
     if (files.length >= maxFiles || steps.length > maxDepth) return false;
     if (stats.isDirectory()) {
-      const names = readdirSync(place).filter((name) => name !== '.git' && !excluded.has(path.join(place, name)));
+      const names = readdirSync(place).filter(
+        (name) => name !== '.git' && !excluded.has(path.join(place, name)),
+      );
       // A ConfigMap cannot have an empty folder.
       if (names.length === 0)
-        files.push({ path: [...steps, '.keep'].join('/'), bytes: Buffer.alloc(0), isExecutable: false, isPrivate: false });
+        files.push({
+          path: [...steps, '.keep'].join('/'),
+          bytes: Buffer.alloc(0),
+          isExecutable: false,
+          isPrivate: false,
+        });
       return names.sort().every((name) => read([...steps, name]));
     }
     if (!stats.isFile()) return true;

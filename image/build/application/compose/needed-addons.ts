@@ -22,7 +22,9 @@ export function siteOf(
 /** Returns the addons that a project's objects need, with their settings. */
 export function neededAddons(manifests: readonly ParsedManifest[]): Readonly<Record<string, object>> {
   const objects = manifests.map(({ object }) => object);
-  const hosts = objects.flatMap((one) => (one.kind === 'Ingress' ? stringAt(one, 'spec', 'rules', '0', 'host') : []));
+  const hosts = objects.flatMap((one) =>
+    one.kind === 'Ingress' ? stringAt(one, 'spec', 'rules', '0', 'host') : [],
+  );
   const isByAddress = hosts.some((host) => /^[\d.]*$/.test(host));
   return {
     ...(objects.some((one) => stringAt(one, 'spec', 'type') === 'LoadBalancer') && { 'load-balancer': {} }),

@@ -1,7 +1,11 @@
 /** Finds or adds the recipe's image for each service of a Compose project. */
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { completeName, isReference, nameWithDigest } from '../../../../runtime/kubernetes/node/registries/reference.ts';
+import {
+  completeName,
+  isReference,
+  nameWithDigest,
+} from '../../../../runtime/kubernetes/node/registries/reference.ts';
 import type { Architecture } from '../../../base/architecture.ts';
 import { inspectImage } from '../../containers/inspect-image.ts';
 import { imageSchema, localReference, type RecipeImage } from '../../recipe/images-schema.ts';
@@ -29,7 +33,10 @@ export class RecipeImages implements ImageSupply {
   readonly #context: ApplicationContext;
 
   constructor(located: LocatedRecipe, architecture: Architecture | null, context: ApplicationContext) {
-    this.entries = located.recipe.images.map((image, index) => ({ image, place: located.placeOf('images', index) }));
+    this.entries = located.recipe.images.map((image, index) => ({
+      image,
+      place: located.placeOf('images', index),
+    }));
     this.#located = located;
     this.#architecture = architecture;
     this.#context = context;
@@ -39,17 +46,24 @@ export class RecipeImages implements ImageSupply {
     const at = ['services', key];
     const name = service.image ?? localReference(objectName(key));
     if (!isReference(name)) {
-      conversion.refuse([...at, 'image'], 'this is not the name of an image. Write it like registry.example.com/shop:2.1.');
+      conversion.refuse(
+        [...at, 'image'],
+        'this is not the name of an image. Write it like registry.example.com/shop:2.1.',
+      );
       return service;
     }
     this.#checkPlatform(conversion, key, service);
     const reference = completeName(name);
-    const entry = this.entries.find(({ image }) => image.reference === reference) ?? this.#entryOf(conversion, key, reference);
+    const entry =
+      this.entries.find(({ image }) => image.reference === reference) ??
+      this.#entryOf(conversion, key, reference);
     const pull = entry?.image.pull;
     if (entry === null || pull === undefined) return { ...service, image: reference };
     const architecture = this.#architecture;
     if (architecture === null) return { ...withoutAccountNames(service), image: reference };
-    const [digest = ''] = await atPlace(`${entry.place}: ${pull}`, this.#context, (own) => pullImage({ ...entry.image, pull }, architecture, own));
+    const [digest = ''] = await atPlace(`${entry.place}: ${pull}`, this.#context, (own) =>
+      pullImage({ ...entry.image, pull }, architecture, own),
+    );
     entry.image = { ...entry.image, digest };
     const inspected = await inspectImage({ name: pull, digest, architecture, cache: this.#context.cache });
     const pinned = reference.includes('@') ? nameWithDigest(reference, digest) : `${reference}@${digest}`;
@@ -72,12 +86,17 @@ export class RecipeImages implements ImageSupply {
     // Several services can use the image that one of them builds.
     const builder = [key, ...Object.keys(services)].find((one) => {
       const { build, image = '' } = services[one]!;
-      return build !== undefined && (one === key || (isReference(image) && completeName(image) === reference));
+      return (
+        build !== undefined && (one === key || (isReference(image) && completeName(image) === reference))
+      );
     });
     if (builder !== undefined) {
       const source = sourceOf(conversion, builder, services[builder]!.build!);
       const place = conversion.loaded.placeOf(['services', builder, 'build']);
-      return source && this.#add({ name: objectName(builder), reference: reference.split('@')[0], ...source }, place);
+      return (
+        source &&
+        this.#add({ name: objectName(builder), reference: reference.split('@')[0], ...source }, place)
+      );
     }
     if (this.#located.written.pullImages === false || reference.startsWith('trivet.local/')) return null;
     return this.#add({ pull: reference }, conversion.loaded.placeOf(['services', key, 'image']));
@@ -86,7 +105,10 @@ export class RecipeImages implements ImageSupply {
   #add(written: object, place: string) {
     const image = imageSchema.parse(written);
     const isTaken = this.entries.some((one) => one.image.name === image.name);
-    const entry = { image: isTaken ? { ...image, name: `${image.name}-${shortHash(image.reference)}` } : image, place };
+    const entry = {
+      image: isTaken ? { ...image, name: `${image.name}-${shortHash(image.reference)}` } : image,
+      place,
+    };
     this.entries.push(entry);
     return entry;
   }
@@ -95,16 +117,28 @@ export class RecipeImages implements ImageSupply {
     const names = { x86_64: /amd64|x86_64/, arm64: /arm64|aarch64/ };
     const other = this.#located.recipe.architecture.find((one) => !names[one].test(String(platform)));
     if (platform !== undefined && other !== undefined)
-      conversion.refuse(['services', key, 'platform'], `the recipe is for ${other}. Remove this key to use the image for ${other}.`);
+      conversion.refuse(
+        ['services', key, 'platform'],
+        `the recipe is for ${other}. Remove this key to use the image for ${other}.`,
+      );
   }
 }
 
 /** A Node project without a Dockerfile needs no container engine. */
 function sourceOf(conversion: Conversion, key: string, build: ComposeBuild): object | null {
   const at = ['services', key, 'build'];
-  const { context, dockerfile = 'Dockerfile', dockerfile_inline: dockerfileInline, args = {}, target } = build;
+  const {
+    context,
+    dockerfile = 'Dockerfile',
+    dockerfile_inline: dockerfileInline,
+    args = {},
+    target,
+  } = build;
   if (!path.isAbsolute(context)) {
-    conversion.refuse([...at, 'context'], 'only a folder can be built. Clone the repository, and name its folder.');
+    conversion.refuse(
+      [...at, 'context'],
+      'only a folder can be built. Clone the repository, and name its folder.',
+    );
     return null;
   }
   const advice = 'Build the image yourself, and name its archive under "images" in the recipe.';
@@ -113,6 +147,9 @@ function sourceOf(conversion: Conversion, key: string, build: ComposeBuild): obj
   const isDefault = dockerfile === 'Dockerfile' && dockerfileInline === undefined;
   if (isDefault && !has(dockerfile) && !has('Containerfile') && has('package.json')) return { node: context };
   const given = Object.fromEntries(Object.entries(args).filter(([, value]) => value !== null));
-  const file = dockerfileInline === undefined ? { dockerfile: isDefault ? undefined : dockerfile } : { dockerfileInline };
+  const file =
+    dockerfileInline === undefined
+      ? { dockerfile: isDefault ? undefined : dockerfile }
+      : { dockerfileInline };
   return { build: { context, ...file, args: given, target } };
 }

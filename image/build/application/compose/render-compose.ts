@@ -17,7 +17,11 @@ import { kindOf, readSmall } from './local-files.ts';
 /** A recipe can make images, and a fleet can only name them. */
 export interface ImageSupply {
   /** Returns the service with `image` set to what its pods run, and with what that image adds. */
-  readonly ofService: (conversion: Conversion, key: string, service: ComposeService) => Promise<ComposeService>;
+  readonly ofService: (
+    conversion: Conversion,
+    key: string,
+    service: ComposeService,
+  ) => Promise<ComposeService>;
   /** An image with a static BusyBox. */
   readonly toolsImage: string;
   /** Returns an image that has a file or folder. Null if there can be none. */
@@ -57,15 +61,24 @@ export async function renderCompose(rendering: ComposeRendering): Promise<readon
   });
   const fromShell = loaded.shellVariables.filter((one) => one !== 'PWD');
   if (fromShell.length > 0)
-    warn(`${place}: these variables come from your shell: ${fromShell.join(', ')}. For the same result everywhere, set them under "variables".`);
+    warn(
+      `${place}: these variables come from your shell: ${fromShell.join(', ')}. For the same result everywhere, set them under "variables".`,
+    );
   const conversion = new Conversion(loaded, { ...rendering.site, namespace }, warn);
   const services = Object.entries(loaded.project.services);
-  if (services.length === 0) conversion.refuse(['services'], 'no service would run. Add one, or name a profile under "profiles".');
-  for (const [key, service] of services) conversion.replaceService(key, await images.ofService(conversion, key, service));
+  if (services.length === 0)
+    conversion.refuse(['services'], 'no service would run. Add one, or name a profile under "profiles".');
+  for (const [key, service] of services)
+    conversion.replaceService(key, await images.ofService(conversion, key, service));
   const mounts = planMounts(conversion, { kindOf, home: homedir() });
   const privatePaths = [...rendering.privatePaths, path.join(loaded.directory, '.env'), ...(envFiles ?? [])];
   const contents = readContents(conversion, [...mounts.values()].flat(), { ...rendering, privatePaths });
-  convertProject({ conversion, mounts, shipping: new Shipping(conversion, contents), toolsImage: images.toolsImage });
+  convertProject({
+    conversion,
+    mounts,
+    shipping: new Shipping(conversion, contents),
+    toolsImage: images.toolsImage,
+  });
   conversion.requireNoRefusal();
   return [...missingNamespaces([{ namespace }], []), ...conversion.manifests];
 }
@@ -74,7 +87,10 @@ async function filesAt(localPath: string, place: string): Promise<readonly strin
   if (!['folder', 'empty'].includes(kindOf(localPath))) return [localPath];
   const files = await findComposeFiles(localPath);
   if (files.length > 0) return files;
-  throw new BuildError('recipe', `${place}: the folder ${localPath} has no compose.yaml: name the Compose file.`);
+  throw new BuildError(
+    'recipe',
+    `${place}: the folder ${localPath} has no compose.yaml: name the Compose file.`,
+  );
 }
 
 /** Reads the files of secrets, configs and mounts, by their absolute paths. */
@@ -92,18 +108,29 @@ function readContents(
         return localPath === undefined ? [] : { localPath, at: [section, source, 'file'] };
       });
   const mounted = mounts.flatMap(({ at, source }) =>
-    source.kind === 'shipped' || (source.kind === 'claim' && source.isSeeded) ? { at, localPath: source.localPath! } : [],
+    source.kind === 'shipped' || (source.kind === 'claim' && source.isSeeded)
+      ? { at, localPath: source.localPath! }
+      : [],
   );
   const claimed = mounts.flatMap(({ source }) => (source.kind === 'claim' ? (source.localPath ?? []) : []));
-  const excluded = new Set([...privatePaths, ...claimed, ...defined('secrets').map(({ localPath }) => localPath)]);
+  const excluded = new Set([
+    ...privatePaths,
+    ...claimed,
+    ...defined('secrets').map(({ localPath }) => localPath),
+  ]);
   const contents = new Map<string, LocalContent>();
   let leftBytes = images.inlineBytes;
   const read = (at: KeyPath, localPath: string): LocalContent => {
     const files = readSmall(localPath, excluded, leftBytes);
     leftBytes -= (files ?? []).reduce((sum, { bytes }) => sum + bytes.length, 0);
     if (files !== null) return { files };
-    const inner = [...excluded].find((one) => one !== localPath && isInside(one, localPath) && kindOf(one) !== 'missing');
-    const image = inner === undefined ? images.ofContent(loaded.placeOf(at), localPath, kindOf(localPath) !== 'file') : null;
+    const inner = [...excluded].find(
+      (one) => one !== localPath && isInside(one, localPath) && kindOf(one) !== 'missing',
+    );
+    const image =
+      inner === undefined
+        ? images.ofContent(loaded.placeOf(at), localPath, kindOf(localPath) !== 'file')
+        : null;
     if (image !== null) return { image };
     conversion.refuse(
       at,

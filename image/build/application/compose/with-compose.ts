@@ -35,10 +35,13 @@ export async function withCompose(
     site: siteOf(recipe.addons, recipe.cluster?.address, true),
     images,
     shell: environment,
-    privatePaths: [path.basename(file), 'out', recipe.keys ?? []].flat().map((one) => path.resolve(directory, one)),
+    privatePaths: [path.basename(file), 'out', recipe.keys ?? []]
+      .flat()
+      .map((one) => path.resolve(directory, one)),
     warn,
   });
-  if (manifests.some(({ object }) => JSON.stringify(object).includes(images.toolsImage))) images.addTools(place);
+  if (manifests.some(({ object }) => JSON.stringify(object).includes(images.toolsImage)))
+    images.addTools(place);
   const { compose: _, ...written } = located.written;
   const named = objectAt(expandNames(written.addons ?? {}));
   const needed = Object.entries(neededAddons(manifests)).map(([name, settings]) => [
@@ -51,9 +54,16 @@ export async function withCompose(
     manifests,
     located: {
       ...located,
-      recipe: { ...recipe, compose: undefined, edition, addons: addonsSchema.parse(addons), images: images.entries.map(({ image }) => image) },
+      recipe: {
+        ...recipe,
+        compose: undefined,
+        edition,
+        addons: addonsSchema.parse(addons),
+        images: images.entries.map(({ image }) => image),
+      },
       written: { ...written, edition, addons },
-      placeOf: (field, index) => (field === 'images' ? images.entries[index]!.place : located.placeOf(field, index)),
+      placeOf: (field, index) =>
+        field === 'images' ? images.entries[index]!.place : located.placeOf(field, index),
     },
   };
 }

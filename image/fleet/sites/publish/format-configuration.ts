@@ -13,11 +13,18 @@ const hidden = ['hidden'];
 
 /** Labels and settings are comments, so that the text is a valid file of manifests. */
 export function formatConfiguration(content: Content, showsSecrets: boolean): string {
-  const format = (value: unknown) =>
-    stringify(value, { lineWidth: 0, compat: 'yaml-1.1', aliasDuplicateObjects: false });
   const { labels, settings } = content;
-  const objects = objectsOf(content).map((one) => (isSecret(one) && !showsSecrets ? hide(one) : one));
-  return [format({ labels, settings }).replace(/^(?=.)/gm, '# '), ...objects.map(format)].join('---\n');
+  return (
+    format({ labels, settings }).replace(/^(?=.)/gm, '# ') + formatObjects(objectsOf(content), showsSecrets)
+  );
+}
+
+export function formatObjects(objects: readonly Manifest[], showsSecrets: boolean): string {
+  return objects.map((one) => `---\n${format(isSecret(one) && !showsSecrets ? hide(one) : one)}`).join('');
+}
+
+function format(value: unknown): string {
+  return stringify(value, { lineWidth: 0, compat: 'yaml-1.1', aliasDuplicateObjects: false });
 }
 
 function hide(secret: Manifest): Manifest {

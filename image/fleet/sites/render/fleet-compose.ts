@@ -19,11 +19,20 @@ const images: ImageSupply = {
     const { image, build } = service;
     const at = ['services', key];
     if (image === undefined)
-      conversion.refuse([...at, 'build'], 'a fleet builds no images. Add "image" with a tag, build it, and run "trivet fleet image add".');
+      conversion.refuse(
+        [...at, 'build'],
+        'a fleet builds no images. Add "image" with a tag, build it, and run "trivet fleet image add".',
+      );
     else if (!/[:@][^/]+$/.test(image) || image.endsWith(':latest'))
-      conversion.warn([...at, 'image'], 'each site gets what this tag means at its pull, and cannot go back. Name a version or a digest.');
+      conversion.warn(
+        [...at, 'image'],
+        'each site gets what this tag means at its pull, and cannot go back. Name a version or a digest.',
+      );
     else if (build !== undefined)
-      conversion.warn([...at, 'build'], `has no effect in a fleet. Push ${image}, or run "trivet fleet image add".`);
+      conversion.warn(
+        [...at, 'build'],
+        `has no effect in a fleet. Push ${image}, or run "trivet fleet image add".`,
+      );
     return service;
   },
 };

@@ -56,7 +56,11 @@ export function applicationFor({ file, fields }: Application, scope: Scope) {
   }
   const absolute = (name: string): string => path.resolve(path.dirname(file.name), name);
   return {
-    compose: data.compose && { place: `${file.name}: compose`, directory: absolute('.'), compose: data.compose },
+    compose: data.compose && {
+      place: `${file.name}: compose`,
+      directory: absolute('.'),
+      compose: data.compose,
+    },
     charts: data.charts.map((chart, index) => ({
       place: `${file.name}: charts[${index}]`,
       chart: sourceOf(chart) === 'path' ? { ...chart, chart: absolute(chart.chart) } : chart,

@@ -15,9 +15,12 @@ import type {
   Manifest,
   ParsedManifest,
 } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
+import { addonsSchema } from '../../../../runtime/config/addons/schema.ts';
+import { newestEdition } from '../../../../runtime/config/release-schema.ts';
 import { YamlFaultsError } from '../../../../runtime/config/yaml-faults.ts';
-import { booleanAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
+import { booleanAt, stringAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { BuildError } from '../../../base/build-error.ts';
+import { siteOf } from '../../../build/application/compose/needed-addons.ts';
 import type { Site } from '../../../build/application/consistency/application.ts';
 import { checkApplication } from '../../../build/application/consistency/check-application.ts';
 import type { DryApi } from '../../../build/application/dry-api.ts';
@@ -103,25 +106,35 @@ export class SiteRenderer implements Disposable {
     const scope = { site: { name: site.name }, labels: site.labels, values };
     const settings = mergeSettings(folders.map(({ settingsFor }) => settingsFor(scope)));
     serveRelease((settings['api.version'] as typeof newestRelease | undefined) ?? newestRelease);
-    const written = await this.#objectsOf(folders, scope);
+    const applications = folders.map(({ application }) => application && applicationFor(application, scope));
+    const compose = applications.findLast((one) => one?.compose)?.compose;
+    const composed = compose ? await this.#renderings.ofCompose(compose, composeSiteOf(settings)) : [];
+    const written = await this.#objectsOf(folders, { applications, composed }, scope);
+    const edition = compose ? newestEdition : undefined;
     const objects = mergeManifests(
-      applyDefaults(written, { warn: this.#context.warn, fault: refuse }),
+      applyDefaults(written, { warn: this.#context.warn, fault: refuse }, edition),
       () => {},
     );
     const content = planConfiguration(site, settings, objects, this.#fleet.readers);
-    await this.#check(objects, site, { settings, hasEdition: hasEditionInRules(written) });
+    await this.#check(objects, site, {
+      settings,
+      hasEdition: edition !== undefined || hasEditionInRules(written),
+    });
     return { ...content, ...this.#imagesFor(objects.map(({ object }) => object)) };
   }
 
-  async #objectsOf(folders: readonly Folder[], scope: Scope): Promise<readonly ParsedManifest[]> {
-    const applications = folders.map(({ application }) => application && applicationFor(application, scope));
+  async #objectsOf(
+    folders: readonly Folder[],
+    { applications, composed }: Listed,
+    scope: Scope,
+  ): Promise<readonly ParsedManifest[]> {
     const own: ParsedManifest[] = [];
     for (const [index, { manifests }] of folders.entries()) {
       for (const { folder, place } of applications[index]?.kustomize ?? [])
         own.push(...(await this.#renderings.ofKustomization(folder, place)));
       own.push(...manifests);
     }
-    const filled = own.map((one) => this.#withValues(one, scope));
+    const filled = [...composed, ...own.map((one) => this.#withValues(one, scope))];
     const lines = applications.flatMap((one) => one?.secrets ?? []);
     const secrets = lines.map(({ secret }) => secret);
     const listed = applications.flatMap((one) => one?.charts ?? []);
@@ -187,6 +200,20 @@ export class SiteRenderer implements Disposable {
       );
     return this.#apis.get(servedRelease()) ?? null;
   }
+}
+
+interface Listed {
+  /** One for each folder. */
+  readonly applications: readonly (ReturnType<typeof applicationFor> | null)[];
+  readonly composed: readonly ParsedManifest[];
+}
+
+function composeSiteOf(settings: Content['settings']) {
+  const addons = Object.entries(settings).flatMap(([key, value]) =>
+    key.startsWith('addons.') ? [[key.slice('addons.'.length), value]] : [],
+  );
+  const address = stringAt(settings, 'cluster.address') || undefined;
+  return siteOf(addonsSchema.parse(Object.fromEntries(addons)), address, false);
 }
 
 type SiteFacts = Pick<Content, 'settings'> & Pick<Site, 'hasEdition'>;

@@ -63,7 +63,9 @@ export function findName(name: string, type: number, cluster: ClusterNames): Fou
   const found = findService(`${namespace}/${service}`, inner, type, cluster);
   if (found.kind !== 'missing') return found;
   const keys = cluster.servicesNamed?.(`${namespace}/${[service, ...inner].reverse().join('.')}`) ?? [];
-  const named = keys.map((key) => findService(key, [], type, cluster)).filter((one) => one.kind === 'records');
+  const named = keys
+    .map((key) => findService(key, [], type, cluster))
+    .filter((one) => one.kind === 'records');
   return named.length === 0 ? missing : { kind: 'records', records: named.flatMap(({ records }) => records) };
 }
 

@@ -34,7 +34,9 @@ export function addClaim(conversion: Conversion, claim: Claim): void {
  * Returns the pods that share claims with a pod, directly or through others, if these have several claims.
  * Two such claims could otherwise begin on different machines, and a pod that needs both would never start.
  */
-export function tiedGroups(claims: ReadonlyMap<PodGroup, readonly Claim[]>): ReadonlyMap<PodGroup, readonly PodGroup[]> {
+export function tiedGroups(
+  claims: ReadonlyMap<PodGroup, readonly Claim[]>,
+): ReadonlyMap<PodGroup, readonly PodGroup[]> {
   const uses = [...claims].flatMap(([group, own]) => own.map((claim) => ({ group, claim })));
   const users = Map.groupBy(uses, ({ claim }) => claim);
   const tied = new Map<PodGroup, readonly PodGroup[]>();

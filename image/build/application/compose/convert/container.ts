@@ -29,7 +29,8 @@ export function containerOf(member: Member, group: PodGroup, volumes: PodVolumes
   ];
   const readiness = group.runsOnce ? null : readinessOf(member, [...new Set(tcpPorts)]);
   const signal = stopSignalOf(conversion, member, group);
-  const preStop = hookOf(conversion, member, 'pre_stop') ?? (signal && { exec: { command: stopWith(signal) } });
+  const preStop =
+    hookOf(conversion, member, 'pre_stop') ?? (signal && { exec: { command: stopWith(signal) } });
   const lifecycle = { postStart: hookOf(conversion, member, 'post_start'), preStop };
   checkDevices(conversion, member);
   return {
@@ -61,10 +62,21 @@ function commandOf(conversion: Conversion, { at, service: { entrypoint, command 
 
 /** Variables often have passwords, so they are in a Secret. Kubernetes does not interpret its values. */
 function environmentOf(conversion: Conversion, { key, at, service }: Member): object {
-  const all = Object.entries(service.environment ?? {}).filter((entry): entry is [string, string] => entry[1] !== null);
-  const { usual = [], odd = [] } = Object.groupBy(all, ([name]) => (/^[A-Za-z_][\w.-]*$/.test(name) ? 'usual' : 'odd'));
+  const all = Object.entries(service.environment ?? {}).filter(
+    (entry): entry is [string, string] => entry[1] !== null,
+  );
+  const { usual = [], odd = [] } = Object.groupBy(all, ([name]) =>
+    /^[A-Za-z_][\w.-]*$/.test(name) ? 'usual' : 'odd',
+  );
   const name = `${objectName(key)}-environment`;
-  if (usual.length > 0) conversion.add([...at, 'environment'], 'v1', 'Secret', { name }, { stringData: Object.fromEntries(usual) });
+  if (usual.length > 0)
+    conversion.add(
+      [...at, 'environment'],
+      'v1',
+      'Secret',
+      { name },
+      { stringData: Object.fromEntries(usual) },
+    );
   return {
     envFrom: usual.length > 0 ? [{ secretRef: { name } }] : undefined,
     env: unlessEmpty(odd.map(([variable, value]) => ({ name: variable, value: literal(value) }))),
@@ -75,7 +87,10 @@ function userOf(conversion: Conversion, { at, service }: Member) {
   const [runAsUser, runAsGroup] = (service.user ?? '').split(':').map((word) => {
     const number = accountNumber(word);
     if (number === undefined && word !== '')
-      conversion.refuse([...at, 'user'], `write the number of ${word}, such as "1000:1000". "id ${word}" in the image prints it.`);
+      conversion.refuse(
+        [...at, 'user'],
+        `write the number of ${word}, such as "1000:1000". "id ${word}" in the image prints it.`,
+      );
     return number;
   });
   return { runAsUser, runAsGroup };
@@ -86,14 +101,18 @@ export function accountNumber(word: string): number | undefined {
 }
 
 function securityOf(conversion: Conversion, { at, service }: Member): object {
-  const names = (list: readonly string[] = []) => unlessEmpty(list.map((one) => one.toUpperCase().replace(/^CAP_/, '')));
+  const names = (list: readonly string[] = []) =>
+    unlessEmpty(list.map((one) => one.toUpperCase().replace(/^CAP_/, '')));
   const [add, drop] = [names(service.cap_add), names(service.cap_drop)];
   const options = (service.security_opt ?? []).map((one) => one.replace('=', ':'));
   // Machines have neither AppArmor nor SELinux, so switching these off is what they do already.
   const known = /^(no-new-privileges(:true|:false)?|(seccomp|apparmor):unconfined|label:disable)$/;
   for (const [index, option] of options.entries())
     if (!known.test(option))
-      conversion.refuse([...at, 'security_opt', index], 'only no-new-privileges and "unconfined" are supported. Remove it.');
+      conversion.refuse(
+        [...at, 'security_opt', index],
+        'only no-new-privileges and "unconfined" are supported. Remove it.',
+      );
   const isConfined = !service.privileged && !options.includes('seccomp:unconfined');
   const mayBeRestricted = !service.privileged && !add?.includes('SYS_ADMIN');
   const forbidsNew = options.some((one) => /^no-new-privileges(:true)?$/.test(one));
@@ -122,7 +141,11 @@ function resourcesOf(service: ComposeService): object | undefined {
 function hostPorts(member: Member, group: PodGroup): readonly object[] {
   return publishedPorts(member, group)
     .filter((port) => !isLoopback(port))
-    .map(({ target, number, protocol }) => ({ containerPort: target, hostPort: number, protocol: protocol.toUpperCase() }));
+    .map(({ target, number, protocol }) => ({
+      containerPort: target,
+      hostPort: number,
+      protocol: protocol.toUpperCase(),
+    }));
 }
 
 function stopSignalOf(conversion: Conversion, { at, service }: Member, group: PodGroup): string | undefined {
@@ -130,15 +153,29 @@ function stopSignalOf(conversion: Conversion, { at, service }: Member, group: Po
   if (signal === undefined || /^((SIG)?TERM|15)$/.test(signal)) return undefined;
   const isFirstProcess = group.members.every((one) => !one.service.init && one.service.pid === undefined);
   if (isFirstProcess && service.pre_stop === undefined) return signal;
-  conversion.warn([...at, 'stop_signal'], 'has no effect together with "init", "pid" or "pre_stop". The program gets its image’s signal.');
+  conversion.warn(
+    [...at, 'stop_signal'],
+    'has no effect together with "init", "pid" or "pre_stop". The program gets its image’s signal.',
+  );
   return undefined;
 }
 
-function hookOf(conversion: Conversion, { at, service }: Member, key: 'post_start' | 'pre_stop'): object | undefined {
+function hookOf(
+  conversion: Conversion,
+  { at, service }: Member,
+  key: 'post_start' | 'pre_stop',
+): object | undefined {
   const [first, ...others] = listAt(service, key);
   if (first === undefined) return undefined;
-  if (others.length > 0) conversion.refuse([...at, key, 1], 'a service can have one such hook. Join the commands in a script.');
-  reportIgnored(conversion, [...at, key, 0], objectAt(first), 'command', 'The hook runs like the service’s own program.');
+  if (others.length > 0)
+    conversion.refuse([...at, key, 1], 'a service can have one such hook. Join the commands in a script.');
+  reportIgnored(
+    conversion,
+    [...at, key, 0],
+    objectAt(first),
+    'command',
+    'The hook runs like the service’s own program.',
+  );
   const { command } = objectAt(first);
   return { exec: { command: typeof command === 'string' ? ['/bin/sh', '-c', command] : command } };
 }

@@ -53,9 +53,17 @@ export class Conversion {
     if (earlier !== undefined)
       this.refuse(at, `it becomes the ${title}, and so does ${this.loaded.placeOf(earlier)}. Rename one.`);
     this.#origins.set(title, at);
-    const object = { apiVersion, kind, metadata: { name, namespace: this.site.namespace, ...metadata }, ...fields };
+    const object = {
+      apiVersion,
+      kind,
+      metadata: { name, namespace: this.site.namespace, ...metadata },
+      ...fields,
+    };
     // The round trip drops the fields that are undefined.
-    this.manifests.push({ object: JSON.parse(JSON.stringify(object)), placeOf: () => this.loaded.placeOf(at) });
+    this.manifests.push({
+      object: JSON.parse(JSON.stringify(object)),
+      placeOf: () => this.loaded.placeOf(at),
+    });
   }
 
   /** @throws BuildError that lists all keys that cannot work */

@@ -31,14 +31,21 @@ export function convertProject(inputs: PodInputs): void {
     const { name, leader, runsOnce } = group;
     const metadata = { name, labels: { [nameLabel]: name }, annotations: unlessEmpty(annotationsOf(group)) };
     if (runsOnce) {
-      const spec = { backoffLimit: maxJobRetries, template: { ...template, spec: { ...template.spec, restartPolicy: 'Never' } } };
+      const spec = {
+        backoffLimit: maxJobRetries,
+        template: { ...template, spec: { ...template.spec, restartPolicy: 'Never' } },
+      };
       conversion.add(leader.at, 'batch/v1', 'Job', metadata, { spec });
       continue;
     }
     const common = { selector: { matchLabels: { [nameLabel]: name } }, template };
     const strategy = { type: mustNotOverlap(group, inputs) ? 'Recreate' : 'RollingUpdate' };
-    if (leader.service.deploy?.mode === 'global') conversion.add(leader.at, 'apps/v1', 'DaemonSet', metadata, { spec: common });
-    else conversion.add(leader.at, 'apps/v1', 'Deployment', metadata, { spec: { replicas: replicasOf(leader.service), strategy, ...common } });
+    if (leader.service.deploy?.mode === 'global')
+      conversion.add(leader.at, 'apps/v1', 'DaemonSet', metadata, { spec: common });
+    else
+      conversion.add(leader.at, 'apps/v1', 'Deployment', metadata, {
+        spec: { replicas: replicasOf(leader.service), strategy, ...common },
+      });
   }
   addNames(conversion, byService);
   addPublishing(conversion, groups);
@@ -52,11 +59,14 @@ function mountsOf({ members }: PodGroup, { mounts }: PodInputs) {
 /** Whether the old and the new pod would compete for data, a port or a device. */
 function mustNotOverlap(group: PodGroup, inputs: PodInputs): boolean {
   const hasHostPort = (member: PodGroup['leader']) =>
-    inputs.conversion.site.publishing === 'none' && publishedPorts(member, group).some((port) => !isLoopback(port));
+    inputs.conversion.site.publishing === 'none' &&
+    publishedPorts(member, group).some((port) => !isLoopback(port));
   return (
     group.hasHostNetwork ||
     group.members.some((member) => member.service.privileged || hasHostPort(member)) ||
-    mountsOf(group, inputs).some(({ source }) => source.kind === 'claim' || (source.kind === 'volume' && !('emptyDir' in source.volume)))
+    mountsOf(group, inputs).some(
+      ({ source }) => source.kind === 'claim' || (source.kind === 'volume' && !('emptyDir' in source.volume)),
+    )
   );
 }
 
@@ -65,7 +75,9 @@ function affinityTo(groups: readonly PodGroup[], isRequired: boolean): object | 
   if (groups.length === 0) return undefined;
   const term = {
     topologyKey: 'kubernetes.io/hostname',
-    labelSelector: { matchExpressions: [{ key: nameLabel, operator: 'In', values: groups.map(({ name }) => name) }] },
+    labelSelector: {
+      matchExpressions: [{ key: nameLabel, operator: 'In', values: groups.map(({ name }) => name) }],
+    },
   };
   return {
     podAffinity: isRequired

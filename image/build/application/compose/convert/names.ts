@@ -10,7 +10,9 @@ const maxCharacters = 48;
 export function objectName(text: string): string {
   const words = (text.toLowerCase().match(/[a-z0-9]+/g) ?? [shortHash(text)]).join('-');
   const name = /^[a-z]/.test(words) && words !== 'kubernetes' ? words : `x-${words}`;
-  return name.length <= maxCharacters ? name : `${name.slice(0, maxCharacters - 9).replace(/-$/, '')}-${shortHash(text)}`;
+  return name.length <= maxCharacters
+    ? name
+    : `${name.slice(0, maxCharacters - 9).replace(/-$/, '')}-${shortHash(text)}`;
 }
 
 export function shortHash(text: string): string {

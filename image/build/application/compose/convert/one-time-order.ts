@@ -2,7 +2,10 @@
  * Orders the services that run once, and those that wait for them. The cluster does this for the hooks of
  * charts already, so they become the hooks of one release. Pure.
  */
-import { hookAnnotation, releaseAnnotation } from '../../../../../runtime/components/manifests/hooks/annotations.ts';
+import {
+  hookAnnotation,
+  releaseAnnotation,
+} from '../../../../../runtime/components/manifests/hooks/annotations.ts';
 import type { Conversion } from './conversion.ts';
 import { dependenciesOf, type PodGroup } from './pod-groups.ts';
 
@@ -14,7 +17,10 @@ interface Position {
 }
 
 /** Returns the annotations of each workload. */
-export function orderOneTime(conversion: Conversion, groups: ReadonlyMap<string, PodGroup>): (group: PodGroup) => object {
+export function orderOneTime(
+  conversion: Conversion,
+  groups: ReadonlyMap<string, PodGroup>,
+): (group: PodGroup) => object {
   const positions = new Map<PodGroup, Position>();
   const positionOf = (group: PodGroup): Position => {
     const known = positions.get(group);

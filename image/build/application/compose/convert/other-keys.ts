@@ -5,7 +5,8 @@ import type { Conversion } from './conversion.ts';
 const words = (text: string): readonly string[] => text.split(/\s+/);
 
 /** `platform` is checked with the images. The loader has applied `profiles` and the keys after it. */
-const implemented = words(`image build platform command entrypoint environment labels annotations container_name
+const implemented =
+  words(`image build platform command entrypoint environment labels annotations container_name
   hostname working_dir user group_add restart scale ports expose networks network_mode links extra_hosts dns
   dns_search dns_opt volumes volumes_from tmpfs secrets configs devices depends_on healthcheck deploy mem_limit
   mem_reservation cpus shm_size stop_grace_period stop_signal privileged read_only init tty stdin_open cap_add
@@ -14,7 +15,8 @@ const implemented = words(`image build platform command entrypoint environment l
 /** The service would not do its job without these keys. */
 const refused: Readonly<Record<string, string>> = {
   'gpus runtime': 'Trivet has no other container runtimes. Remove it, or move this service to manifests.',
-  'use_api_socket provider models': 'this needs Docker’s engine, which the machines do not have. Remove the service.',
+  'use_api_socket provider models':
+    'this needs Docker’s engine, which the machines do not have. Remove the service.',
   'credential_spec isolation': 'this is for Windows containers. Remove it.',
 };
 
@@ -51,7 +53,13 @@ export function reportOtherKeys(conversion: Conversion): void {
     reportIgnored(conversion, at, network, known, 'Services reach each other by their names.');
   }
   for (const [name, volume] of Object.entries(volumes))
-    reportIgnored(conversion, ['volumes', name], volume, 'name external driver driver_opts labels', 'Remove it.');
+    reportIgnored(
+      conversion,
+      ['volumes', name],
+      volume,
+      'name external driver driver_opts labels',
+      'Remove it.',
+    );
 }
 
 function reportService(conversion: Conversion, name: string, service: ComposeService): void {

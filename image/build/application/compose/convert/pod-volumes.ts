@@ -46,7 +46,9 @@ export class PodVolumes {
     const others = [
       ...(service.tmpfs ?? []).map((item) => {
         const size = /\bsize=(\d+)([kmg]?)/i.exec(item);
-        const bytes = size ? Number(size[1]) * 1024 ** ' kmg'.indexOf(size[2]?.toLowerCase() || ' ') : undefined;
+        const bytes = size
+          ? Number(size[1]) * 1024 ** ' kmg'.indexOf(size[2]?.toLowerCase() || ' ')
+          : undefined;
         return { name: this.#add('memory', memoryVolume(bytes)), mountPath: item.split(':')[0]! };
       }),
       ...((service.shm_size ?? defaultShmBytes) === defaultShmBytes
@@ -78,7 +80,13 @@ export class PodVolumes {
   }
 
   /** Adds an init container that runs a script of `scripts.ts` as root. */
-  run(name: string, image: string | null, script: string, args: readonly string[], mounts: readonly VolumeMount[] = []): void {
+  run(
+    name: string,
+    image: string | null,
+    script: string,
+    args: readonly string[],
+    mounts: readonly VolumeMount[] = [],
+  ): void {
     const volumeMounts = [this.tools(), ...mounts];
     this.initContainers.push({
       name: `trivet-${name}`,
@@ -96,8 +104,15 @@ export class PodVolumes {
     if (source.kind === 'claim')
       return { name: this.#claim(source), ...common, subPath: path.posix.join(dataFolder, below) };
     if (source.kind === 'volume') {
-      const mountPropagation = /slave|shared/.test(written.bind?.propagation ?? '') ? 'HostToContainer' : undefined;
-      return { name: this.#add('volume', source.volume), ...common, subPath: below || undefined, mountPropagation };
+      const mountPropagation = /slave|shared/.test(written.bind?.propagation ?? '')
+        ? 'HostToContainer'
+        : undefined;
+      return {
+        name: this.#add('volume', source.volume),
+        ...common,
+        subPath: below || undefined,
+        mountPropagation,
+      };
     }
     const delivery = this.#inputs.shipping.ofPath(at, source.localPath);
     // The engine cannot create the mount point of an inner mount in a read-only volume.
@@ -125,19 +140,41 @@ export class PodVolumes {
       const root = { name: this.#claim(source), mountPath: `/.trivet/claims/${source.name}` };
       roots.set(source, root);
       if (source.isSeeded && !this.#seeded.has(source))
-        this.#copy(`seed-${this.#seeded.add(source).size}`, this.#inputs.shipping.ofPath(at, source.localPath!), seedClaim, root.mountPath, root);
+        this.#copy(
+          `seed-${this.#seeded.add(source).size}`,
+          this.#inputs.shipping.ofPath(at, source.localPath!),
+          seedClaim,
+          root.mountPath,
+          root,
+        );
       const how = written.type === 'volume' ? 'fill' : 'own';
       const isUntouched = written.type === 'volume' ? written.volume?.nocopy : written.read_only;
       return [isUntouched ? 'make' : how, root.mountPath, path.posix.join(dataFolder, below), written.target];
     });
     if (args.length > 0)
-      this.run(`claims-${objectName(key)}`, service.image ?? '', prepareClaims, [key, owner, ...args], [...roots.values()]);
+      this.run(
+        `claims-${objectName(key)}`,
+        service.image ?? '',
+        prepareClaims,
+        [key, owner, ...args],
+        [...roots.values()],
+      );
   }
 
-  #ofDefinitions({ at, service }: Member, section: 'secrets' | 'configs', folder: string): readonly VolumeMount[] {
+  #ofDefinitions(
+    { at, service }: Member,
+    section: 'secrets' | 'configs',
+    folder: string,
+  ): readonly VolumeMount[] {
     const { conversion, shipping } = this.#inputs;
     return (service[section] ?? []).map((use: ComposeFileUse, index) => {
-      reportIgnored(conversion, [...at, section, index], use, 'source target mode', 'All users can read the file.');
+      reportIgnored(
+        conversion,
+        [...at, section, index],
+        use,
+        'source target mode',
+        'All users can read the file.',
+      );
       return {
         name: this.#add(section, shipping.ofDefinition(section, use.source, ((use.mode ?? 0) & 0o111) !== 0)),
         mountPath: path.posix.resolve(folder, use.target ?? use.source),
@@ -152,7 +189,11 @@ export class PodVolumes {
   }
 
   /** Returns the volume's name. Empty directories are never shared, unless they have the same `id`. */
-  #add(kind: string, volume: object, id: unknown = 'emptyDir' in volume ? volume : JSON.stringify(volume)): string {
+  #add(
+    kind: string,
+    volume: object,
+    id: unknown = 'emptyDir' in volume ? volume : JSON.stringify(volume),
+  ): string {
     const known = this.#names.get(id);
     if (known !== undefined) return known;
     const name = `${kind}-${this.volumes.length + 1}`;

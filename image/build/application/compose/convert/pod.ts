@@ -41,10 +41,16 @@ export function podOf(group: PodGroup, groups: ReadonlyMap<string, PodGroup>, in
       hostPID,
       hostIPC: services.some(({ ipc }) => ipc === 'host') || undefined,
       // The pod's first process then collects zombies, as Docker's init does.
-      shareProcessNamespace: (!hostPID && services.some(({ init, pid }) => init || pid !== undefined)) || undefined,
+      shareProcessNamespace:
+        (!hostPID && services.some(({ init, pid }) => init || pid !== undefined)) || undefined,
       ...namesOf(conversion, group),
-      terminationGracePeriodSeconds: Math.ceil(Math.max(...services.map((one) => one.stop_grace_period ?? defaultGraceSeconds))),
-      securityContext: { supplementalGroups: unlessEmpty(groupsOf(conversion, group)), sysctls: unlessEmpty(sysctlsOf(conversion, group)) },
+      terminationGracePeriodSeconds: Math.ceil(
+        Math.max(...services.map((one) => one.stop_grace_period ?? defaultGraceSeconds)),
+      ),
+      securityContext: {
+        supplementalGroups: unlessEmpty(groupsOf(conversion, group)),
+        sysctls: unlessEmpty(sysctlsOf(conversion, group)),
+      },
       initContainers: unlessEmpty(volumes.initContainers),
       containers,
       volumes: unlessEmpty(volumes.volumes),
@@ -52,7 +58,11 @@ export function podOf(group: PodGroup, groups: ReadonlyMap<string, PodGroup>, in
   };
 }
 
-function waitsOf({ site }: Conversion, group: PodGroup, groups: ReadonlyMap<string, PodGroup>): readonly string[] {
+function waitsOf(
+  { site }: Conversion,
+  group: PodGroup,
+  groups: ReadonlyMap<string, PodGroup>,
+): readonly string[] {
   return group.members.flatMap(({ service }) =>
     Object.entries(service.depends_on ?? {}).flatMap(([key, { condition }]) => {
       const other = groups.get(key);
@@ -63,12 +73,19 @@ function waitsOf({ site }: Conversion, group: PodGroup, groups: ReadonlyMap<stri
   );
 }
 
-function checkNamespaces(conversion: Conversion, group: PodGroup, groups: ReadonlyMap<string, PodGroup>): void {
+function checkNamespaces(
+  conversion: Conversion,
+  group: PodGroup,
+  groups: ReadonlyMap<string, PodGroup>,
+): void {
   for (const { at, service } of group.members)
     for (const key of ['pid', 'ipc'] as const) {
       const [mode = 'host', other = ''] = service[key]?.split(':') ?? [];
       if (!['host', 'private', 'shareable'].includes(mode) && groups.get(other) !== group)
-        conversion.refuse([...at, key], `only services that share a network can share this. Add "network_mode: service:${other}".`);
+        conversion.refuse(
+          [...at, key],
+          `only services that share a network can share this. Add "network_mode: service:${other}".`,
+        );
     }
 }
 
@@ -77,7 +94,8 @@ function annotationsOf(conversion: Conversion, { members }: PodGroup): Readonly<
   const entries = members.flatMap(({ at, service }) =>
     (['labels', 'annotations'] as const).flatMap((section) =>
       Object.entries(service[section] ?? {}).filter(([key]) => {
-        if (!annotationKey.test(key)) conversion.warn([...at, section, key], 'is left out, because Kubernetes does not allow this name.');
+        if (!annotationKey.test(key))
+          conversion.warn([...at, section, key], 'is left out, because Kubernetes does not allow this name.');
         return annotationKey.test(key);
       }),
     ),
@@ -85,17 +103,35 @@ function annotationsOf(conversion: Conversion, { members }: PodGroup): Readonly<
   return Object.fromEntries(entries);
 }
 
-function namesOf(conversion: Conversion, { name, leader: { at, service }, hasHostNetwork, runsOnce }: PodGroup): object {
-  const { hostname, dns = [], dns_search: searches = [], dns_opt: options = [], extra_hosts: hosts = [] } = service;
+function namesOf(
+  conversion: Conversion,
+  { name, leader: { at, service }, hasHostNetwork, runsOnce }: PodGroup,
+): object {
+  const {
+    hostname,
+    dns = [],
+    dns_search: searches = [],
+    dns_opt: options = [],
+    extra_hosts: hosts = [],
+  } = service;
   const isValid = dnsLabel.test(hostname?.toLowerCase() ?? '') && !hasHostNetwork;
   if (hostname !== undefined && !isValid)
-    conversion.warn([...at, 'hostname'], 'other services reach it by this name, but its own host name differs. That can have only letters, digits and hyphens, and not the host’s network.');
+    conversion.warn(
+      [...at, 'hostname'],
+      'other services reach it by this name, but its own host name differs. That can have only letters, digits and hyphens, and not the host’s network.',
+    );
   if (dns.length > 0)
-    conversion.warn([...at, 'dns'], 'has no effect, because only the cluster’s DNS knows the services. It asks the servers of the recipe’s "network".');
+    conversion.warn(
+      [...at, 'dns'],
+      'has no effect, because only the cluster’s DNS knows the services. It asks the servers of the recipe’s "network".',
+    );
   const hostAliases = hosts.flatMap((item) => {
     const [, host, ip = ''] = /^([^=]+)=\[?(.*?)\]?$/.exec(item) ?? [];
     if (isIP(ip) !== 0) return { ip, hostnames: [host?.toLowerCase()] };
-    conversion.warn([...at, 'extra_hosts'], `${item} is left out. Reach a service on the host’s network by its name.`);
+    conversion.warn(
+      [...at, 'extra_hosts'],
+      `${item} is left out. Reach a service on the host’s network by its name.`,
+    );
     return [];
   });
   const isSingle = !runsOnce && replicasOf(service) === 1 && service.deploy?.mode !== 'global';
@@ -126,12 +162,19 @@ function groupsOf(conversion: Conversion, { members }: PodGroup): readonly numbe
 }
 
 function sysctlsOf(conversion: Conversion, { members, hasHostNetwork }: PodGroup): readonly object[] {
-  const dockerDefaults = { 'net.ipv4.ip_unprivileged_port_start': '0', 'net.ipv4.ping_group_range': '0 2147483647' };
+  const dockerDefaults = {
+    'net.ipv4.ip_unprivileged_port_start': '0',
+    'net.ipv4.ping_group_range': '0 2147483647',
+  };
   const all = new Map(Object.entries(hasHostNetwork ? {} : dockerDefaults));
   for (const { at, service } of members)
     for (const [name, value] of Object.entries(service.sysctls ?? {})) {
       if (safeSysctls.has(name) && !hasHostNetwork) all.set(name, value);
-      else conversion.warn([...at, 'sysctls', name], 'has no effect, because pods may not set it. A privileged service can set it itself.');
+      else
+        conversion.warn(
+          [...at, 'sysctls', name],
+          'has no effect, because pods may not set it. A privileged service can set it itself.',
+        );
     }
   return [...all].map(([name, value]) => ({ name, value }));
 }

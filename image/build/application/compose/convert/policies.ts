@@ -37,7 +37,9 @@ export function addPolicies(conversion: Conversion, groups: readonly PodGroup[])
     const networks = networksOf(group);
     const isInternal = networks.every((name) => conversion.project.networks[name]?.internal);
     if (isOpen && !isInternal) continue;
-    const neighbours = Object.entries(networkLabels(group)).map(([key, value]) => ({ podSelector: { matchLabels: { [key]: value } } }));
+    const neighbours = Object.entries(networkLabels(group)).map(([key, value]) => ({
+      podSelector: { matchLabels: { [key]: value } },
+    }));
     const ports = group.members
       .flatMap((member) => publishedPorts(member, group))
       .filter((port) => !isLoopback(port))
@@ -46,10 +48,18 @@ export function addPolicies(conversion: Conversion, groups: readonly PodGroup[])
     const spec = {
       podSelector: { matchLabels: { [nameLabel]: group.name } },
       policyTypes: ['Ingress', ...(isInternal ? ['Egress'] : [])],
-      ingress: isCutOff ? undefined : [{ from: [...neighbours, outsiders] }, ...(ports.length > 0 ? [{ ports }] : [])],
+      ingress: isCutOff
+        ? undefined
+        : [{ from: [...neighbours, outsiders] }, ...(ports.length > 0 ? [{ ports }] : [])],
       egress: isCutOff ? [dns] : isInternal ? [{ to: neighbours }, dns] : undefined,
     };
-    conversion.add([...group.leader.at, 'networks'], 'networking.k8s.io/v1', 'NetworkPolicy', { name: group.name }, { spec });
+    conversion.add(
+      [...group.leader.at, 'networks'],
+      'networking.k8s.io/v1',
+      'NetworkPolicy',
+      { name: group.name },
+      { spec },
+    );
   }
   for (const { leader } of groups.filter(({ hasHostNetwork }) => hasHostNetwork && own.length > 0))
     conversion.warn(

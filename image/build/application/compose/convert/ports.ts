@@ -12,7 +12,10 @@ const machinePorts = [22, 6443, 7443, 10_250];
 const ingressPorts = [80, 443];
 
 /** Includes ports on loopback. Docker ignores the ports of a service on the host's network. */
-export function publishedPorts({ at, service }: Member, { hasHostNetwork }: PodGroup): readonly PublishedPort[] {
+export function publishedPorts(
+  { at, service }: Member,
+  { hasHostNetwork }: PodGroup,
+): readonly PublishedPort[] {
   const all = (hasHostNetwork ? [] : (service.ports ?? [])).map((port, index) => ({
     ...port,
     // Docker takes any free port of a range. Without a number it takes a random one, which nobody could find.
@@ -32,7 +35,9 @@ export function isLoopback({ host_ip: address, published }: ComposePort): boolea
 export function httpsOf({ service, extension: { https = false } }: Member) {
   if (https === false) return null;
   const [, host, port] = /^(?:(?!\d+$)([^:]+))?:?(\d+)?$/.exec(https === true ? '' : String(https)) ?? [];
-  const first = service.ports?.find(({ protocol }) => protocol === 'tcp')?.target ?? Number.parseInt(service.expose?.[0] ?? '', 10);
+  const first =
+    service.ports?.find(({ protocol }) => protocol === 'tcp')?.target ??
+    Number.parseInt(service.expose?.[0] ?? '', 10);
   return { host, port: Number(port ?? first) || undefined };
 }
 
@@ -44,31 +49,58 @@ export function addPublishing(conversion: Conversion, groups: readonly PodGroup[
     const all = publishedPorts(member, group);
     for (const port of all) checkPort(conversion, port, taken, hasIngress);
     const open = all.filter((port) => !isLoopback(port));
-    if (open.length > 0 && conversion.site.publishing !== 'none') addLoadBalancer(conversion, group, member, open);
+    if (open.length > 0 && conversion.site.publishing !== 'none')
+      addLoadBalancer(conversion, group, member, open);
     addIngress(conversion, group, member, taken);
   }
 }
 
-function checkPort(conversion: Conversion, port: PublishedPort, taken: Map<string, KeyPath>, hasIngress: boolean): void {
+function checkPort(
+  conversion: Conversion,
+  port: PublishedPort,
+  taken: Map<string, KeyPath>,
+  hasIngress: boolean,
+): void {
   const { at, number, protocol, published, host_ip: address = '0.0.0.0' } = port;
   if (!Number.parseInt(published ?? '', 10))
-    conversion.warn(at, `the port has no number on the host, so it stays internal. To publish it, write "${number}:${number}".`);
+    conversion.warn(
+      at,
+      `the port has no number on the host, so it stays internal. To publish it, write "${number}:${number}".`,
+    );
   if (isLoopback(port)) return;
   if (!['0.0.0.0', '::'].includes(address))
-    conversion.warn(at, `the port is published on all addresses of the site, not only on ${address}. Remove the address.`);
+    conversion.warn(
+      at,
+      `the port is published on all addresses of the site, not only on ${address}. Remove the address.`,
+    );
   const reserved = [...machinePorts, ...(hasIngress ? ingressPorts : [])];
   if (protocol === 'tcp' && conversion.site.publishing !== 'floating' && reserved.includes(number))
-    conversion.refuse(at, `the machines use port ${number} themselves. Publish another port, or give the addon load-balancer "addresses".`);
+    conversion.refuse(
+      at,
+      `the machines use port ${number} themselves. Publish another port, or give the addon load-balancer "addresses".`,
+    );
   take(conversion, taken, `port ${number}/${protocol}`, at, 'Choose another port.');
 }
 
-function take(conversion: Conversion, taken: Map<string, KeyPath>, what: string, at: KeyPath, advice: string): void {
+function take(
+  conversion: Conversion,
+  taken: Map<string, KeyPath>,
+  what: string,
+  at: KeyPath,
+  advice: string,
+): void {
   const earlier = taken.get(what);
-  if (earlier !== undefined) conversion.refuse(at, `${conversion.loaded.placeOf(earlier)} has ${what} too. ${advice}`);
+  if (earlier !== undefined)
+    conversion.refuse(at, `${conversion.loaded.placeOf(earlier)} has ${what} too. ${advice}`);
   taken.set(what, at);
 }
 
-function addLoadBalancer(conversion: Conversion, group: PodGroup, member: Member, ports: readonly PublishedPort[]): void {
+function addLoadBalancer(
+  conversion: Conversion,
+  group: PodGroup,
+  member: Member,
+  ports: readonly PublishedPort[],
+): void {
   const { publishing, clusterAddress } = conversion.site;
   conversion.add(
     [...member.at, 'ports'],
@@ -91,18 +123,34 @@ export function servicePort(port: number, protocol: string, targetPort?: number)
   return { name: `${protocol}-${port}`, protocol: protocol.toUpperCase(), port, targetPort };
 }
 
-function addIngress(conversion: Conversion, group: PodGroup, member: Member, taken: Map<string, KeyPath>): void {
+function addIngress(
+  conversion: Conversion,
+  group: PodGroup,
+  member: Member,
+  taken: Map<string, KeyPath>,
+): void {
   const https = httpsOf(member);
   if (https === null) return;
   const { host, port } = https;
   const at = [...member.at, 'x-trivet', 'https'];
-  if (port === undefined) conversion.refuse(at, 'the service has no ports. Name the one that speaks HTTP, as in "https: 8080".');
-  take(conversion, taken, `HTTPS ${host ? `for ${host}` : 'without a host name'}`, at, 'Give each service its own name, as in "https: shop.local".');
+  if (port === undefined)
+    conversion.refuse(at, 'the service has no ports. Name the one that speaks HTTP, as in "https: 8080".');
+  take(
+    conversion,
+    taken,
+    `HTTPS ${host ? `for ${host}` : 'without a host name'}`,
+    at,
+    'Give each service its own name, as in "https: shop.local".',
+  );
   // The service's own Service also has pods that are not ready.
   const name = `${objectName(member.key)}-https`;
   const ports = [servicePort(port ?? 80, 'tcp')];
   conversion.add(at, 'v1', 'Service', { name }, { spec: { selector: { [nameLabel]: group.name }, ports } });
   const paths = [{ path: '/', pathType: 'Prefix', backend: { service: { name, port: { number: port } } } }];
-  const spec = { ingressClassName: 'trivet', tls: [{ hosts: host && [host] }], rules: [{ host, http: { paths } }] };
+  const spec = {
+    ingressClassName: 'trivet',
+    tls: [{ hosts: host && [host] }],
+    rules: [{ host, http: { paths } }],
+  };
   conversion.add(at, 'networking.k8s.io/v1', 'Ingress', { name: objectName(member.key) }, { spec });
 }

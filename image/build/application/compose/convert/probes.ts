@@ -23,13 +23,15 @@ export function readinessOf(member: Member, tcpPorts: readonly number[]): Readin
   if (hasHealthcheck(member)) return { probe: healthProbe(healthcheck), needsTools: false };
   if (healthcheck.disable || healthcheck.test?.[0] === 'NONE' || tcpPorts.length === 0) return null;
   const timing = { periodSeconds: 5, timeoutSeconds: 10 };
-  if (tcpPorts.length === 1) return { probe: { tcpSocket: { port: tcpPorts[0] }, ...timing }, needsTools: false };
+  if (tcpPorts.length === 1)
+    return { probe: { tcpSocket: { port: tcpPorts[0] }, ...timing }, needsTools: false };
   // Many files publish ports that the program opens only with other settings.
   return { probe: { exec: { command: listensOnAny(tcpPorts) }, ...timing }, needsTools: true };
 }
 
 function healthProbe({ test: [form, ...words] = [], ...written }: ComposeHealthcheck): object {
-  const whole = (name: keyof typeof dockerDefaults) => Math.ceil(Number(written[name]) || dockerDefaults[name]);
+  const whole = (name: keyof typeof dockerDefaults) =>
+    Math.ceil(Number(written[name]) || dockerDefaults[name]);
   const periodSeconds = Math.min(whole('interval'), maxPeriodSeconds);
   return {
     exec: { command: (form === 'CMD-SHELL' ? ['/bin/sh', '-c', words.join(' ')] : words).map(literal) },

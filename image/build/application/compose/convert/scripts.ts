@@ -102,10 +102,19 @@ done
 export function listensOnAny(ports: readonly number[]): readonly string[] {
   const numbers = ports.map((port) => port.toString(16).toUpperCase().padStart(4, '0')).join('|');
   const pattern = `:(${numbers}) [0-9A-F:]+ 0A `;
-  return [`${toolsFolder}/sh`, '-c', `${toolsFolder}/grep -hs '' /proc/net/tcp /proc/net/tcp6 | ${toolsFolder}/grep -qE '${pattern}'`];
+  return [
+    `${toolsFolder}/sh`,
+    '-c',
+    `${toolsFolder}/grep -hs '' /proc/net/tcp /proc/net/tcp6 | ${toolsFolder}/grep -qE '${pattern}'`,
+  ];
 }
 
 /** Sends a signal to the container's first process. The hook ends with that process, or with the grace period. */
 export function stopWith(signal: string): readonly string[] {
-  return [`${toolsFolder}/sh`, '-c', `kill -s "$0" 1 && ${toolsFolder}/sleep 86400`, signal.replace(/^SIG/, '')];
+  return [
+    `${toolsFolder}/sh`,
+    '-c',
+    `kill -s "$0" 1 && ${toolsFolder}/sleep 86400`,
+    signal.replace(/^SIG/, ''),
+  ];
 }

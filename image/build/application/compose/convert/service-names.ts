@@ -1,5 +1,9 @@
 /** Gives each pod the names under which Compose's services reach each other. Pure. */
-import { aliasesAnnotation, allPortsAnnotation, maxAliases } from '../../../../../runtime/kubernetes/network/service-annotations.ts';
+import {
+  aliasesAnnotation,
+  allPortsAnnotation,
+  maxAliases,
+} from '../../../../../runtime/kubernetes/network/service-annotations.ts';
 import type { Conversion } from './conversion.ts';
 import { nameLabel } from './names.ts';
 import { dependenciesOf, type PodGroup } from './pod-groups.ts';
@@ -21,7 +25,9 @@ export function addNames(conversion: Conversion, groups: ReadonlyMap<string, Pod
   );
   const awaited = new Set(
     services.flatMap(([key, service]) =>
-      dependenciesOf(service).flatMap((name) => (groups.get(name) === groups.get(key) ? [] : (groups.get(name) ?? []))),
+      dependenciesOf(service).flatMap((name) =>
+        groups.get(name) === groups.get(key) ? [] : (groups.get(name) ?? []),
+      ),
     ),
   );
   for (const group of new Set(groups.values())) {
@@ -34,15 +40,34 @@ export function addNames(conversion: Conversion, groups: ReadonlyMap<string, Pod
       ...Object.values(service.networks ?? {}).flatMap((use) => use?.aliases ?? []),
       ...(links.get(key) ?? []).map(([, alias]) => alias),
     ]);
-    const aliases = [...new Set(all.flatMap((one) => one?.toLowerCase() ?? []))].filter((one) => one !== name);
-    if (aliases.length > maxAliases) conversion.refuse(leader.at, `it has more than ${maxAliases} names. Remove some aliases.`);
-    const annotations = { [allPortsAnnotation]: 'true', [aliasesAnnotation]: aliases.join(', ') || undefined };
+    const aliases = [...new Set(all.flatMap((one) => one?.toLowerCase() ?? []))].filter(
+      (one) => one !== name,
+    );
+    if (aliases.length > maxAliases)
+      conversion.refuse(leader.at, `it has more than ${maxAliases} names. Remove some aliases.`);
+    const annotations = {
+      [allPortsAnnotation]: 'true',
+      [aliasesAnnotation]: aliases.join(', ') || undefined,
+    };
     const selector = { [nameLabel]: name };
     // A health check may need the service's own name, or another service that waits for this one.
     const publishNotReadyAddresses = members.some(hasHealthcheck) || undefined;
-    conversion.add(leader.at, 'v1', 'Service', { name, annotations }, { spec: { selector, ports: portsOf(group), publishNotReadyAddresses } });
+    conversion.add(
+      leader.at,
+      'v1',
+      'Service',
+      { name, annotations },
+      { spec: { selector, ports: portsOf(group), publishNotReadyAddresses } },
+    );
     // This name resolves only while a pod is ready.
-    if (awaited.has(group)) conversion.add(leader.at, 'v1', 'Service', { name: readyName(group) }, { spec: { selector, clusterIP: 'None' } });
+    if (awaited.has(group))
+      conversion.add(
+        leader.at,
+        'v1',
+        'Service',
+        { name: readyName(group) },
+        { spec: { selector, clusterIP: 'None' } },
+      );
   }
 }
 

@@ -53,7 +53,10 @@ export class Shipping {
     const inline = { files: [{ path: '', bytes: Buffer.from(content), isExecutable, isPrivate: false }] };
     const found = file === undefined ? inline : (this.#contents.get(file) ?? inline);
     if ('image' in found) this.#conversion.refuse(at, 'the file is too large. Use a read-only bind mount.');
-    const files = 'image' in found ? [] : found.files.map((one) => ({ ...one, isExecutable: isExecutable || one.isExecutable }));
+    const files =
+      'image' in found
+        ? []
+        : found.files.map((one) => ({ ...one, isExecutable: isExecutable || one.isExecutable }));
     return this.#pack(at, key, files, section === 'secrets');
   }
 
@@ -62,7 +65,8 @@ export class Shipping {
    * keep their files.
    */
   #pack(at: KeyPath, title: string, files: readonly LocalFile[], mustBeSecret: boolean): object {
-    const isSecret = mustBeSecret || files.some(({ bytes, isPrivate }) => isPrivate || bytes.includes('PRIVATE KEY'));
+    const isSecret =
+      mustBeSecret || files.some(({ bytes, isPrivate }) => isPrivate || bytes.includes('PRIVATE KEY'));
     const entries = files.map((file, index) => {
       const base = (path.posix.basename(file.path) || 'value').replace(/[^\w.-]+|^\.+/g, '_').slice(-100);
       const text = file.bytes.toString();
@@ -71,7 +75,11 @@ export class Shipping {
       return { ...file, key, isText, value: isText ? text : file.bytes.toString('base64') };
     });
     const dataOf = (isText: boolean) =>
-      unlessEmpty(Object.fromEntries(entries.filter((one) => one.isText === isText).map(({ key, value }) => [key, value])));
+      unlessEmpty(
+        Object.fromEntries(
+          entries.filter((one) => one.isText === isText).map(({ key, value }) => [key, value]),
+        ),
+      );
     const fields = isSecret
       ? { stringData: dataOf(true), data: dataOf(false) }
       : { data: dataOf(true), binaryData: dataOf(false) };

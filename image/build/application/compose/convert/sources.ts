@@ -2,7 +2,7 @@
 import path from 'node:path';
 import type { ComposeMount, KeyPath } from '../load/model.ts';
 import type { Conversion } from './conversion.ts';
-import { volumeExtensions, type VolumeExtension } from './extensions.ts';
+import { type VolumeExtension, volumeExtensions } from './extensions.ts';
 import { objectName } from './names.ts';
 
 export interface Claim {
@@ -39,10 +39,14 @@ export interface LocalView {
   readonly home: string;
 }
 
-const ofMachine = /^\/($|(dev|sys|proc|run\/udev|(usr\/)?lib\/(modules|firmware)|var\/log|etc\/(machine-id|os-release|hostname))(\/|$))/;
+const ofMachine =
+  /^\/($|(dev|sys|proc|run\/udev|(usr\/)?lib\/(modules|firmware)|var\/log|etc\/(machine-id|os-release|hostname))(\/|$))/;
 const ofEngine = /(docker|podman|balena(-engine)?|containerd)\.sock$|^\/var\/lib\/docker(\/|$)/;
 const leftOut: readonly (readonly [RegExp, string])[] = [
-  [/^\/(etc\/(localtime|timezone)$|usr\/share\/zoneinfo)/, 'The machines run in UTC: set the variable TZ instead.'],
+  [
+    /^\/(etc\/(localtime|timezone)$|usr\/share\/zoneinfo)/,
+    'The machines run in UTC: set the variable TZ instead.',
+  ],
   [/^(\/var)?\/run\/dbus(\/|$)/, 'Containers cannot reach the machine’s D-Bus.'],
 ];
 
@@ -64,7 +68,9 @@ export function planMounts(conversion: Conversion, view: LocalView): ReadonlyMap
         mode === 'ro' ? { ...one, written: { ...one.written, read_only: true } } : one,
       );
     });
-    const own = volumes.flatMap((one, index) => planner.plan(key, ['services', key, 'volumes', index], one) ?? []);
+    const own = volumes.flatMap(
+      (one, index) => planner.plan(key, ['services', key, 'volumes', index], one) ?? [],
+    );
     const all = [...new Map([...inherited, ...own].map((one) => [one.written.target, one])).values()];
     mounts.set(key, all);
     return all;
@@ -109,9 +115,15 @@ class MountPlanner {
       const at = ['x-trivet', 'volumes', key];
       const claim = this.#claims.get(id);
       if (claim === undefined)
-        this.#conversion.warn(at, 'has no effect. Name a volume, or the outermost folder that a service writes to.');
+        this.#conversion.warn(
+          at,
+          'has no effect. Name a volume, or the outermost folder that a service writes to.',
+        );
       else if (value.seed && !claim.isSeeded)
-        this.#conversion.refuse([...at, 'seed'], 'only an existing file or folder of the project can fill a claim.');
+        this.#conversion.refuse(
+          [...at, 'seed'],
+          'only an existing file or folder of the project can fill a claim.',
+        );
     }
   }
 
@@ -122,7 +134,12 @@ class MountPlanner {
     if (type !== 'volume') return this.#refuse([...at, 'type'], 'use volume, bind or tmpfs.');
     if (source === undefined)
       return { source: this.#claim(`${service} ${target}`, objectName(`${service}-${target}`), at) };
-    const { name, external, driver = 'local', driver_opts: options = {} } = this.#conversion.project.volumes[source]!;
+    const {
+      name,
+      external,
+      driver = 'local',
+      driver_opts: options = {},
+    } = this.#conversion.project.volumes[source]!;
     const defined = ['volumes', source];
     if (external) return { source: plain({ persistentVolumeClaim: { claimName: objectName(name) } }) };
     if (driver !== 'local')
@@ -144,7 +161,10 @@ class MountPlanner {
   #ofBind(at: KeyPath, written: ComposeMount, localPath: string): { source: Source; below?: string } | null {
     const isOwn = this.#isOfProject(written);
     if (!isOwn && ofEngine.test(localPath))
-      return this.#refuse(at, 'the machines have no Docker engine whose socket or files a container could use. Remove the mount, or the service.');
+      return this.#refuse(
+        at,
+        'the machines have no Docker engine whose socket or files a container could use. Remove the mount, or the service.',
+      );
     if (!isOwn && ofMachine.test(localPath)) return { source: plain({ hostPath: { path: localPath } }) };
     const [, advice] = leftOut.find(([pattern]) => !isOwn && pattern.test(localPath)) ?? [];
     if (advice !== undefined) {
@@ -181,7 +201,10 @@ class MountPlanner {
     const kind = isOwn ? this.#view.kindOf(source) : 'missing';
     if (kind === 'file') return this.#settings.get(source)?.value.seed === true;
     // Docker would create a folder, but a name like this means a file.
-    return kind !== 'missing' || !/\.(conf|cfg|cnf|ini|json|ya?ml|toml|xml|env|pem|crt|key|sh|sql|txt|sock)$/.test(source);
+    return (
+      kind !== 'missing' ||
+      !/\.(conf|cfg|cnf|ini|json|ya?ml|toml|xml|env|pem|crt|key|sh|sql|txt|sock)$/.test(source)
+    );
   }
 
   #isOfProject({ source = '', isRelative }: ComposeMount): boolean {
@@ -198,7 +221,9 @@ class MountPlanner {
   #claimNameOf(localPath: string, isOwn: boolean): string {
     const { home } = this.#view;
     if (!isOwn)
-      return objectName(isInside(localPath, home) ? `home/${path.relative(home, localPath)}` : `path${localPath}`);
+      return objectName(
+        isInside(localPath, home) ? `home/${path.relative(home, localPath)}` : `path${localPath}`,
+      );
     const steps = path.relative(this.#conversion.loaded.directory, localPath).split(path.sep);
     return objectName(['folder', ...steps.map((step) => (step === '..' ? 'up' : step))].join('/'));
   }
@@ -214,7 +239,14 @@ class MountPlanner {
         at,
         `the folder is writable, so it becomes the empty claim ${name}, and its files are not shipped. To ship them with each version, add ":ro". To fill only a new claim, add ${this.#seedLine(id)}; "seed: false" ends this warning.`,
       );
-    const claim: Claim = { kind: 'claim', name, at, settings, isSeeded, ...(bind && { localPath: bind.localPath }) };
+    const claim: Claim = {
+      kind: 'claim',
+      name,
+      at,
+      settings,
+      isSeeded,
+      ...(bind && { localPath: bind.localPath }),
+    };
     this.#claims.set(id, claim);
     return claim;
   }

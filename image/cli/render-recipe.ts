@@ -1,0 +1,49 @@
+/** `trivet recipe render`: prints the objects of a recipe's application. */
+import path from 'node:path';
+import { stringify } from 'yaml';
+import { formatList } from '../../runtime/components/manifests/parse/list-manifests.ts';
+import { architectureOf } from '../base/architecture.ts';
+import { openCache } from '../base/cache/cache.ts';
+import { composeRecipe, resolveApplication } from '../build/application/resolve-application.ts';
+import { type LocatedRecipe, readRecipe } from '../build/recipe/parse.ts';
+import { readManifests } from '../build/recipe/read-manifests.ts';
+import { formatObjects } from '../fleet/sites/publish/format-configuration.ts';
+
+export async function renderRecipe(file: string, showsSecrets: boolean): Promise<void> {
+  const warn = (text: string): void => void process.stderr.write(`warning: ${text}\n`);
+  const options = { cache: openCache(), offline: false, environment: process.env, lock: null, warn };
+  const given = await readRecipe(file);
+  // The objects of a Compose file depend on its images, so these are pulled. Nothing is built.
+  const architecture = architectureOf(given.recipe.architecture[0]!);
+  const { located, manifests: composed } = await composeRecipe(given, file, { ...options, architecture });
+  const inline = composed.length > 0 ? [{ content: formatList(composed.map(({ object }) => object)) }] : [];
+  const recipe = { ...located.recipe, manifests: [...inline, ...located.recipe.manifests] };
+  const resolved = await resolveApplication({ ...located, recipe }, file, { ...options, architecture: null });
+  const directory = path.dirname(file);
+  const manifests = await readManifests(resolved.recipe.manifests, { directory, warn, fault: warn });
+  const heading = composed.length > 0 ? describeImplied(located, given, directory) : '';
+  process.stdout.write(
+    heading +
+      formatObjects(
+        manifests.map(({ object }) => object),
+        showsSecrets,
+      ),
+  );
+}
+
+/** The arguments of a build may be secrets. */
+function describeImplied(
+  { recipe, written }: LocatedRecipe,
+  given: LocatedRecipe,
+  directory: string,
+): string {
+  const images = recipe.images.slice(given.recipe.images.length);
+  const text = stringify({ edition: written.edition, addons: written.addons, images }, (key, value) => {
+    if (key === 'args') return Object.keys(value).length > 0 ? '(as in the Compose file)' : undefined;
+    return key === 'source' || key === 'context' ? path.relative(directory, value) || '.' : value;
+  });
+  return `To use these objects instead of "compose", add this to the recipe:\n${text}`.replace(
+    /^(?=.)/gm,
+    '# ',
+  );
+}
