@@ -188,12 +188,9 @@ export class PodVolumes {
     return this.#add('claim', { persistentVolumeClaim: { claimName: name } });
   }
 
-  /** Returns the volume's name. Empty directories are never shared, unless they have the same `id`. */
-  #add(
-    kind: string,
-    volume: object,
-    id: unknown = 'emptyDir' in volume ? volume : JSON.stringify(volume),
-  ): string {
+  /** Returns the volume's name. Empty directories are never shared, unless they have the same `shared`. */
+  #add(kind: string, volume: object, shared?: string): string {
+    const id = shared ?? ('emptyDir' in volume ? volume : JSON.stringify(volume));
     const known = this.#names.get(id);
     if (known !== undefined) return known;
     const name = `${kind}-${this.volumes.length + 1}`;
