@@ -1,13 +1,28 @@
 /** Finds the names with which an application could pose as the dashboard or the registry. */
 
 import { X509Certificate } from 'node:crypto';
-import { isIP } from 'node:net';
+import { isIP, isIPv4 } from 'node:net';
 import { oncePerObject } from '../../base/once-per-object.ts';
 import type { Config } from '../../config/schema.ts';
+import { listAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
 
 export function machineNamesOf({ api, cluster }: Config, nodes: readonly string[]): readonly string[] {
   const floating = cluster.address === undefined ? [] : [`${cluster.name}.local`];
   return [...nodes.flatMap((name) => [name, `${name}.local`]), ...floating, ...api.names];
+}
+
+/** Returns the cluster's name in `.local`, and the IPv4 addresses at which its machines answer. */
+export function ownHostsOf(
+  { cluster }: Pick<Config, 'cluster'>,
+  nodes: readonly unknown[],
+): readonly string[] {
+  const ofNodes = nodes
+    .flatMap((node) => listAt(node, 'status', 'addresses'))
+    .map((one) => stringAt(one, 'address'));
+  return [
+    `${cluster.name}.local`.toLowerCase(),
+    ...[cluster.address ?? '', ...ofNodes.sort()].filter((one) => isIPv4(one)),
+  ];
 }
 
 export function findMachineName(hosts: readonly string[], names: readonly string[]): string | undefined {

@@ -4,7 +4,7 @@ import { timeOf } from '../../base/clock.ts';
 import type { AddonsConfig } from '../../config/addons/list.ts';
 import { isProvable } from './names.ts';
 import type { SecretFacts, Validity } from './tls-secret.ts';
-import { issuerAnnotation, type WantedSecret } from './wanted-secrets.ts';
+import { issuerAnnotation, maxHosts, type WantedSecret } from './wanted-secrets.ts';
 
 export type CertificateSettings = NonNullable<AddonsConfig['certificates']>;
 
@@ -36,7 +36,6 @@ const backdatedMilliseconds = 24 * day;
 const maxValidMilliseconds = 825 * day;
 const tooLong =
   'Apple’s devices refuse its certificate, which covers more than 825 days because the clock has jumped. Give the machines a time server, or delete the Secret if the clock is right.';
-const maxHosts = 100;
 
 export function planCertificate(observed: Observed): CertificatePlan {
   const { wanted, secret, settings, nowMilliseconds } = observed;

@@ -17,6 +17,7 @@ export interface CertificatesOptions
     'client' | 'thread' | 'clusterName' | 'settings' | 'isClockSet' | 'machineNames' | 'listIngresses'
   > {
   readonly isTimeAgreed: () => boolean;
+  readonly ownHosts: () => readonly string[];
 }
 
 /** All certificates are checked at this interval. A timer for each would miss a step of the clock. */
@@ -58,6 +59,7 @@ export function runCertificates(context: ControllerContext, options: Certificate
       observe: () => ({
         ingresses: ingresses.lister.all().filter((ingress) => isOwnIngress(ingress, classes.lister.all())),
         gateways: ownGateways(),
+        ownHosts: options.ownHosts(),
         hasCertManager: isDefined('certificates.cert-manager.io'),
       }),
       plan: (users) => [wantedSecrets(users)],

@@ -14,7 +14,7 @@ import { servingAddresses, standardPorts } from '../ingress-api/serving-nodes.ts
 import { componentClient } from '../runner/rights.ts';
 import { isClockSet } from './clock-is-set.ts';
 import { expiryMetric } from './expiry-metric.ts';
-import { machineNamesOf } from './machine-names.ts';
+import { machineNamesOf, ownHostsOf } from './machine-names.ts';
 import { authorityRef, onlyTls, readProblems, removeOwnObjects } from './own-objects.ts';
 import { runCertificates } from './run-certificates.ts';
 import type * as signing from './signing.ts';
@@ -42,7 +42,7 @@ export function start({ config, server, members, startThread }: ComponentContext
   return {
     lead: (context, tracked) => {
       secrets = context.informers.of(resources.secrets, onlyTls);
-      const nodes = context.informers.of(resources.nodes, { metadataOnly: true });
+      const nodes = context.informers.of(resources.nodes);
       wake = runCertificates(context, {
         client: clientOf(tracked),
         thread,
@@ -51,6 +51,7 @@ export function start({ config, server, members, startThread }: ComponentContext
         // Nothing is signed until the names of the machines are known.
         isTimeAgreed: () => members.isTimeAgreed() && nodes.hasSynced(),
         machineNames: derived(() => [config(), nodes.lister.all().map(keyOf)], machineNamesOf),
+        ownHosts: () => ownHostsOf(config(), nodes.lister.all()),
         isClockSet: () => isClockSet(members.nowMilliseconds()),
         listIngresses: async () => {
           const { items } = await clientOf(tracked).list({ ...resources.nodes, namespace: '' });

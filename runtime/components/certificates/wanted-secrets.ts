@@ -1,4 +1,5 @@
 /** Lists the TLS Secrets that Ingresses and Gateways use, with their host names. Pure. */
+import { isIPv4 } from 'node:net';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { listAt, objectAt, stringAt, stringsAt } from '../../kubernetes/api/objects/read-path.ts';
 import { defaultSecretName, isProvable, publicSecretName } from './names.ts';
@@ -20,15 +21,24 @@ export interface WantedSecret {
 }
 
 export const issuerAnnotation = 'trivet/issuer';
+/** A certificate has at most this many names. */
+export const maxHosts = 100;
 
 export interface TlsUsers {
   readonly ingresses: readonly ApiObject[];
   readonly gateways: readonly ApiObject[];
   /** If it is installed, the objects with its annotations are left to it. */
   readonly hasCertManager: boolean;
+  /** The result of `ownHostsOf`. A Secret without any host gets these. Default: none. */
+  readonly ownHosts?: readonly string[];
 }
 
-export function wantedSecrets({ ingresses, gateways, hasCertManager }: TlsUsers): readonly WantedSecret[] {
+export function wantedSecrets({
+  ingresses,
+  gateways,
+  hasCertManager,
+  ownHosts = [],
+}: TlsUsers): readonly WantedSecret[] {
   const all = [...ingresses.flatMap(ofIngress), ...gateways.flatMap(ofGateway)];
   const issuerOf = ({ user: { metadata }, isDefault }: Use): string => {
     const annotations = objectAt(metadata, 'annotations');
@@ -37,11 +47,22 @@ export function wantedSecrets({ ingresses, gateways, hasCertManager }: TlsUsers)
       stringAt(annotations, issuerAnnotation) || (hasCertManager && isElsewhere && !isDefault ? 'none' : '')
     );
   };
-  return [...Map.groupBy(all, ({ key }) => key).values()].map((uses) => ({
-    ...uses[0]!,
-    hosts: [...new Set(uses.flatMap(({ hosts }) => hosts))].filter((host) => host !== '').sort(),
-    issuer: uses.flatMap((use) => issuerOf(use) || []).sort()[0] ?? '',
-  }));
+  return [...Map.groupBy(all, ({ key }) => key).values()].map((uses) => {
+    const hosts = [...new Set(uses.flatMap((use) => use.hosts))].filter((host) => host !== '').sort();
+    const issuer = uses.flatMap((use) => issuerOf(use) || []).sort()[0] ?? '';
+    if (hosts.length > 0) return { ...uses[0]!, hosts, issuer };
+    const own = new Set([...uses.flatMap(({ user }) => addressesInStatus(user)), ...ownHosts]);
+    // ACME cannot prove the addresses of a private network.
+    return { ...uses[0]!, hosts: [...own].slice(0, maxHosts).sort(), issuer: issuer || 'site' };
+  });
+}
+
+/** The status of an Ingress or a Gateway has its floating address. */
+function addressesInStatus(user: ApiObject): readonly string[] {
+  return [
+    ...listAt(user, 'status', 'loadBalancer', 'ingress').map((one) => stringAt(one, 'ip')),
+    ...listAt(user, 'status', 'addresses').map((one) => stringAt(one, 'value')),
+  ].filter((address) => isIPv4(address));
 }
 
 /**

@@ -33,6 +33,47 @@ t.test('the exact name wins over a wildcard with a better key', async (t) => {
   t.has(await get('pay.w.test/.well-known/acme-challenge/x'), { name: 'b' });
 });
 
+t.test(
+  'a client without a server name gets the certificate for the address that it connects to',
+  async (t) => {
+    const addresses = ['127.0.0.1', '127.0.0.2', '127.0.0.3'];
+    const { serve, get } = await openProxy(t, { maxConnections: 10 }, addresses);
+    const visit = (address: string) => get(`https://${address}/`, { address, localAddress: '127.0.0.9' });
+    const subjects = async () => (await Promise.all(addresses.map(visit))).map(({ subject }) => subject);
+    const named = [
+      secretOf('one', pemFor('127.0.0.1')),
+      ingressOf('one', { host: '', spec: { tls: [{ secretName: 'one', hosts: ['127.0.0.1'] }] } }),
+      ...secured('shop', 'shop.test', pemFor('shop.test')),
+    ];
+    t.strictSame((await serve(named)).problems, [], 'the certificate is not called wrong');
+    t.has(await visit('127.0.0.1'), { subject: '127.0.0.1', name: 'a' });
+
+    const withoutHost = (name: string, host: string) => [
+      secretOf(name, pemFor(host)),
+      ingressOf(name, {
+        host: '',
+        paths: [['Prefix', `/${name}`, 'b']],
+        spec: { tls: [{ secretName: name }] },
+      }),
+    ];
+    await serve([...named, ...withoutHost('all', 'all.test'), ...withoutHost('two', '127.0.0.2')]);
+    t.strictSame(await subjects(), ['127.0.0.1', '127.0.0.2', 'all.test']);
+    t.has(await visit('127.0.0.2'), {
+      sent: { 'x-forwarded-for': '127.0.0.9', 'x-forwarded-proto': 'https' },
+    });
+    t.has(await get('https://shop.test/'), { subject: 'shop.test', name: 'a' });
+    t.has(await get('https://other.test/'), { subject: 'all.test' });
+    const crowd = await Promise.all(Array.from({ length: 40 }, () => visit('127.0.0.2')));
+    t.ok(
+      crowd.every(({ status }) => status === 200),
+      'more visitors than maxConnections wait',
+    );
+
+    await serve(named);
+    t.has(await visit('127.0.0.1'), { subject: '127.0.0.1', name: 'a' });
+  },
+);
+
 t.test('a valid certificate wins over an expired one', async (t) => {
   const objects = objectsOf([
     ...secured('first', 'a.test', pemFor('a.test')),

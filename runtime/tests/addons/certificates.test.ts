@@ -5,6 +5,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import t from 'tap';
 import { authorityRef, readProblems, removeOwnObjects } from '../../components/certificates/own-objects.ts';
 import { filledSecret, pairIn } from '../../components/certificates/tls-secret.ts';
+import { ingressResources } from '../../components/ingress-api/classes.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { until } from '../../testing/until.ts';
 import { openSite, secretRef } from './testing/certificate-site.ts';
@@ -84,6 +85,33 @@ t.test(
     await until('a new CA ends the warning', async () => (await readProblems(client)).length === 0);
   },
 );
+
+t.test('an Ingress without a host gets a certificate for the addresses, if that is allowed', async (t) => {
+  const { client, settings, issued, reported } = await openSite(t);
+  const metadata = { namespace: 'default', name: 'web' };
+  const defaultBackend = { service: { name: 'web', port: { number: 80 } } };
+  const spec = { ingressClassName: 'trivet', defaultBackend, tls: [{}] };
+  await client.create(ingressResources.ingresses, {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'Ingress',
+    metadata,
+    spec,
+  });
+  await reported(/no certificate for 192\.0\.2\.11.* machineNames=allow/);
+  // No order goes to this server.
+  Object.assign(settings, { machineNames: 'allow', acmeServer: 'https://127.0.0.1:1/' });
+  const first = await issued('trivet-tls-web', /Trivet site CA/);
+  const body = { status: { loadBalancer: { ingress: [{ ip: '192.0.2.200' }] } } };
+  await client.patch(
+    { ...ingressResources.ingresses, ...metadata, subresource: 'status' },
+    { kind: 'merge', body },
+  );
+  t.equal(
+    new X509Certificate(await issued('trivet-tls-web', /Trivet site CA/, first)).subjectAltName,
+    'IP Address:192.0.2.11, IP Address:192.0.2.200, DNS:edge.local',
+  );
+  t.strictSame(await readProblems(client), []);
+});
 
 t.test('Pebble issues and renews a certificate, and its refusals are reported', async (t) => {
   const { ingress, settings, time, addIngress, issued, reported } = await openSite(t);

@@ -5,11 +5,11 @@ import type { Definitions } from './words.ts';
 /** A line of the list has at most 64 KiB. */
 const maxExcludedHosts = 250;
 
-/** Returns the file. Its first line has the certificate for visitors whom no other fits. */
-export function certificateList(table: RoutingTable, fallbackPem: string, define: Definitions): string {
+/** Returns the file. Its first line has `firstPem`, the certificate for visitors whom no other fits. */
+export function certificateList(table: RoutingTable, firstPem: string, define: Definitions): string {
   const pems = new Map(table.certificates.map(({ host, pem }) => [host, pem]));
   const fileOf = (host: string) =>
-    define.file('pem', pems.get(host) ?? pems.get(wildcardOf(host)) ?? pems.get('') ?? fallbackPem);
+    define.file('pem', pems.get(host) ?? pems.get(wildcardOf(host)) ?? firstPem);
   const options = new Map<string, string>();
   for (const filter of filtersOf(table.routes)) {
     if (filter.kind !== 'clientCertificate' || options.has(filter.host)) continue;

@@ -1,6 +1,11 @@
 /** Plans HAProxy's configuration for a routing table. `servers.ts` adds the endpoints. Pure. */
 
 import { type Filter, filtersOf, type RoutingTable, type Scheme, type Target } from '../routes/route.ts';
+import {
+  type AddressCertificates,
+  dispatchByAddress,
+  planAddressCertificates,
+} from './address-certificates.ts';
 import { authScript } from './auth-script.ts';
 import { certificateList } from './certificate-list.ts';
 import { maxTimeoutMilliseconds, targetLines, tunnelMilliseconds } from './filter-lines.ts';
@@ -78,17 +83,19 @@ export function planConfig(table: RoutingTable, options: ConfigOptions): ProxyCo
       return file;
     },
   };
+  const certificates = planAddressCertificates(table, options.fallbackPem);
   const frontends = options.schemes.flatMap((scheme) => [
-    frontend(scheme, table, options, define),
+    frontend(scheme, table, { ...options, certificates }, define),
     successor(scheme, define),
   ]);
   const kinds = new Set(filtersOf(table.routes).map(({ kind }) => kind));
   const targets = [...backends.values()];
   const text = [
-    globalSection(options, [
-      ...bufferLines(targets, options.maxHeaderKilobytes),
-      ...accessSettings(kinds, define),
-    ]),
+    // A dispatched connection counts twice.
+    globalSection(
+      { ...options, maxConnections: options.maxConnections * (certificates.others.size > 0 ? 2 : 1) },
+      [...bufferLines(targets, options.maxHeaderKilobytes), ...accessSettings(kinds, define)],
+    ),
     ...sections,
     defaultsSection(options, targets),
     ...frontends,
@@ -158,14 +165,14 @@ function defaultsSection({ timeoutSeconds, isDraining }: ConfigOptions, targets:
   ]);
 }
 
-function frontend(scheme: Scheme, table: RoutingTable, options: ConfigOptions, define: Definitions): string {
-  // HTTP/2 keeps its connection in spite of `httpclose`. A client that has nothing else, such as gRPC, still
-  // gets it.
-  const protocols = options.isDraining ? 'http/1.1,h2' : 'h2,http/1.1';
-  const tls =
-    scheme === 'https'
-      ? ` ssl crt-list ${certificateList(table, options.fallbackPem, define)} alpn ${protocols}`
-      : '';
+type FrontendOptions = ConfigOptions & { readonly certificates: AddressCertificates };
+
+function frontend(
+  scheme: Scheme,
+  table: RoutingTable,
+  options: FrontendOptions,
+  define: Definitions,
+): string {
   const { entrances = [] } = table;
   const challenges = scheme === 'http' ? table.challenges.map(challengeLine) : [];
   const { actions, choices } = routingLines(
@@ -174,9 +181,7 @@ function frontend(scheme: Scheme, table: RoutingTable, options: ConfigOptions, d
     define,
   );
   return section(`frontend ${scheme}`, [
-    ...options.addresses.map(
-      (address) => `bind ${address}:${options.ports[scheme]}${address === '::' ? ' v6only' : ''}${tls}`,
-    ),
+    ...bindLines(scheme, table, options, define),
     `bind ${options.directory}/jail/${scheme}.sock mode 666 accept-proxy`,
     ...sourceLines(entrances, options.insiders ?? [], challenges, define),
     // The new worker gets the request as it came. It could not see a client certificate.
@@ -189,6 +194,26 @@ function frontend(scheme: Scheme, table: RoutingTable, options: ConfigOptions, d
     ...choices,
     'default_backend no-route',
   ]);
+}
+
+function bindLines(
+  scheme: Scheme,
+  table: RoutingTable,
+  options: FrontendOptions,
+  define: Definitions,
+): readonly string[] {
+  const { addresses, ports, certificates } = options;
+  const binds = addresses.map(
+    (address) => `bind ${address}:${ports[scheme]}${address === '::' ? ' v6only' : ''}`,
+  );
+  if (scheme === 'http') return binds;
+  // HTTP/2 keeps its connection in spite of `httpclose`. A client that has nothing else, such as gRPC, still
+  // gets it.
+  const protocols = options.isDraining ? 'http/1.1,h2' : 'h2,http/1.1';
+  const tlsWith = (list: string): string => `ssl crt-list ${list} alpn ${protocols}`;
+  const usual = tlsWith(certificateList(table, certificates.firstPem, define));
+  if (certificates.others.size === 0) return binds.map((bind) => `${bind} ${usual}`);
+  return dispatchByAddress(certificates.others, { ...options, binds, usual, tlsWith }, define);
 }
 
 function challengeLine([token, text]: RoutingTable['challenges'][number]): string {

@@ -1,6 +1,7 @@
 /** The objects from which routes are planned, and their references to Services and Secrets. Pure. */
 
 import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { isIPv4 } from 'node:net';
 import { oncePerObject } from '../../../base/once-per-object.ts';
 import type { ApiObject, Typed } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
@@ -73,7 +74,7 @@ export function findUpstream(objects: Objects, key: string, port: number | strin
 export interface KeyPair {
   readonly owner: ApiObject;
   readonly pem: string;
-  /** The DNS names of the certificate. */
+  /** The DNS names and IPv4 addresses of the certificate. */
   readonly names: readonly string[];
   readonly expiresAt: number;
   readonly isEcdsa: boolean;
@@ -111,7 +112,7 @@ function parseKeyPair(secret: ApiObject): KeyPair | string {
   const names = (leaf.subjectAltName ?? '')
     .toLowerCase()
     .split(', ')
-    .flatMap((entry) => /^dns:(.*)/.exec(entry)?.[1] ?? []);
+    .flatMap((entry) => /^(?:dns|ip address):(.*)/.exec(entry)?.[1] ?? []);
   const pem = [...chain, key.export({ type: 'pkcs8', format: 'pem' })].join('');
   return {
     owner: secret,
@@ -132,5 +133,5 @@ export function orNull<Result>(parse: () => Result): Result | null {
 
 /** Whether a name of a certificate, which may be a wildcard, stands for the host. */
 export function covers(name: string, host: string): boolean {
-  return name === host || name === wildcardOf(host);
+  return name === host || (name === wildcardOf(host) && !isIPv4(host));
 }

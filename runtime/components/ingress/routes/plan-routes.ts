@@ -1,5 +1,6 @@
 /** Joins the routes of all objects into one table, and settles their conflicts. Pure. */
 
+import { isIPv4 } from 'node:net';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { textEntriesAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { keyOf } from '../../../kubernetes/client/object-ref.ts';
@@ -180,6 +181,12 @@ function chooseCertificates(
         reason: 'CertificateConflict',
         message: `${host} already has the certificate of the ${titleOf(winner.owner)}; name only one Secret for this host.`,
       });
+  }
+  // A certificate for all hosts also serves the addresses that it has, unless an object names those.
+  for (const { certificate } of offers.filter((one) => one.certificate.host === '')) {
+    const { names, expiresAt } = findKeyPair(objects, keyOf(certificate.owner));
+    for (const host of expiresAt > objects.now ? names : [])
+      if (isIPv4(host) && !chosen.has(host)) chosen.set(host, { ...certificate, host });
   }
   return [...chosen.values()];
 }

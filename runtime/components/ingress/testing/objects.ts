@@ -1,5 +1,6 @@
 /** Makes the objects of the ingress's tests, in the namespace `default`. */
 import { execFileSync } from 'node:child_process';
+import { isIP } from 'node:net';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { keyOf } from '../../../kubernetes/client/object-ref.ts';
 import { className, controllerName } from '../../ingress-api/classes.ts';
@@ -84,7 +85,7 @@ export function ruleOf(service: string, prefix: string, match: object = {}, filt
 
 /** Returns a key and its self-signed certificate in one text. */
 export function pemFor(host: string, key = 'ec -pkeyopt ec_paramgen_curve:P-256'): string {
-  const words = `req -x509 -nodes -keyout - -newkey ${key} -subj /CN=${host} -addext subjectAltName=DNS:${host}`;
+  const words = `req -x509 -nodes -keyout - -newkey ${key} -subj /CN=${host} -addext subjectAltName=${isIP(host) ? 'IP' : 'DNS'}:${host}`;
   return execFileSync('openssl', words.split(' '), { encoding: 'utf8', stdio: 'pipe' });
 }
 

@@ -20,7 +20,7 @@ import { objectsOf, pemFor } from './objects.ts';
 export const settings = { ...addonSettings({ addons: {} }, 'ingress'), maxConnections: 200 };
 
 /** Starts HAProxy whenever its configuration exists, as the image's path unit does. */
-export async function openUnit(t: Test) {
+export async function openUnit(t: Test, addresses = ['127.0.0.1']) {
   const program = process.env.TRIVET_HAPROXY ?? referenceProgram('haproxy');
   const directory = mkdtempSync(path.join(tmpdir(), 'ingress-'));
   const ports = await freeSchemePorts();
@@ -29,7 +29,7 @@ export async function openUnit(t: Test) {
     selfSigned: async () => pemFor('fallback'),
     directory,
     ports,
-    addresses: ['127.0.0.1'],
+    addresses,
     threads: 2,
     isRoot: process.getuid?.() === 0,
   };
@@ -63,8 +63,8 @@ export async function openUnit(t: Test) {
 }
 
 /** The Services `a` and `b` each have one application at first. */
-export async function openProxy(t: Test, changed: Partial<typeof settings> = {}) {
-  const unit = await openUnit(t);
+export async function openProxy(t: Test, changed: Partial<typeof settings> = {}, addresses?: string[]) {
+  const unit = await openUnit(t, addresses);
   const [a, b] = [await openApplication(t, 'a'), await openApplication(t, 'b')];
   const endpoints: Record<string, readonly Endpoint[]> = { 'default/a': [a], 'default/b': [b] };
   const lost: Endpoint[] = [];

@@ -61,6 +61,7 @@ export async function openSite(t: Test) {
       thread: { run } as CertificatesOptions['thread'],
       clusterName: 'edge',
       machineNames: () => ['node-1.local'],
+      ownHosts: () => ['edge.local', '192.0.2.11'],
       listIngresses: async () => [{ host: ingress.address, port: ingress.port }],
       settings: () => settings,
       isClockSet: () => true,
