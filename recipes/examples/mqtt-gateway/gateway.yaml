@@ -8,7 +8,9 @@ spec:
 ---
 apiVersion: apps/v1
 kind: Deployment
-metadata: { name: gateway }
+metadata:
+  name: gateway
+  annotations: { trivet/external: mqtt } # each site creates this Secret
 spec:
   strategy: { type: Recreate } # two pods cannot share the ports of a machine
   selector:
