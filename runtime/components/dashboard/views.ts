@@ -63,6 +63,8 @@ export interface ApplicationView extends ApplicationName {
   readonly summary: string;
   readonly restarts: number;
   readonly nodes: readonly string[];
+  /** The URLs of its Ingresses. */
+  readonly pages?: readonly string[];
 }
 
 export interface Usage {

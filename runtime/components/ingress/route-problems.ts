@@ -51,7 +51,7 @@ export function routeProblems(
         ...(isOnlyConflict && { rivals }),
       };
     if (empty[0]) {
-      const advice = `The Service ${empty[0].service} has no ready pod: check its selector, its port and its pods.`;
+      const advice = `The Service ${empty[0].service} has no ready pod. If its pods are ready, check its selector and its port.`;
       return { ...describe('RouteUnavailable', owner, 'answers 503', advice), severity };
     }
     return faults[0]

@@ -13,6 +13,8 @@ export interface Cause {
 }
 
 const maxCauseCharacters = 300;
+/** containerd reports this code for a container that ran when its machine stopped. */
+const lostExitCode = 255;
 const startingReasons = ['ContainerCreating', 'PodInitializing', ''];
 const pullReasons = ['ErrImagePull', 'ImagePullBackOff'];
 
@@ -59,7 +61,10 @@ function explainContainer(
   const ended = isLooping ? lastState?.terminated : state.terminated;
   if (ended?.reason === 'OOMKilled') return say('runs out of memory: raise its limit', describe, true);
   // The node has not seen this end, so its exit code says nothing about the application.
-  if (state.terminated?.reason === 'ContainerStatusUnknown')
+  if (
+    ended?.reason === 'ContainerStatusUnknown' ||
+    (ended?.reason === 'Unknown' && ended.exitCode === lostExitCode)
+  )
     return say('was interrupted, for example by a power cut', describe, phase === 'Failed');
   if (ended)
     return say(

@@ -70,3 +70,11 @@ t.test('an unreachable registry is of the uplink, with its routes, but a missing
   t.same(flags(pulling(lookup, 'trivet.local/web:2')), [false, false]);
   t.same(flags(pulling(lookup), pod('Deployment', crashing)), [false, false]);
 });
+
+t.test('an application that is down comes before the route that it leaves without pods', async (t) => {
+  const route = problemOf('RouteUnavailable', 'Ingress shop/web', { title: '503.', namespace: 'shop' });
+  t.same(
+    find({ deployments: [set({})] }, [route]).map(({ code }) => code),
+    ['ApplicationDown', 'RouteUnavailable'],
+  );
+});

@@ -1,17 +1,14 @@
 /** Joins the problems of the workloads with all others. Pure. */
 
-import type { ProblemCode } from '../../base/problems/catalogue.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { applicationProblems, isOfWorkload, type Workloads } from './application-problems.ts';
-import { joinProblems } from './join-problems.ts';
-
-/** These follow from missing pods, which they cannot name. The namespace stands in for that link. */
-const withoutPods: readonly ProblemCode[] = ['RouteUnavailable', 'AddressWithoutHolder'];
+import { joinProblems, withoutPods } from './join-problems.ts';
 
 /** The present state of the workloads replaces what `others` say about them, except for `since`. */
 export function withApplications(others: readonly Problem[], workloads: Workloads): readonly Problem[] {
   const since = new Map(others.map((one) => [one.key, one.since]));
   const applications = applicationProblems(workloads).map((one) => ({ ...one, since: since.get(one.key) }));
+  // The namespace stands in for the link between a route and its pods.
   const cutOff = new Set(
     applications.flatMap((one) => (one.isOfUplink && one.code === 'ApplicationDown' ? one.namespace : [])),
   );

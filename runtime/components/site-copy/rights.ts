@@ -23,16 +23,27 @@ const shown = [deployments, statefulSets, daemonSets, cronJobs, jobs, pods, node
 export const podMetrics: Resource = { group: 'metrics.k8s.io', version: 'v1beta1', resource: 'pods' };
 export const nodeMetrics: Resource = { ...podMetrics, resource: 'nodes' };
 
+const storedAt: Readonly<Record<string, string>> = {
+  nodes: 'minions',
+  services: 'services/specs',
+  ingresses: 'ingress',
+};
+
+/** @param more the names of further resources to read */
 export async function readSiteCopy(
   store: Pick<Store, 'range'>,
   previous: SiteCopy | null,
+  more: readonly string[] = [],
 ): Promise<SiteCopy> {
-  const reads = [...ruleResources, 'persistentvolumes', ...shown.map(({ resource }) => resource)].map(
-    async (name) => {
-      const below = `${name === 'nodes' ? 'minions' : name}/`;
-      return [name, await readObjects(store, below, previous?.objects.get(name))] as const;
-    },
-  );
+  const reads = [
+    ...ruleResources,
+    'persistentvolumes',
+    ...more,
+    ...shown.map(({ resource }) => resource),
+  ].map(async (name) => {
+    const below = `${storedAt[name] ?? name}/`;
+    return [name, await readObjects(store, below, previous?.objects.get(name))] as const;
+  });
   const objects = new Map(await Promise.all(reads));
   if (previous && ruleResources.every((name) => objects.get(name) === previous.objects.get(name)))
     return { ...previous, objects };

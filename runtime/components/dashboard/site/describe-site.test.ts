@@ -97,3 +97,24 @@ t.test('a site that is well says that an application could stay down', async (t)
   });
   t.equal(siteOf({ pods }, [], false).singlePoints, null, 'without a quorum, it is not known');
 });
+
+t.test('describeSite links an application to the pages of its Ingresses', async (t) => {
+  const backend = { service: { name: 'web' } };
+  const paths = [{ path: '/api(/|$)(.*)', backend }];
+  const status = { loadBalancer: { ingress: [{ ip: '192.0.2.200' }] } };
+  const { applications } = siteOf({
+    pods: [named('a'), { metadata: { namespace: 'shop', name: 'b' } }],
+    services: [{ ...named('web'), spec: { selector: named('a').metadata.labels } }],
+    ingresses: [
+      {
+        ...named('one'),
+        spec: { rules: ['shop.local', '*.test'].map((host) => ({ host, http: { paths } })) },
+      },
+      { ...named('two'), spec: { tls: [{}], defaultBackend: backend }, status },
+    ],
+  });
+  t.strictSame(
+    applications.map(({ pages }) => pages),
+    [['http://shop.local/api', 'https://192.0.2.200/'], []],
+  );
+});

@@ -1,13 +1,14 @@
 /** Describes the site for one user: problems, machines, applications and volumes. Pure. */
 
 import type { ClusterStatus, NodeStatus } from '../../../admin/protocol.ts';
-import { bySeverity, delayOf, type Problem, problemOf } from '../../../base/problems/problem.ts';
+import { delayOf, type Problem, problemOf } from '../../../base/problems/problem.ts';
 import type { Node } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { defaultPeerPort, parseEndpoint } from '../../../peers/address-book.ts';
 import { formatEndpoint } from '../../../peers/endpoint.ts';
 import { nodeAddresses } from '../../../peers/node-addresses.ts';
 import { isOfWorkload } from '../../problems/application-problems.ts';
+import { causesFirst } from '../../problems/join-problems.ts';
 import { findSinglePoints } from '../../problems/single-points.ts';
 import { asStarting, withApplications } from '../../problems/site-problems.ts';
 import { statusProblems } from '../../problems/status-problems.ts';
@@ -18,6 +19,7 @@ import { describeVolumes } from '../../volumes/describe-volumes.ts';
 import type { MachineView, SiteView } from '../views.ts';
 import { describeApplication, listApplications } from './applications.ts';
 import type { Reports } from './observer.ts';
+import { findPageLinks } from './page-links.ts';
 
 export function describeSite(
   rights: Rights,
@@ -26,6 +28,7 @@ export function describeSite(
 ): SiteView {
   const { own, hasQuorum } = reports;
   const maySeeMachines = rights.mayList(resources.nodes);
+  const linksOf = findPageLinks(rights);
   return {
     ...more,
     cluster: own.clusterName,
@@ -37,9 +40,12 @@ export function describeSite(
     maySeeSystem: rights.maySeeSystem,
     survives: maySeeMachines ? own.survives : null,
     singlePoints: hasQuorum && !rights.isRestricted ? findSinglePoints(rights, own) : null,
-    problems: [...systemProblems(rights, reports), ...workloadProblems(rights, own)].sort(bySeverity),
+    problems: [...systemProblems(rights, reports), ...workloadProblems(rights, own)].sort(causesFirst),
     machines: maySeeMachines ? describeMachines(rights, reports) : null,
-    applications: listApplications(rights).map(describeApplication),
+    applications: listApplications(rights).map((one) => ({
+      ...describeApplication(one),
+      pages: linksOf(one),
+    })),
     volumes: describeVolumes(rights, hasQuorum ? own.nodes : null),
   };
 }

@@ -58,7 +58,9 @@ export class Observer {
 
   async rightsOf(user: UserInfo): Promise<Rights> {
     const read = (previous: SiteCopy | null) =>
-      readSiteCopy(this.#context.store, previous).catch(() => (this.#isServing ? null : previous));
+      readSiteCopy(this.#context.store, previous, ['services', 'ingresses']).catch(() =>
+        this.#isServing ? null : previous,
+      );
     // Without a quorum, a spare waits in vain for the leader.
     const timing = this.#isServing ? ofThisNode : { ...ofThisNode, waitSeconds: 2 };
     return new Rights(user, await this.#readings.get('copy', timing, read));

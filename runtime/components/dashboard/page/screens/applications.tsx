@@ -53,7 +53,13 @@ export function ApplicationRows({
           name={one.name}
           state={one.state}
           text={facts(one[first], one.summary, one.restarts > 0 && count(one.restarts, 'restart'))}
-        />
+        >
+          {one.pages?.map((url) => (
+            <a key={url} href={url} target="_blank" rel="noreferrer">
+              {url}
+            </a>
+          ))}
+        </Row>
       ))}
     </ul>
   );
