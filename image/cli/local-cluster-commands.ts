@@ -11,7 +11,7 @@ export const localClusterCommands: readonly Command[] = [
     takes: '[recipe]',
     summary: 'Start a throw-away cluster on this computer, without virtual machines',
     details:
-      'The command returns when pods can run, and makes the cluster the current context of kubectl. The images, manifests and settings of RECIPE apply. If the cluster runs already, its nodes get the recipe’s next version, and keep their data. Pods need root: without root, only the Kubernetes API starts.',
+      'The command makes the cluster the current context of kubectl. The images, manifests and settings of RECIPE apply, and the command ends with the application’s state and addresses. If the cluster runs already, its nodes get the recipe’s next version, and keep their data. Pods need root: without root, only the Kubernetes API starts.',
     options: [
       ['--nodes <n>', 'Number of nodes (default: 1)'],
       ['--witness', 'Make the last node a witness, which only votes; the default is then 3 nodes'],
@@ -28,6 +28,10 @@ export const localClusterCommands: readonly Command[] = [
       ['--api-only', 'Start only the Kubernetes API, as without root'],
       ['--kubeconfig <file>', 'Add the cluster to this file (default: the kubeconfig that kubectl uses)'],
       ['--timeout <seconds>', 'Give up if the nodes are not ready after this time', 120],
+      [
+        '--wait <seconds>',
+        'Wait at most this long for the recipe’s application (default: 60, or 0 with --json)',
+      ],
       ['--json', 'Print JSON'],
     ],
     examples: ['trivet up', 'trivet up kitchen.yaml --nodes 3 --publish 8080:30080'],
@@ -45,6 +49,7 @@ export const localClusterCommands: readonly Command[] = [
         apiOnly: input.flag('apiOnly'),
         kubeconfig: input.text('kubeconfig'),
         limitSeconds: input.count('timeout', 1),
+        waitSeconds: input.text('wait') === undefined ? undefined : input.count('wait', 0),
         json: input.flag('json'),
       });
     },

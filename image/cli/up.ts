@@ -2,12 +2,17 @@
 
 import path from 'node:path';
 import { isRunning } from '../../runtime/base/process-identity.ts';
+import { describeVerdict } from '../../runtime/components/manifests/trial/describe-verdict.ts';
 import { BuildError } from '../base/build-error.ts';
 import { sudoUser } from '../base/process/sudo-user.ts';
 import { findRecipe } from '../build/recipe/find-recipe.ts';
 import { isAnnouncedTo, optionFor } from '../local/up/announcement.ts';
+import { type ApplicationState, isUndone } from '../local/up/application/application-state.ts';
+import { awaitApplication } from '../local/up/application/await-application.ts';
+import { formatApplication } from '../local/up/application/format-application.ts';
 import { addresses, contextName, maxNodes, pathsOf } from '../local/up/cluster-plan.ts';
 import { clustersDirectory, readClusterName, readRecord } from '../local/up/cluster-record.ts';
+import { controlAt } from '../local/up/control-socket.ts';
 import { launchCluster } from '../local/up/launch-cluster.ts';
 import {
   type FloatingPorts,
@@ -17,6 +22,7 @@ import {
   parsePublishedPort,
   validateTargets,
 } from '../local/up/published-ports.ts';
+import type { SupervisorRequests } from '../local/up/supervisor.ts';
 import { updateCluster } from '../local/up/update-cluster.ts';
 import { findKubeconfig, useOwnHome } from '../local/up/user-kubeconfig.ts';
 
@@ -31,6 +37,7 @@ export interface UpOptions {
   readonly apiOnly: boolean;
   readonly kubeconfig: string | undefined;
   readonly limitSeconds: number;
+  readonly waitSeconds?: number | undefined;
   readonly json: boolean;
 }
 
@@ -52,7 +59,12 @@ export interface UpReport {
   readonly skipped: readonly string[];
   /** The parts of this computer that the nodes use. */
   readonly borrowed: readonly string[];
+  /** Null without a recipe, if only the API runs, or if the cluster has not answered. */
+  readonly application: ApplicationState | null;
 }
+
+/** Scripts that ask for JSON do not wait by default, because released versions did not wait. */
+const defaultWaitSeconds = 60;
 
 const ofEveryImage = 'the image’s kernel modules and machine-wide sysctls (such as vm.max_map_count)';
 
@@ -99,12 +111,21 @@ export async function upCommand(options: UpOptions): Promise<void> {
   const cluster = running
     ? await updateCluster({ ...shared, nodes })
     : await launchCluster({ ...shared, kubeconfig, nodes: isApiOnly ? 1 : (nodes ?? (hasWitness ? 3 : 1)) });
-  const { keys, logs } = pathsOf(directory);
+  const { keys, logs, control } = pathsOf(directory);
   const apiOnly = cluster.network === null;
+  const seconds = Math.round(performance.now() / 100) / 10;
+  const application =
+    recipeFile === null || apiOnly
+      ? null
+      : await awaitApplication({
+          observe: () => controlAt<SupervisorRequests>(control)('observe', null),
+          waitSeconds: options.waitSeconds ?? (options.json ? 0 : defaultWaitSeconds),
+          onStep: say,
+        });
   const report: UpReport = {
     name,
     apiOnly,
-    seconds: Math.round(performance.now() / 100) / 10,
+    seconds,
     kubeconfig: kubeconfig.file,
     context: contextName(name),
     nodes: cluster.endpoints.map((node) => ({
@@ -119,8 +140,14 @@ export async function upCommand(options: UpOptions): Promise<void> {
     logs,
     skipped: [...cluster.skipped, ...(apiOnly ? optionsForNodes(options) : [ofEveryImage])],
     borrowed: cluster.borrowed,
+    application,
   };
   process.stdout.write(`${options.json ? JSON.stringify(report, null, 2) : formatReport(report)}\n`);
+  if (application?.release && isUndone(application))
+    throw new BuildError(
+      'local-cluster',
+      `${describeVerdict(application.release)}\nCorrect the recipe, and run this command again. To try the same release again: trivet update retry${optionFor(report.context)}`,
+    );
 }
 
 /** The given options that have no effect if only the API runs. */
@@ -142,7 +169,7 @@ function formatReport(report: UpReport): string {
   const asOwner = owner !== null && isAnnouncedTo(owner, report.context) ? 'trivet' : trivet;
   const choice = optionFor(report.context);
   return [
-    `The cluster ${name} is ready after ${report.seconds} s${report.apiOnly ? ', with the API alone' : ''}.`,
+    headlineOf(report),
     '',
     `kubectl:    context ${report.context} in ${report.kubeconfig}`,
     ...report.ports.map(
@@ -156,5 +183,13 @@ function formatReport(report: UpReport): string {
     `Status:     ${asOwner} status${choice}`,
     `Power:      ${trivet} machines off node-1${choice}`,
     `Remove it:  ${trivet} down --name ${name}`,
+    ...(report.application === null ? [] : formatApplication(report.application)),
   ].join('\n');
+}
+
+function headlineOf({ name, seconds, apiOnly, application }: UpReport): string {
+  if (application && isUndone(application)) return `The cluster ${name} runs, but not with this release.`;
+  if (application?.release?.outcome === 'stopped')
+    return `The cluster ${name} runs, but its release has failed.`;
+  return `The cluster ${name} is ready after ${seconds} s${apiOnly ? ', with the API alone' : ''}.`;
 }

@@ -7,6 +7,8 @@ import type { RegistryAccess } from '../registry/repository.ts';
 export interface ApplicationContext extends RegistryAccess, ManifestsContext {
   /** Null in a build without `--lock`. */
   readonly lock: ApplicationLock | null;
+  /** Called with a description of each slow step, before it begins. */
+  readonly onStep?: ((text: string) => void) | undefined;
 }
 
 /** Runs a step, and begins its errors and warnings with `place`, such as `shop.yaml, line 7: images[0]`. */

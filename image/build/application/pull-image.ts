@@ -18,6 +18,7 @@ export async function pullImage(
   architecture: Architecture,
   context: ApplicationContext,
 ): Promise<readonly string[]> {
+  context.onStep?.(`Pulling the image ${image.pull}.`);
   const repository = new Repository(parseReference(image.pull), context);
   const digest = await chooseDigest(image, repository, context);
   return (await openPulledImage(image.pull, digest, { cache: context.cache, architecture, repository }))

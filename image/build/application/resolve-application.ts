@@ -31,7 +31,7 @@ import { titleOf } from './render/chart-objects.ts';
 import { renderAll } from './render/render.ts';
 
 export interface ApplicationOptions
-  extends Pick<ApplicationContext, 'cache' | 'offline' | 'lock' | 'warn' | 'environment'> {
+  extends Pick<ApplicationContext, 'cache' | 'offline' | 'lock' | 'warn' | 'environment' | 'onStep'> {
   /** Null: pull no images. */
   readonly architecture: Architecture | null;
   /** Identifies the code of the API. With it, objects that this code has accepted are not checked again. */

@@ -24,6 +24,8 @@ export interface ImageTarget {
   readonly architecture: Architecture;
   readonly sourceDateEpoch: number;
   readonly cache: Cache;
+  /** Called before an image is made that the cache lacks. */
+  readonly onStep?: ((text: string) => void) | undefined;
 }
 
 export interface MakeImagesOptions extends ImageTarget {
@@ -86,7 +88,7 @@ export async function makeImages(options: MakeImagesOptions): Promise<readonly M
 
 /** @param inputs everything from which `read` makes the content. */
 export async function makeImage(
-  { cache, architecture, sourceDateEpoch }: ImageTarget,
+  { cache, architecture, sourceDateEpoch, onStep }: ImageTarget,
   name: string,
   reference: string,
   inputs: unknown,
@@ -94,6 +96,7 @@ export async function makeImage(
 ): Promise<MadeImage> {
   const key = cacheKey({ format, reference, architecture: architecture.name, sourceDateEpoch, inputs });
   const directory = await cached(cache, 'images', key, async (output) => {
+    onStep?.(`Making the image ${reference}.`);
     const workDirectory = path.join(output, 'work');
     await mkdir(workDirectory);
     await writeImage(await read(workDirectory), { reference, architecture, sourceDateEpoch, output });

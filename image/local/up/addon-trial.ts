@@ -11,7 +11,6 @@ import { findBrokenAddon, workingAddons } from '../../../runtime/machine/updates
 import { type ClusterPlan, pathsOf } from './cluster-plan.ts';
 import type { NodeEndpoint } from './cluster-ports.ts';
 
-const limitMilliseconds = 60_000;
 /** An addon can fail a moment after its start, so it must work for this many looks in a row. */
 const goodLooks = 3;
 
@@ -19,6 +18,7 @@ const goodLooks = 3;
 export async function prepareAddonTrial(
   plan: ClusterPlan,
   { peerPort }: NodeEndpoint,
+  limitSeconds: number,
 ): Promise<() => Promise<void>> {
   const server = `127.0.0.1:${peerPort}`;
   const look = async () => {
@@ -32,13 +32,26 @@ export async function prepareAddonTrial(
     return { addons: addonStates, seesLeader: leader !== null };
   };
   const before = workingAddons(await look().catch(() => null));
-  return async () => {
-    const deadline = performance.now() + limitMilliseconds;
-    for (let looks = 0; before.length > 0 && looks < goodLooks; await pause(1_000)) {
-      const broken = findBrokenAddon(await look().catch(() => null), before, selfContainedComponents);
-      looks = broken === null ? looks + 1 : 0;
-      if (broken !== null && performance.now() > deadline)
-        throw new Error(`With the new version, ${broken}.`);
-    }
-  };
+  if (before.length === 0) return async () => {};
+  return () =>
+    untilAddonsWork(
+      async () => findBrokenAddon(await look().catch(() => null), before, selfContainedComponents),
+      limitSeconds,
+    );
+}
+
+/** @param findBroken returns a clause about an addon that does not work, or null */
+export async function untilAddonsWork(
+  findBroken: () => Promise<string | null>,
+  limitSeconds: number,
+): Promise<void> {
+  const deadline = performance.now() + limitSeconds * 1000;
+  for (let looks = 0; looks < goodLooks; await pause(1_000)) {
+    const broken = await findBroken();
+    looks = broken === null ? looks + 1 : 0;
+    if (broken !== null && performance.now() > deadline)
+      throw new Error(
+        `With the new version, ${broken}. That is still so after ${limitSeconds} s: on a slow computer, raise --timeout.`,
+      );
+  }
 }

@@ -52,6 +52,7 @@ export async function startApiOnly(plan: ClusterPlan): Promise<ControlledCluster
     apiPort,
     floating: null,
     isOn: () => isOn,
+    forward: () => Promise.reject(new Error('Only the API runs, so no port can be published.')),
     async off() {
       isOn = false;
       await agent.stop();

@@ -165,7 +165,9 @@ root.test('a site undoes bad releases', { ...withNodes, timeout }, async (t) => 
 
   for (const [name, flaws, reason] of badReleases)
     await step(`${name} is undone and reported`, async (t) => {
-      await up(next(flaws));
+      // The command fails if the release is undone before it returns.
+      const { code, err } = await trivet('up', next(flaws), '--wait', '0');
+      t.equal(code, /(was|is being) undone/.test(err) ? 1 : 0, err);
       await ended();
       await serves(1);
       const { out } = await trivet('status');

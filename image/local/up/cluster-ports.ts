@@ -14,6 +14,7 @@ import {
 import { anyPort, type Forward, forwardPorts } from './forwarded-ports.ts';
 import type { LocalNetwork } from './local-network.ts';
 import type { LocalNode } from './local-node.ts';
+import type { PublishedPort } from './published-ports.ts';
 
 /** The ports on 127.0.0.1 that lead to a node. Those of addons are missing if it runs directly here. */
 export interface NodeEndpoint extends Partial<ForwardedPorts<'node'>> {
@@ -37,21 +38,21 @@ export async function openClusterPorts(
     anyPort(apiPort),
     ...forwardsTo('floating').map(({ port }) => ({ ...anyPort(port), target: addresses.floating })),
   ];
-  const listForwards = (): readonly Forward[] => {
-    const running = nodes.filter(({ isOn }) => isOn).map(({ address }) => address);
-    return [
-      ...shared.map((port) => ({
-        ...port,
-        hosts: port.target ? [port.target] : running,
-        patienceMilliseconds,
-      })),
-      ...indexes.flatMap((index) =>
-        ofNode.map((port) => ({ ...anyPort(port), hosts: [addresses.ofNode(index)] })),
-      ),
-    ];
-  };
+  const added: PublishedPort[] = [];
+  const toCluster = (port: PublishedPort): Forward => ({
+    ...port,
+    hosts: port.target ? [port.target] : nodes.filter(({ isOn }) => isOn).map(({ address }) => address),
+    patienceMilliseconds,
+  });
+  const listForwards = (): readonly Forward[] => [
+    ...shared.map(toCluster),
+    ...indexes.flatMap((index) =>
+      ofNode.map((port) => ({ ...anyPort(port), hosts: [addresses.ofNode(index)] })),
+    ),
+    ...added.map(toCluster),
+  ];
   const log = path.join(pathsOf(plan.directory).logs, 'ports.log');
-  const { relay, ports, redirect } = await forwardPorts(network.host, listForwards(), log);
+  const { relay, ports, redirect, add } = await forwardPorts(network.host, listForwards(), log);
   // The fields below take the numbers in the order of `listForwards`.
   const numbers = [...ports];
   const next = (): number => numbers.shift()!;
@@ -68,6 +69,11 @@ export async function openClusterPorts(
       }),
     ),
     relay,
+    async forward(wanted: PublishedPort): Promise<PublishedPort> {
+      const port = await add(toCluster(wanted));
+      added.push(wanted);
+      return { ...wanted, port };
+    },
     follow: (): void => redirect(listForwards()),
   };
 }

@@ -25,6 +25,8 @@ export interface ForwardedPorts {
   readonly ports: readonly number[];
   /** Takes the same forwards with other `hosts` or another `nodePort`. Open connections stay. */
   readonly redirect: (forwards: readonly Forward[]) => void;
+  /** Appends a forward, and returns its port. Calls must not overlap. Rejects with `BuildError`. */
+  readonly add: (forward: Forward) => Promise<number>;
 }
 
 const relayProgram = path.join(import.meta.dirname, 'port-relay.ts');
@@ -32,9 +34,10 @@ const relayProgram = path.join(import.meta.dirname, 'port-relay.ts');
 /** @throws BuildError if a port cannot be opened */
 export async function forwardPorts(
   network: Pick<PrivateHost, 'spawnInNetwork'>,
-  forwards: readonly Forward[],
+  first: readonly Forward[],
   logFile: string,
 ): Promise<ForwardedPorts> {
+  const forwards = [...first];
   const ports = forwards.map(({ port }) => port);
   let targets = forwards.map(targetOf);
   let running: ChildProcess | undefined;
@@ -77,7 +80,18 @@ export async function forwardPorts(
     for (const target of targets)
       if (!isDeepStrictEqual(target, before[target.id])) running?.send(target, () => {});
   };
-  return { relay, ports, redirect };
+  const add: ForwardedPorts['add'] = async (forward) => {
+    const socket = await listen(forward);
+    const { port } = socket.address() as net.AddressInfo;
+    const target = targetOf(forward, forwards.length);
+    forwards.push(forward);
+    ports.push(port);
+    targets.push(target);
+    await new Promise((resolve) => running!.send(target, socket, resolve));
+    socket.close();
+    return port;
+  };
+  return { relay, ports, redirect, add };
 }
 
 function targetOf({ hosts, nodePort, patienceMilliseconds = 0 }: Forward, id: number): RelayTarget {

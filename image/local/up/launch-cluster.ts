@@ -21,7 +21,6 @@ import { addCluster, forgetCluster, type UserKubeconfig } from './user-kubeconfi
 export interface LaunchOptions extends ClusterOptions {
   readonly kubeconfig: UserKubeconfig;
   readonly limitSeconds: number;
-  /** Called with a description of each step, before it begins. */
   readonly onStep: (text: string) => void;
 }
 
@@ -42,8 +41,8 @@ export async function launchCluster({
   const paths = pathsOf(directory);
   // Start the supervisor first, so that it loads its code during the preparation.
   const { supervisor, answered } = await claimName(options, kubeconfig);
-  onStep('Preparing programs and images. The first time, this downloads packages from Debian.');
-  const { plan, skipped } = await prepareCluster(options).catch(async (error: unknown) => {
+  onStep('Preparing the agent.');
+  const { plan, skipped } = await prepareCluster({ ...options, onStep }).catch(async (error: unknown) => {
     await endCluster(directory);
     rmSync(directory, { recursive: true });
     throw error;

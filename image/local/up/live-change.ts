@@ -43,7 +43,7 @@ export function listImageFolders(system: string): readonly ImageFolder[] {
 
 /** Compares two directories of read-only files. Returns null if the nodes must restart. */
 export function planLiveChange(system: string, next: string): LiveChange | null {
-  if (!isSameBelow(system, next, 'usr')) return null;
+  if (changedFiles(system, next).length > 0) return null;
   const [running, offered] = [listImageFolders(system), listImageFolders(next)];
   const isIn = (list: readonly ImageFolder[], field: 'name' | 'description') => (one: ImageFolder) =>
     list.some((other) => other[field] === one[field]);
@@ -85,16 +85,17 @@ export function exchangeFiles(
   return retired;
 }
 
-function isSameBelow(system: string, next: string, name: string): boolean {
-  if ([imagesDirectory, earlierImagesOf(imagesDirectory)].includes(name)) return true;
+/** Returns the paths that differ, other than those of images and manifests. */
+export function changedFiles(system: string, next: string, name = 'usr'): readonly string[] {
+  if ([imagesDirectory, earlierImagesOf(imagesDirectory)].includes(name)) return [];
   const [left, right] = [path.join(system, name), path.join(next, name)];
   const [one, other] = [left, right].map((file) => fs.lstatSync(file, { throwIfNoEntry: false }));
-  if (one === undefined || one.mode !== other?.mode) return false;
-  if (one.ino === other.ino || `/${name}` === manifestsFile) return true;
-  if (one.isSymbolicLink()) return fs.readlinkSync(left) === fs.readlinkSync(right);
-  if (!one.isDirectory()) return hasSameContent(left, right);
+  if (one === undefined || one.mode !== other?.mode) return [name];
+  if (one.ino === other.ino || `/${name}` === manifestsFile) return [];
+  if (one.isSymbolicLink()) return fs.readlinkSync(left) === fs.readlinkSync(right) ? [] : [name];
+  if (!one.isDirectory()) return hasSameContent(left, right) ? [] : [name];
   const entries = new Set([...fs.readdirSync(left), ...fs.readdirSync(right)]);
-  return [...entries].every((entry) => isSameBelow(system, next, path.join(name, entry)));
+  return [...entries].flatMap((entry) => changedFiles(system, next, path.join(name, entry)));
 }
 
 function hasSameContent(one: string, other: string): boolean {

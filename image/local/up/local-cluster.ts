@@ -26,6 +26,8 @@ export interface ControlledCluster extends StartedCluster, PowerRequests {
   readonly apiPort: number;
   readonly floating: FloatingPorts | null;
   readonly isOn: (node: string) => boolean;
+  /** Opens a further port, and returns it with its number. */
+  readonly forward: (port: PublishedPort) => Promise<PublishedPort>;
   /** Restarts the nodes that are on, with new settings. */
   readonly restart: (settings: ClusterPlan['settings'], whileOff: () => void) => Promise<void>;
 }

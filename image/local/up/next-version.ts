@@ -89,6 +89,7 @@ export async function applyVersion(
   const requireAddons = await prepareAddonTrial(
     plan,
     cluster.endpoints.find(({ name }) => cluster.isOn(name))!,
+    next.limitSeconds,
   );
   // The switch keeps running from the first files, so those stay.
   const first = `${system}-first`;
@@ -99,9 +100,9 @@ export async function applyVersion(
   };
   try {
     await cluster.restart(next.settings, exchange(previous, next.system));
-    const retry = retrying(cluster, next.limitSeconds);
-    await retry(() => read(probedPath));
+    await retrying(cluster, next.limitSeconds)(() => read(probedPath));
     await requireAddons();
+    const retry = retrying(cluster, next.limitSeconds);
     const problems = await retry(() => requireManifests(path.join(system, manifestsFile), read));
     if (previous !== first) rmSync(previous, { recursive: true });
     return problems;

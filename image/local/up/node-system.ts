@@ -97,12 +97,15 @@ export async function makeNodeContent(
   cache: Cache,
   image: ImagePlan,
   recipeDirectory: string,
+  onStep?: (text: string) => void,
 ): Promise<NodeContent> {
   const { pause } = await provideNodePrograms(cache);
   const packages: ImagePackages[] = [];
   for (const { name, debian } of image.images)
-    if (debian !== undefined)
+    if (debian !== undefined) {
+      onStep?.(`Fetching the packages of the image ${name}.`);
       packages.push({ name, packages: await providePackages(cache, debian, image.components) });
+    }
   const images = await makeImages({
     images: image.images,
     packages,
@@ -112,6 +115,7 @@ export async function makeNodeContent(
     architecture: hostArchitecture,
     sourceDateEpoch: image.sourceDateEpoch,
     cache,
+    onStep,
   });
   return { osRelease: image.osRelease, certificates: image.certificates, settings: image.settings, images };
 }

@@ -14,6 +14,8 @@ import { skippedFields } from './skipped-settings.ts';
 export interface ClusterOptions
   extends Omit<ClusterPlan, 'recipeName' | 'settings' | 'secret' | 'operatorKey'> {
   readonly recipeFile: string | null;
+  /** Called with a description of each step, before it begins. */
+  readonly onStep?: (text: string) => void;
 }
 
 export interface PreparedCluster {
@@ -24,18 +26,23 @@ export interface PreparedCluster {
 
 /** @param running the read-only files of the running version, whose unchanged images are used again */
 export async function prepareCluster(
-  { recipeFile, ...options }: ClusterOptions,
+  { recipeFile, onStep, ...options }: ClusterOptions,
   running?: string,
 ): Promise<PreparedCluster> {
   const cache = openCache();
-  const recipe = await readLocalRecipe(cache, recipeFile, options.isApiOnly);
+  const recipe = await readLocalRecipe(cache, recipeFile, options.isApiOnly, onStep);
   const { agent, image, written } = recipe;
   const paths = pathsOf(options.directory);
   for (const directory of [paths.system, paths.hosts, paths.disks, paths.logs])
     mkdirSync(directory, { recursive: true });
   await placeTree(path.join(paths.system, agentDirectory), agent);
-  if (!options.isApiOnly)
-    await placeNodeSystem(paths.system, { cache, content: await recipe.makeContent(), running });
+  if (!options.isApiOnly) {
+    if (running === undefined)
+      onStep?.('Fetching the nodes’ programs. The first time, this downloads packages from Debian.');
+    const content = await recipe.makeContent();
+    onStep?.('Unpacking programs and images for the nodes.');
+    await placeNodeSystem(paths.system, { cache, content, running });
+  }
   if (options.hasSlots)
     await (await import('./slots/pack-version.ts')).packVersion(recipe, paths.firstVersion);
   const settings = parse(image.configuration) as ClusterPlan['settings'];

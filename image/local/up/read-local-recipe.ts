@@ -22,8 +22,10 @@ export async function readLocalRecipe(
   cache: Cache,
   recipeFile: string | null,
   isApiOnly = false,
+  onStep?: (text: string) => void,
 ): Promise<LocalRecipe> {
   const agent = await provideAgent(cache);
+  if (recipeFile !== null) onStep?.(`Reading and checking ${recipeFile}.`);
   const parsed =
     recipeFile === null
       ? parseRecipe(emptyRecipe, 'the empty recipe')
@@ -31,6 +33,7 @@ export async function readLocalRecipe(
           cache,
           architecture: isApiOnly ? null : hostArchitecture,
           lock: null,
+          onStep,
           codeKey: path.basename(agent),
           offline: false,
           environment: process.env,
@@ -38,6 +41,6 @@ export async function readLocalRecipe(
         });
   // Plan for the recipe's own architecture, because its target may exist for no other.
   const image = planImage(parsed, version);
-  const makeContent = () => makeNodeContent(cache, image, path.dirname(recipeFile ?? '.'));
+  const makeContent = () => makeNodeContent(cache, image, path.dirname(recipeFile ?? '.'), onStep);
   return { written: parsed.written, image, agent, makeContent };
 }

@@ -9,10 +9,13 @@ import { readOperatorKey } from '../../../runtime/cluster/operator/operator-key.
 import type { User } from '../../base/process/sudo-user.ts';
 import { Announcement } from './announcement.ts';
 import { startApiOnly } from './api-only.ts';
+import type { ApplicationState } from './application/application-state.ts';
+import { observeApplication } from './application/observe-application.ts';
 import { type ClusterPlan, contextName, pathsOf } from './cluster-plan.ts';
 import { type PowerRequests, serveControl } from './control-socket.ts';
 import { type ControlledCluster, startCluster } from './local-cluster.ts';
 import { applyLive, applyVersion, type NextVersion } from './next-version.ts';
+import type { PublishedPort } from './published-ports.ts';
 import { untilReady } from './until-ready.ts';
 
 export interface SupervisorRequest {
@@ -32,6 +35,8 @@ export type SupervisorAnswer = { readonly ready: ReadyCluster } | { readonly fai
 /** The requests on the control socket. */
 export type SupervisorRequests = PowerRequests & {
   readonly describe: (nothing: null) => Promise<{ readonly plan: ClusterPlan; readonly ready: ReadyCluster }>;
+  readonly publish: (port: PublishedPort) => Promise<PublishedPort>;
+  readonly observe: (nothing: null) => Promise<ApplicationState>;
   readonly applyLive: (next: NextVersion) => ReturnType<typeof applyLive>;
   readonly apply: (next: NextVersion) => ReturnType<typeof applyVersion>;
 };
@@ -45,9 +50,10 @@ async function supervise({ plan, limitSeconds, owner }: SupervisorRequest): Prom
   await using cluster = withNodes ?? (await startApiOnly(plan));
   await untilReady(plan, cluster, limitSeconds, cluster.apiPort);
   const network = withNodes === null ? null : `/proc/${withNodes.network.host.pid}/ns/net`;
+  const [requested, ports] = [[...plan.ports], [...cluster.ports]];
   const describe = (): ReadyCluster => ({
     endpoints: cluster.endpoints,
-    ports: cluster.ports,
+    ports,
     floating: cluster.floating,
     network,
   });
@@ -67,7 +73,14 @@ async function supervise({ plan, limitSeconds, owner }: SupervisorRequest): Prom
     off: (name) => cluster.off(name).finally(announce),
     on: (name) => cluster.on(name).finally(announce),
     add: () => cluster.add(null).finally(announce),
-    describe: async () => ({ plan, ready: describe() }),
+    describe: async () => ({ plan: { ...plan, settings, ports: requested }, ready: describe() }),
+    async publish(wanted) {
+      const opened = await cluster.forward(wanted);
+      requested.push(wanted);
+      ports.push(opened);
+      return opened;
+    },
+    observe: observeApplication(plan, cluster, ports),
     applyLive: (next) => applyLive({ ...plan, settings }, cluster, next),
     async apply(next) {
       const problems = await applyVersion({ ...plan, settings }, cluster, next);

@@ -67,9 +67,9 @@ t.test('a cluster runs a recipe, and leaves nothing behind', withNodes, async (t
 
   await t.test('a name or port in use is refused, and the logs stay', async (t) => {
     t.match(await trivet('up', '--offline', '--name', name), { code: 1, err: /is running already/ });
-    t.match(await trivet('up', shop, '--offline', '--name', name, '-p', '81'), {
+    t.match(await trivet('up', shop, '--offline', '--name', name, '--nodes', '7'), {
       code: 2,
-      err: /--publish cannot change/,
+      err: /--nodes cannot change/,
     });
     const failed = await trivet('up', '--offline', '--name', other, '-p', `${web}:80`);
     t.match(failed, { code: 1, err: /the port is in use.*\nThe logs are in / });

@@ -8,13 +8,14 @@ import { pathsOf } from './cluster-plan.ts';
 import { controlAt } from './control-socket.ts';
 import type { LaunchedCluster, LaunchOptions } from './launch-cluster.ts';
 import { prepareCluster } from './prepare-cluster.ts';
+import { explainRestart } from './restart-reason.ts';
 import type { SupervisorRequests } from './supervisor.ts';
 
 export interface UpdateOptions extends Omit<LaunchOptions, 'nodes' | 'kubeconfig'> {
   readonly nodes: number | undefined;
 }
 
-/** Options that are left out keep their values. Those that are given must be the cluster's own. */
+/** Options that are left out keep their values. Those that are given must be the cluster's own, except for new ports. */
 export async function updateCluster({
   onStep,
   limitSeconds,
@@ -27,7 +28,6 @@ export async function updateCluster({
   const differences = {
     '--nodes':
       nodes !== undefined && !plan.isApiOnly && ![plan.nodes, ready.endpoints.length].includes(nodes),
-    '--publish': options.ports.some((port) => !plan.ports.some((own) => isDeepStrictEqual(own, port))),
     '--witness': options.hasWitness && !plan.hasWitness,
     '--slots': options.hasSlots && !plan.hasSlots,
     '--offline': options.isOffline && !plan.isOffline,
@@ -44,11 +44,16 @@ export async function updateCluster({
       'usage',
       `The nodes of ${name} have slots, so they take updates as machines do. Raise the recipe’s version, and run: trivet build ${recipeFile} --local`,
     );
+  const added = plan.isApiOnly
+    ? []
+    : options.ports.filter((port) => !plan.ports.some((own) => isDeepStrictEqual(own, port)));
+  const ports = [...ready.ports];
+  for (const port of added) ports.push(await ask('publish', port));
   const next = mkdtempSync(path.join(directory, 'next-'));
   try {
     onStep('Preparing the next version.');
     const prepared = await prepareCluster(
-      { ...plan, directory: next, recipeFile },
+      { ...plan, directory: next, recipeFile, onStep },
       pathsOf(directory).system,
     );
     const { settings, recipeName } = prepared.plan;
@@ -60,10 +65,14 @@ export async function updateCluster({
       );
     }
     const version = { system: pathsOf(next).system, settings, limitSeconds };
+    onStep('Applying the next version.');
     const notes = await ask('applyLive', version);
-    if (notes === null) onStep('Restarting the nodes. They keep their data.');
+    if (notes === null) {
+      const reason = explainRestart({ system: pathsOf(directory).system, settings: plan.settings }, version);
+      onStep(`Restarting the nodes, because ${reason}. They keep their data.`);
+    }
     for (const note of notes ?? (await ask('apply', version))) onStep(note);
-    return { ...ready, skipped: prepared.skipped, borrowed: listBorrowed(plan, process.env) };
+    return { ...ready, ports, skipped: prepared.skipped, borrowed: listBorrowed(plan, process.env) };
   } finally {
     rmSync(next, { recursive: true, force: true });
   }

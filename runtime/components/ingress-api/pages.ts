@@ -1,4 +1,5 @@
 /** Lists the pages that an Ingress offers, for links in the dashboard and in `trivet up`. Pure. */
+import { listAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { Ingress } from '../../kubernetes/api/schemas/generated/types/api-networking-v1.ts';
 
 export interface Page {
@@ -27,10 +28,6 @@ export function pagesOf({ spec: { rules = [], tls = [], defaultBackend } = {} }:
 }
 
 /** Returns the addresses in the status of an Ingress or a Service. */
-export function balancedAddressesOf({
-  status,
-}: {
-  readonly status?: { readonly loadBalancer?: { readonly ingress?: readonly { readonly ip?: string }[] } };
-}): readonly string[] {
-  return (status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) => ip ?? []);
+export function balancedAddressesOf(object: object): readonly string[] {
+  return listAt(object, 'status', 'loadBalancer', 'ingress').flatMap((one) => stringAt(one, 'ip') || []);
 }

@@ -137,7 +137,8 @@ export function adviseExternal(name: string): string {
 
 /** Returns the correction for a wrong key or port. */
 export function chooseAmong(wrong: string, names: Iterable<string>): string {
-  const candidates = Iterator.from(names).take(maxCandidates).toArray();
+  const candidates: string[] = [];
+  for (const name of names) if (candidates.push(name) >= maxCandidates) break;
   const meant = /^\d+$/.test(wrong) ? undefined : nearestWord(wrong.slice(0, 253), candidates);
   if (meant !== undefined) return `did you mean ${meant}?`;
   const listed = candidates.slice(0, maxListedNames).join(', ');

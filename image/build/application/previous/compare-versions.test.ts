@@ -129,6 +129,7 @@ await t.test('only warns if the refusal is uncertain, or nobody has named the ve
   );
   t.match(hooked.warnings, [/unless a hook such as a deletes/]);
   t.match((await update([claim('1Gi')], [claim('1Gi', { storageClassName: 'replicated' })])).warnings, [
+    /addon storage/,
     /their default/,
   ]);
   t.match((await update([set('1Gi')], [set('2Gi')], false)).warnings, [/refuse this change/]);
