@@ -5,6 +5,7 @@ import { manifestsFile } from '../../../runtime/components/manifests/manifest-li
 import { imagesDirectory } from '../../build/containers/make-images.ts';
 import { placeText } from '../../build/root/place.ts';
 import { exchangeFiles, listImageFolders, planLiveChange } from './live-change.ts';
+import { explainRestart } from './restart-reason.ts';
 import { stalePodsIn } from './stale-pods.ts';
 
 const directory = t.testdir();
@@ -27,6 +28,19 @@ t.test('planLiveChange needs no restart for images and manifests', async (t) => 
   t.match(planLiveChange(system, await systemOf(1, { digest: 'new' })), { replaced: [{ name: named(1) }] });
   t.equal(planLiveChange(system, await systemOf(1, {}, 'other')), null, 'another program');
   t.equal(planLiveChange(await systemOf(1, { aliases: ['a'] }), system), null, 'a digest would be lost');
+});
+
+t.test('explainRestart names what has changed', async (t) => {
+  const running = { system: await systemOf(1), settings: { node: { name: 'a' } } };
+  const next = { ...running, system: await systemOf(1) };
+  t.match(explainRestart(running, next), 'a Job or a pod without a controller');
+  t.equal(
+    explainRestart(running, { ...next, settings: { node: { name: 'b' } } }),
+    'the setting node.name has changed',
+  );
+  for (const { system } of [running, next])
+    await placeText(system, 'usr/share/factory/etc/os-release', system);
+  t.match(explainRestart(running, next), /^the recipe’s "version" has changed/);
 });
 
 t.test('exchangeFiles keeps the images of the last version, and older ones that are wanted', async (t) => {
