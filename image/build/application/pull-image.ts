@@ -23,6 +23,7 @@ export async function pullImage(
   context: ApplicationContext,
   ofRecipe: readonly Architecture[] = [],
 ): Promise<readonly string[]> {
+  context.onStep?.(`Pulling the image ${image.pull}.`);
   const repository = new Repository(parseReference(image.pull), context);
   const digest = await chooseDigest(image, repository, context);
   const target = { cache: context.cache, architecture, repository };

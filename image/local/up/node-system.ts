@@ -99,14 +99,16 @@ export async function makeNodeContent(
   cache: Cache,
   image: ImagePlan,
   recipeDirectory: string,
-  warn = (text: string): void => void process.stderr.write(`warning: ${text}\n`),
+  onStep?: (text: string) => void,
 ): Promise<NodeContent> {
+  const warn = (text: string): void => void process.stderr.write(`warning: ${text}\n`);
   const { pause } = await provideNodePrograms(cache);
   const packages: ImagePackages[] = [];
   for (const one of image.images) {
     const names = debianPackagesOf(one);
-    if (names)
-      packages.push({ name: one.name, packages: await providePackages(cache, names, image.components) });
+    if (names === undefined) continue;
+    onStep?.(`Fetching the packages of the image ${one.name}.`);
+    packages.push({ name: one.name, packages: await providePackages(cache, names, image.components) });
   }
   for (const warning of await warnAboutImagePackages(cache, image.images, packages)) warn(warning);
   const images = await makeImages({
@@ -119,6 +121,7 @@ export async function makeNodeContent(
     architecture: hostArchitecture,
     sourceDateEpoch: image.sourceDateEpoch,
     cache,
+    onStep,
   });
   return { osRelease: image.osRelease, certificates: image.certificates, settings: image.settings, images };
 }

@@ -8,14 +8,14 @@ const wordsOf = (text: string): readonly string[] => text.trim().split(/\s+/);
 
 /** The names after `trivet/` that users write. Only these are suggested. */
 const ofUsers = wordsOf(`
-  address addresses backup backup-after backup-before backup-container backup-mode backup-on-error
+  address addresses aliases all-ports backup backup-after backup-before backup-container backup-mode backup-on-error
   backup-timeout external generate ignore-protections issuer keep monitoring-reader patch prune
   release-rules renew replace-first restart-on-change run-each-version shared-address shares-claims
   snapshot start-without-quorum values
 `);
 /** Trivet writes these itself, so objects that were exported from a cluster have them. */
 const ofTrivet = wordsOf(`
-  acme-order addon at-upgrade certificate-digest checksum copies-claims cordoned-for-update dropped
+  acme-order addon at-upgrade certificate-digest checksum compose copies-claims cordoned-for-update dropped
   expires exposed-ca-key filled fixed-amounts gateway generated grace-seconds hosts image ingress
   ingress-boot issued-by leaving link load-balancer manifests manifests-source monitoring monitoring-port
   namespace-restore only-at privileged-files rebound release released-objects replacement replaces
@@ -52,7 +52,8 @@ export function checkAnnotationNames({ manifests, pods }: Application): readonly
 
 function explainName(type: string, key: string): Pick<Finding, 'message' | 'isCertain'> | null {
   const [, domain, name] = /^trivet(\.[a-z]+)?\/(.{1,63})$/i.exec(key) ?? [];
-  if (name === undefined || knownNames.has(key)) return null;
+  // The pods of a Compose project have a label for each of their networks.
+  if (name === undefined || knownNames.has(key) || key.startsWith('trivet/network-')) return null;
   // Trivet has other names below `trivet.local/`, and users may have such a domain.
   if (domain !== undefined && !ofUsers.includes(name)) return null;
   const meant = nearestWord(name, [...ofUsers, ...withOldPrefix]);
