@@ -55,7 +55,7 @@ async function provideComposed(
   const libc = await libcOf(image, made, context);
   const read = async (architecture: Architecture): Promise<OwnFiles> => {
     const platform = { architecture, libc: libc ?? 'glibc' };
-    const installed = project?.lockFile ? await providePackages(project, platform, targets, context) : null;
+    const installed = project?.lockFile ? await providePackages(project, platform, made, context) : null;
     const options = { cache: context.cache, recipeDirectory: context.directory };
     return readOwnFiles({ ...image, ...(installed && { installed }) }, options);
   };
@@ -79,18 +79,18 @@ async function provideComposed(
 }
 
 /**
- * Installs the packages for the image that is made now. For a device's architecture, which is only checked,
- * `trivet up` installs them too. Other commands take them from the cache, or return null.
+ * Installs the packages for the image that is made now. The recipe's other architectures are only checked, so
+ * a build with fixed inputs, and `trivet recipe check`, take their packages from the cache or return null.
  */
 async function providePackages(
   project: NodeProject,
   platform: NodePlatform,
-  { made, ofRecipe }: Targets,
+  made: Architecture | null,
   { cache, offline, lock, warn }: ApplicationContext,
 ): Promise<Installed | null> {
   const options = { cache, offline, locked: lock?.nodePackages ?? [] };
-  const isForLocalNodes = made !== null && !ofRecipe.some(({ name }) => name === made.name);
-  if (platform.architecture.name !== made?.name && !isForLocalNodes)
+  const mayDownload = made !== null && !offline && lock === null;
+  if (platform.architecture.name !== made?.name && !mayDownload)
     return findInstalled(project, platform, options);
   const installed = await installPackages(project, platform, options);
   if (options.locked.some(({ inputs, digest }) => inputs === installed.inputs && digest !== installed.digest))

@@ -41,6 +41,7 @@ t.test('importInputs copies the packages, charts and layers of a lock file, and 
     npm: [],
     kustomize: { packages: list('kustomize'), objects: [] },
     pulled: [{ name: 'shop', digest: index.digest }],
+    nodePackages: [{ name: 'api', inputs: '', digest: (await blob('./')).digest }],
     charts: [{ name: 'chart', source: '', helm: '', objects: '', digest: (await blob('chart')).digest }],
   };
   const namesIn = ({ directory }: typeof cache) => readdirSync(directory, { recursive: true }).sort();

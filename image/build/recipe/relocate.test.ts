@@ -49,3 +49,13 @@ t.test('readRecipe finds the files of a recipe that is extended from another dir
   t.equal(recipe.name, 'one');
   t.equal(recipe.files[0]?.source, '../base/a.txt');
 });
+
+t.test('relocate moves the folders of Node projects and of Dockerfiles', async (t) => {
+  const imagesIn = (at: string) => [
+    { node: `${at}a` },
+    { node: { source: `${at}a`, exclude: ['b'] } },
+    { build: `${at}a` },
+    { build: { context: `${at}a`, dockerfile: 'b' } },
+  ];
+  t.strictSame(relocate({ images: imagesIn('') }, '/r/base', '/r').images, imagesIn('base/'));
+});

@@ -205,3 +205,11 @@ t.test('both formats name the system, source packages, embedded modules and Node
     Array(2).fill('cpe:2.3:a:nodejs:node.js:24.21.0:*:*:*:*:*:*:*'),
   );
 });
+
+t.test('the bills list the npm packages of container images', async (t) => {
+  const nodePackages = [
+    { name: '@a/b', version: '1.0.0', license: null, integrity: undefined, image: 'api' },
+  ];
+  for (const format of [formatSpdx, formatCycloneDx])
+    t.match(format(makeBill({ ...input, nodePackages })), '"pkg:npm/%40a/b@1.0.0"');
+});

@@ -38,6 +38,8 @@ export async function readLocalRecipe(
         });
   // Plan for the recipe's own architecture, because its target may exist for no other.
   const image = planImage(parsed, version);
-  const makeContent = () => makeNodeContent(cache, image, path.dirname(recipeFile ?? '.'));
+  // The content is made once, so that its warnings appear once.
+  let content: Promise<NodeContent> | undefined;
+  const makeContent = () => (content ??= makeNodeContent(cache, image, path.dirname(recipeFile ?? '.')));
   return { written: parsed.written, image, agent, makeContent };
 }

@@ -78,6 +78,11 @@ export async function readProject(folder: string): Promise<NodeProject> {
     throw refusal(`${lockFile} has the format of npm 6: ${update}, with a newer npm`);
   const missing = Object.keys(manifest.dependencies).filter((name) => !packages[`node_modules/${name}`]);
   if (missing.length > 0) throw refusal(`${lockFile} is outdated, it lacks ${missing.join(', ')}: ${update}`);
+  const changed = Object.keys(manifest.dependencies).filter((name) =>
+    isOtherMajor(manifest.dependencies[name]!, packages[`node_modules/${name}`]!),
+  );
+  if (changed.length > 0)
+    throw refusal(`${lockFile} is outdated, it has other versions of ${changed.join(', ')}: ${update}`);
   const project = { folder, manifest, lockFile, packages };
   const outside = localFilesOf(project).find((file) => file.startsWith('../') || path.isAbsolute(file));
   if (outside !== undefined)
@@ -85,6 +90,12 @@ export async function readProject(folder: string): Promise<NodeProject> {
       `${lockFile} refers to ${outside}, which is outside of the project: move that package into ${folder}, or use "build"`,
     );
   return project;
+}
+
+/** Finds the plainest mismatch without npm, for `trivet recipe check`. `npm ci` finds all others. */
+function isOtherMajor(range: string, { version }: LockEntry): boolean {
+  const major = /^[~^]?(\d+)(\.[\dx]+)*$/.exec(range)?.[1];
+  return major !== undefined && version !== undefined && major !== version.split('.')[0];
 }
 
 /** Returns the files that npm reads for workspaces and for `file:` dependencies, relative to the project. */
