@@ -18,7 +18,10 @@ import { pullImage } from './pull-image.ts';
 
 const localHost = 'trivet.local';
 
-/** Returns all images, the pulled ones with their digests. Without an architecture, nothing is pulled or built. */
+/**
+ * Returns all images, the pulled ones with their digests. Without an architecture, nothing is pulled or
+ * built.
+ */
 export async function provideImages(
   { recipe, placeOf }: LocatedRecipe,
   manifests: readonly ParsedManifest[],

@@ -12,7 +12,7 @@ import { findForeign, nameBinaries } from '../containers/checks/foreign-programs
 import { buildArchive } from '../containers/engine/build-archive.ts';
 import { findDockerfile, findMissingEngine } from '../containers/engine/run-engine.ts';
 import { inspectImage, type Libc } from '../containers/inspect-image.ts';
-import { warnAboutScripts } from '../containers/node/check-packages.ts';
+import { checkNodeVersion, warnAboutScripts } from '../containers/node/check-packages.ts';
 import {
   findInstalled,
   type Installed,
@@ -20,6 +20,7 @@ import {
   type NodePlatform,
 } from '../containers/node/install-packages.ts';
 import { type NodeProject, readProject } from '../containers/node/read-project.ts';
+import { releaseNodeMajor } from '../packages/mirrors/release.ts';
 import type { BuildSource, RecipeImage } from '../recipe/images-schema.ts';
 import { type ApplicationContext, atPlace } from './context.ts';
 import { pullImage } from './pull-image.ts';
@@ -69,6 +70,8 @@ async function provideComposed(
       findings.push(...(await checkOwnCommand(own, architecture)));
     if (architecture.name === made?.name) result = own;
   }
+  if (project !== null && made === null && image.from === undefined)
+    findings.push(...checkNodeVersion(project, releaseNodeMajor));
   reportFindings(image, findings, context.warn);
   if (made === null || result !== undefined) return result?.image ?? image;
   const local = await read(made);
@@ -100,7 +103,9 @@ async function providePackages(
   return installed;
 }
 
-/** Returns null if it is unknown. The layers of a base are read only if Node packages depend on the answer. */
+/**
+ * Returns null if it is unknown. The layers of a base are read only if Node packages depend on the answer.
+ */
 async function libcOf(
   { from, digest, node }: RecipeImage,
   architecture: Architecture | null,

@@ -70,7 +70,9 @@ export async function inspectImage(image: ImageToInspect): Promise<InspectedImag
   };
 }
 
-/** Alpine can have glibc's loader for compatibility, and Debian can have musl's. Only Debian has ld.so.conf. */
+/**
+ * Alpine can have glibc's loader for compatibility, and Debian can have musl's. Only Debian has ld.so.conf.
+ */
 function libcOf(root: DirectoryNode): Libc {
   const libraries = nodeAt(root, '/lib');
   const names = libraries?.kind === 'directory' ? [...libraries.entries.keys()] : [];

@@ -65,7 +65,9 @@ export async function openPulledImage(
   return { layout, digests: [digest] };
 }
 
-/** Returns why an image that `openPulledImage` has fetched is not for another architecture. Downloads nothing. */
+/**
+ * Returns why an image that `openPulledImage` has fetched is not for another architecture. Downloads nothing.
+ */
 export async function findPlatformFault(
   digest: string,
   { cache, architecture }: PullTarget,

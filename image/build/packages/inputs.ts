@@ -208,6 +208,12 @@ async function takeFrom(file: string, options: InputOptions): Promise<InputLock>
       'lock',
       `The lock file ${file} lacks ${lacking}, which the recipe's settings need: build once without --lock.`,
     );
+  for (const one of plan.images)
+    if (one.rules && debianPackagesOf(one) && !lock.images.some(({ name }) => name === one.name))
+      throw new BuildError(
+        'lock',
+        `The lock file ${file} lacks the image ${one.name}: build once without --lock.`,
+      );
   const bare = await resolveBare(lock.base, options);
   for (const { name } of bare)
     options.warn(`${file} does not pin ${name}, which images need, so Debian's current one is used`);

@@ -3,7 +3,7 @@ import { BuildError } from '../../../base/build-error.ts';
 import type { RecipeImage } from '../../recipe/images-schema.ts';
 
 export interface Finding {
-  /** What is wrong, and what to do, without a full stop. */
+  /** The fault and its remedy, without a full stop. */
   readonly text: string;
   /** Whether the image's own command is certain to fail. */
   readonly isFatal: boolean;

@@ -1,4 +1,6 @@
-/** Tells from the first bytes of a file how Linux would run it. Unlike `formats/elf/`, reads any ELF class. */
+/**
+ * Tells from the first bytes of a file how Linux would run it. Unlike `formats/elf/`, reads any ELF class.
+ */
 import { architectureNames, architectureOf } from '../../../base/architecture.ts';
 import type { FileNode } from '../../../base/file-tree/file-tree.ts';
 import { readPart } from '../read-tree.ts';

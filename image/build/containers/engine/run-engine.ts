@@ -42,7 +42,9 @@ const alternatives =
 /** Variables with these names would change how the engine itself runs. */
 const engineVariable =
   /^(BUILDAH|BUILDKIT|BUILDX|CONTAINERS?|DOCKER|PODMAN|LD|XDG)_|_PROXY$|^(HOME|TMPDIR)$/i;
-/** Shorter values of `args`, such as `1`, are not hidden in the engine's output, which would be unreadable. */
+/**
+ * Shorter values of `args`, such as `1`, are not hidden in the engine's output, which would be unreadable.
+ */
 const minSecretLength = 4;
 
 /** Returns the path of the Dockerfile, or null for an inline one. @throws BuildError if it is missing */
@@ -106,7 +108,9 @@ export async function runEngine(job: EngineJob): Promise<string> {
   return archive;
 }
 
-/** Takes the first engine that works, because Docker's command is often installed without a running daemon. */
+/**
+ * Takes the first engine that works, because Docker's command is often installed without a running daemon.
+ */
 async function chooseEngine(env: Environment): Promise<(typeof engines)[number]> {
   const missing = findMissingEngine(env);
   if (missing !== null) throw new BuildError('missing-tool', missing);

@@ -59,14 +59,19 @@ export function checkStartPackage({ packages }: NodeProject, program: string): r
   return [{ text, isFatal: true }];
 }
 
-/** Returns a sentence if the project has scripts that `npm ci` would run. `prepare` mostly installs Git hooks. */
+/**
+ * Returns a sentence if the project has scripts that `npm ci` would run. `prepare` mostly installs Git hooks.
+ */
 export function warnAboutScripts({ manifest }: NodeProject): string | null {
   const names = ['preinstall', 'install', 'postinstall'].filter((name) => manifest.scripts[name]);
   if (names.length === 0) return null;
   return `package.json has the script ${names.join(' and ')}, which does not run. If the program needs its result, use "build" with a Dockerfile`;
 }
 
-/** Compares `engines.node` of the project and of its direct dependencies with the image's Node. */
+/**
+ * Compares `engines.node` of the project and of its direct dependencies with the image's Node.
+ * @param version a whole version, or only its major number
+ */
 export function checkNodeVersion({ manifest, packages }: NodeProject, version: string): readonly Finding[] {
   const ranges = [
     ['the project', manifest.engines.node] as const,
@@ -85,7 +90,8 @@ export function checkNodeVersion({ manifest, packages }: NodeProject, version: s
 function isBelow(version: string, range: string): boolean {
   return range.split('||').every((alternative) => {
     const lowest = /^\s*(?:>=?|[~^=])?\s*v?(\d+(?:\.\d+)*)/.exec(alternative)?.[1];
-    return lowest !== undefined && version.localeCompare(lowest, 'en', { numeric: true }) < 0;
+    const compared = lowest?.split('.').slice(0, version.split('.').length).join('.');
+    return compared !== undefined && version.localeCompare(compared, 'en', { numeric: true }) < 0;
   });
 }
 

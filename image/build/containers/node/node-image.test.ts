@@ -123,7 +123,7 @@ await t.test('"node" installs the locked production packages for the target', as
   t.strictSame(first.warnings, []);
   t.match(await listNodePackages(first.recipe.images, cache, directory), {
     length: 2,
-    0: { name: 'red', version: '1.0.0', license: 'MIT' },
+    0: { name: /^red$/, version: /^1\.0\.0$/, license: /^MIT$/ },
   });
 
   const installedFor = async (text: string, name: 'x86_64' | 'arm64') => {
@@ -188,6 +188,13 @@ await t.test('"node" says what to do about the lock file and the start script', 
   ] as const) {
     write({ 'app/package.json': JSON.stringify({ ...project, ...fields }) });
     await t.rejects(check(recipe), { message });
+  }
+  for (const [node, count] of [
+    ['>=20.19', 1],
+    ['>=22.9', 2],
+  ] as const) {
+    write({ 'app/package.json': JSON.stringify({ ...project, engines: { node } }) });
+    t.equal((await check(recipe)).warnings.length, count, `Debian's Node and ${node}`);
   }
   write({ 'app/package.json': JSON.stringify(project), 'app/package-lock.json': '{' });
   await t.rejects(resolve(recipe), { message: /package-lock\.json cannot be read/ });

@@ -42,7 +42,9 @@ export function readInstalled(cache: Cache, digest: string): DirectoryNode {
   return tree;
 }
 
-/** Follows `npm start`, but needs no npm. A script of plain words runs without a shell, and so gets signals. */
+/**
+ * Follows `npm start`, but needs no npm. A script of plain words runs without a shell, and so gets signals.
+ */
 function startCommandOf({ manifest, folder }: NodeProject, files: DirectoryNode): readonly string[] {
   const { scripts, main } = manifest;
   if (scripts.start?.trim()) {

@@ -4,6 +4,8 @@ import { type Expected, MirrorError } from './download.ts';
 /** The Debian release from which images and tools are made. archive-keys.asc has its keys. */
 export const release = 'trixie';
 export const releaseNumber = '13';
+/** The major version of the release's package `nodejs`, for checks that download nothing. */
+export const releaseNodeMajor = '20';
 
 export interface Release {
   readonly suite: string;
