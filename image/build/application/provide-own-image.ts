@@ -12,7 +12,7 @@ import { findForeign, nameBinaries } from '../containers/checks/foreign-programs
 import { buildArchive } from '../containers/engine/build-archive.ts';
 import { findDockerfile, findMissingEngine } from '../containers/engine/run-engine.ts';
 import { inspectImage, type Libc } from '../containers/inspect-image.ts';
-import { warnAboutScripts } from '../containers/node/check-packages.ts';
+import { checkNodeVersion, warnAboutScripts } from '../containers/node/check-packages.ts';
 import {
   findInstalled,
   type Installed,
@@ -20,6 +20,7 @@ import {
   type NodePlatform,
 } from '../containers/node/install-packages.ts';
 import { type NodeProject, readProject } from '../containers/node/read-project.ts';
+import { releaseNodeMajor } from '../packages/mirrors/release.ts';
 import type { BuildSource, RecipeImage } from '../recipe/images-schema.ts';
 import { type ApplicationContext, atPlace } from './context.ts';
 import { pullImage } from './pull-image.ts';
@@ -55,7 +56,7 @@ async function provideComposed(
   const libc = await libcOf(image, made, context);
   const read = async (architecture: Architecture): Promise<OwnFiles> => {
     const platform = { architecture, libc: libc ?? 'glibc' };
-    const installed = project?.lockFile ? await providePackages(project, platform, targets, context) : null;
+    const installed = project?.lockFile ? await providePackages(project, platform, made, context) : null;
     const options = { cache: context.cache, recipeDirectory: context.directory };
     return readOwnFiles({ ...image, ...(installed && { installed }) }, options);
   };
@@ -69,6 +70,8 @@ async function provideComposed(
       findings.push(...(await checkOwnCommand(own, architecture)));
     if (architecture.name === made?.name) result = own;
   }
+  if (project !== null && made === null && image.from === undefined)
+    findings.push(...checkNodeVersion(project, releaseNodeMajor));
   reportFindings(image, findings, context.warn);
   if (made === null || result !== undefined) return result?.image ?? image;
   const local = await read(made);
@@ -79,18 +82,18 @@ async function provideComposed(
 }
 
 /**
- * Installs the packages for the image that is made now. For a device's architecture, which is only checked,
- * `trivet up` installs them too. Other commands take them from the cache, or return null.
+ * Installs the packages for the image that is made now. The recipe's other architectures are only checked, so
+ * a build with fixed inputs, and `trivet recipe check`, take their packages from the cache or return null.
  */
 async function providePackages(
   project: NodeProject,
   platform: NodePlatform,
-  { made, ofRecipe }: Targets,
+  made: Architecture | null,
   { cache, offline, lock, warn }: ApplicationContext,
 ): Promise<Installed | null> {
   const options = { cache, offline, locked: lock?.nodePackages ?? [] };
-  const isForLocalNodes = made !== null && !ofRecipe.some(({ name }) => name === made.name);
-  if (platform.architecture.name !== made?.name && !isForLocalNodes)
+  const mayDownload = made !== null && !offline && lock === null;
+  if (platform.architecture.name !== made?.name && !mayDownload)
     return findInstalled(project, platform, options);
   const installed = await installPackages(project, platform, options);
   if (options.locked.some(({ inputs, digest }) => inputs === installed.inputs && digest !== installed.digest))
@@ -100,7 +103,9 @@ async function providePackages(
   return installed;
 }
 
-/** Returns null if it is unknown. The layers of a base are read only if Node packages depend on the answer. */
+/**
+ * Returns null if it is unknown. The layers of a base are read only if Node packages depend on the answer.
+ */
 async function libcOf(
   { from, digest, node }: RecipeImage,
   architecture: Architecture | null,
