@@ -43,6 +43,7 @@ export async function readLocalRecipe(
   const image = planImage(parsed, version);
   // The content is made once, so that its warnings appear once.
   let content: Promise<NodeContent> | undefined;
-  const makeContent = () => (content ??= makeNodeContent(cache, image, path.dirname(recipeFile ?? '.'), onStep));
+  const makeContent = () =>
+    (content ??= makeNodeContent(cache, image, path.dirname(recipeFile ?? '.'), onStep));
   return { written: parsed.written, image, agent, makeContent };
 }

@@ -50,16 +50,18 @@ export async function renderCompose(rendering: ComposeRendering): Promise<readon
   const { place, name, images, shell, warn } = rendering;
   const options = composeOptionsOf(rendering.compose, (one) => path.resolve(rendering.directory, one));
   const { profiles = [], variables = {}, namespace = 'default', envFiles } = options;
+  const files = (await Promise.all(options.files.map((one) => filesAt(one, place)))).flat();
   const loaded = await loadProject({
-    files: (await Promise.all(options.files.map((one) => filesAt(one, place)))).flat(),
+    files,
     ...(envFiles && { envFiles }),
     variables: Object.fromEntries(Object.entries(variables).map(([key, value]) => [key, String(value)])),
     name,
     profiles,
-    shell,
+    // Users of Compose run it in the project's folder.
+    shell: { ...shell, PWD: path.dirname(files[0]!) },
     warn,
   });
-  const fromShell = loaded.shellVariables.filter((one) => one !== 'PWD');
+  const fromShell = loaded.shellVariables.filter((one) => !['PWD', 'HOME'].includes(one));
   if (fromShell.length > 0)
     warn(
       `${place}: these variables come from your shell: ${fromShell.join(', ')}. For the same result everywhere, set them under "variables".`,
@@ -70,7 +72,7 @@ export async function renderCompose(rendering: ComposeRendering): Promise<readon
     conversion.refuse(['services'], 'no service would run. Add one, or name a profile under "profiles".');
   for (const [key, service] of services)
     conversion.replaceService(key, await images.ofService(conversion, key, service));
-  const mounts = planMounts(conversion, { kindOf, home: homedir() });
+  const mounts = planMounts(conversion, { kindOf, home: shell.HOME ?? homedir() });
   const privatePaths = [...rendering.privatePaths, path.join(loaded.directory, '.env'), ...(envFiles ?? [])];
   const contents = readContents(conversion, [...mounts.values()].flat(), { ...rendering, privatePaths });
   convertProject({

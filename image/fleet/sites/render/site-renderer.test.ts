@@ -151,3 +151,30 @@ t.test('the whole application of each site is checked, and refused only with an 
   write({ 'fleet/sites/rome/rules.yaml': `apiVersion: v1\nkind: ConfigMap\nmetadata: ${rules}` });
   await t.rejects(apply(), /The site rome: .*trivet\/keep\?\nNothing was published/);
 });
+
+t.test('a Compose file gets each site’s values, addons and patches', async (t) => {
+  const { write, apply, objectAt } = await openTeam(t, 'site,machines,value sign\noslo,3,Kari\nrome,1,Luca');
+  write({
+    'fleet/compose/compose.yaml': `services:
+      till: { image: till:1, ports: ["81:80"], environment: { SIGN: $SIGN }, volumes: [/data] }`,
+    'fleet/all/application.yaml': `compose: { files: ../compose, variables: { SIGN: ${use('values.sign')} } }`,
+    'fleet/sites/oslo/settings.yaml': 'addons: { storage: {}, load-balancer: {} }',
+    'fleet/sites/rome/more.yaml': patchOf('{ replicas: 0 }').replace(/namespace: \w+/, 'namespace: default'),
+  });
+  await apply();
+  t.has(objectAt('rome', 'Secret'), { stringData: { SIGN: 'Luca' } });
+  t.has(objectAt('oslo', 'PersistentVolumeClaim'), { spec: { storageClassName: 'replicated' } });
+  const containers = [{ ports: [{ hostPort: 81 }] }];
+  t.has(objectAt('rome', 'Deployment'), { spec: { replicas: 0, template: { spec: { containers } } } });
+  t.match(
+    stringAt(
+      objectAt('oslo', 'Deployment'),
+      'spec',
+      'template',
+      'metadata',
+      'annotations',
+      'trivet/checksum',
+    ),
+    /\w/,
+  );
+});

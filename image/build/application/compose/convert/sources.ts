@@ -207,8 +207,10 @@ class MountPlanner {
     );
   }
 
+  /** An absolute path may lie in the project only on this computer, unless it comes from `$PWD`. */
   #isOfProject({ source = '', isRelative }: ComposeMount): boolean {
-    return isRelative === true || isInside(source, this.#conversion.loaded.directory);
+    const { directory, shellVariables } = this.#conversion.loaded;
+    return isRelative === true || (shellVariables.includes('PWD') && isInside(source, directory));
   }
 
   #outermostWritable(localPath: string): string | undefined {

@@ -1,0 +1,94 @@
+/** Runs the scripts of init containers with Debian's BusyBox. */
+import { execFile } from 'node:child_process';
+import { once } from 'node:events';
+import {
+  chownSync,
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import type { AddressInfo } from 'node:net';
+import { createServer } from 'node:net';
+import path from 'node:path';
+import { promisify } from 'node:util';
+import t, { type Test } from 'tap';
+import { debianFiles } from '../../../packages/testing/debian-programs.ts';
+import { listensOnAny, prepareClaims, seedClaim, toolsFolder } from './scripts.ts';
+
+t.setTimeout(300_000);
+const run = promisify(execFile);
+const busybox = path.join(await debianFiles('busybox-static'), 'usr/bin/busybox');
+const asRoot = { skip: process.getuid?.() === 0 ? false : 'needs root to change owners' };
+
+async function openClaim(t: Test) {
+  const folder = t.testdir({
+    tools: {},
+    claim: { 'lost+found': {} },
+    image: { 'a b': 'first', inner: { c: 'c' } },
+    other: { 'a b': 'other' },
+  });
+  const at = (name: string) => path.join(folder, name);
+  await run(busybox, ['--install', '-s', at('tools')]);
+  const script = (text: string, ...args: string[]) =>
+    run(busybox, ['sh', '-c', text.replaceAll(toolsFolder, at('tools')), 'script', ...args]);
+  const prepare = (service: string, how: string, target: string, user = '') =>
+    script(prepareClaims, service, user, how, at('claim'), 'data', at(target));
+  return { at, script, prepare, read: (name: string) => readFileSync(at(`claim/data/${name}`), 'utf8') };
+}
+
+t.test('an empty volume gets the files and owner of the first image that has them', asRoot, async (t) => {
+  const { at, prepare, read } = await openClaim(t);
+  chownSync(at('image'), 70, 71);
+  await prepare('proxy', 'fill', 'missing');
+  const { ino } = statSync(at('claim/data'));
+  await prepare('web', 'fill', 'image');
+  t.has(statSync(at('claim/data')), { uid: 70, gid: 71, ino }, 'the proxy’s mount sees the files too');
+  t.equal(read('inner/c'), 'c');
+  writeFileSync(at('claim/data/a b'), 'changed');
+  await Promise.all([prepare('web', 'fill', 'image'), prepare('other', 'fill', 'other')]);
+  t.equal(read('a b'), 'changed');
+});
+
+t.test('an interrupted copy is repeated, and other services wait for it', asRoot, async (t) => {
+  const { at, prepare, read } = await openClaim(t);
+  mkdirSync(at('claim/data'));
+  writeFileSync(at('claim/data/a b'), 'fi');
+  symlinkSync('web', at('claim/filling'));
+  const other = prepare('other', 'fill', 'other').then(() => read('a b'));
+  await prepare('web', 'fill', 'image');
+  t.equal(await other, 'first');
+  t.equal(lstatSync(at('claim/filling'), { throwIfNoEntry: false }), undefined);
+});
+
+t.test('a new folder is writable for the service, and a used one stays as it is', asRoot, async (t) => {
+  const { at, prepare } = await openClaim(t);
+  await prepare('db', 'own', 'image', '70:0');
+  t.strictSame([readdirSync(at('claim/data')), statSync(at('claim/data')).uid], [[], 70]);
+  writeFileSync(at('claim/data/rows'), '');
+  await prepare('backup', 'own', 'image', '80:0');
+  t.equal(statSync(at('claim/data')).uid, 70);
+});
+
+t.test('shipped content fills only a new claim', asRoot, async (t) => {
+  const { at, script, prepare, read } = await openClaim(t);
+  await script(seedClaim, at('image'), at('claim'));
+  await prepare('web', 'own', 'missing', '70:0');
+  t.equal(statSync(at('claim/data/inner/c')).uid, 70);
+  await script(seedClaim, at('other'), at('claim'));
+  t.equal(read('a b'), 'first');
+  t.strictSame(readdirSync(at('claim')), ['data', 'lost+found']);
+});
+
+t.test('listensOnAny passes if one of the ports is open', async (t) => {
+  const { script } = await openClaim(t);
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const probe = listensOnAny([1, (server.address() as AddressInfo).port])[2]!;
+  await t.resolves(script(probe));
+  await once(server.close(), 'close');
+  await t.rejects(script(probe));
+});

@@ -1,0 +1,168 @@
+/** The objects of services, their names and ports. The API's own checks accept each result. */
+import t from 'tap';
+import { listAt, stringsAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
+import { expandAll } from '../../../../runtime/kubernetes/node/container/expansion.ts';
+import { openCompose } from './testing/open-compose.ts';
+
+t.setTimeout(300_000);
+
+t.test('a service is reached under all its names, and gets its values as text', async (t) => {
+  const { find, pod, warnings, recipe } = await openCompose(t).render(`
+services:
+  My_DB:
+    image: postgres:17
+    container_name: db.main
+    networks: { default: { aliases: [sql] } }
+    command: [sh, -c, "echo $$(X) $$$$ $$X"]
+    environment: { X: "$$(HOME)", "a b": "$$(X)" }
+    user: "70:71"
+    mem_limit: 64m
+    stop_signal: SIGINT
+  web: { image: web:1, links: ["My_DB:store"], entrypoint: "", command: serve, init: true }
+`);
+  t.strictSame(warnings, []);
+  t.has(find('Service my-db'), {
+    metadata: { annotations: { 'trivet/all-ports': 'true', 'trivet/aliases': 'my_db, db.main, sql, store' } },
+  });
+  const [container] = listAt(pod('my-db'), 'containers');
+  const variables = new Map([['X', 'expanded']]);
+  t.strictSame(expandAll(stringsAt(container, 'args'), variables), ['sh', '-c', 'echo $(X) $$ $X']);
+  t.strictSame(find('Secret my-db-environment').stringData, { X: '$(HOME)' });
+  t.has(container, {
+    env: [{ name: 'a b', value: '$$(X)' }],
+    securityContext: { runAsUser: 70, runAsGroup: 71 },
+    resources: { limits: { memory: '64Mi' }, requests: { memory: '0' } },
+  });
+  t.equal(stringsAt(container, 'lifecycle', 'preStop', 'exec', 'command').at(-1), 'INT');
+  t.has(pod('web'), {
+    enableServiceLinks: false,
+    shareProcessNamespace: true,
+    containers: [{ command: ['serve'] }],
+  });
+  t.strictSame(
+    recipe.images.map(({ pull, name }) => pull ?? name),
+    ['docker.io/library/postgres:17', 'docker.io/library/web:1', 'compose-tools'],
+  );
+  t.equal(recipe.edition, 2027);
+});
+
+t.test('ports are published by the load balancer, except on loopback, and give probes', async (t) => {
+  const { render } = openCompose(t);
+  const file = `
+services:
+  web: { image: web:1, ports: ["8080:80", "127.0.0.1:9000:9000"], x-trivet: { https: shop.local } }
+  dns: { image: dns:1, ports: ["53:53/udp", "53:53"] }
+`;
+  const { find, pod, recipe } = await render(file);
+  t.hasStrict(find('Service web-published'), {
+    spec: { type: 'LoadBalancer', ports: [{ port: 8080, targetPort: 80 }] },
+  });
+  t.equal(listAt(find('Service web-published'), 'spec', 'ports').length, 1);
+  t.has(pod('dns'), { containers: [{ readinessProbe: { tcpSocket: { port: 53 } } }] });
+  t.match(JSON.stringify(pod('web')), /0050\|2328/, 'either port makes it ready');
+  t.has(find('Ingress web'), { spec: { tls: [{ hosts: ['shop.local'] }] } });
+  t.strictSame(Object.keys(recipe.addons).sort(), ['certificates', 'ingress', 'load-balancer']);
+  const without = await render(file, 'addons: { load-balancer: false }');
+  t.has(without.find('Deployment web'), { spec: { strategy: { type: 'Recreate' } } });
+  t.has(without.pod('web'), { containers: [{ ports: [{ containerPort: 80, hostPort: 8080 }] }] });
+  const floating = await render(
+    file,
+    'cluster: { name: a, secret: a-long-enough-secret-here, address: 192.0.2.9 }',
+  );
+  t.has(floating.find('Service web-published'), { spec: { externalIPs: ['192.0.2.9'] } });
+  await t.rejects(
+    render(file.replace('8080:80', '80:80')),
+    /line 3: services.web.ports\[0\]: the machines use port 80/,
+  );
+});
+
+t.test('networks isolate services only if some have none in common', async (t) => {
+  const { render } = openCompose(t);
+  const file = `
+services:
+  web: { image: a:1, networks: [front], ports: ["81:80"] }
+  api: { image: a:1, networks: [front, back] }
+  db: { image: a:1, networks: [back] }
+networks: { front: {}, back: { internal: true } }
+`;
+  const { find } = await render(file);
+  const back = { podSelector: { matchLabels: { 'trivet/network-back': 'true' } } };
+  t.has(find('NetworkPolicy db'), { spec: { ingress: [{ from: [back] }], egress: [{ to: [back] }] } });
+  t.notMatch(JSON.stringify(find('NetworkPolicy db')), 'front');
+  t.has(find('NetworkPolicy web'), {
+    spec: { policyTypes: ['Ingress'], ingress: [{}, { ports: [{ port: 80 }] }] },
+  });
+  t.notMatch((await render('services: { a: { image: a:1 }, b: { image: a:1 } }')).titles.join(), 'Policy');
+});
+
+t.test('a one-time service runs after its database, and before those that wait for it', async (t) => {
+  const { find, pod, titles } = await openCompose(t).render(`
+services:
+  db: { image: a:1, healthcheck: { test: ready, interval: 1m, retries: 2 } }
+  migrate: { image: a:1, depends_on: { db: { condition: service_healthy } } }
+  web: { image: a:1, depends_on: { migrate: { condition: service_completed_successfully } } }
+  vpn: { image: a:1, network_mode: "service:web" }
+  fill: { image: a:1, depends_on: [web], x-trivet: { once: true } }
+`);
+  const release = { 'trivet/release': 'default/compose' };
+  t.has(find('Job migrate'), {
+    metadata: { annotations: { ...release, 'helm.sh/hook': 'pre-install,pre-upgrade' } },
+  });
+  t.match(JSON.stringify(find('Job migrate')), '"300","db-ready.default.svc.cluster.local"');
+  t.has(find('Job fill'), { metadata: { annotations: { 'helm.sh/hook': 'post-install,post-upgrade' } } });
+  t.has(find('Deployment web'), { metadata: { annotations: release } });
+  t.notMatch(JSON.stringify(find('Deployment db')), 'trivet/release');
+  t.has(pod('db'), {
+    containers: [
+      {
+        readinessProbe: {
+          exec: { command: ['/bin/sh', '-c', 'ready'] },
+          periodSeconds: 10,
+          failureThreshold: 12,
+        },
+      },
+    ],
+  });
+  t.has(pod('web'), { containers: [{ name: 'web' }, { name: 'vpn' }] });
+  t.ok(titles.includes('Service db-ready'));
+});
+
+t.test('each key that cannot work is named with its line, and each without effect too', async (t) => {
+  const { render } = openCompose(t);
+  const error = await render(`services:
+  a_b:
+    image: a:1
+    volumes: [/var/run/docker.sock:/s, ./missing.conf:/c]
+    devices: [/dev/ttyUSB0]
+    x-trivet: { htps: true }
+    runtime: nvidia
+  a-b: { image: a:1 }
+`).catch(String);
+  for (const pattern of [
+    /line 4: services.a_b.volumes\[0\]: the machines have no Docker engine/,
+    /line 4: services.a_b.volumes\[1\]: .*missing.conf does not exist/,
+    /line 5: services.a_b.devices\[0\]: .*privileged/,
+    /line 6: services.a_b.x-trivet: .*htps.*https and once/,
+    /line 7: services.a_b.runtime: /,
+    /it becomes the Deployment a-b, and so does/,
+  ])
+    t.match(error, pattern);
+  const { warnings } = await render(
+    'services:\n  a:\n    image: a:1\n    ulimits: { nofile: 9 }\n    ports: [80]',
+  );
+  t.match(warnings, [/line 4: services.a.ulimits: has no effect/, /line 5: .* stays internal/]);
+});
+
+t.test('the recipe chooses files, profiles, variables and the namespace', async (t) => {
+  const { render, write } = openCompose(t);
+  write({ 'site.yaml': 'services: { a: { environment: { B: $B } } }', '.env': 'A=file\nB=file' });
+  const { find, titles } = await render(
+    'services: { a: { image: a:1, environment: { A: $A } }, b: { image: a:1, profiles: [x] }, c: { image: a:1, profiles: [y] } }',
+    'compose: { files: [compose.yaml, site.yaml], profiles: [x], variables: { B: 2 }, namespace: shop }',
+  );
+  t.hasStrict(find('Secret a-'), { metadata: { namespace: 'shop' }, stringData: { A: 'file', B: '2' } });
+  t.strictSame(
+    titles.filter((one) => /^(Namespace|Deployment)/.test(one)),
+    ['Namespace shop', 'Deployment a', 'Deployment b'],
+  );
+});
