@@ -16,6 +16,7 @@ import { diskCalls, offerCalls } from './disks/calls.ts';
 import type { DiskNode } from './disks/disk-node.ts';
 import { DiskKeeper } from './disks/keep-disks.ts';
 import type { VolumesAnswer } from './list-volumes.ts';
+import { noticeReleased } from './released-volumes.ts';
 
 declare module '../../admin/methods.ts' {
   interface AdminMethods {
@@ -43,9 +44,11 @@ export function start(context: ComponentContext): RunningComponent {
     problems: () => keeper.warnings().map((text) => problemOf('UnclaimedData', thisNode, text)),
     clusterProblems: async () => {
       const { client } = node();
-      return (await hasDrivers(client))
-        ? (await import('./driver-problems.ts')).readDriverProblems(client)
+      const { items } = await client.list({ ...resources.persistentVolumes, namespace: '' });
+      const ofDrivers = (await hasDrivers(client))
+        ? await (await import('./driver-problems.ts')).readDriverProblems(client)
         : [];
+      return [...noticeReleased(items), ...ofDrivers];
     },
     methods: {
       'volumes.list': async () => (await import('./list-volumes.ts')).listVolumes(context),

@@ -121,6 +121,11 @@ export const applicationCodes = {
     command: 'trivet volumes',
     help: 'A node has data that no claim uses. [Bring it back or erase it](volumes.md#the-trash).',
   },
+  VolumesReleased: {
+    severity: 'info',
+    command: 'trivet volumes',
+    help: 'A revert, a rollback or a deleted claim has left data on the disks. [Bring it back or erase it](volumes.md#the-trash).',
+  },
   RestoreIncomplete: {
     followsOffline: true,
     help: 'A restore, move or copy of claims or images has not finished. The message says what it waits for.',
