@@ -3,7 +3,7 @@ import { filterOf, patternFor } from './ignore-patterns.ts';
 
 t.test('filterOf follows the rules of .dockerignore', async (t) => {
   for (const [patterns, left, kept] of [
-    [['*.md', '!README.md'], ['a.md'], ['README.md', 'docs/a.md', 'a_md']],
+    [['*.md', '!README.md'], ['a.md'], ['README.md', 'lib/a.md', 'a_md']],
     [['**/*.log'], ['a.log', 'b/c/a.log'], ['a.logs']],
     [
       ['/test/', ' ./tmp ', '# a', ''],
