@@ -89,12 +89,13 @@ async function providePackages(
   project: NodeProject,
   platform: NodePlatform,
   made: Architecture | null,
-  { cache, offline, lock, warn }: ApplicationContext,
+  { cache, offline, lock, warn, onStep }: ApplicationContext,
 ): Promise<Installed | null> {
   const options = { cache, offline, locked: lock?.nodePackages ?? [] };
   const mayDownload = made !== null && !offline && lock === null;
   if (platform.architecture.name !== made?.name && !mayDownload)
     return findInstalled(project, platform, options);
+  onStep?.(`Providing the npm packages of ${project.folder} for ${platform.architecture.name}.`);
   const installed = await installPackages(project, platform, options);
   if (options.locked.some(({ inputs, digest }) => inputs === installed.inputs && digest !== installed.digest))
     warn(
@@ -120,10 +121,11 @@ async function provideBuilt(
   image: RecipeImage,
   source: BuildSource,
   architecture: Architecture | null,
-  { directory, environment, cache, warn }: ApplicationContext,
+  { directory, environment, cache, warn, onStep }: ApplicationContext,
 ): Promise<RecipeImage> {
   const build = { ...source, context: path.resolve(directory, source.context) };
   if (architecture !== null) {
+    onStep?.(`Building the image ${image.name}.`);
     const built = await buildArchive({ name: image.name, build, architecture, environment }, cache);
     return { ...image, ...built, build: { context: source.context } };
   }

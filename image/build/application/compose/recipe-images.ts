@@ -18,6 +18,8 @@ import { reportIgnored } from './convert/other-keys.ts';
 import { contentName } from './convert/shipped.ts';
 import { withImageSettings, withoutAccountNames } from './image-settings.ts';
 import type { ComposeBuild, ComposeService } from './load/model.ts';
+import { kindOf } from './local-files.ts';
+import { withoutOwnFiles } from '../../containers/node/project-files.ts';
 import type { ImageSupply } from './render-compose.ts';
 
 const tools = { name: 'compose-tools', debian: ['busybox-static'], command: ['/usr/bin/busybox'] };
@@ -57,6 +59,12 @@ export class RecipeImages implements ImageSupply {
     const entry =
       this.entries.find(({ image }) => image.reference === reference) ??
       this.#entryOf(conversion, key, reference);
+    if (entry?.image.node) {
+      const node = withoutOwnFiles(entry.image.node, this.#context.directory, privateFiles(conversion));
+      entry.image = { ...entry.image, node };
+      // The start script is the image's entrypoint, which a `command` would otherwise not replace.
+      if (service.command?.length) return { entrypoint: [], ...service, image: reference };
+    }
     const pull = entry?.image.pull;
     if (entry === null || pull === undefined) return { ...service, image: reference };
     const architecture = this.#architecture;
@@ -122,6 +130,16 @@ export class RecipeImages implements ImageSupply {
         `the recipe is for ${other}. Remove this key to use the image for ${other}.`,
       );
   }
+}
+
+/** A writable folder may have a test database. */
+function privateFiles({ project }: Conversion): readonly string[] {
+  const written = Object.values(project.services)
+    .flatMap(({ volumes = [] }) => volumes)
+    .flatMap(({ type, source, read_only: isReadOnly }) =>
+      type === 'bind' && source && !isReadOnly && kindOf(source) !== 'file' ? source : [],
+    );
+  return [...written, ...Object.values(project.secrets).flatMap(({ file }) => file ?? [])];
 }
 
 /** A Node project without a Dockerfile needs no container engine. */

@@ -147,3 +147,15 @@ t.test('a pulled image is pinned, and gives its volumes, accounts and health che
     /write the number of other/,
   );
 });
+
+t.test('a Node project’s image has neither its data nor its secrets, and takes a command', async (t) => {
+  const { render, write } = openCompose(t);
+  write({ 'app/package.json': '{"main":"a.js"}', 'app/a.js': '', 'app/data/rows': '', 'app/pin': '1234' });
+  const { recipe, pod } = await render(`
+services: { app: { build: app, command: node a.js -v, volumes: [./app/data:/data], secrets: [pin] } }
+secrets: { pin: { file: app/pin } }
+`);
+  t.strictSame(recipe.images[0]?.node?.exclude?.length, 2);
+  t.match(recipe.images[0]?.node?.exclude, [/data/, /pin/]);
+  t.has(pod('app'), { containers: [{ command: ['node', 'a.js', '-v'] }] });
+});
