@@ -63,7 +63,7 @@ export interface UpReport {
   readonly application: ApplicationState | null;
 }
 
-/** Scripts that ask for JSON do not wait by default, because released versions did not wait. */
+/** With `--json` the default is 0, because scripts expect a return once the manifests are applied. */
 const defaultWaitSeconds = 60;
 
 const ofEveryImage = 'the image’s kernel modules and machine-wide sysctls (such as vm.max_map_count)';
@@ -81,7 +81,11 @@ export async function upCommand(options: UpOptions): Promise<void> {
   validateTargets(ports, addresses);
   const recipeFile = options.recipe === undefined ? null : findRecipe(options.recipe);
   const isApiOnly = options.apiOnly || process.geteuid?.() !== 0;
-  const say = (text: string): void => void process.stderr.write(`${text}\n`);
+  const said = new Set<string>();
+  const say = (text: string): void => {
+    said.add(text);
+    process.stderr.write(`${text}\n`);
+  };
   if (isApiOnly && !options.apiOnly)
     say('Without root, only the Kubernetes API starts, and no pod runs. For pods, use: sudo trivet up');
   useOwnHome();
@@ -143,11 +147,13 @@ export async function upCommand(options: UpOptions): Promise<void> {
     application,
   };
   process.stdout.write(`${options.json ? JSON.stringify(report, null, 2) : formatReport(report)}\n`);
-  if (application?.release && isUndone(application))
-    throw new BuildError(
-      'local-cluster',
-      `${describeVerdict(application.release)}\nCorrect the recipe, and run this command again. To try the same release again: trivet update retry${optionFor(report.context)}`,
-    );
+  if (!application?.release || !isUndone(application)) return;
+  const verdict = describeVerdict(application.release);
+  const advice = `Correct the recipe, and run this command again. To try the same release again: trivet update retry${optionFor(report.context)}`;
+  throw new BuildError(
+    'local-cluster',
+    `${said.has(verdict) ? 'The release was undone.' : verdict}\n${advice}`,
+  );
 }
 
 /** The given options that have no effect if only the API runs. */

@@ -15,7 +15,7 @@ export interface UpdateOptions extends Omit<LaunchOptions, 'nodes' | 'kubeconfig
   readonly nodes: number | undefined;
 }
 
-/** Options that are left out keep their values. Those that are given must be the cluster's own, except for new ports. */
+/** Omitted options keep their values. Given ones must be the cluster's own, except for new ports. */
 export async function updateCluster({
   onStep,
   limitSeconds,

@@ -69,6 +69,8 @@ t.test(
       'more visitors than maxConnections wait',
     );
 
+    await serve([...named, ...withoutHost('all', 'all.test')], undefined, true);
+    t.has(await visit('127.0.0.1'), { subject: '127.0.0.1', name: 'a' }, 'also while the machine drains');
     await serve(named);
     t.has(await visit('127.0.0.1'), { subject: '127.0.0.1', name: 'a' });
   },

@@ -13,7 +13,7 @@ export function joinProblems(problems: readonly Problem[]): readonly Problem[] {
   }));
 }
 
-/** Sorts by severity. Among equally serious problems, an application comes before its routes and addresses. */
+/** Sorts by severity. Within one severity, an application comes before its routes and addresses. */
 export function causesFirst(one: Problem, other: Problem): number {
   return (
     bySeverity(one, other) ||

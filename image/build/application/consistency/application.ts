@@ -5,7 +5,7 @@ import { nearestWord } from '../../../../runtime/config/did-you-mean.ts';
 import { listAt, stringAt, stringsAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { type PodTemplate, podTemplateOf } from './pod-templates.ts';
 
-/** What is known about the site. A fleet does not know the image, so it leaves most fields out. */
+/** The facts about the site. A fleet does not know the image, so it leaves most fields out. */
 export interface Site {
   /** Without an edition, each finding is a warning, because released recipes must still build. */
   readonly hasEdition: boolean;
@@ -22,7 +22,7 @@ export interface Site {
 export interface Finding {
   readonly manifest: ParsedManifest;
   readonly path: readonly string[];
-  /** What is wrong, and then the correction. */
+  /** The mistake, and then its correction. */
   readonly message: string;
   /** False if kubectl, an operator or a source could make the object work. */
   readonly isCertain: boolean;

@@ -75,6 +75,7 @@ export function dispatchByAddress(
         'mode tcp',
         'timeout connect 15s',
         `timeout server ${patience}`,
+        `timeout tunnel ${patience}`,
         `server inner ${define.socket(name)} send-proxy-v2`,
       ]),
     );
