@@ -92,17 +92,14 @@ export async function resolveApplication(
     const objects = formatList(forms.map(({ object }) => object));
     await checkUnlessPassed(context, [options.codeKey, servedRelease(), addons, objects], check);
   } else if (manifests.length > 0) await check(context);
-  if (faults.length > 0)
-    throw new BuildError(
-      'recipe',
-      [...faults, `With "strict: false" in ${file}, these faults are only warnings.`].join('\n'),
-    );
+  requireNone(faults, file);
   const removals =
     options.previous &&
     (await (
       await import('./previous/compare-versions.ts')
     ).compareWithPrevious(manifests, options.previous, options));
   const images = await provideImages(resolved, forms, options.architecture, context);
+  requireNone(faults, file);
   const tagged = located.recipe.compose
     ? (await import('./compose/tag-own-images.ts')).tagOwnImages(resolved.recipe, images, manifests)
     : { images, manifests };
@@ -111,6 +108,11 @@ export async function resolveApplication(
     removals,
     pins: { ...rendered.pins, ...pinsOf(images) },
   };
+}
+
+function requireNone(faults: readonly string[], file: string): void {
+  const advice = `With "strict: false" in ${file}, these faults are only warnings.`;
+  if (faults.length > 0) throw new BuildError('recipe', [...faults, advice].join('\n'));
 }
 
 /** Replaces the field `compose` by what it implies. Only recipes with this field load its code. */

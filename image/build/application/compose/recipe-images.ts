@@ -8,6 +8,7 @@ import {
 } from '../../../../runtime/kubernetes/node/registries/reference.ts';
 import type { Architecture } from '../../../base/architecture.ts';
 import { inspectImage } from '../../containers/inspect-image.ts';
+import { withoutOwnFiles } from '../../containers/node/project-files.ts';
 import { imageSchema, localReference, type RecipeImage } from '../../recipe/images-schema.ts';
 import type { LocatedRecipe } from '../../recipe/parse.ts';
 import { type ApplicationContext, atPlace } from '../context.ts';
@@ -19,7 +20,6 @@ import { contentName } from './convert/shipped.ts';
 import { withImageSettings, withoutAccountNames } from './image-settings.ts';
 import type { ComposeBuild, ComposeService } from './load/model.ts';
 import { kindOf } from './local-files.ts';
-import { withoutOwnFiles } from '../../containers/node/project-files.ts';
 import type { ImageSupply } from './render-compose.ts';
 
 const tools = { name: 'compose-tools', debian: ['busybox-static'], command: ['/usr/bin/busybox'] };

@@ -166,3 +166,8 @@ t.test('the recipe chooses files, profiles, variables and the namespace', async 
     ['Namespace shop', 'Deployment a', 'Deployment b'],
   );
 });
+
+t.test('an image of the recipe that does not exist is a fault', async (t) => {
+  const file = 'services: { a: { image: trivet.local/app:2 } }';
+  await t.rejects(openCompose(t).render(file), /services.a: the recipe has no image trivet.local.app:2/);
+});
