@@ -20,6 +20,7 @@ await t.test('loadProject refuses a project above each limit', async (t) => {
   const cases = [
     [`#${'a'.repeat(maxFileCharacters)}`, 'compose.yaml: this has more than 1048576 characters'],
     [`x-a: ${'['.repeat(100_000)}`, 'nested more than 64 levels'],
+    ['---\n'.repeat(300), 'more than 256 documents'],
     ['x-a: &a [*a]', 'an alias contains itself'],
     ['x-a: &a { <<: *a }', 'an alias contains itself'],
     [`x-0: &a0 a\n${aliases}`, 'more than 500000 values'],

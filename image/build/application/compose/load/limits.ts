@@ -3,6 +3,8 @@ import { type Origin, refuse } from './tree.ts';
 
 /** Characters in one Compose file or env file. */
 export const maxFileCharacters = 2 ** 20;
+/** YAML documents in one file. */
+export const maxDocuments = 256;
 /** Levels of maps and lists, after aliases are expanded. */
 export const maxNesting = 64;
 /** Levels of `${A:-${B:-…}}`. */

@@ -94,6 +94,11 @@ await t.test('loadProject warns where Compose changes a value silently', async (
   t.match(loaded.warnings, [/line 4: .*write sh -c/, /line 5: services.web.environment.V: .*in quotes/]);
 });
 
+await t.test('loadProject warns of a no-break space in a command', async (t) => {
+  const { warnings } = await openLoader(t).load(web('command: a\u00a0b'));
+  t.match(warnings, [/line 4: services.web.command: a no-break space/]);
+});
+
 await t.test('loadProject treats __proto__ as an ordinary name', async (t) => {
   const text = `${web('environment: [__proto__=a, toString]', '__proto__: { user: root }', 'hostname: a$constructor')}`;
   const { web: service } = await openLoader(t).load({ 'compose.yaml': text, 'compose.override.yaml': text });

@@ -74,7 +74,7 @@ export async function loadProject(options: LoadOptions): Promise<LoadedProject> 
   };
 }
 
-/** Returns the file that Compose would choose in a folder, and its override file. Parents are not searched. */
+/** Returns the file that Compose would choose in this folder, and its override file. */
 export async function findComposeFiles(folder: string): Promise<string[]> {
   const findFirst = async (names: readonly string[]): Promise<string[]> => {
     for (const name of names)

@@ -50,6 +50,8 @@ const command = atomic((node, context) => {
       node.origin,
       `the command in line ${node.origin.line} ends at the first ; & | < or >, as in Compose: write sh -c "…" to run all of it`,
     );
+  if (textOf(node, context).includes('\u00a0'))
+    context.warn(node.origin, 'a no-break space does not separate words: replace it by a normal space');
   context.count('values', split.words.length, node.origin);
   return listNode(
     split.words.map((word) => scalarNode(word, node.origin)),

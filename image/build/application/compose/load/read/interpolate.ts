@@ -62,7 +62,7 @@ function warnOfUnset(name: string, origin: Origin, { warn, isConfidential }: Int
   return '';
 }
 
-/** Braces in a default come in pairs, as in JSON. Otherwise the line's last brace counts; -1 if it has none. */
+/** Skips pairs of braces, as in JSON. Otherwise returns the line's last brace; -1 if it has none. */
 function findClosingBrace(text: string, start: number): number {
   let [open, last] = [1, -1];
   for (let index = start; index < text.length && text[index] !== '\n'; index += 1) {

@@ -14,10 +14,11 @@ import {
   Parser,
   type Scalar,
   type YAMLMap,
+  type YAMLParseError,
 } from 'yaml';
 import { indentFlowValues } from '../../../../../../runtime/components/manifests/parse/indent-flow.ts';
 import { describeSyntaxError, findStructureTrap } from '../../../../../../runtime/config/yaml-traps.ts';
-import { type Count, maxNesting } from '../limits.ts';
+import { type Count, maxDocuments, maxNesting } from '../limits.ts';
 import { listNode, mapNode, type Node, type Origin, originBelow, refuse, scalarNode } from '../tree.ts';
 import { readPlainScalar } from './plain-scalar.ts';
 
@@ -42,7 +43,7 @@ export function parseYaml(written: string, file: string, count: Count): Node[] {
   if (error !== undefined && first.error !== undefined) {
     const trap = findStructureTrap(text, []);
     const line = first.lines.linePos(trap?.offset ?? first.error.pos[0]).line;
-    throw refuse({ file, line }, trap?.message ?? describeSyntaxError(first.error));
+    throw refuse({ file, line }, trap?.message ?? describeWithAdvice(first.error));
   }
   const source: Source = { lines, count, anchors: new Map(), targets: new Map(), visited: new Set() };
   return documents
@@ -54,12 +55,29 @@ function parse(text: string, file: string) {
   const lines = new LineCounter();
   // The parser's own check for repeated keys takes quadratic time.
   const composer = new Composer({ schema: 'failsafe', uniqueKeys: false, resolveKnownTags: false });
+  keepOnlyFirstError(composer);
   const documents = [];
   for (const document of composer.compose(tokensOf(text, file, lines), true, text.length)) {
     documents.push(document);
     if (document.errors.length > 0) break;
+    if (documents.length > maxDocuments)
+      throw refuse({ file }, `this has more than ${maxDocuments} documents (---): join them`);
   }
   return { documents, lines, error: documents.at(-1)?.errors[0] };
+}
+
+/**
+ * The composer makes an `Error` for each fault and each tag, which takes minutes for a file full of them. It
+ * has no option against this, so its private handler is wrapped.
+ */
+function keepOnlyFirstError(composer: Composer): void {
+  const report: (...details: unknown[]) => void = Reflect.get(composer, 'onError');
+  let hasError = false;
+  Reflect.set(composer, 'onError', (source: unknown, code: string, message: string, isWarning = false) => {
+    if (isWarning || hasError) return;
+    hasError = true;
+    report(source, code, message);
+  });
 }
 
 /** Checks the nesting while it parses, because the composer is recursive. */
@@ -74,6 +92,13 @@ function* tokensOf(text: string, file: string, lines: LineCounter): Generator<CS
     if (parser.stack.length > maxNesting + 2) throw refuse({ file, line: lines.lineStarts.length }, tooDeep);
   }
   yield* parser.end();
+}
+
+/** The parser's own messages begin with a capital letter, and give no correction. */
+function describeWithAdvice(error: YAMLParseError): string {
+  const problem = describeSyntaxError(error);
+  if (!/^[A-Z]/.test(problem)) return problem;
+  return `${problem}: check the indentation, and put a value that contains ": " in quotes`;
 }
 
 function lineOf(node: ParsedNode | null, { lines }: Source): number {

@@ -46,13 +46,13 @@ export async function readEnvFiles(
   return values;
 }
 
-/** Returns the `.env` of a folder, if it has one. Python's virtual environments are folders with that name. */
+/** Returns the `.env` of a folder, if it has one. A Python environment with that name is ignored. */
 export async function findDotEnv(directory: string): Promise<FileReference[]> {
   const file = path.join(directory, '.env');
   return (await isPresent(file)) ? [{ file }] : [];
 }
 
-/** Whether the path exists and is no folder. An unreadable path counts, so that reading it reports the cause. */
+/** Whether the path exists and is no folder. An unreadable path counts, so that reading reports why. */
 export function isPresent(file: string): Promise<boolean> {
   return stat(file).then(
     (status) => !status.isDirectory(),

@@ -12,6 +12,7 @@ export const refusedCases: readonly (readonly [files: ProjectFiles, message: str
   ['services:\n\u00a0\u00a0web:\n  image: a\n    user: b', 'line 2: a no-break space'],
   ['services: { "a b": { image: a } }', 'services.a b: a name may contain only'],
   ['services: { web: }', 'services.web: the service has no image'],
+  [web('command: echo a: b'), 'put a value that contains ": " in quotes'],
   [web('image: again'), 'line 4: services.web.image: this key is also in line 3'],
   [web('user: *nobody'), 'line 4: services.web.user: this alias has no anchor'],
   [web('<<: text'), 'line 4: services.web: << needs a map'],
