@@ -2,8 +2,13 @@
  * A booted machine loses its power ten times while releases take snapshots and go back to them. PostgreSQL
  * on a local claim, and SQLite on a replicated one, keep every row from before the snapshots.
  */
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { Agent, get } from 'node:https';
 import path from 'node:path';
+import { text } from 'node:stream/consumers';
 import t, { type Test } from 'tap';
+import { parse } from 'yaml';
 import { waitUntil } from '../../../image/local/qemu/lab/wait.ts';
 import { DatabaseClient } from '../../../image/local/up/testing/databases/client.ts';
 import { manifestsOf, type Release } from '../../../image/local/up/testing/databases/manifests.ts';
@@ -12,15 +17,16 @@ import { inventoryOf } from '../../../runtime/components/manifests/inventory.ts'
 import { rulesOf } from '../../../runtime/components/manifests/testing/releases.ts';
 import { trialStateIn } from '../../../runtime/components/manifests/trial/stored-trial.ts';
 import { trialRef } from '../../../runtime/components/manifests/trial/verdicts.ts';
-import { copyOperatorKey, kubectl, writeKubeconfig } from '../../kubectl-command.ts';
+import { copyOperatorKey, writeKubeconfig } from '../../kubectl-command.ts';
 import { trivet } from '../../trivet-command.ts';
-import { stageDirectory, stageImage, stageLab } from '../testing/stage.ts';
+import { calm, stageDirectory, stageImage, stageLab } from '../testing/stage.ts';
 
 const timeout = 7_200_000;
 t.setTimeout(timeout);
 const directory = stageDirectory(t);
 const source = await openSourceServer(t);
 const lab = stageLab(t, await stageImage('qemu-tests/scenarios/testing/databases.yaml'), {
+  ...calm,
   direct: true,
   memoryMebibytes: 1024,
 });
@@ -34,8 +40,26 @@ t.teardown(() => writing.abort());
 
 const wait = <Result>(what: string, look: () => Promise<Result | null>, pauseMilliseconds = 3_000) =>
   waitUntil({ what, limitSeconds: 1_200, pauseMilliseconds }, look);
-const read = (apiPath: string) =>
-  kubectl(kubeconfig, ['get', '--raw', `/api/v1/${apiPath}`, '--request-timeout=20s']);
+// A handshake for each look would take most of the emulated processor.
+const agent = new Agent({ keepAlive: true });
+t.teardown(() => agent.destroy());
+async function read(apiPath: string): Promise<string> {
+  const { clusters, users } = parse(readFileSync(kubeconfig, 'utf8'));
+  const [{ cluster }, { user }] = [clusters[0], users[0]];
+  const [ca, cert, key] = [
+    cluster['certificate-authority-data'],
+    user['client-certificate-data'],
+    user['client-key-data'],
+  ].map(atob);
+  const options = { agent, ca, cert, key, servername: 'kubernetes', signal: AbortSignal.timeout(20_000) };
+  const [response] = await once(
+    get(`${cluster.server}/api/v1/${apiPath}`, options).on('error', () => {}),
+    'response',
+  );
+  const body = await text(response);
+  if (response.statusCode !== 200) throw new Error(`${response.statusCode} ${body}`);
+  return body;
+}
 const readState = async () =>
   trialStateIn(
     JSON.parse(await read(`namespaces/kube-system/configmaps/${trialRef(inventoryOf('shop')).name}`)),
@@ -58,7 +82,7 @@ async function publish(release: Release, rules: object): Promise<void> {
 
 let cuts = 0;
 async function cutWhen(t: Test, what: string, isDue: () => Promise<unknown>): Promise<void> {
-  await wait(what, async () => ((await isDue()) ? true : null), 700);
+  await wait(what, async () => ((await isDue()) ? true : null), 1_000);
   await machine.cutPower();
   t.comment(`cut ${++cuts} when ${what}`);
   await machine.powerOn();
@@ -109,6 +133,17 @@ await t.test('the databases take rows', { timeout }, async (t) => {
   await checkRows(t, 'added_1');
 });
 
+await t.test('an operator turns a good migration back', { timeout }, async (t) => {
+  await publish({ number: 3, name: 'db-3', migrates: true }, { ...rules, snapshotFirst: true });
+  await cutWhen(t, 'the snapshot gets its volume', isAtStep('switch|release|done'));
+  await untilApplied();
+  await wait('the release has passed', async () => ((await readState())?.trial === null ? true : null));
+  const returning = interruptReturn(t, 'added_3');
+  // The command may lose its connection.
+  void trivet(['update', 'rollback', 'shop', '--with-data', ...server]).catch(() => {});
+  await returning;
+});
+
 await t.test('a failed migration goes back by its rule', { timeout }, async (t) => {
   await publish(
     { number: 2, name: 'db-2', migrates: true, hasCrashingWeb: true },
@@ -123,14 +158,4 @@ await t.test('a failed migration goes back by its rule', { timeout }, async (t) 
   await interruptReturn(t, 'added_2');
 });
 
-await t.test('an operator turns a good migration back', { timeout }, async (t) => {
-  await publish({ number: 3, name: 'db-3', migrates: true }, { ...rules, snapshotFirst: true });
-  await cutWhen(t, 'the snapshot gets its volume', isAtStep('switch|release|done'));
-  await untilApplied();
-  await wait('the release has passed', async () => ((await readState())?.trial === null ? true : null));
-  const returning = interruptReturn(t, 'added_3');
-  // The command may lose its connection.
-  void trivet(['update', 'rollback', 'shop', '--with-data', ...server]).catch(() => {});
-  await returning;
-  t.equal(cuts, 10);
-});
+t.equal(cuts, 10);

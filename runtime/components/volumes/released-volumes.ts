@@ -2,6 +2,7 @@
 import { type Problem, problemOf } from '../../base/problems/problem.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import { provisionerAnnotation } from '../../kubernetes/controllers/volumes/local-class.ts';
 
 /** Further volumes are only counted. */
 const maxNamed = 3;
@@ -12,7 +13,7 @@ export function noticeReleased(volumes: readonly ApiObject[]): readonly Problem[
       (one) =>
         stringAt(one, 'status', 'phase') === 'Released' &&
         stringAt(one, 'spec', 'persistentVolumeReclaimPolicy') === 'Retain' &&
-        /^trivet\b/.test(one.metadata.annotations?.['pv.kubernetes.io/provisioned-by'] ?? ''),
+        /^trivet\b/.test(stringAt(one, 'metadata', 'annotations', provisionerAnnotation)),
     )
     .map(
       (one) =>

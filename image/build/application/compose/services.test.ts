@@ -90,7 +90,13 @@ networks: { front: {}, back: { internal: true } }
   t.has(find('NetworkPolicy db'), { spec: { ingress: [{ from: [back] }], egress: [{ to: [back] }] } });
   t.notMatch(JSON.stringify(find('NetworkPolicy db')), 'front');
   t.has(find('NetworkPolicy web'), {
-    spec: { policyTypes: ['Ingress'], ingress: [{}, { ports: [{ port: 80 }] }] },
+    spec: {
+      policyTypes: ['Ingress'],
+      ingress: [
+        { from: [{ podSelector: { matchLabels: { 'trivet/network-front': 'true' } } }] },
+        { ports: [{ port: 80 }] },
+      ],
+    },
   });
   t.notMatch((await render('services: { a: { image: a:1 }, b: { image: a:1 } }')).titles.join(), 'Policy');
 });

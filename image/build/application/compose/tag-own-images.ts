@@ -1,6 +1,6 @@
 /**
- * Gives each image that the recipe makes for a Compose project a tag from its inputs. So changed code replaces
- * its pods, gets a trial, and can be undone. Pure.
+ * Gives each image that the recipe makes for a Compose project a tag from its inputs. So changed code
+ * replaces its pods, gets a trial, and can be undone. Pure.
  */
 import { hash } from 'node:crypto';
 import { withField } from '../../../../runtime/components/manifests/edit-object.ts';

@@ -1,4 +1,4 @@
-/** Renders the field `compose` of a fleet's `application.yaml`. A fleet makes no images and enables no addons. */
+/** Renders the field `compose` of a fleet's `application.yaml`. It adds neither images nor addons. */
 import type { ParsedManifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
 import type { ComposeSite } from '../../../build/application/compose/convert/conversion.ts';
 import { type ImageSupply, renderCompose } from '../../../build/application/compose/render-compose.ts';

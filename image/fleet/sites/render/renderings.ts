@@ -1,6 +1,6 @@
 /**
- * Runs the builder's Helm, Kustomize and Compose for a fleet: once for each distinct input, however many sites share
- * it.
+ * Runs the builder's Helm, Kustomize and Compose for a fleet: once for each distinct input, however many
+ * sites share it.
  */
 import { hash } from 'node:crypto';
 import { servedRelease } from '../../../../runtime/base/kubernetes-release.ts';

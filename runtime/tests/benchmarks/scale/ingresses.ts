@@ -34,6 +34,7 @@ export async function openIngresses({ directory, cleanUp }: SiteOptions): Promis
     client,
     thread: { run } as CertificatesOptions['thread'],
     clusterName: 'bench',
+    ownHosts: () => [],
     machineNames: () => machineNames,
     listIngresses: async () => [],
     settings: () => ({ ...addonSettings({ addons: {} }, 'certificates'), enabled: true }),

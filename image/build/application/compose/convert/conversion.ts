@@ -3,7 +3,7 @@ import type { ParsedManifest } from '../../../../../runtime/components/manifests
 import { BuildError } from '../../../../base/build-error.ts';
 import type { ComposeService, KeyPath, LoadedProject } from '../load/model.ts';
 
-/** What a site offers to the project. */
+/** The facts about a site that decide how claims and ports are made. */
 export interface ComposeSite {
   readonly namespace: string;
   readonly hasStorage: boolean;

@@ -1,4 +1,4 @@
-/** Decides when a service counts as ready. Compose restarts no unhealthy container, so neither do we. Pure. */
+/** Decides when a service counts as ready. As in Compose, an unhealthy one is not restarted. Pure. */
 import type { ComposeHealthcheck } from '../load/model.ts';
 import { literal } from './names.ts';
 import type { Member } from './pod-groups.ts';

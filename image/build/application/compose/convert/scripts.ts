@@ -109,7 +109,7 @@ export function listensOnAny(ports: readonly number[]): readonly string[] {
   ];
 }
 
-/** Sends a signal to the container's first process. The hook ends with that process, or with the grace period. */
+/** Sends a signal to the container's first process. The hook ends with it, or after the grace period. */
 export function stopWith(signal: string): readonly string[] {
   return [
     `${toolsFolder}/sh`,

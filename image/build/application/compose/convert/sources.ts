@@ -1,4 +1,4 @@
-/** Decides what each mount of a project becomes: a claim, shipped files, or something of the machine. Pure. */
+/** Decides what each mount of a project becomes: a claim, shipped files, or a plain volume. Pure. */
 import path from 'node:path';
 import type { ComposeMount, KeyPath } from '../load/model.ts';
 import type { Conversion } from './conversion.ts';
@@ -31,7 +31,7 @@ export interface Mount {
   readonly below: string;
 }
 
-/** What the builder has found at a path of the project. */
+/** `empty` is a folder without files. */
 export type LocalKind = 'file' | 'folder' | 'empty' | 'missing';
 
 export interface LocalView {

@@ -5,7 +5,13 @@ images:
   - name: mosquitto
     reference: eclipse-mosquitto:2
     debian: [mosquitto, busybox-static]
-    command: [/usr/bin/busybox, sh, -c, "chown -R nobody /mosquitto/data; exec mosquitto -c /mosquitto/config/mosquitto.conf"]
+    command:
+      [
+        /usr/bin/busybox,
+        sh,
+        -c,
+        "chown -R nobody /mosquitto/data; exec mosquitto -c /mosquitto/config/mosquitto.conf",
+      ]
   - name: node-red
     reference: nodered/node-red:4.1
     node: node-red
