@@ -17,7 +17,12 @@ export async function renderRecipe(file: string, showsSecrets: boolean): Promise
   const architecture = architectureOf(given.recipe.architecture[0]!);
   const { located, manifests: composed } = await composeRecipe(given, file, { ...options, architecture });
   const inline = composed.length > 0 ? [{ content: formatList(composed.map(({ object }) => object)) }] : [];
-  const recipe = { ...located.recipe, manifests: [...inline, ...located.recipe.manifests] };
+  // The rules stay in the recipe, and a second set of them would be refused.
+  const recipe = {
+    ...located.recipe,
+    release: undefined,
+    manifests: [...inline, ...located.recipe.manifests],
+  };
   const resolved = await resolveApplication({ ...located, recipe }, file, { ...options, architecture: null });
   const directory = path.dirname(file);
   const manifests = await readManifests(resolved.recipe.manifests, { directory, warn, fault: warn });

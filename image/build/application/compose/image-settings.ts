@@ -8,7 +8,8 @@ export async function withImageSettings(
   service: ComposeService,
   image: InspectedImage,
 ): Promise<ComposeService> {
-  const [user, group] = service.user?.split(':') ?? [];
+  // The image's own user counts too, because it must own the folders that become claims.
+  const [user, group] = (service.user ?? image.settings.User)?.split(':') ?? [];
   const account = user && (await numberOf(image, '/etc/passwd', user));
   return {
     ...service,

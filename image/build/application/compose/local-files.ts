@@ -1,8 +1,9 @@
 /** Reads the files and folders that a Compose project mounts. */
-import { readdirSync, readFileSync, type Stats, statSync } from 'node:fs';
+import { lstatSync, readdirSync, readFileSync, realpathSync, type Stats, statSync } from 'node:fs';
 import path from 'node:path';
+import { isSecretRecipe, isTrivetFolder } from '../../containers/node/project-files.ts';
 import type { LocalFile } from './convert/shipped.ts';
-import type { LocalKind } from './convert/sources.ts';
+import { isInside, type LocalKind } from './convert/sources.ts';
 
 /** A ConfigMap has a key and an item for each file. */
 const maxFiles = 200;
@@ -30,7 +31,30 @@ function statOf(localPath: string): Stats | undefined {
 }
 
 /**
- * Returns null if the content has more than `maxBytes`, or too many files. Links are followed.
+ * Returns the paths in a folder that must not leave this computer: signing keys, recipes, files of variables,
+ * links to the outside, and those in `named`.
+ */
+export function findPrivate(folder: string, named: ReadonlySet<string>): readonly string[] {
+  const top = realpathSync(folder);
+  if (!statSync(top).isDirectory()) return isSecretRecipe(top) ? [folder] : [];
+  if (isTrivetFolder(top)) return [folder];
+  const isOwn = (one: string) =>
+    named.has(one) || (/\.env$|^\.env\./.test(path.basename(one)) && kindOf(one) === 'file');
+  const search = (place: string): readonly string[] =>
+    readdirSync(place, { withFileTypes: true }).flatMap((entry) => {
+      const inner = path.join(place, entry.name);
+      if (entry.isSymbolicLink()) {
+        const target = statOf(inner) && realpathSync(inner);
+        return target === undefined || isInside(target, top) ? [] : [inner];
+      }
+      if (isOwn(inner) || isSecretRecipe(inner) || isTrivetFolder(inner)) return [inner];
+      return entry.isDirectory() && entry.name !== '.git' ? search(inner) : [];
+    });
+  return search(folder);
+}
+
+/**
+ * Returns null if the content has more than `maxBytes`, too many files, or a link, which only an image keeps.
  * @param excluded absolute paths below the folder that are left out
  */
 export function readSmall(
@@ -42,8 +66,8 @@ export function readSmall(
   let leftBytes = maxBytes;
   const read = (steps: readonly string[]): boolean => {
     const place = path.join(localPath, ...steps);
-    const stats = statSync(place);
-    if (files.length >= maxFiles || steps.length > maxDepth) return false;
+    const stats = (steps.length === 0 ? statSync : lstatSync)(place);
+    if (files.length >= maxFiles || steps.length > maxDepth || stats.isSymbolicLink()) return false;
     if (stats.isDirectory()) {
       const names = readdirSync(place).filter(
         (name) => name !== '.git' && !excluded.has(path.join(place, name)),

@@ -44,7 +44,8 @@ export class RecipeImages implements ImageSupply {
     this.#context = context;
   }
 
-  async ofService(conversion: Conversion, key: string, service: ComposeService): Promise<ComposeService> {
+  async ofService(conversion: Conversion, key: string, given: ComposeService): Promise<ComposeService> {
+    let service = given;
     const at = ['services', key];
     const name = service.image ?? localReference(objectName(key));
     if (!isReference(name)) {
@@ -59,6 +60,7 @@ export class RecipeImages implements ImageSupply {
     const entry =
       this.entries.find(({ image }) => image.reference === reference) ??
       this.#entryOf(conversion, key, reference);
+    if (entry?.image.user) service = { user: entry.image.user, ...service };
     if (entry?.image.node) {
       const node = withoutOwnFiles(entry.image.node, this.#context.directory, privateFiles(conversion));
       entry.image = { ...entry.image, node };

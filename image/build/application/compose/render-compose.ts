@@ -6,13 +6,17 @@ import type { ParsedManifest } from '../../../../runtime/components/manifests/pa
 import { BuildError } from '../../../base/build-error.ts';
 import { composeOptionsOf, type RecipeCompose } from '../../recipe/compose-schema.ts';
 import { missingNamespaces } from '../render/chart-objects.ts';
+import { fillersOf } from './convert/claims.ts';
 import { type ComposeSite, Conversion } from './convert/conversion.ts';
 import { convertProject } from './convert/convert-project.ts';
 import { type LocalContent, Shipping } from './convert/shipped.ts';
-import { isInside, type Mount, planMounts } from './convert/sources.ts';
+import { type Mount, planMounts } from './convert/sources.ts';
 import { findComposeFiles, loadProject } from './load/load-project.ts';
 import type { ComposeService, KeyPath } from './load/model.ts';
-import { kindOf, readSmall } from './local-files.ts';
+import { findPrivate, kindOf, readSmall } from './local-files.ts';
+
+/** A message names at most this many files. */
+const maxNamed = 8;
 
 /** A recipe can make images, and a fleet can only name them. */
 export interface ImageSupply {
@@ -73,11 +77,12 @@ export async function renderCompose(rendering: ComposeRendering): Promise<readon
   for (const [key, service] of services)
     conversion.replaceService(key, await images.ofService(conversion, key, service));
   const mounts = planMounts(conversion, { kindOf, home: shell.HOME ?? homedir() });
-  const privatePaths = [...rendering.privatePaths, path.join(loaded.directory, '.env'), ...(envFiles ?? [])];
+  const privatePaths = [...rendering.privatePaths, ...(envFiles ?? [])];
   const contents = readContents(conversion, [...mounts.values()].flat(), { ...rendering, privatePaths });
   convertProject({
     conversion,
     mounts,
+    fillers: fillersOf(mounts),
     shipping: new Shipping(conversion, contents),
     toolsImage: images.toolsImage,
   });
@@ -110,8 +115,8 @@ function readContents(
         return localPath === undefined ? [] : { localPath, at: [section, source, 'file'] };
       });
   const mounted = mounts.flatMap(({ at, source }) =>
-    source.kind === 'shipped' || (source.kind === 'claim' && source.isSeeded)
-      ? { at, localPath: source.localPath! }
+    source.kind !== 'volume' && source.localPath && (source.kind === 'shipped' || source.isSeeded)
+      ? { at, localPath: source.localPath }
       : [],
   );
   const claimed = mounts.flatMap(({ source }) => (source.kind === 'claim' ? (source.localPath ?? []) : []));
@@ -123,12 +128,21 @@ function readContents(
   const contents = new Map<string, LocalContent>();
   let leftBytes = images.inlineBytes;
   const read = (at: KeyPath, localPath: string): LocalContent => {
-    const files = readSmall(localPath, excluded, leftBytes);
+    const hidden = findPrivate(localPath, excluded);
+    if (hidden[0] === localPath)
+      conversion.refuse(at, 'this has the keys or the secret of your site. Remove the mount.');
+    const unexpected = hidden
+      .filter((one) => !claimed.includes(one))
+      .map((one) => path.relative(localPath, one));
+    if (unexpected.length > 0)
+      conversion.warn(
+        at,
+        `these may be private, and are left out: ${unexpected.slice(0, maxNamed).join(', ')}. If the service needs one, mount it by itself.`,
+      );
+    const files = readSmall(localPath, new Set(hidden), leftBytes);
     leftBytes -= (files ?? []).reduce((sum, { bytes }) => sum + bytes.length, 0);
     if (files !== null) return { files };
-    const inner = [...excluded].find(
-      (one) => one !== localPath && isInside(one, localPath) && kindOf(one) !== 'missing',
-    );
+    const [inner] = hidden;
     const image =
       inner === undefined
         ? images.ofContent(loaded.placeOf(at), localPath, kindOf(localPath) !== 'file')
@@ -137,8 +151,8 @@ function readContents(
     conversion.refuse(
       at,
       inner === undefined
-        ? `the shipped files are too many, or have more than ${images.inlineBytes / 1024} KiB together. Put them into an image.`
-        : `the folder is so large that it is shipped whole, but ${inner} must stay out. Mount only the folders that the service needs.`,
+        ? `the shipped files are too many, have links, or have more than ${images.inlineBytes / 1024} KiB together. Put them into an image.`
+        : `the folder is large or has links, so it is shipped whole, but ${inner} must stay out. Mount only the folders that the service needs.`,
     );
     return { files: [] };
   };

@@ -177,3 +177,24 @@ t.test('an image of the recipe that does not exist is a fault', async (t) => {
   const file = 'services: { a: { image: trivet.local/app:2 } }';
   await t.rejects(openCompose(t).render(file), /services.a: the recipe has no image trivet.local.app:2/);
 });
+
+t.test('an internal network publishes nothing, and two networks cannot have one name', async (t) => {
+  const { render } = openCompose(t);
+  const file = `
+services:
+  a: { image: a:1, ports: ["15432:5432"], networks: { back: { aliases: [api] } } }
+  b: { image: a:1, networks: { front: { aliases: [ALIAS] } } }
+networks: { front: {}, back: { internal: true } }
+`;
+  const { titles, warnings, objects } = await render(file);
+  t.notMatch(titles.join() + JSON.stringify(objects), /published|15432/);
+  t.match(warnings, [/line 3: services.a.ports: nothing is published/]);
+  await t.rejects(render(file.replace('ALIAS', 'api')), /a has the name api too/);
+});
+
+t.test('changed variables leave those of the previous version alone', async (t) => {
+  const { render } = openCompose(t);
+  const secretOf = async (value: number) =>
+    (await render(`services: { a: { image: a:1, environment: { V: ${value} } } }`)).find('Secret').metadata;
+  t.notSame(await secretOf(1), await secretOf(2));
+});

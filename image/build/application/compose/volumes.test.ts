@@ -2,9 +2,11 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { symlinkSync } from 'node:fs';
 import t from 'tap';
 import { listAt, stringAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { addImage, tarOf } from '../../containers/testing/write-layout.ts';
+import { imageKeyFile, publicKeyFile } from '../../signing/key-files.ts';
 import { hostArchitecture } from '../../tools/tools.ts';
 import { openCompose } from './testing/open-compose.ts';
 
@@ -26,7 +28,16 @@ t.test('a writable folder becomes a claim, and its files are shipped only on req
   t.notMatch(JSON.stringify(objects), 'test rows');
   t.match(warnings, [/becomes the empty claim folder-app-db.*\.\/app\/db: \{ seed: true/]);
   t.has(pod('a'), {
-    containers: [{ volumeMounts: [{ readOnly: true }, { subPath: 'data' }, { subPath: 'data/logs' }] }],
+    containers: [
+      {
+        volumeMounts: [
+          { mountPath: '/www/db', readOnly: true },
+          { mountPath: '/www' },
+          { subPath: 'data' },
+          { subPath: 'data/logs' },
+        ],
+      },
+    ],
   });
   t.has(find('Deployment a'), { spec: { strategy: { type: 'Recreate' } } });
   const seeded = await render(
@@ -158,4 +169,42 @@ secrets: { pin: { file: app/pin } }
   t.strictSame(recipe.images[0]?.node?.exclude?.length, 2);
   t.match(recipe.images[0]?.node?.exclude, [/data/, /pin/]);
   t.has(pod('app'), { containers: [{ command: ['node', 'a.js', '-v'] }] });
+});
+
+t.test('a shipped folder has no signing keys, recipes, variables or foreign files', async (t) => {
+  const { render, write, at } = openCompose(t);
+  write({
+    'src/page': 'public',
+    [`src/signing/${imageKeyFile}`]: 'hush',
+    [`src/signing/${publicKeyFile}`]: '',
+    'src/other.yaml': 'cluster:\n  secret: hush',
+    'src/sub/prod.env': 'hush',
+    outside: 'hush',
+  });
+  symlinkSync('../outside', at('src/link'));
+  const { objects, warnings } = await render(service('./src:/src:ro'));
+  t.match(JSON.stringify(objects), 'public');
+  t.notMatch(JSON.stringify(objects), 'hush');
+  t.match(warnings, [/left out: link, other.yaml, signing, sub.prod.env/]);
+  await t.rejects(render(service('./src/signing:/k:ro')), /this has the keys/);
+  write({ 'src/big': Buffer.alloc(2 ** 20) });
+  await t.rejects(render(service('./src:/src:ro')), /must stay out/);
+});
+
+t.test('a read-only folder shows the claims in it, and a volume’s name decides its claim', async (t) => {
+  const { pod, titles } = await openCompose(t).render(`
+services:
+  db: { image: a:1, volumes: [./store/db:/db, renamed:/a, same:/b, /var/log/db:/log] }
+  backup: { image: a:1, volumes: [./store:/source:ro] }
+volumes: { renamed: { name: r_old }, same: { name: r_old } }
+`);
+  const [container] = listAt(pod('backup'), 'containers');
+  t.has(listAt(container, 'volumeMounts'), [
+    { mountPath: '/source/db', subPath: 'data', readOnly: true },
+    { mountPath: '/source' },
+  ]);
+  t.strictSame(
+    titles.filter((one) => one.startsWith('Persistent')).map((one) => one.split(' ')[1]),
+    ['folder-store-db', 'old', 'path-var-log-db'],
+  );
 });

@@ -1,5 +1,5 @@
 /** Chooses the files of a Node project's folder that belong into its image. */
-import { existsSync, lstatSync, readdirSync } from 'node:fs';
+import { existsSync, lstatSync, readdirSync, readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { messageOf } from '../../../../runtime/base/message-of.ts';
@@ -15,6 +15,9 @@ const neverIncluded = /(^|\/)(node_modules|\.npmrc|\.env|\.env\.[^/]*)$/;
 /** The packages follow from these files, so the project's digest must cover them. */
 const alwaysIncluded = ['!package.json', '!package-lock.json', '!npm-shrinkwrap.json'];
 
+/** Larger YAML files are data. */
+const maxRecipeBytes = 2 ** 20;
+
 export async function readProjectFiles(
   folder: string,
   exclude: readonly string[] = [],
@@ -23,7 +26,7 @@ export async function readProjectFiles(
   const ignored = existsSync(ignoreFile) ? (await readFile(ignoreFile, 'utf8')).replace(/^\uFEFF/, '') : '';
   const { keeps, visits } = filterOf([...ignored.split(/\r?\n/), ...exclude, ...alwaysIncluded]);
   return readFolder(folder, {
-    keeps,
+    keeps: (name) => keeps(name) && !isSecretRecipe(path.join(folder, name)),
     visits: (name) => !neverIncluded.test(name) && visits(name) && !isTrivetFolder(path.join(folder, name)),
   });
 }
@@ -57,8 +60,19 @@ export function withoutOwnFiles(
   return { ...node, exclude: [...(node.exclude ?? []), ...inside.map(patternFor)] };
 }
 
+/** Recognizes any recipe with a cluster's secret, also one that is not being built. */
+export function isSecretRecipe(file: string): boolean {
+  if (!/\.ya?ml$/.test(file)) return false;
+  const stats = lstatSync(file);
+  return (
+    stats.isFile() &&
+    stats.size < maxRecipeBytes &&
+    /^cluster:.*\bsecret:/ms.test(readFileSync(file, 'latin1'))
+  );
+}
+
 /** Recognizes signing keys and the output of builds by their files, because options can put them anywhere. */
-function isTrivetFolder(folder: string): boolean {
+export function isTrivetFolder(folder: string): boolean {
   if (!lstatSync(folder).isDirectory()) return false;
   const names = readdirSync(folder);
   if (names.includes(imageKeyFile) && names.includes(publicKeyFile)) return true;

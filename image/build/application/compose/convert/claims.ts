@@ -54,3 +54,15 @@ export function tiedGroups(
   }
   return tied;
 }
+
+export function fillersOf(
+  mounts: ReadonlyMap<string, readonly Mount[]>,
+): ReadonlyMap<Claim, readonly string[]> {
+  const uses = [...mounts].flatMap(([key, own]) =>
+    claimsIn(own.filter(({ written }) => written.type === 'volume' && !written.volume?.nocopy)).map(
+      (claim) => ({ key, claim }),
+    ),
+  );
+  const byClaim = Map.groupBy(uses, ({ claim }) => claim);
+  return new Map([...byClaim].map(([claim, same]) => [claim, same.map(({ key }) => key).sort()]));
+}

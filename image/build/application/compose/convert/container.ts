@@ -2,7 +2,7 @@
 import { listAt, objectAt } from '../../../../../runtime/kubernetes/api/objects/read-path.ts';
 import type { ComposeService } from '../load/model.ts';
 import { type Conversion, unlessEmpty } from './conversion.ts';
-import { literal, objectName } from './names.ts';
+import { literal, objectName, shortHash } from './names.ts';
 import { reportIgnored } from './other-keys.ts';
 import type { Member, PodGroup } from './pod-groups.ts';
 import type { PodInputs, PodVolumes } from './pod-volumes.ts';
@@ -68,7 +68,8 @@ function environmentOf(conversion: Conversion, { key, at, service }: Member): ob
   const { usual = [], odd = [] } = Object.groupBy(all, ([name]) =>
     /^[A-Za-z_][\w.-]*$/.test(name) ? 'usual' : 'odd',
   );
-  const name = `${objectName(key)}-environment`;
+  // A pod of the previous version that restarts during a release must get its own variables.
+  const name = `${objectName(key)}-environment-${shortHash(JSON.stringify(usual))}`;
   if (usual.length > 0)
     conversion.add(
       [...at, 'environment'],

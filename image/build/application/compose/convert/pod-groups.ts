@@ -21,6 +21,8 @@ export interface PodGroup {
   readonly members: readonly Member[];
   readonly runsOnce: boolean;
   readonly hasHostNetwork: boolean;
+  /** Whether it has no network that leads to the outside. */
+  readonly isInternal: boolean;
 }
 
 /** Returns the group of each service, by the service's name. */
@@ -50,6 +52,9 @@ export function groupServices(conversion: Conversion): ReadonlyMap<string, PodGr
       members: [leader, ...together.filter((one) => one !== leader)],
       runsOnce: runsOnce(leader),
       hasHostNetwork: leader.service.network_mode === 'host',
+      isInternal:
+        leader.service.network_mode !== 'host' &&
+        networksOf(leader.service).every((name) => conversion.project.networks[name]?.internal),
     };
     for (const member of together) {
       groups.set(member.key, group);
@@ -57,6 +62,14 @@ export function groupServices(conversion: Conversion): ReadonlyMap<string, PodGr
     }
   }
   return groups;
+}
+
+export function networksOf({
+  network_mode: mode,
+  networks = { default: null },
+}: ComposeService): readonly string[] {
+  if (mode === undefined) return Object.keys(networks);
+  return mode === 'none' ? [] : ['default'];
 }
 
 export const completed = 'service_completed_successfully';
@@ -77,7 +90,21 @@ function checkMember(conversion: Conversion, member: Member, group: PodGroup, ru
       [...at, 'network_mode'],
       'a service that runs once cannot share a network. Let it reach the other service by its name.',
     );
-  if (restart === 'no' && !runsOnce && extension.once === undefined)
+  for (const [name, { condition, required, restart: follows }] of Object.entries(service.depends_on ?? {})) {
+    const place = [...at, 'depends_on', name];
+    // Links and shared networks imply this key.
+    if (follows && conversion.loaded.placeOf(place).includes('depends_on'))
+      conversion.warn(
+        [...place, 'restart'],
+        'has no effect. The other service keeps its address when it restarts.',
+      );
+    if (!required && condition === completed && Object.hasOwn(conversion.project.services, name))
+      conversion.warn(
+        [...place, 'required'],
+        `has no effect: a release fails if ${name} fails. Let its command end with 0.`,
+      );
+  }
+  if (/^(no|on-failure:\d+)$/.test(restart ?? '') && !runsOnce && extension.once === undefined)
     conversion.warn(
       [...at, 'restart'],
       'the service is started again whenever it ends. If it should run once for each version, add "x-trivet: { once: true }".',

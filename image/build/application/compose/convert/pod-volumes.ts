@@ -1,11 +1,20 @@
 /** Collects the volumes of one pod, and the init containers that prepare them. Pure. */
 import path from 'node:path';
+import { stringAt } from '../../../../../runtime/kubernetes/api/objects/read-path.ts';
 import type { ComposeFileUse } from '../load/model.ts';
 import type { Conversion } from './conversion.ts';
 import { literal, objectName } from './names.ts';
 import { reportIgnored } from './other-keys.ts';
 import type { Member } from './pod-groups.ts';
-import { copyContent, copyTools, dataFolder, prepareClaims, seedClaim, toolsFolder } from './scripts.ts';
+import {
+  copyContent,
+  copyTools,
+  dataFolder,
+  prepareClaims,
+  requireForeignClaims,
+  seedClaim,
+  toolsFolder,
+} from './scripts.ts';
 import { contentName, type Delivery, type Shipping } from './shipped.ts';
 import { type Claim, type Mount, memoryVolume } from './sources.ts';
 
@@ -21,6 +30,8 @@ export interface PodInputs {
   readonly conversion: Conversion;
   readonly shipping: Shipping;
   readonly mounts: ReadonlyMap<string, readonly Mount[]>;
+  /** The services whose images may fill a volume. */
+  readonly fillers: ReadonlyMap<Claim, readonly string[]>;
   /** An image with a static BusyBox. */
   readonly toolsImage: string;
 }
@@ -44,7 +55,12 @@ export class PodVolumes {
     const { key, service } = member;
     const planned = this.#inputs.mounts.get(key) ?? [];
     const others = [
-      ...(service.tmpfs ?? []).map((item) => {
+      ...(service.tmpfs ?? []).map((item, index) => {
+        if (/[:,](uid|gid|mode|noexec)\b/.test(item))
+          this.#inputs.conversion.warn(
+            [...member.at, 'tmpfs', index],
+            'only "size" has an effect. All users can write to the folder, and run its files.',
+          );
         const size = /\bsize=(\d+)([kmg]?)/i.exec(item);
         const bytes = size
           ? Number(size[1]) * 1024 ** ' kmg'.indexOf(size[2]?.toLowerCase() || ' ')
@@ -60,6 +76,7 @@ export class PodVolumes {
     const targets = [...planned.map(({ written }) => written.target), ...others.map((one) => one.mountPath)];
     const mounts = planned.map((one) => this.#mount(one, targets));
     this.#prepare(member, planned, owner);
+    this.#checkExternal(member, planned);
     return [...mounts, ...others];
   }
 
@@ -114,6 +131,8 @@ export class PodVolumes {
         mountPropagation,
       };
     }
+    if (source.localPath === null)
+      return { name: this.#add('folder', { emptyDir: {} }), mountPath: written.target };
     const delivery = this.#inputs.shipping.ofPath(at, source.localPath);
     // The engine cannot create the mount point of an inner mount in a read-only volume.
     const hasInner = targets.some((one) => one.startsWith(`${written.target.replace(/\/$/, '')}/`));
@@ -149,14 +168,40 @@ export class PodVolumes {
         );
       const how = written.type === 'volume' ? 'fill' : 'own';
       const isUntouched = written.type === 'volume' ? written.volume?.nocopy : written.read_only;
-      return [isUntouched ? 'make' : how, root.mountPath, path.posix.join(dataFolder, below), written.target];
+      const sharers = (this.#inputs.fillers.get(source) ?? []).map(objectName).join(' ');
+      return [
+        isUntouched ? 'make' : how,
+        root.mountPath,
+        path.posix.join(dataFolder, below),
+        written.target,
+        sharers,
+      ];
     });
     if (args.length > 0)
       this.run(
         `claims-${objectName(key)}`,
         service.image ?? '',
         prepareClaims,
-        [key, owner, ...args],
+        [objectName(key), owner, ...args],
+        [...roots.values()],
+      );
+  }
+
+  #checkExternal({ key }: Member, planned: readonly Mount[]): void {
+    const roots = new Map<string, VolumeMount>();
+    for (const { source, below } of planned) {
+      const claim =
+        source.kind === 'volume' ? stringAt(source.volume, 'persistentVolumeClaim', 'claimName') : '';
+      if (claim === '' || below.split('/')[0] === dataFolder) continue;
+      const mountPath = `/.trivet/claims/${claim}`;
+      roots.set(mountPath, { name: this.#claim({ name: claim }), mountPath, readOnly: true });
+    }
+    if (roots.size > 0)
+      this.run(
+        `check-${objectName(key)}`,
+        null,
+        requireForeignClaims,
+        [...roots.keys()],
         [...roots.values()],
       );
   }
@@ -184,7 +229,7 @@ export class PodVolumes {
     });
   }
 
-  #claim({ name }: Claim): string {
+  #claim({ name }: Pick<Claim, 'name'>): string {
     return this.#add('claim', { persistentVolumeClaim: { claimName: name } });
   }
 

@@ -1,7 +1,7 @@
 /** Keeps services apart that have no network in common. Pure. */
 import type { Conversion } from './conversion.ts';
 import { nameLabel, objectName, projectLabel } from './names.ts';
-import type { PodGroup } from './pod-groups.ts';
+import { networksOf as networksOfService, type PodGroup } from './pod-groups.ts';
 import { isLoopback, publishedPorts } from './ports.ts';
 
 const dns = {
@@ -20,10 +20,7 @@ const outsiders = {
   podSelector: { matchExpressions: [{ key: projectLabel, operator: 'DoesNotExist' }] },
 };
 
-function networksOf({ leader: { service } }: PodGroup): readonly string[] {
-  if (service.network_mode === undefined) return Object.keys(service.networks ?? { default: null });
-  return service.network_mode === 'none' ? [] : ['default'];
-}
+const networksOf = ({ leader }: PodGroup) => networksOfService(leader.service);
 
 export function networkLabels(group: PodGroup): Readonly<Record<string, string>> {
   return Object.fromEntries(networksOf(group).map((name) => [`trivet/network-${objectName(name)}`, 'true']));
@@ -35,7 +32,7 @@ export function addPolicies(conversion: Conversion, groups: readonly PodGroup[])
   const isOpen = [...sizes.values()].some(({ length }) => length === own.length);
   for (const group of own) {
     const networks = networksOf(group);
-    const isInternal = networks.every((name) => conversion.project.networks[name]?.internal);
+    const { isInternal } = group;
     if (isOpen && !isInternal) continue;
     const neighbours = Object.entries(networkLabels(group)).map(([key, value]) => ({
       podSelector: { matchLabels: { [key]: value } },

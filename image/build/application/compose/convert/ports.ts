@@ -11,12 +11,12 @@ export type PublishedPort = ComposePort & { readonly number: number; readonly at
 const machinePorts = [22, 6443, 7443, 10_250];
 const ingressPorts = [80, 443];
 
-/** Includes ports on loopback. Docker ignores the ports of a service on the host's network. */
+/** Includes ports on loopback. As in Docker, the host's network and internal networks publish nothing. */
 export function publishedPorts(
   { at, service }: Member,
-  { hasHostNetwork }: PodGroup,
+  { hasHostNetwork, isInternal }: PodGroup,
 ): readonly PublishedPort[] {
-  const all = (hasHostNetwork ? [] : (service.ports ?? [])).map((port, index) => ({
+  const all = (hasHostNetwork || isInternal ? [] : (service.ports ?? [])).map((port, index) => ({
     ...port,
     // Docker takes any free port of a range. Without a number it takes a random one, which nobody could find.
     number: Number.parseInt(port.published ?? '', 10) || port.target,
@@ -47,6 +47,11 @@ export function addPublishing(conversion: Conversion, groups: readonly PodGroup[
   const taken = new Map<string, KeyPath>();
   for (const { group, member } of members) {
     const all = publishedPorts(member, group);
+    if (group.isInternal && member.service.ports?.some((port) => !isLoopback(port)))
+      conversion.warn(
+        [...member.at, 'ports'],
+        'nothing is published, as in Docker, because the service has only internal networks. Add another network.',
+      );
     for (const port of all) checkPort(conversion, port, taken, hasIngress);
     const open = all.filter((port) => !isLoopback(port));
     if (open.length > 0 && conversion.site.publishing !== 'none')

@@ -7,6 +7,7 @@ import {
   mkdirSync,
   readdirSync,
   readFileSync,
+  rmSync,
   statSync,
   symlinkSync,
   writeFileSync,
@@ -17,7 +18,7 @@ import path from 'node:path';
 import { promisify } from 'node:util';
 import t, { type Test } from 'tap';
 import { debianFiles } from '../../../packages/testing/debian-programs.ts';
-import { listensOnAny, prepareClaims, seedClaim, toolsFolder } from './scripts.ts';
+import { listensOnAny, prepareClaims, requireForeignClaims, seedClaim, toolsFolder } from './scripts.ts';
 
 t.setTimeout(300_000);
 const run = promisify(execFile);
@@ -36,7 +37,7 @@ async function openClaim(t: Test) {
   const script = (text: string, ...args: string[]) =>
     run(busybox, ['sh', '-c', text.replaceAll(toolsFolder, at('tools')), 'script', ...args]);
   const prepare = (service: string, how: string, target: string, user = '') =>
-    script(prepareClaims, service, user, how, at('claim'), 'data', at(target));
+    script(prepareClaims, service, user, how, at('claim'), 'data', at(target), 'other proxy web');
   return { at, script, prepare, read: (name: string) => readFileSync(at(`claim/data/${name}`), 'utf8') };
 }
 
@@ -56,7 +57,9 @@ t.test('an empty volume gets the files and owner of the first image that has the
 t.test('an interrupted copy is repeated, and other services wait for it', asRoot, async (t) => {
   const { at, prepare, read } = await openClaim(t);
   mkdirSync(at('claim/data'));
-  writeFileSync(at('claim/data/a b'), 'fi');
+  mkdirSync(at('claim/new-web'));
+  writeFileSync(at('claim/new-web/a b'), 'fi');
+  writeFileSync(at('claim/compose-volume'), '');
   symlinkSync('web', at('claim/filling'));
   const other = prepare('other', 'fill', 'other').then(() => read('a b'));
   await prepare('web', 'fill', 'image');
@@ -80,7 +83,31 @@ t.test('shipped content fills only a new claim', asRoot, async (t) => {
   t.equal(statSync(at('claim/data/inner/c')).uid, 70);
   await script(seedClaim, at('other'), at('claim'));
   t.equal(read('a b'), 'first');
-  t.strictSame(readdirSync(at('claim')), ['data', 'lost+found']);
+  t.strictSame(readdirSync(at('claim')), ['compose-volume', 'data', 'lost+found']);
+});
+
+t.test('a new volume gets an image’s files even if another service has written first', asRoot, async (t) => {
+  const { at, prepare, read } = await openClaim(t);
+  await prepare('proxy', 'fill', 'missing');
+  writeFileSync(at('claim/data/a b'), 'written');
+  await prepare('web', 'fill', 'image');
+  t.strictSame([read('a b'), read('inner/c')], ['written', 'c']);
+  rmSync(at('claim/data/inner'), { recursive: true });
+  for (const service of ['web', 'other', 'later']) await prepare(service, 'fill', 'image');
+  t.strictSame(readdirSync(at('claim/data')), ['a b'], 'deleted files do not return');
+});
+
+t.test('a claim with the other layout stops its service', asRoot, async (t) => {
+  const { at, script, prepare } = await openClaim(t);
+  writeFileSync(at('claim/rows'), '');
+  await t.resolves(script(requireForeignClaims, at('claim')));
+  await t.rejects(prepare('web', 'fill', 'image'), /mark its volume as external/);
+  rmSync(at('claim/rows'));
+  await prepare('web', 'fill', 'image');
+  await t.rejects(
+    script(requireForeignClaims, at('claim')),
+    /the claim claim has its files in the folder data/,
+  );
 });
 
 t.test('listensOnAny passes if one of the ports is open', async (t) => {

@@ -5,6 +5,7 @@
 
 /** A claim has the volume in this folder, so that the scripts' own marks and `lost+found` are not in it. */
 export const dataFolder = 'data';
+const claimMark = 'compose-volume';
 /** A pod that has the tools finds BusyBox and its commands here, whatever its image is. */
 export const toolsFolder = '/.trivet/tools';
 
@@ -38,8 +39,29 @@ export const copyContent = `${start}rm -rf "$2"
 cp -a "$1" "$2"
 `;
 
+/** Marks a claim that has `dataFolder`. A claim with other files fails, so that its service does not start empty. */
+const enterClaim = `enter() {
+  cd "$1"
+  [ ! -e ${claimMark} ] || return 0
+  if [ -n "$(find . -mindepth 1 -maxdepth 1 ! -name lost+found ! -name ${claimMark})" ] && [ ! -e ${claimMark} ]; then
+    echo "the claim \${1##*/} has files from a manifest's workload: mark its volume as external" >&2
+    exit 1
+  fi
+  touch ${claimMark}
+  sync -f .
+}
+`;
+
+/** The opposite check, for external volumes. Arguments: CLAIM, repeated. */
+export const requireForeignClaims = `${start}for claim; do
+  [ -e "$claim/${claimMark}" ] || continue
+  echo "the claim \${claim##*/} has its files in the folder ${dataFolder}: give its mount the subpath ${dataFolder}, or remove external" >&2
+  exit 1
+done
+`;
+
 /** Fills a new claim with shipped content. Arguments: FROM CLAIM. */
-export const seedClaim = `${start}cd "$2"
+export const seedClaim = `${start}${enterClaim}enter "$2"
 [ ! -e ${dataFolder} ] || exit 0
 new=$(mktemp -d new-XXXXXX)
 cp -a "$1" "$new/content"
@@ -54,13 +76,17 @@ sync -f .
 
 /**
  * Runs in the service's own image, without its mounts. Arguments: SERVICE USER, and then for each mount
- * HOW CLAIM BELOW TARGET. `fill` gives an empty volume the image's files, `own` gives a new folder an owner
- * who can write to it, and `make` only creates it. The link `filling` is both a lock and the sign of an
- * unfinished copy.
+ * HOW CLAIM BELOW TARGET SHARERS. `fill` gives an empty volume the image's files, `own` gives a new folder an
+ * owner who can write to it, and `make` only creates it.
+ *
+ * Docker fills a volume before any service starts. So each service that shares a new volume is `owed` its
+ * turn, even if another one has written by then, until one image has had files. The link `filling` is both a
+ * lock and the sign of an unfinished copy.
  */
-export const prepareClaims = `${start}service=$1 user=$2
+export const prepareClaims = `${start}${enterClaim}service=$1 user=$2
 shift 2
 is_empty() { [ -d "$1" ] && [ -z "$(find "$1" -mindepth 1 -print -quit)" ]; }
+is_due() { [ -e "owed-$service" ] || is_empty "$1"; }
 fill() {
   waited=0
   while [ -L filling ] && [ "$(readlink filling)" != "$service" ]; do
@@ -68,16 +94,23 @@ fill() {
     [ "$waited" -lt 600 ] || rm -f filling
     sleep 1
   done
-  [ -d "$2" ] || return 0
+  [ -d "$2" ] || { rm -f "owed-$service"; return; }
   if [ ! -L filling ]; then
-    is_empty "$1" || return 0
+    is_due "$1" || return 0
     ln -s "$service" filling 2>/dev/null || { [ -L filling ] && fill "$@"; return; }
-    is_empty "$1" || { rm -f filling; return; }
+    is_due "$1" || { rm -f filling; return; }
     sync -f .
   fi
-  cp -a "$2/." "$1"
-  chown "$(stat -Lc %u:%g "$2")" "$1"
-  chmod "$(stat -Lc %a "$2")" "$1"
+  if is_empty "$1" || [ "$(stat -c %u:%a "$1")" = 0:777 ]; then
+    chown "$(stat -Lc %u:%g "$2")" "$1"
+    chmod "$(stat -Lc %a "$2")" "$1"
+  fi
+  rm -rf "new-$service"
+  cp -a "$2/." "new-$service"
+  sync -f .
+  find "new-$service" -mindepth 1 -maxdepth 1 -exec mv -n {} "$1/" ";"
+  is_empty "$2/" || rm -f owed-*
+  rm -rf "new-$service" "owed-$service"
   sync -f .
   rm -f filling
   sync -f .
@@ -91,10 +124,11 @@ own() {
 }
 make() { :; }
 while [ $# -gt 0 ]; do
-  cd "$2"
+  enter "$2"
+  [ -e ${dataFolder} ] || for sharer in $5; do touch "owed-$sharer"; done
   [ -e "./$3" ] || (umask 0; mkdir -p "./$3")
   "$1" "./$3" "$4"
-  shift 4
+  shift 5
 done
 `;
 

@@ -6,7 +6,7 @@ import {
 } from '../../../../../runtime/kubernetes/network/service-annotations.ts';
 import type { Conversion } from './conversion.ts';
 import { nameLabel } from './names.ts';
-import { dependenciesOf, type PodGroup } from './pod-groups.ts';
+import { dependenciesOf, networksOf, type PodGroup } from './pod-groups.ts';
 import { servicePort } from './ports.ts';
 import { hasHealthcheck } from './probes.ts';
 
@@ -30,6 +30,7 @@ export function addNames(conversion: Conversion, groups: ReadonlyMap<string, Pod
       ),
     ),
   );
+  const owners = new Map<string, PodGroup>();
   for (const group of new Set(groups.values())) {
     if (group.runsOnce) continue;
     const { name, leader, members } = group;
@@ -43,6 +44,17 @@ export function addNames(conversion: Conversion, groups: ReadonlyMap<string, Pod
     const aliases = [...new Set(all.flatMap((one) => one?.toLowerCase() ?? []))].filter(
       (one) => one !== name,
     );
+    for (const one of [name, ...aliases]) {
+      const other = owners.get(one) ?? group;
+      const [own, others] = [group, other].map((each) => networksOf(each.leader.service).toSorted().join());
+      // Services with the same alias share the visitors, but a Service's own name hides an alias.
+      if (other !== group && (own !== others || one === name || one === other.name))
+        conversion.refuse(
+          leader.at,
+          `${other.leader.key} has the name ${one} too, and all networks have the same names. Rename one.`,
+        );
+      owners.set(one, group);
+    }
     if (aliases.length > maxAliases)
       conversion.refuse(leader.at, `it has more than ${maxAliases} names. Remove some aliases.`);
     const annotations = {

@@ -3,6 +3,7 @@ import path from 'node:path';
 import type { ComposeMount, KeyPath } from '../load/model.ts';
 import type { Conversion } from './conversion.ts';
 import { type VolumeExtension, volumeExtensions } from './extensions.ts';
+import { hostPathOf } from './host-paths.ts';
 import { objectName } from './names.ts';
 
 export interface Claim {
@@ -18,8 +19,8 @@ export interface Claim {
 
 export type Source =
   | Claim
-  /** A file or folder of the project. */
-  | { readonly kind: 'shipped'; readonly localPath: string }
+  /** A file or folder of the project. Null for a folder that has only claims in it. */
+  | { readonly kind: 'shipped'; readonly localPath: string | null }
   /** A volume of the pod that needs no preparation. */
   | { readonly kind: 'volume'; readonly volume: object };
 
@@ -39,17 +40,6 @@ export interface LocalView {
   readonly home: string;
 }
 
-const ofMachine =
-  /^\/($|(dev|sys|proc|run\/udev|(usr\/)?lib\/(modules|firmware)|var\/log|etc\/(machine-id|os-release|hostname))(\/|$))/;
-const ofEngine = /(docker|podman|balena(-engine)?|containerd)\.sock$|^\/var\/lib\/docker(\/|$)/;
-const leftOut: readonly (readonly [RegExp, string])[] = [
-  [
-    /^\/(etc\/(localtime|timezone)$|usr\/share\/zoneinfo)/,
-    'The machines run in UTC: set the variable TZ instead.',
-  ],
-  [/^(\/var)?\/run\/dbus(\/|$)/, 'Containers cannot reach the machine’s D-Bus.'],
-];
-
 /** Returns the mounts of each service. */
 export function planMounts(conversion: Conversion, view: LocalView): ReadonlyMap<string, readonly Mount[]> {
   const planner = new MountPlanner(conversion, view);
@@ -68,10 +58,14 @@ export function planMounts(conversion: Conversion, view: LocalView): ReadonlyMap
         mode === 'ro' ? { ...one, written: { ...one.written, read_only: true } } : one,
       );
     });
-    const own = volumes.flatMap(
-      (one, index) => planner.plan(key, ['services', key, 'volumes', index], one) ?? [],
-    );
-    const all = [...new Map([...inherited, ...own].map((one) => [one.written.target, one])).values()];
+    const planned = volumes.map((one, index) => planner.plan(key, ['services', key, 'volumes', index], one));
+    const [inner, own] = [
+      planned.flatMap((list) => list.slice(1)),
+      planned.flatMap((list) => list.slice(0, 1)),
+    ];
+    const all = [
+      ...new Map([...inner, ...inherited, ...own].map((one) => [one.written.target, one])).values(),
+    ];
     mounts.set(key, all);
     return all;
   };
@@ -91,8 +85,8 @@ class MountPlanner {
   /** By the name of a volume, or by an absolute path. */
   readonly #settings = new Map<string, { readonly key: string; readonly value: VolumeExtension }>();
   readonly #claims = new Map<string, Claim>();
-  /** The local paths that some service writes to. */
-  readonly #writable = new Set<string>();
+  /** The local paths that some service writes to, and whether they are of the project. */
+  readonly #writable = new Map<string, boolean>();
 
   constructor(conversion: Conversion, view: LocalView) {
     this.#conversion = conversion;
@@ -102,12 +96,30 @@ class MountPlanner {
       this.#settings.set(/^[./~]/.test(key) ? absolute : key, { key, value });
     }
     for (const { volumes = [] } of Object.values(conversion.project.services))
-      for (const mount of volumes) if (this.#holdsData(mount)) this.#writable.add(mount.source!);
+      for (const mount of volumes)
+        if (this.#holdsData(mount)) this.#writable.set(mount.source!, this.#isOfProject(mount));
   }
 
-  plan(service: string, at: KeyPath, written: ComposeMount): Mount | null {
+  /** Returns the mount itself, and then the claims that lie in a read-only folder. */
+  plan(service: string, at: KeyPath, written: ComposeMount): readonly Mount[] {
     const found = this.#sourceOf(service, at, written);
-    return found && { at, written, below: written.volume?.subpath ?? '', ...found };
+    if (found === null) return [];
+    const { source = '', target } = written;
+    const inner = (found.source.kind === 'shipped' ? this.#claimsInside(source) : []).flatMap((one) =>
+      this.plan(service, at, {
+        ...written,
+        source: one,
+        target: path.posix.join(target, ...path.relative(source, one).split(path.sep)),
+        isRelative: this.#writable.get(one) === true,
+      }),
+    );
+    return [{ at, written, below: written.volume?.subpath ?? '', ...found }, ...inner];
+  }
+
+  #claimsInside(folder: string): readonly string[] {
+    return [...this.#writable.keys()].filter(
+      (one) => isInside(one, folder) && this.#outermostWritable(one) === one,
+    );
   }
 
   reportUnusedSettings(): void {
@@ -153,22 +165,22 @@ class MountPlanner {
         [...defined, 'driver_opts'],
         'only NFS with "addr" is supported. Put a claim under "manifests", and mark the volume as external.',
       );
-    if (Object.keys(options).length > 0 && !this.#claims.has(source))
+    // With `name`, a renamed volume keeps its data. The loader's default is the key after the project's name.
+    const prefix = `${this.#conversion.project.name}_`;
+    const id = name.startsWith(prefix) ? name.slice(prefix.length) : name;
+    if (this.#settings.has(source)) this.#settings.set(id, this.#settings.get(source)!);
+    if (id !== source) this.#settings.delete(source);
+    if (Object.keys(options).length > 0 && !this.#claims.has(id))
       this.#conversion.warn([...defined, 'driver_opts'], 'has no effect. The volume becomes a claim.');
-    return { source: this.#claim(source, objectName(source), defined) };
+    return { source: this.#claim(id, objectName(id), defined) };
   }
 
   #ofBind(at: KeyPath, written: ComposeMount, localPath: string): { source: Source; below?: string } | null {
     const isOwn = this.#isOfProject(written);
-    if (!isOwn && ofEngine.test(localPath))
-      return this.#refuse(
-        at,
-        'the machines have no Docker engine whose socket or files a container could use. Remove the mount, or the service.',
-      );
-    if (!isOwn && ofMachine.test(localPath)) return { source: plain({ hostPath: { path: localPath } }) };
-    const [, advice] = leftOut.find(([pattern]) => !isOwn && pattern.test(localPath)) ?? [];
-    if (advice !== undefined) {
-      this.#conversion.warn(at, `is left out. ${advice}`);
+    const special = isOwn ? undefined : hostPathOf(localPath);
+    if (special?.kind === 'machine') return { source: plain({ hostPath: { path: localPath } }) };
+    if (special !== undefined) {
+      this.#conversion[special.kind === 'refused' ? 'refuse' : 'warn'](at, special.text);
       return null;
     }
     const kind = isOwn ? this.#view.kindOf(localPath) : 'missing';
@@ -184,6 +196,7 @@ class MountPlanner {
         `the file is shipped read-only: add ":ro". If the program changes it, add ${this.#seedLine(localPath)}.`,
       );
     if (kind !== 'missing') return { source: { kind: 'shipped', localPath } };
+    if (this.#claimsInside(localPath).length > 0) return { source: { kind: 'shipped', localPath: null } };
     return this.#refuse(
       at,
       isOwn
@@ -196,8 +209,7 @@ class MountPlanner {
     const { type, source, read_only: isReadOnly } = mount;
     if (type !== 'bind' || source === undefined || isReadOnly) return false;
     const isOwn = this.#isOfProject(mount);
-    const special = [ofMachine, ofEngine, ...leftOut.map(([pattern]) => pattern)];
-    if (!isOwn && special.some((pattern) => pattern.test(source))) return false;
+    if (!isOwn && hostPathOf(source) !== undefined) return false;
     const kind = isOwn ? this.#view.kindOf(source) : 'missing';
     if (kind === 'file') return this.#settings.get(source)?.value.seed === true;
     // Docker would create a folder, but a name like this means a file.
