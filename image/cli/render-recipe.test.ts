@@ -1,0 +1,25 @@
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import t from 'tap';
+import { builderCommand } from '../../runtime/testing/commands.ts';
+
+t.setTimeout(300_000);
+
+t.test('a new recipe takes the folder’s Compose file, and its printed objects can replace it', async (t) => {
+  const cwd = t.testdir({
+    'docker-compose.yml': 'services: { web: { image: web:1, ports: ["81:80"], environment: { PIN: hush } } }',
+  });
+  const recipe = path.join(cwd, 'shop.yaml');
+  const trivet = (...words: string[]) => builderCommand.with({ cwd }).runSync(['recipe', ...words]);
+  t.match(trivet('new', 'shop'), { code: 0, out: /and docker-compose.yml/ });
+  appendFileSync(recipe, 'pullImages: false\nrelease: { trialSeconds: 100 }\n');
+  const hidden = trivet('render', 'shop.yaml');
+  t.match(hidden, { code: 0, out: /^# +load-balancer: \{\}$.*kind: Deployment/ms });
+  t.notMatch(hidden.out, 'hush');
+  const { out } = trivet('render', 'shop.yaml', '--secrets');
+  writeFileSync(path.join(cwd, 'objects.yaml'), out);
+  const moved = 'manifests: [objects.yaml]\naddons: [load-balancer]';
+  writeFileSync(recipe, readFileSync(recipe, 'utf8').replace(/^compose: .*/m, moved));
+  t.has(trivet('check', 'shop.yaml'), { code: 0 });
+  t.equal(trivet('render', 'shop.yaml', '--secrets').out, out.replace(/^(#.*\n)+/, ''));
+});
