@@ -78,7 +78,12 @@ t.test('the product accepts every YAML example', async (t) => {
   t.strictSame(await checkExamples(examples), []);
   t.strictSame(
     examples.flatMap(({ text }) => foreignExample.exec(text) ?? []),
-    ['# For Prometheus, under scrape_configs', '# For the chart kube-prometheus-stack'],
+    [
+      '# For Compose',
+      '# For Compose',
+      '# For Prometheus, under scrape_configs',
+      '# For the chart kube-prometheus-stack',
+    ],
     'only these have no schema',
   );
 });
