@@ -90,7 +90,7 @@ t.test('trivet recipe and trivet build refuse wrong usage with one line and exit
   for (const [words, message] of [
     [
       ['recipe', 'frob'],
-      /^trivet: trivet recipe frob: there is no such action; use new NAME, check FILE, check-devices FILE LIST, show FILE or schema\.\n$/,
+      /^trivet: trivet recipe frob: there is no such action; use new NAME, check FILE, check-devices FILE LIST, show FILE, render FILE or schema\.\n$/,
     ],
     [['recipe', 'check'], /^trivet: trivet recipe check needs the file of a recipe\.\n$/],
     [

@@ -39,7 +39,7 @@ export const copyContent = `${start}rm -rf "$2"
 cp -a "$1" "$2"
 `;
 
-/** Marks a claim that has `dataFolder`. A claim with other files fails, so that its service does not start empty. */
+/** Marks a claim that has `dataFolder`. One with other files fails, or its service would start empty. */
 const enterClaim = `enter() {
   cd "$1"
   [ ! -e ${claimMark} ] || return 0
