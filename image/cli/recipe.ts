@@ -10,7 +10,6 @@ import { readRecipe } from '../build/recipe/parse.ts';
 import { checkDevices } from './check-devices.ts';
 import { checkRecipes } from './check-recipes.ts';
 import { newRecipe } from './new-recipe.ts';
-import { renderRecipe } from './render-recipe.ts';
 
 export interface RecipeCommandOptions {
   readonly action: string;
@@ -67,7 +66,8 @@ export async function recipeCommand({
   if (others.length > 0 && action !== 'check')
     throw new BuildError('usage', `trivet recipe ${action} takes one recipe: leave out ${others.join(' ')}.`);
   if (action === 'new') await newRecipe(first, base);
-  else if (action === 'render') await renderRecipe(fileOf(first), showsSecrets);
+  else if (action === 'render')
+    await (await import('./render-recipe.ts')).renderRecipe(fileOf(first), showsSecrets);
   else if (action === 'show') await showRecipe(fileOf(first), json);
   else await checkRecipes(recipes.map(fileOf), json, previous);
 }
