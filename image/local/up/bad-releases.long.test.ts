@@ -102,7 +102,7 @@ const badReleases: readonly (readonly [string, Flaws, RegExp])[] = [
   ],
   ['a broken route', { service: 'typo' }, /Ingress default\/web/],
   ['a webhook that refuses all writes', { object: deadWebhook }, /default\/db/],
-  ['a wrong page', { page: 'oops' }, /web.default.svc\/ fails.*lacks "version"/s],
+  ['a wrong page', { page: 'oops' }, /check of \/ at http:..web.default.svc fails.*lacks "version"/s],
 ];
 
 root.test('a site undoes bad releases', { ...withNodes, timeout }, async (t) => {
