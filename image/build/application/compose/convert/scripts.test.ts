@@ -110,6 +110,17 @@ t.test('a claim with the other layout stops its service', asRoot, async (t) => {
   );
 });
 
+t.test('a volume that stays empty needs no room at later starts', asRoot, async (t) => {
+  const { at, prepare } = await openClaim(t);
+  mkdirSync(at('empty'));
+  chownSync(at('empty'), 70, 71);
+  await prepare('web', 'fill', 'empty');
+  const { mtimeMs } = statSync(at('claim'));
+  await prepare('web', 'fill', 'empty');
+  t.equal(statSync(at('claim')).mtimeMs, mtimeMs, 'no file was created, which a full disk would refuse');
+  t.has(statSync(at('claim/data')), { uid: 70, gid: 71 });
+});
+
 t.test('listensOnAny passes if one of the ports is open', async (t) => {
   const { script } = await openClaim(t);
   const server = createServer().listen(0, '127.0.0.1');

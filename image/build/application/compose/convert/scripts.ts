@@ -87,6 +87,11 @@ export const prepareClaims = `${start}${enterClaim}service=$1 user=$2
 shift 2
 is_empty() { [ -d "$1" ] && [ -z "$(find "$1" -mindepth 1 -print -quit)" ]; }
 is_due() { [ -e "owed-$service" ] || is_empty "$1"; }
+take_owner() {
+  is_empty "$1" || [ "$(stat -c %u:%a "$1")" = 0:777 ] || return 0
+  chown "$(stat -Lc %u:%g "$2")" "$1"
+  chmod "$(stat -Lc %a "$2")" "$1"
+}
 fill() {
   waited=0
   while [ -L filling ] && [ "$(readlink filling)" != "$service" ]; do
@@ -97,20 +102,17 @@ fill() {
   [ -d "$2" ] || { rm -f "owed-$service"; return; }
   if [ ! -L filling ]; then
     is_due "$1" || return 0
+    if is_empty "$2/"; then take_owner "$@"; rm -f "owed-$service"; return; fi
     ln -s "$service" filling 2>/dev/null || { [ -L filling ] && fill "$@"; return; }
     is_due "$1" || { rm -f filling; return; }
     sync -f .
   fi
-  if is_empty "$1" || [ "$(stat -c %u:%a "$1")" = 0:777 ]; then
-    chown "$(stat -Lc %u:%g "$2")" "$1"
-    chmod "$(stat -Lc %a "$2")" "$1"
-  fi
+  take_owner "$@"
   rm -rf "new-$service"
   cp -a "$2/." "new-$service"
   sync -f .
   find "new-$service" -mindepth 1 -maxdepth 1 -exec mv -n {} "$1/" ";"
-  is_empty "$2/" || rm -f owed-*
-  rm -rf "new-$service" "owed-$service"
+  rm -rf "new-$service" owed-*
   sync -f .
   rm -f filling
   sync -f .
