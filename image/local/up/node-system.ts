@@ -1,5 +1,6 @@
 /** Makes the read-only files of local nodes: programs, container images, and the files from the recipe. */
 
+import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { readFile, rename } from 'node:fs/promises';
 import path from 'node:path';
@@ -88,8 +89,7 @@ function adaptEngine(settings: string): string {
   return (
     settings
       .replaceAll('/usr/bin/crun', runtime)
-      // Build machines may forbid containerd to lower the oom_score_adj of a process.
-      .replace(/^ *sandbox_image = /m, '  restrict_oom_score_adj = true\n$&')
+      .replace(/^ *sandbox_image = /m, `  restrict_oom_score_adj = ${!mayLowerOomScore()}\n$&`)
       // Syncing would flush the whole disk of this machine after each layer.
       .replace('image_pull_with_sync_fs = true', '')
   );
@@ -139,4 +139,9 @@ async function placeImages(
     else await extractImage(made, directory);
   }
   await placeTree(directory, await provideAddonImages(cache));
+}
+
+/** Build machines may forbid it. containerd must not try it there, or no pod would start. */
+function mayLowerOomScore(): boolean {
+  return spawnSync('sh', ['-c', 'echo -998 >/proc/self/oom_score_adj']).status === 0;
 }

@@ -1,6 +1,7 @@
 /** Tells users why a pod has no node yet, with the pod's condition PodScheduled and an event. */
 
 import { type Clock, timeOf } from '../../base/clock.ts';
+import { since } from '../../base/kubernetes-release.ts';
 import type { ApiObject, ObjectLike } from '../api/objects/object-bytes.ts';
 import type { Pod, PodCondition } from '../api/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../client/api-client.ts';
@@ -51,9 +52,16 @@ export function waitingReports(client: ApiClient, tell: RecordEvent, clock: Cloc
 function waitingCondition(pod: ObjectLike<Pod>, message: string, now: string): PodCondition | null {
   const { status } = pod;
   const before = status?.conditions?.find(({ type }) => type === 'PodScheduled');
-  const condition = { type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message };
+  const observedGeneration = since(34) ? Number(pod.metadata.generation) || undefined : undefined;
+  const condition = {
+    type: 'PodScheduled',
+    status: 'False',
+    reason: 'Unschedulable',
+    message,
+    observedGeneration,
+  };
   const isSame = before?.status === 'False' && before.reason === condition.reason;
-  if (isSame && before.message === message) return null;
+  if (isSame && before.message === message && before.observedGeneration === observedGeneration) return null;
   const lastTransitionTime = before?.status === 'False' ? (before.lastTransitionTime ?? now) : now;
   return { ...condition, lastTransitionTime };
 }

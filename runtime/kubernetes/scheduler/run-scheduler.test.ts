@@ -53,6 +53,7 @@ t.test('runScheduler ignores deleted pods, gated pods and pods of other schedule
   const finalizers = ['example.com/wait'];
   await client.create(resources.pods, testPod('deleted', { metadata: { finalizers } }));
   t.equal(await waitingMessage(client, 'deleted'), 'no nodes available to schedule pods');
+  t.has((await client.get({ ...pods, name: 'deleted' })).status, { conditions: [{ observedGeneration: 1 }] });
   await client.remove({ ...pods, name: 'deleted' });
   await client.create(resources.nodes, testNode('n1'));
   await client.create(resources.pods, testPod('other', { spec: { schedulerName: 'mine' } }));

@@ -55,7 +55,7 @@ export function writeInstallation(machine: Machine, installation: Installation):
       ...missingDirectories(machine, [installPaths.record, ...all]),
     ]),
     units: plan.units.map((unit) => unit.name),
-    kernelSettings: { ...readKernelSettings(machine), ...before?.kernelSettings },
+    kernelSettings: { ...readKernelSettings(machine, plan), ...before?.kernelSettings },
   };
   makeDirectory(machine, installPaths.library);
   writeRecord(machine, { ...record, files: unique([...record.files, ...ownBefore]) });
@@ -128,22 +128,19 @@ function control(machine: Machine, words: readonly string[]): void {
 }
 
 /**
- * Settings that change on a node with containers, as paths below `/proc/sys`. A removal restores them. The
- * limit of tracked connections is left out, because lowering it could drop the host's own connections.
+ * Settings that change on a node with containers, besides those of `containers.sysctl`. A removal restores
+ * them. The limit of tracked connections is left out, because lowering it could drop the host's connections.
  */
 const kernelSettings = [
   // The kernel changes this setting when the first WireGuard interface is created.
   'net/ipv4/conf/all/send_redirects',
-  'net/ipv4/ip_forward',
   'net/ipv6/conf/all/forwarding',
-  'net/netfilter/nf_conntrack_tcp_be_liberal',
-  'net/netfilter/nf_conntrack_tcp_timeout_close_wait',
-  'net/netfilter/nf_conntrack_tcp_timeout_established',
-  'fs/inotify/max_user_instances',
 ];
 
-function readKernelSettings(machine: Machine): Readonly<Record<string, string>> {
-  const present = kernelSettings.filter((name) => existsSync(machine.at(`/proc/sys/${name}`)));
+function readKernelSettings(machine: Machine, { files }: InstallationPlan): Readonly<Record<string, string>> {
+  const listed = String(files.find((file) => file.path.endsWith('/containers.sysctl'))?.content ?? '');
+  const names = (listed.match(/^[\w.]+(?= =)/gm) ?? []).map((name) => name.replaceAll('.', '/'));
+  const present = [...kernelSettings, ...names].filter((name) => existsSync(machine.at(`/proc/sys/${name}`)));
   return Object.fromEntries(
     present.map((name) => [name, readFileSync(machine.at(`/proc/sys/${name}`), 'utf8').trim()]),
   );

@@ -75,6 +75,7 @@ export function openFlowControl(options: FlowControlOptions): FlowControl {
     schemas = sortSchemas(withMandatory(given, mandatoryFlowSchemas));
     const plans = planLevels(withMandatory(givenLevels, mandatoryPriorityLevels), options.totalSeats);
     applyPlans(levels, plans);
+    options.meter?.configured([...plans.values()]);
     serve();
   };
   configure(suggestedFlowSchemas, suggestedPriorityLevels);

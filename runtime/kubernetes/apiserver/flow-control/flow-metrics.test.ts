@@ -31,6 +31,8 @@ t.test('measureFlows counts the waiting, the running and the refused requests', 
       ({ value }) => value !== 0,
     );
   const flow = { flow_schema: 'global-default', priority_level: 'global-default' };
+  const limits = await read('nominal_limit_seats');
+  t.equal(limits?.find(({ labels }) => labels.priority_level === 'global-default')?.value, 1);
   t.same(await read('current_executing_requests'), [{ labels: flow, value: count }]);
   t.same(await read('rejected_requests_total'), [{ labels: { ...flow, reason: 'time-out' }, value: 1 }]);
   for (const { release } of [...admitted, ...admitted]) release();

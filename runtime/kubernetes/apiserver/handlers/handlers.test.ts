@@ -331,3 +331,10 @@ t.test(
     t.equal(await get(), null, 'the marked object is deleted as soon as it is no longer held');
   },
 );
+
+t.test('updateObject takes the resource version 0 as no precondition', async (t) => {
+  const { create, update } = await openKind(t, '', 'configmaps', false);
+  await create(configMap);
+  const data = { k: 'new' };
+  t.has(await update(merging({ metadata: { resourceVersion: '0' }, data })), { data });
+});

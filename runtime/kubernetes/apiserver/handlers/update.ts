@@ -157,12 +157,13 @@ function checkPreconditions(kind: ServedKind, name: string, sent: ApiObject, cur
     const why = `Precondition failed: UID in precondition: ${uid}, UID in object meta: ${current.metadata.uid}`;
     throw conflict(kind.resource, name, why);
   }
-  if (resourceVersion === '' && kind.strategy.needsVersion) {
+  const isUnconditional = resourceVersion === '' || resourceVersion === '0';
+  if (isUnconditional && kind.strategy.needsVersion) {
     const message = `Invalid value: ${since(34) ? '0' : '0x0'}: must be specified for an update`;
     const field = 'metadata.resourceVersion';
     throw invalid(kind.resource, name, [{ reason: 'FieldValueInvalid', field, message }]);
   }
-  if (resourceVersion !== '' && resourceVersion !== current.metadata.resourceVersion) {
+  if (!isUnconditional && resourceVersion !== current.metadata.resourceVersion) {
     throw outdated(kind.resource, name);
   }
 }

@@ -2,7 +2,7 @@
  * The metrics of flow control, named like those of kube-apiserver.
  * (k8s.io/apiserver/pkg/util/flowcontrol/metrics)
  */
-import { type Metric, openCounter, openGauge } from './metric-types.ts';
+import { type Metric, openCounter, openGauge, type Sample } from './metric-types.ts';
 
 export type Refusal = 'concurrency-limit' | 'queue-full' | 'time-out' | 'cancelled';
 
@@ -13,6 +13,8 @@ export interface FlowNames {
 }
 
 export interface FlowMeter {
+  /** Called with all priority levels whenever they change. */
+  readonly configured: (levels: readonly { readonly name: string; readonly seats: number }[]) => void;
   /** Called when a request starts (1) or stops (-1) waiting. */
   readonly waiting: (flow: FlowNames, by: 1 | -1) => void;
   /** Called when a request starts (1) or stops (-1) running, with its seats. */
@@ -46,9 +48,18 @@ export function measureFlows(): { readonly meter: FlowMeter; readonly metrics: r
   const rejected = openCounter(
     named('rejected_requests_total', 'Number of requests that flow control has refused.', ['reason']),
   );
+  let limits: readonly Sample[] = [];
+  const nominal: Metric = {
+    ...named('nominal_limit_seats', 'Number of seats of each priority level.'),
+    type: 'gauge',
+    read: () => limits,
+  };
   return {
-    metrics: [inQueue, executing, seats, dispatched, rejected],
+    metrics: [nominal, inQueue, executing, seats, dispatched, rejected],
     meter: {
+      configured: (levels) => {
+        limits = levels.map(({ name, seats: value }) => ({ labels: { priority_level: name }, value }));
+      },
       waiting: ({ schema, level }, by) => inQueue.of(schema, level).add(by),
       running: ({ schema, level }, by, count) => {
         executing.of(schema, level).add(by);

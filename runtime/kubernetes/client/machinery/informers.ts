@@ -8,22 +8,30 @@ import { type Informer, type InformerOptions, openInformer } from './informer.ts
 
 type Part = Pick<Listed, 'metadataOnly' | 'fieldSelector'> & Pick<InformerOptions, 'keep'>;
 
+/** The compiler refuses to read the fields that an informer with `metadataOnly` has dropped. */
+interface OnlyMetadata {
+  readonly spec?: never;
+  readonly status?: never;
+  readonly metadata: { readonly labels?: never; readonly annotations?: never };
+}
+
 export interface Informers {
-  readonly of: <Type>(resource: Resource<Type>, part?: Part) => Informer<Type>;
+  of(resource: Resource, part: Part & { readonly metadataOnly: true }): Informer<OnlyMetadata>;
+  of<Type>(resource: Resource<Type>, part?: Part): Informer<Type>;
 }
 
 export function openInformers(options: Omit<InformerOptions, 'of'>): Informers {
   const open = new Map<string, Informer>();
   return {
-    of: <Type>({ group, version, resource }: Resource<Type>, { keep, ...part }: Part = {}) => {
+    of: ({ group, version, resource }: Resource, { keep, ...part }: Part = {}) => {
       const { metadataOnly = false, fieldSelector = '' } = part;
       const key = [group, version, resource, metadataOnly, fieldSelector].join('/');
       const known = open.get(key);
-      if (known !== undefined && !keep) return known as Informer<Type>;
+      if (known !== undefined && !keep) return known as Informer<never>;
       const of: Listed = { group, version, resource, namespace: '', ...part };
       const informer = openInformer({ ...options, of, keep });
       if (!keep) open.set(key, informer);
-      return informer as Informer<Type>;
+      return informer as Informer<never>;
     },
   };
 }

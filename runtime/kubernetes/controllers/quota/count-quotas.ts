@@ -4,7 +4,7 @@ import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import type { ResourceQuota } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { GroupResource } from '../../api/status.ts';
 import { moreThan } from '../../apiserver/kinds/quota/amounts.ts';
-import { countsFor, resourcesOfQuota, usageOf } from '../../apiserver/kinds/quota/usage.ts';
+import { countsFor, isOnlyCounted, resourcesOfQuota, usageOf } from '../../apiserver/kinds/quota/usage.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { discoverResources } from '../../client/discover.ts';
 import { runController } from '../../client/machinery/controller.ts';
@@ -54,7 +54,7 @@ export function runQuotas(context: ControllerContext): void {
       (one) => one.group === of.group && one.resource === of.resource && one.isPreferred,
     );
     if (found === undefined || !found.namespaced || !found.verbs.includes('watch')) return null;
-    const informer = informers.of(found, { metadataOnly: !isRead(of) });
+    const informer = informers.of(found, { metadataOnly: isOnlyCounted(of) });
     await informer.synced;
     informer.listen(({ old, next }) => changed(of, old, next));
     return informer;
@@ -90,12 +90,4 @@ export function runQuotas(context: ControllerContext): void {
   quotas.listen(({ old, next }) => {
     if (next !== null && !isDeepStrictEqual(old?.spec, next.spec)) queue.add(keyOf(next));
   });
-}
-
-/**
- * Whether the usage depends on the contents of the objects. If not, the objects are only counted, so
- * their metadata is enough.
- */
-function isRead({ group, resource }: GroupResource): boolean {
-  return group === '' && ['pods', 'services', 'persistentvolumeclaims'].includes(resource);
 }

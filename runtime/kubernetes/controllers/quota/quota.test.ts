@@ -64,3 +64,33 @@ t.test(
     t.same([warnings, faults], [[], []]);
   },
 );
+
+t.test('a quota counts the devices of ResourceClaims', async (t) => {
+  const cluster = await openVirtualCluster(t);
+  const { client } = cluster;
+  const { warnings } = runControllers(t, cluster);
+  await client.create(resources.namespaces, namespaceOf('d'));
+  const metadata = { name: 'q', namespace: 'd' };
+  const requests = [{ name: 'a', exactly: { deviceClassName: 'gpu', count: 2 } }];
+  await client.create(
+    { group: 'resource.k8s.io', version: 'v1', resource: 'resourceclaims' },
+    { kind: 'ResourceClaim', apiVersion: 'resource.k8s.io/v1', metadata, spec: { devices: { requests } } },
+  );
+  const hard = {
+    pods: '0',
+    'count/resourceclaims.resource.k8s.io': '1',
+    'gpu.deviceclass.resource.k8s.io/devices': '2',
+  };
+  await client.create(resources.resourceQuotas, {
+    kind: 'ResourceQuota',
+    apiVersion: 'v1',
+    metadata,
+    spec: { hard },
+  });
+  const used = await until(
+    'the quota is counted',
+    async () => (await client.get({ ...resources.resourceQuotas, ...metadata })).status?.used,
+  );
+  t.same(used, hard);
+  t.strictSame(warnings, []);
+});

@@ -7,9 +7,11 @@
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { isSet } from '../../api/objects/read-path.ts';
 import type { OwnerReference } from '../../api/schemas/generated/types/meta-v1.ts';
+import { isSame } from '../../apiserver/kinds/meta/field-checks.ts';
+import { referenceTo } from '../../client/machinery/ownership.ts';
 import { resources } from '../../client/object-ref.ts';
 import type { Write } from '../../client/writes.ts';
-import { ordinalOf, ownerOfClaim, specOf } from './stateful-pod.ts';
+import { ordinalOf, specOf } from './stateful-pod.ts';
 
 export interface ObservedClaims {
   readonly set: ApiObject;
@@ -34,11 +36,20 @@ export function planClaimOwners({ set, pods, surplus, claims }: ObservedClaims):
     const isScaledAway = pod !== undefined && whenScaled === 'Delete' && surplus.includes(pod);
     const owner = isScaledAway ? pod : whenDeleted === 'Delete' ? set : null;
     const before = ownersOf(claim);
-    const own = before.filter(({ uid }) => uid === set.metadata.uid || uid === pod?.metadata.uid);
+    // A namesake, as after a restore, is a predecessor. As a rival controller, it would take the claim along.
+    const isNamesake = ({ kind, name }: OwnerReference) =>
+      owner !== null && name === { StatefulSet: set.metadata.name, Pod: podName }[kind];
+    const own = before.filter(
+      (one) => one.uid === set.metadata.uid || one.uid === pod?.metadata.uid || isNamesake(one),
+    );
     const others = before.filter((one) => !own.includes(one));
-    const wanted = owner === null || others.some(({ controller }) => controller) ? [] : [owner];
-    if (own.length === wanted.length && own[0]?.uid === wanted[0]?.metadata.uid) return [];
-    const metadata = { ...claim.metadata, ownerReferences: [...others, ...wanted.map(ownerOfClaim)] };
+    // A claim stays while its pod exists, so that pod must not wait for the claim in turn.
+    const wanted =
+      owner === null || others.some(({ controller }) => controller)
+        ? []
+        : [{ ...referenceTo(owner), blockOwnerDeletion: owner === set }];
+    if (isSame(own, wanted)) return [];
+    const metadata = { ...claim.metadata, ownerReferences: [...others, ...wanted] };
     return [
       { kind: 'update', of: resources.persistentVolumeClaims, object: { ...claim, metadata } as ApiObject },
     ];

@@ -71,19 +71,11 @@ export function claimsOf(set: ApiObject, podName: string): readonly ApiObject[] 
         namespace: set.metadata.namespace ?? '',
         labels: { ...labels, ...selector?.matchLabels },
         ...(annotations ? { annotations } : {}),
-        ...(isDeletedWithSet ? { ownerReferences: [ownerOfClaim(set)] } : {}),
+        ...(isDeletedWithSet ? { ownerReferences: [referenceTo(set)] } : {}),
       },
       spec: template.spec,
     } as ApiObject;
   });
-}
-
-/**
- * Returns the owner reference for a claim. The garbage collector deletes the claim when this owner is gone.
- */
-export function ownerOfClaim(owner: ApiObject): object {
-  const { apiVersion, kind, name, uid } = referenceTo(owner);
-  return { apiVersion, kind, name, uid };
 }
 
 /** The template that a revision stores, without the fields that only `kubectl rollout undo` needs. */

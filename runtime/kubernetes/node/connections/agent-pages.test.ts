@@ -53,6 +53,10 @@ t.test(
     t.equal(await ask('/logs/'), '200 agent\nsystem\n');
     t.equal(await ask('/logs/system?tailLines=5'), '200 system 5');
     t.equal(await ask('/logs/agent?tailLines=x'), '503 lines: must be a number\n');
+    t.equal(await ask('/logs/?query=kubelet&boot=0&tailLines=3'), '200 agent 3');
+    for (const query of ['', '/etc/shadow', 'agent&query=system', 'agent&pattern=x'])
+      t.match(await ask(`/logs/?query=${query}`), /^400 /);
+    t.match(await ask('/runningpods/'), '"runningPods"');
     t.equal(await ask('/updates/0a'), '200 update 0a');
     t.match(await ask('/metrics/constructor'), /^404 .*the node agent has \/healthz, .*\/logs\/agent/);
     t.match(await ask('/pods', 'POST'), /^405 /);

@@ -41,7 +41,7 @@ type Page = () => HttpAnswer | Promise<HttpAnswer>;
  */
 const maxReuseMilliseconds = 5_000;
 const pageNames =
-  '/healthz, /pods, /stats/summary, /metrics, /metrics/{cadvisor,node,probes,resource}, /logs';
+  '/healthz, /pods, /runningpods, /stats/summary, /metrics, /metrics/{cadvisor,node,probes,resource}, /logs';
 
 export function agentPages(options: AgentPagesOptions): AskAgent {
   const share = sharedResults<SharedAnswer>((took) => Math.min(10 * took, maxReuseMilliseconds));
@@ -73,6 +73,8 @@ function measuredPage({ server, nodeName, metrics, stats }: AgentPagesOptions, n
   switch (name) {
     case '/pods':
       return () => askApi(server, '/api/v1/pods', { fieldSelector: `spec.nodeName=${nodeName()}` });
+    case '/runningpods':
+      return async () => jsonAnswer(200, await stats('runningPods'));
     case '/metrics/apiserver':
       return () => askApi(server, '/metrics');
     case '/metrics/slis':
@@ -102,6 +104,7 @@ async function answerOther(
   const { problem, logs } = options;
   if (name === '/healthz')
     return problem() === '' ? textAnswer(200, 'ok') : textAnswer(503, `no containers run: ${problem()}\n`);
+  if (name === '/logs' && request.query.has('query')) return await answerQuery(options, request);
   if (name === '/logs') return textAnswer(200, logs.map((log) => `${log}\n`).join(''));
   const [, first = '', below = ''] = /^\/([^/]+)\/(.+)$/s.exec(name) ?? [];
   if (first === 'logs' && logs.includes(below)) return await answerLog(options, below, request);
@@ -109,6 +112,20 @@ async function answerOther(
   if (folder !== null) return await folder(below, request.query);
   const all = [pageNames, ...logs.map((log) => `/logs/${log}`)].join(', ');
   return textAnswer(404, `404 page not found: the node agent has ${all}\n`);
+}
+
+/** Answers a kubelet's form of the request, `/logs?query=SERVICE`. */
+async function answerQuery(options: AgentPagesOptions, request: HttpRequest): Promise<HttpAnswer> {
+  const [name = '', ...more] = request.query
+    .getAll('query')
+    .map((one) => (one === 'kubelet' ? 'agent' : one));
+  if (!options.logs.includes(name) || more.length > 0)
+    return textAnswer(400, `query must name one of these logs: kubelet, ${options.logs.join(', ')}\n`);
+  const filter = ['sinceTime', 'untilTime', 'pattern', 'boot'].find(
+    (key) => request.query.has(key) && `${key}=${request.query.get(key)}` !== 'boot=0',
+  );
+  if (filter) return textAnswer(400, `${filter} is not supported: use tailLines, or "trivet logs"\n`);
+  return await answerLog(options, name, request);
 }
 
 /** The memory of a run of `journalctl` and of its answer. */

@@ -23,6 +23,8 @@ interface State {
   due: { readonly error: string; readonly atMilliseconds: number } | null;
   /** The last pod whose size was found to equal `allocated`. */
   equal?: Pod;
+  /** When the pod's new size was first postponed. */
+  waitsSinceMilliseconds?: number | undefined;
 }
 
 const retryMilliseconds = 5_000;
@@ -49,7 +51,11 @@ export class PodSizes {
     if (!since(33)) return undefined;
     const [state, wanted] = [this.#stateOf(pod), wantedSize(pod)];
     const isSame = isDeepStrictEqual(wanted, state.allocated);
-    const postponed = isSame ? null : this.#findShortage(pod, state.allocated);
+    const postponed = isSame
+      ? null
+      : (this.#findShortage(pod, state.allocated) ?? this.#yieldToOthers(pod, state));
+    state.waitsSinceMilliseconds =
+      postponed === null ? undefined : (state.waitsSinceMilliseconds ?? this.#options.now());
     if (postponed === null)
       Object.assign(state, { equal: pod }, isSame ? {} : { allocated: wanted, due: atOnce });
     const { allocated, applied, due } = state;
@@ -84,7 +90,29 @@ export class PodSizes {
     return state;
   }
 
-  #findShortage(pod: Pod, allocated: PodSize): Postponed | null {
+  /** Leaves the room to waiting pods that fit too: by priority, quality of service, and time of waiting. */
+  #yieldToOthers(pod: Pod, { allocated }: State): Postponed | null {
+    const waitsSince = ({ metadata }: Pod) =>
+      this.#states.get(metadata?.uid ?? '')?.waitsSinceMilliseconds ?? Number.MAX_VALUE;
+    const compare = (one: Pod, other: Pod): number =>
+      (other.spec?.priority ?? 0) - (one.spec?.priority ?? 0) ||
+      Number(other.status?.qosClass === 'Guaranteed') - Number(one.status?.qosClass === 'Guaranteed') ||
+      waitsSince(one) - waitsSince(other);
+    const waiting = this.#options
+      .pods()
+      .filter(
+        (one) =>
+          waitsSince(one) < Number.MAX_VALUE && !one.metadata?.deletionTimestamp && compare(one, pod) < 0,
+      );
+    const served = new Set<string | undefined>();
+    for (const one of waiting.sort(compare))
+      if (this.#findShortage(one, this.#stateOf(one).allocated, served) === null)
+        served.add(one.metadata?.uid);
+    return served.size === 0 ? null : this.#findShortage(pod, allocated, served);
+  }
+
+  /** @param served the UIDs of the pods that count with their new size */
+  #findShortage(pod: Pod, allocated: PodSize, served?: ReadonlySet<string | undefined>): Postponed | null {
     const { pods, allocatable } = this.#options;
     const others = pods().filter(
       ({ metadata, status }) => metadata?.uid !== pod.metadata?.uid && !isFinal(status?.phase),
@@ -92,7 +120,10 @@ export class PodSizes {
     const shortages = ['cpu', 'memory'].flatMap((name): Postponed[] => {
       const of = ({ spec = { containers: [] } }: Pod): number => podRequests(spec, new Map()).get(name) ?? 0;
       const [requested, capacity] = [of(pod), amountsOf(allocatable()).get(name) ?? 0];
-      const used = others.reduce((sum, one) => sum + of(this.sized(one)), 0);
+      const used = others.reduce(
+        (sum, one) => sum + of(served?.has(one.metadata?.uid) ? one : this.sized(one)),
+        0,
+      );
       // A pod may always shrink, even on a node that is overbooked.
       if (requested <= of(withSize(pod, allocated)) || used + requested <= capacity) return [];
       const unit = name === 'cpu' ? 'm' : '';

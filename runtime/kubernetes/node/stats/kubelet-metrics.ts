@@ -16,6 +16,7 @@ export async function podMetrics(sources: StatsSources, storage: StorageUse): Pr
   return [
     gauge('kubelet_running_pods', 'Pods with a running sandbox.', sources.records.running().length),
     gauge('kubelet_running_containers', 'Containers by state.', states),
+    sources.records.terminations,
     ...sources.workMetrics,
     volumeCounts(sources),
     ...(await claimMetrics(sources, storage)),

@@ -42,6 +42,12 @@ export function openNodeStats(
     documents: {
       summary: async () => await fullSummary(await observe()),
       shortSummary: async () => shortSummary(await observe()),
+      runningPods: async () => ({
+        kind: 'PodList',
+        apiVersion: 'v1',
+        metadata: {},
+        items: sources()?.records.runningPods() ?? [],
+      }),
       usage: async () => nodeUsage(await snapshots.takeWithRates()),
     },
     metrics: {

@@ -26,12 +26,23 @@ export interface StatsSources {
 type PodRecord = Pick<ObservedPod, 'pod' | 'sandboxes' | 'containers'>;
 
 const probeResults = { passed: 'successful', warning: 'successful', failed: 'failed', errored: 'unknown' };
+const containerTypes = {
+  main: 'container',
+  init: 'init_container',
+  sidecar: 'init_container',
+  ephemeral: 'ephemeral_container',
+};
 
 export class PodRecords {
   readonly #pods = new Map<string, PodRecord>();
   readonly #probes = new Map<string, ReturnType<typeof openProbeFamilies>>();
   /** The monotonic time at which each pod that does not run yet was first seen. */
   readonly #starting = new Map<string, number>();
+  readonly terminations = openCounter({
+    name: 'kubelet_terminated_containers_total',
+    help: 'Containers that have ended.',
+    labels: ['container_type', 'exit_code', 'reason'],
+  });
   readonly #now: () => number;
   readonly #onStarted: (seconds: number) => void;
 
@@ -43,6 +54,11 @@ export class PodRecords {
   put({ pod, sandboxes, containers }: PodRecord): void {
     const uid = pod.metadata?.uid ?? '';
     if (!this.#pods.has(uid) && sandboxes.length === 0) this.#starting.set(uid, this.#now());
+    // Containers that had ended before the pod's first observation belong to an earlier run of the agent.
+    const before = this.#pods.get(uid)?.containers ?? containers;
+    for (const { id, name, state, exitCode, reason } of containers)
+      if (state === 'exited' && !before.some((one) => one.id === id && one.state === state))
+        this.terminations.of(containerTypes[roleOf(pod, name)], String(exitCode), reason).add();
     this.#pods.set(uid, { pod, sandboxes, containers });
     const since = this.#starting.get(uid);
     if (since === undefined) return;
@@ -75,6 +91,18 @@ export class PodRecords {
     const ready = this.all().filter(({ sandboxes }) => sandboxes.some(({ isReady }) => isReady));
     const nameOf = ({ pod }: PodRecord): string => `${pod.metadata?.namespace}/${pod.metadata?.name}`;
     return [...new Map(ready.map((one) => [nameOf(one), one])).values()];
+  }
+
+  /** The items of a kubelet's `/runningpods`: what the engine runs, whatever the API says. */
+  runningPods(): readonly Pod[] {
+    return this.running().map(({ pod: { metadata: { name, namespace, uid } = {} }, containers }) => ({
+      metadata: { name, namespace, uid },
+      spec: {
+        containers: containers
+          .filter(({ state }) => state === 'running')
+          .map(({ name, image }) => ({ name, image })),
+      },
+    }));
   }
 
   probeMetrics(): readonly Metric[] {

@@ -22,21 +22,22 @@ import { attributesClassesOf } from '../core/volumes/attributes-class.ts';
 import { maxQuantities, sumQuantities, wholeQuantity } from './amounts.ts';
 import { isClassSelected, podIsInScope, podUsage } from './pod-usage.ts';
 
+/** The resources whose usage depends on more than their number. */
+const usageByContent = new Map<string, (object: ApiObject, nowMilliseconds: number) => Quantities>([
+  ['pods', (object, now) => podUsage(object as unknown as Pod, now)],
+  ['services', (object) => serviceUsage(object as unknown as Service)],
+  ['persistentvolumeclaims', (object) => claimUsage(object as unknown as PersistentVolumeClaim)],
+  ['resourceclaims.resource.k8s.io', ({ spec }) => deviceUsage(spec as ResourceClaimSpec)],
+]);
+
 /** @param nowMilliseconds milliseconds since 1970 */
 export function usageOf(of: GroupResource, object: ApiObject, nowMilliseconds: number): Quantities {
-  if (of.group === deviceClaims.group && of.resource === deviceClaims.resource)
-    return { ...countOf(of), ...deviceUsage(object.spec as ResourceClaimSpec) };
-  if (of.group !== '') return countOf(of);
-  switch (of.resource) {
-    case 'pods':
-      return podUsage(object as unknown as Pod, nowMilliseconds);
-    case 'services':
-      return { ...countOf(of), ...serviceUsage(object as unknown as Service) };
-    case 'persistentvolumeclaims':
-      return { ...countOf(of), ...claimUsage(object as unknown as PersistentVolumeClaim) };
-    default:
-      return countOf(of);
-  }
+  return { ...countOf(of), ...usageByContent.get(formatGroupResource(of))?.(object, nowMilliseconds) };
+}
+
+/** Whether the metadata of an object is enough for `usageOf`. */
+export function isOnlyCounted(of: GroupResource): boolean {
+  return !usageByContent.has(formatGroupResource(of));
 }
 
 /**
