@@ -10,7 +10,14 @@ import { isAnnouncedTo, optionFor } from '../local/up/announcement.ts';
 import { type ApplicationState, isUndone } from '../local/up/application/application-state.ts';
 import { awaitApplication } from '../local/up/application/await-application.ts';
 import { formatApplication } from '../local/up/application/format-application.ts';
-import { addresses, contextName, maxNodes, pathsOf } from '../local/up/cluster-plan.ts';
+import {
+  contextName,
+  ipv6Addresses,
+  maxNodes,
+  networkFamilies,
+  pathsOf,
+  primaryAddresses,
+} from '../local/up/cluster-plan.ts';
 import { clustersDirectory, readClusterName, readRecord } from '../local/up/cluster-record.ts';
 import { controlAt } from '../local/up/control-socket.ts';
 import { launchCluster } from '../local/up/launch-cluster.ts';
@@ -33,6 +40,7 @@ export interface UpOptions {
   readonly publish: readonly string[];
   readonly witness?: boolean;
   readonly slots?: boolean;
+  readonly ipFamily?: string | undefined;
   readonly offline: boolean;
   readonly apiOnly: boolean;
   readonly kubeconfig: string | undefined;
@@ -78,7 +86,19 @@ export async function upCommand(options: UpOptions): Promise<void> {
   if (options.witness && (options.nodes ?? 3) < 3)
     throw new BuildError('usage', '--witness needs two other nodes: use --nodes 3, or leave --nodes out.');
   const ports = options.publish.map(parsePublishedPort);
-  validateTargets(ports, addresses);
+  const ipFamily = networkFamilies.find((one) => one === options.ipFamily?.toLowerCase());
+  if (ipFamily === undefined && options.ipFamily !== undefined)
+    throw new BuildError('usage', `--ip-family must be one of ${networkFamilies.join(', ')}.`);
+  if (ipFamily === 'ipv6' && !options.offline)
+    throw new BuildError(
+      'usage',
+      'The way out of a local cluster needs IPv4: add --offline, or use --ip-family dual.',
+    );
+  for (const port of ports)
+    validateTargets(
+      [port],
+      ipFamily === 'dual' && port.target?.includes(':') ? ipv6Addresses : primaryAddresses({ ipFamily }),
+    );
   const recipeFile = options.recipe === undefined ? null : findRecipe(options.recipe);
   const isApiOnly = options.apiOnly || process.geteuid?.() !== 0;
   const said = new Set<string>();
@@ -102,6 +122,7 @@ export async function upCommand(options: UpOptions): Promise<void> {
   const hasWitness = options.witness === true && !isApiOnly;
   const shared = {
     hasWitness,
+    ipFamily,
     hasSlots: options.slots === true && !isApiOnly,
     name,
     directory,
@@ -157,13 +178,21 @@ export async function upCommand(options: UpOptions): Promise<void> {
 }
 
 /** The given options that have no effect if only the API runs. */
-function optionsForNodes({ nodes = 1, publish, offline, witness, slots }: UpOptions): readonly string[] {
+function optionsForNodes({
+  nodes = 1,
+  publish,
+  offline,
+  witness,
+  slots,
+  ipFamily,
+}: UpOptions): readonly string[] {
   const given = {
     '--nodes': nodes > 1,
     '--publish': publish.length > 0,
     '--offline': offline,
     '--witness': witness,
     '--slots': slots,
+    '--ip-family': ipFamily !== undefined,
   };
   return Object.entries(given).flatMap(([option, isGiven]) => (isGiven ? [option] : []));
 }

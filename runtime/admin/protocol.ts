@@ -326,6 +326,8 @@ export interface OperatorHello {
   readonly history: string;
   /** The setting `cluster.address`. */
   readonly clusterAddress?: string | undefined;
+  /** Replaces `clusterAddress` for IPv6, which the commands of 0.4.0 refuse in that field. */
+  readonly clusterIpv6Address?: string | undefined;
   /** Whether the operator has connected to a floating address, at which any node may answer. */
   readonly isFloating?: boolean | undefined;
   /** The operator's role. Before version 0.4.0 it is missing, and every operator is a full one. */

@@ -1,5 +1,5 @@
 /**
- * Facts about the cluster's own network: its ranges of IPv4 addresses, and the links that it adds to a
+ * Facts about the cluster's own network: its ranges of addresses, and the links that it adds to a
  * machine. The configuration, the leader, the API and the network of pods use this file, so that each fact is
  * in one place. Pure.
  */
@@ -11,6 +11,8 @@ import { isLoopback, readRange } from './ip-address.ts';
 export const tunnelNames = { current: 'trivet0', legacy: 'wg0' } as const;
 export type TunnelName = (typeof tunnelNames)[keyof typeof tunnelNames];
 export const tunnelPort = 51_820;
+/** The annotation of a Node that contains its public WireGuard key. */
+export const keyAnnotation = 'trivet/wireguard-key';
 /** The names of the network links to a machine's pods. */
 export const podLinkPattern = /^pod[0-9a-f]{11}$/;
 /** The same links as elements of a set for `nft`. `pod*` would also match Podman's bridges. */
@@ -51,6 +53,14 @@ export function isClusterLink(name: string): boolean {
  * network.
  */
 export const usualRanges = { pods: '10.42.0.0/16', services: '10.96.0.0/12' } as const;
+
+/** All clusters use these private ranges (RFC 4193). They need no setting, because no site has them. */
+export const ipv6Ranges = {
+  pods: 'fd42:7472:6976::/48',
+  services: 'fd42:7472:6977::/108',
+  /** Local to each node; see `gatewayAliasOf`. */
+  gatewayAliases: 'fd42:7472:6978::/64',
+} as const;
 
 /**
  * The API (the Service `kubernetes`) and the DNS server have the addresses with these fixed offsets in the

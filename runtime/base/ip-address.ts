@@ -1,9 +1,9 @@
 /**
- * Reads IP addresses and ranges. IPv4 addresses may have leading zeros, because Kubernetes still uses the
- * lenient rules of older Go versions. (k8s.io/utils/net) Pure.
+ * Reads and writes IP addresses and ranges. IPv4 addresses may have leading zeros, because Kubernetes still
+ * uses the lenient rules of older Go versions. (k8s.io/utils/net) Pure.
  */
 
-interface Address {
+export interface Address {
   readonly family: 4 | 6;
   /** The address as a number of 32 or 128 bits. */
   readonly bits: bigint;
@@ -31,6 +31,52 @@ export function readRange(text: string): (Address & { readonly length: number })
   const length = Number(match?.[2]);
   if (address === null || length > (text.includes(':') ? 128 : 32)) return null;
   return { ...address, length };
+}
+
+/** Consecutive addresses of one family, including both ends. */
+export interface AddressSpan {
+  readonly family: 4 | 6;
+  readonly first: bigint;
+  readonly last: bigint;
+}
+
+/** Returns the addresses of a range such as `10.42.0.0/16`; null if the text is not a range. */
+export function readSpan(text: string): AddressSpan | null {
+  const range = readRange(text);
+  if (range === null) return null;
+  const hostMask = (1n << BigInt((text.includes(':') ? 128 : 32) - range.length)) - 1n;
+  return { family: range.family, first: range.bits & ~hostMask, last: range.bits | hostMask };
+}
+
+/** False also if one of the texts is invalid. */
+export function isInRange(address: string, range: string): boolean {
+  const [inner, outer] = [readAddress(address), readSpan(range)];
+  return (
+    inner !== null && inner.family === outer?.family && outer.first <= inner.bits && inner.bits <= outer.last
+  );
+}
+
+export function formatAddress({ family, bits }: Address): string {
+  return family === 6
+    ? formatIpv6(bits)
+    : [24n, 16n, 8n, 0n].map((shift) => (bits >> shift) & 255n).join('.');
+}
+
+/** Returns the standard form of an address or a range. Other text stays as it is. */
+export function canonicalForm(text: string): string {
+  const [first = '', length] = text.split('/');
+  const address = readAddress(first);
+  if (address === null) return text;
+  return formatAddress(address) + (length === undefined ? '' : `/${Number(length)}`);
+}
+
+/** Kubernetes' names of the address families. */
+export const ipFamilies = ['IPv4', 'IPv6'] as const;
+export type IpFamily = (typeof ipFamilies)[number];
+
+/** Text that is no address counts as IPv4. */
+export function familyOf(address: string): IpFamily {
+  return address.includes(':') && readAddress(address)?.family === 6 ? 'IPv6' : 'IPv4';
 }
 
 /** Converts ::ffff:a.b.c.d, which a dual-stack socket shows for an IPv4 address, to a.b.c.d. */
@@ -73,4 +119,21 @@ function readGroups(text: string): readonly bigint[] | null {
   if (!hex.every((word) => /^[0-9a-fA-F]{1,4}$/.test(word))) return null;
   const groups = hex.map((word) => BigInt(`0x${word}`));
   return four === null ? groups : [...groups, four >> 16n, four & 0xffffn];
+}
+
+/**
+ * Writes an IPv6 address according to RFC 5952: in lower case, without leading zeros, and with the longest
+ * run of zeros left out. If two runs are equally long, the first one is left out.
+ */
+function formatIpv6(bits: bigint): string {
+  const groups = Array.from({ length: 8 }, (_, index) => (bits >> BigInt(112 - 16 * index)) & 0xffffn);
+  const words = groups.map((group) => group.toString(16));
+  const runs = words.map((_, start) => {
+    const end = words.findIndex((word, index) => index >= start && word !== '0');
+    return (end < 0 ? words.length : end) - start;
+  });
+  const longest = Math.max(...runs);
+  if (longest < 2) return words.join(':');
+  const start = runs.indexOf(longest);
+  return `${words.slice(0, start).join(':')}::${words.slice(start + longest).join(':')}`;
 }

@@ -40,9 +40,14 @@ export function editionToKeep(view: StateView): readonly StoredRecord[] {
   const stored = view.get(editionKey);
   const names = Object.keys(editionSettings({}, 0)).map((name) => `cluster.${name}`);
   const kept = Object.entries(parseSettings(readSettings(view).text) ?? {}).filter(([name]) =>
-    [...names, 'cluster.trashDays', 'node.disks', 'api.denyServiceExternalIPs', 'manifests.sources'].includes(
-      name,
-    ),
+    [
+      ...names,
+      'cluster.trashDays',
+      'cluster.preferDualStack',
+      'node.disks',
+      'api.denyServiceExternalIPs',
+      'manifests.sources',
+    ].includes(name),
   );
   const value = text.encode(encodeSettings(Object.fromEntries(kept)));
   return [

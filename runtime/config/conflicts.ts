@@ -5,7 +5,8 @@
  */
 import type * as z from 'zod';
 import { overlap, readAddressRange } from '../base/cluster-network.ts';
-import { isInRange, poolOf } from './addons/address-pool.ts';
+import { isInRange } from '../base/ip-address.ts';
+import { poolOf } from './addons/address-pool.ts';
 import type { partialConfigSchema } from './schema.ts';
 import type { FieldPath } from './yaml-faults.ts';
 

@@ -2,6 +2,8 @@
  * The fields of `node` that recipes, `machine.yaml` and `trivet.yaml` share (docs/nodes.md). They have no
  * defaults here, so that a source overrides only the fields that it names.
  */
+
+import { isIP } from 'node:net';
 import * as z from 'zod';
 import { disksSchema, sizeWithUnit } from './disks-schema.ts';
 import { nodeSyslogSchema } from './syslog-schema.ts';
@@ -98,6 +100,13 @@ export const nodeSettingsSchema = z.strictObject({
     .optional()
     .describe(
       'Sysctls that pods may set besides the safe ones, such as `net.ipv4.ip_forward` or `net.core.*`.',
+    ),
+  proxyHealthAddress: z
+    .string()
+    .refine((text) => isIP(text) !== 0, 'must be an IP address, such as 0.0.0.0 for all')
+    .optional()
+    .describe(
+      'The address of kube-proxy’s health check, on port 10256. Use `::` for a load balancer outside of the machine. Default: 127.0.0.1.',
     ),
   disks: disksSchema.optional().describe('Further disks, for volumes and container images.'),
   syslog: nodeSyslogSchema.optional().describe('A syslog server that gets the machine’s log.'),

@@ -7,6 +7,7 @@ import { isIP } from 'node:net';
 import * as z from 'zod';
 import { minDiskMegabytes, minMemoryMegabytes } from '../base/container-needs.ts';
 import { releases } from '../base/kubernetes-release.ts';
+import { validateFloatingAddress } from './addons/address-pool.ts';
 import { addonsSchema } from './addons/schema.ts';
 import { frontProxySchema, oidcSchema } from './api-authentication-schema.ts';
 import { auditSchema } from './audit-schema.ts';
@@ -170,10 +171,20 @@ export const clusterFields = z.strictObject({
       'The addresses and ports that pods may not reach. Default: `[metadata, peers]`, but none in clusters created by version 0.2.0 or earlier.',
     ),
   address: z
-    .ipv4('must be an IPv4 address, such as 192.0.2.100')
+    .string()
+    .superRefine((text, context) => {
+      const message = validateFloatingAddress(text);
+      if (message !== null) context.addIssue({ code: 'custom', message });
+    })
     .optional()
     .describe(
       'A free address of the site’s network, at which one node serves the Kubernetes API and `--server`.',
+    ),
+  preferDualStack: z
+    .boolean()
+    .optional()
+    .describe(
+      'Gives new Services with `ipFamilyPolicy: PreferDualStack` an IPv6 address too. `RequireDualStack` works without it. Default: false.',
     ),
   network: rangesSchema
     .prefault({})

@@ -2,9 +2,10 @@
 # Gives a private host the directories and the network of a machine with Trivet's image. It runs inside of the host,
 # and does the work that systemd does in the image.
 #
-#   boot-node.sh NAME ADDRESS GATEWAY [NAME-SERVER]
+#   boot-node.sh NAME NAME-SERVER [ADDRESS/LENGTH GATEWAY]...
 set -eu
-name=$1 address=$2 gateway=$3 name_server=${4:-}
+name=$1 name_server=$2
+shift 2
 
 # Busybox would prefer its own `ip`, which lacks many options.
 ip() { /usr/bin/ip "$@"; }
@@ -32,9 +33,15 @@ mount -o remount,bind,ro /
 # Mounts propagate between the node and its pods. They never reach the machine, whose mounts are in other peer groups.
 mount --make-rshared /
 
-ip address add "$address/24" dev eth0
 ip link set eth0 up
-ip route add default via "$gateway"
+while [ $# -gt 0 ]; do
+	case $1 in
+	*:*) ip address add "$1" dev eth0 nodad ;;
+	*) ip address add "$1" dev eth0 ;;
+	esac
+	ip route add default via "$2"
+	shift 2
+done
 ip link add trivet0 type wireguard 2>/dev/null || wireguard-go trivet0 >/dev/null 2>&1 || {
 	echo 'the kernel has neither WireGuard nor /dev/net/tun: load the module wireguard or tun' >&2
 	exit 1

@@ -13,6 +13,8 @@ export interface ClusterPlan {
   readonly hasWitness?: boolean;
   /** Whether the nodes have two slots each, and take updates as machines do (`slots/`). */
   readonly hasSlots?: boolean;
+  /** The addresses of the nodes' network. Default: `ipv4`. */
+  readonly ipFamily?: (typeof networkFamilies)[number] | undefined;
   /** Whether one agent runs directly on this machine, without containers. This needs no root. */
   readonly isApiOnly: boolean;
   /** Whether the cluster's network has no way out. */
@@ -46,6 +48,20 @@ export const addresses = {
   floating: `${subnet}.200`,
   ofNode: (index: number): string => `${subnet}.${11 + index}`,
 } as const;
+
+export const networkFamilies = ['ipv4', 'dual', 'ipv6'] as const;
+const ipv6Prefix = 'fd00:77::';
+export const ipv6Addresses = {
+  range: `${ipv6Prefix}/64`,
+  switch: `${ipv6Prefix}1`,
+  floating: `${ipv6Prefix}200`,
+  ofNode: (index: number): string => `${ipv6Prefix}${11 + index}`,
+} as const;
+
+/** Returns the addresses by which the nodes find each other, and to which forwarded ports lead. */
+export function primaryAddresses({ ipFamily }: Pick<ClusterPlan, 'ipFamily'>) {
+  return ipFamily === 'ipv6' ? ipv6Addresses : addresses;
+}
 
 export const nodeName = (index: number): string => `node-${index + 1}`;
 
@@ -100,7 +116,10 @@ export function agentSettings(plan: ClusterPlan, index: number): Record<string, 
   const kept = without(plan.settings, replacedSettings(plan.hasSlots)) as Record<string, object>;
   // A node that is added later expects all earlier ones, so that it never starts a second cluster.
   const expect = Math.max(plan.nodes, index + 1);
-  const others = Array.from({ length: expect }, (_, other) => addresses.ofNode(other)).toSpliced(index, 1);
+  const others = Array.from({ length: expect }, (_, other) => primaryAddresses(plan).ofNode(other)).toSpliced(
+    index,
+    1,
+  );
   return {
     ...kept,
     cluster: { ...kept.cluster, name: plan.name, secret: plan.secret, expect },
@@ -112,7 +131,7 @@ export function agentSettings(plan: ClusterPlan, index: number): Record<string, 
     },
     // Nobody wants to wait ten minutes after each node of a rehearsal.
     ...(plan.hasSlots && { updates: { settleMinutes: 0, ...kept.updates } }),
-    discovery: { mdns: false, addresses: others },
+    discovery: { mdns: false, addresses: others.map((host) => (host.includes(':') ? `[${host}]` : host)) },
     operators: [{ name: operatorName, key: plan.operatorKey }],
   };
 }

@@ -3,13 +3,13 @@
 import path from 'node:path';
 import { assignPorts, type ForwardedPorts, forwardsTo } from '../addon-forwards.ts';
 import {
-  addresses,
   apiPort,
   type ClusterPlan,
   maxNodes,
   nodeName,
   pathsOf,
   peerPort,
+  primaryAddresses,
 } from './cluster-plan.ts';
 import { anyPort, type Forward, forwardPorts } from './forwarded-ports.ts';
 import type { LocalNetwork } from './local-network.ts';
@@ -32,6 +32,7 @@ export async function openClusterPorts(
   network: LocalNetwork,
   nodes: readonly LocalNode[],
 ) {
+  const addresses = primaryAddresses(plan);
   const indexes = Array.from({ length: maxNodes }, (_, index) => index);
   const shared = [
     ...plan.ports,

@@ -12,7 +12,7 @@ import {
 } from '../../../runtime/base/private-host/private-host.ts';
 import { run } from '../../base/process/run.ts';
 import { hostArchitecture } from '../../build/tools/tools.ts';
-import { addresses, type ClusterPlan, pathsOf } from './cluster-plan.ts';
+import { addresses, type ClusterPlan, ipv6Addresses, pathsOf } from './cluster-plan.ts';
 import { SupervisedProgram } from './supervised-program.ts';
 
 export class LocalNetwork {
@@ -25,7 +25,7 @@ export class LocalNetwork {
     this.#paths = pathsOf(directory);
   }
 
-  static async start({ directory, name }: ClusterPlan): Promise<LocalNetwork> {
+  static async start({ directory, name, ipFamily = 'ipv4' }: ClusterPlan): Promise<LocalNetwork> {
     const { system, hosts } = pathsOf(directory);
     const host = await startPrivateHost(system, mkdtempSync(path.join(hosts, `${name}-switch-`)));
     const steps = [
@@ -36,6 +36,11 @@ export class LocalNetwork {
       // refused.
       'echo 1 >/proc/sys/net/ipv4/ip_forward',
     ];
+    if (ipFamily !== 'ipv4')
+      steps.push(
+        `/usr/bin/ip address add ${ipv6Addresses.switch}/64 dev switch nodad`,
+        'echo 1 >/proc/sys/net/ipv6/conf/all/forwarding',
+      );
     try {
       await runScript(host, steps.join(' && '));
     } catch (error) {

@@ -22,8 +22,10 @@ import {
   agentDirectory,
   agentSettings,
   type ClusterPlan,
+  ipv6Addresses,
   nodeName,
   pathsOf,
+  primaryAddresses,
 } from './cluster-plan.ts';
 import { holdDnsSockets, withDnsSockets } from './dns-sockets.ts';
 import type { LocalNetwork } from './local-network.ts';
@@ -77,7 +79,7 @@ export class LocalNode {
 
   constructor(plan: ClusterPlan, index: number, network: LocalNetwork) {
     this.name = nodeName(index);
-    this.address = addresses.ofNode(index);
+    this.address = primaryAddresses(plan).ofNode(index);
     this.disk = path.join(pathsOf(plan.directory).disks, this.name);
     this.#plan = plan;
     this.#network = network;
@@ -120,7 +122,7 @@ export class LocalNode {
 
   async #start(): Promise<void> {
     if (this.#host !== null) return;
-    const { directory, name: cluster, isOffline } = this.#plan;
+    const { directory, name: cluster, isOffline, ipFamily = 'ipv4' } = this.#plan;
     const boot = await this.#slots?.boot();
     if (boot) this.configure(boot.settings);
     const { system, hosts, logs } = { ...pathsOf(directory), ...boot };
@@ -130,9 +132,14 @@ export class LocalNode {
       this.disk,
     );
     this.#host = host;
-    await this.#network.plugIn(this, host.pid);
-    const wayOut = isOffline ? addresses.switch : `${addresses.gateway} ${addresses.nameServer}`;
-    await runScript(host, `sh /usr/lib/trivet/boot-node.sh ${this.name} ${this.address} ${wayOut}`);
+    const [ipv4, ipv6] = [addresses.ofNode(this.#index), ipv6Addresses.ofNode(this.#index)];
+    await this.#network.plugIn({ name: this.name, address: ipv4 }, host.pid);
+    const words = [
+      isOffline ? "''" : addresses.nameServer,
+      ...(ipFamily === 'ipv6' ? [] : [`${ipv4}/24`, isOffline ? addresses.switch : addresses.gateway]),
+      ...(ipFamily === 'ipv4' ? [] : [`${ipv6}/64`, ipv6Addresses.switch]),
+    ];
+    await runScript(host, `sh /usr/lib/trivet/boot-node.sh ${this.name} ${words.join(' ')}`);
     await runScript(host, holdDnsSockets);
     if (this.#slots && boot) {
       await setBootId(host, boot);

@@ -68,7 +68,7 @@ function relayDatagrams(socket: dgram.Socket, { hosts, port }: RelayTarget): Red
   let current = 0;
   const addSender = (key: string, sender: dgram.RemoteInfo): void => {
     const index = current;
-    const node = dgram.createSocket('udp4');
+    const node = dgram.createSocket(hosts[index]?.includes(':') ? 'udp6' : 'udp4');
     const connected = new Promise<void>((resolve) => node.connect(port, hosts[index], resolve));
     const forget = (): void => {
       clearTimeout(idle);

@@ -1,6 +1,7 @@
 /** Reads the values of `--publish`, which have the same form as Docker's. */
 
-import { BlockList, isIP, isIPv4 } from 'node:net';
+import { isIP } from 'node:net';
+import { isInRange } from '../../../runtime/base/ip-address.ts';
 import { BuildError } from '../../base/build-error.ts';
 import type { ForwardedPorts } from '../addon-forwards.ts';
 
@@ -24,7 +25,7 @@ export function parsePublishedPort(text: string): PublishedPort {
   const [port, nodePort] = [Number(own ?? inner), Number(inner)];
   if (
     isIP(address) !== 0 &&
-    (target === undefined || isIPv4(target)) &&
+    (target === undefined || isIP(target) !== 0) &&
     port <= 65_535 &&
     nodePort >= 1 &&
     nodePort <= 65_535
@@ -51,10 +52,7 @@ export function validateTargets(
   ports: readonly PublishedPort[],
   { range, floating }: { readonly range: string; readonly floating: string },
 ): void {
-  const [base = '', bits] = range.split('/');
-  const network = new BlockList();
-  network.addSubnet(base, Number(bits));
-  const wrong = ports.find(({ target }) => target !== undefined && !network.check(target));
+  const wrong = ports.find(({ target }) => target !== undefined && !isInRange(target, range));
   if (wrong !== undefined)
     throw new BuildError(
       'usage',

@@ -30,6 +30,7 @@ export async function updateCluster({
       nodes !== undefined && !plan.isApiOnly && ![plan.nodes, ready.endpoints.length].includes(nodes),
     '--witness': options.hasWitness && !plan.hasWitness,
     '--slots': options.hasSlots && !plan.hasSlots,
+    '--ip-family': options.ipFamily !== undefined && options.ipFamily !== (plan.ipFamily ?? 'ipv4'),
     '--offline': options.isOffline && !plan.isOffline,
     '--api-only': options.isApiOnly && !plan.isApiOnly,
   };

@@ -39,7 +39,10 @@ export function openApiStorage(services: NodeServices, keys: () => ApiKeys) {
   const dependencies: WriteDependencies = { ...realDependencies, now: () => timeOf(nowMilliseconds()) };
   const registry = new Registry(readGenerated(typesFile).toString('utf8'));
   const groupVersions = builtInGroupVersions();
-  const strategyOf = strategiesIn(() => serviceRangeOf(ranges()));
+  const strategyOf = strategiesIn(
+    () => serviceRangeOf(ranges()),
+    () => services.config().cluster.preferDualStack === true,
+  );
   const builtIn = openKinds({ registry, store, groupVersions, strategyOf, convert: convertStored });
   const callWebhook = webhookCaller(resolveServices(builtIn));
   const kinds = openCustomKinds({ registry, store, builtIn, callWebhook });

@@ -43,7 +43,7 @@ export class OperatorAccess {
     return {
       ...own,
       clusterId: this.#node.member?.clusterId ?? null,
-      clusterAddress: this.#clusterAddress,
+      [this.#clusterAddress?.includes(':') ? 'clusterIpv6Address' : 'clusterAddress']: this.#clusterAddress,
       ca: this.#node.authorities,
       history: (await this.#node.member?.requests.authorityHistory().catch(() => '')) ?? '',
     };

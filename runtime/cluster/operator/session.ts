@@ -32,6 +32,7 @@ const helloSchema: z.ZodType<OperatorHello> = z.object({
   ca: z.string().max(maxBundleCharacters),
   history: z.string().max(maxBundleCharacters),
   clusterAddress: z.ipv4().optional(),
+  clusterIpv6Address: z.ipv6().optional(),
   isFloating: z.boolean().optional(),
   role: z
     .string()
@@ -127,7 +128,7 @@ export async function openNode(options: SessionOptions): Promise<NodeSession> {
     const where = formatEndpoint(server);
     if (leaf === undefined || !hello.success)
       throw new UntrustedServerError(`${where} does not answer like a Trivet node.`);
-    const { clusterAddress, isFloating, role = 'full' } = hello.data;
+    const { clusterAddress = hello.data.clusterIpv6Address, isFloating, role = 'full' } = hello.data;
     const answerer = {
       ...decide(where, leaf, hello.data, options),
       ...(clusterAddress && { clusterAddress }),

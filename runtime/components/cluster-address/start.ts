@@ -1,7 +1,7 @@
 /** Keeps `cluster.address` on one node. The API and the peer port already listen on all addresses. */
 
+import { isInRange } from '../../base/ip-address.ts';
 import { listedProblems } from '../../base/problems/sentences.ts';
-import { isInRange } from '../../config/addons/address-pool.ts';
 import type { AddonRights, ComponentContext, RunningComponent } from '../component.ts';
 import { cloudWarnings, runFloating, unheldProblem } from '../load-balancer/floating/run-floating.ts';
 
@@ -47,7 +47,8 @@ function obstacles({ config, ranges }: ComponentContext): readonly string[] {
   const { address = '' } = cluster;
   if (isInRange(address, ranges().pods ?? ''))
     return [`${address} is in the range of pods: choose an address of the site’s network.`];
-  if ([api, peers].every((listener) => ['::', '0.0.0.0'].includes(listener.address))) return [];
+  const wildcards = address.includes(':') ? ['::'] : ['::', '0.0.0.0'];
+  if ([api, peers].every((listener) => wildcards.includes(listener.address))) return [];
   return [
     'This node cannot serve it, because it listens on one address: remove api.address and peers.address.',
   ];

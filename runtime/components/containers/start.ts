@@ -92,6 +92,7 @@ function nodeOptionsOf(context: ComponentContext): NodeOptions {
     registries: () => config().registries,
     blocked: () => blockedOf(config()),
     floating: () => floatingAddresses(config()),
+    proxyHealthAddress: config().node.proxyHealthAddress ?? '127.0.0.1',
     managementPorts: [config().api.port, config().peers.port],
     localCopy: {
       files: copyFilesOf(context),

@@ -1,5 +1,4 @@
-/** Chooses the endpoints of a Service to which this node's HAProxy connects. Pure. */
-import { contains, normalRange } from '../../kubernetes/network/addresses.ts';
+import { isInRange } from '../../base/ip-address.ts';
 import type { ServiceIndex } from '../../kubernetes/network/service-index.ts';
 import {
   candidatesOf,
@@ -21,7 +20,7 @@ export function chooseEndpoints({ service, portName, isPodsOnly }: Upstream, vie
   const family = view.services.service(service)?.spec?.ipFamilies?.[0] ?? 'IPv4';
   const slices = view.services.slices(service).filter(({ addressType }) => addressType === family);
   const isOfPod = (address: string) =>
-    view.podRanges.some((range) => isIn(range, address)) && !view.sources.includes(address);
+    view.podRanges.some((range) => isInRange(address, range)) && !view.sources.includes(address);
   const without = (isLost: Viewpoint['isLost']) =>
     candidatesOf(slices, portName, 'TCP', { nodeName: '', zone: '', isLost }).filter(
       ({ address }) => !isPodsOnly || isOfPod(address),
@@ -38,11 +37,6 @@ export function chooseEndpoints({ service, portName, isPodsOnly }: Upstream, vie
 
 /** Endpoints outside of the pods' network have no route back to these sources. */
 function sourceFor(address: string, { podRanges, sources }: EndpointView): string | undefined {
-  const range = podRanges.find((one) => isIn(one, address));
-  return range && sources.find((source) => isIn(range, source));
-}
-
-function isIn(range: string, address: string): boolean {
-  const [outer, inner] = [normalRange(range), normalRange(`${address}/${address.includes(':') ? 128 : 32}`)];
-  return outer !== null && inner !== null && contains(outer, inner);
+  const range = podRanges.find((one) => isInRange(address, one));
+  return range && sources.find((source) => isInRange(source, range));
 }

@@ -130,6 +130,7 @@ export function runIngress(context: ComponentContext, network: NodeNetwork, prox
           .flatMap((key) => network.services.service(key) ?? [])
           .filter(isOfGateway),
         hasLoadBalancer: addons['load-balancer']?.enabled === true,
+        hasIpv6Pool: addonSettings(config(), 'load-balancer').ipv6Addresses.length > 0,
         requestedAddress: addonSettings(config(), 'ingress').address,
       }
     );

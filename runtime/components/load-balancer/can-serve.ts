@@ -12,6 +12,7 @@ import { isLocal } from './sharing.ts';
 
 export interface Backed {
   readonly service: Service;
+  /** Only those of the address's family. */
   readonly slices: readonly EndpointSlice[];
 }
 
@@ -45,9 +46,8 @@ export function canHandOver(sharers: readonly Backed[], view: NodeView): boolean
 function reaches({ service, slices }: Backed, view: NodeView): boolean {
   const ports = service.spec?.ports ?? [];
   if (isServedByHost(service)) return ports.every(({ port }) => view.listens(port));
-  const own = slices.filter(({ addressType }) => addressType === 'IPv4');
   return ports.some(({ name = '', protocol = 'TCP' }) => {
-    const all = candidatesOf(own, name, protocol, view);
+    const all = candidatesOf(slices, name, protocol, view);
     // A terminating pod keeps the address here only while no other node has a ready one.
     if (isLocal(service)) return chooseServing(all).some((endpoint) => endpoint.isLocal);
     return chooseAnywhere(all, view.zone).length > 0;

@@ -4,6 +4,7 @@ import { pause } from '../../base/clock.ts';
 import { derived } from '../../base/derived.ts';
 import { askHelper } from '../../base/helper.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { poolEntries } from '../../config/addons/address-pool.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import type { ComponentContext } from '../component.ts';
 import { noVisitorRules, visitorRules } from './machine-ports.ts';
@@ -39,9 +40,9 @@ export function closePorts({ config, reservedPorts, clock, signal }: ComponentCo
   return {
     isReady: () => wanted() === noVisitorRules || written.rules !== '',
     warnings: () => {
-      const { addresses, managementPorts } = addonSettings(config(), 'load-balancer');
+      const { managementPorts, ...settings } = addonSettings(config(), 'load-balancer');
       if (managementPorts === 'open') return [];
-      if (addresses.length === 0)
+      if (poolEntries(settings).length === 0)
         return [
           'managementPorts=closed has no effect at the nodes’ own addresses: also set addresses=FIRST-LAST.',
         ];

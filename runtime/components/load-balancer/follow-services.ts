@@ -1,7 +1,8 @@
 /** Follows the Services with floating addresses on this node. Works without a quorum. */
 
+import { familyOf } from '../../base/ip-address.ts';
 import { repeat } from '../../base/repeat.ts';
-import { poolOf } from '../../config/addons/address-pool.ts';
+import { poolEntries, poolOf } from '../../config/addons/address-pool.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import type { Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
@@ -13,7 +14,7 @@ import { isLeaving } from '../nodes/rollout-marks.ts';
 import { type Backed, canHandOver, canServe } from './can-serve.ts';
 import type { Wanted } from './floating/address-keeper.ts';
 import { readListeningPorts } from './listening-ports.ts';
-import { floatingAddressOf, isExcluded } from './own-services.ts';
+import { floatingAddressesOf, isExcluded } from './own-services.ts';
 
 export interface FollowedServices {
   readonly wanted: () => Wanted;
@@ -32,26 +33,29 @@ export async function followServices(
   const { services, pods, machines, nodeName } = network;
   const nodes = network.informers.of(resources.nodes);
   await Promise.all([services.synced, nodes.synced, pods.synced, machines.probed]);
-  const floating = new Map<string, Backed & { readonly address: string }>();
+  const floating = new Map<string, readonly (Backed & { readonly address: string })[]>();
   let listening = await readListeningPorts();
   let wanted: Wanted | null = null;
   let leaving: readonly string[] = [];
   services.listen(
     guard((key) => {
       const service = services.service(key) ?? {};
-      const address = floatingAddressOf(service);
-      if (floating.delete(key) || address !== undefined) wanted = null;
-      if (address !== undefined) floating.set(key, { address, service, slices: services.slices(key) });
+      const backed = floatingAddressesOf(service).map((address) => {
+        const slices = services.slices(key).filter(({ addressType }) => addressType === familyOf(address));
+        return { address, service, slices };
+      });
+      if (floating.delete(key) || backed.length > 0) wanted = null;
+      if (backed.length > 0) floating.set(key, backed);
     }),
   );
   const everyMilliseconds = () => Math.max(1_000, config().datastore.electionMilliseconds);
   void repeat({ clock, signal, everyMilliseconds, waitsFirst: true }, async () => {
-    if ([...floating.values()].some(({ service }) => isServedByHost(service)))
+    if ([...floating.values()].flat().some(({ service }) => isServedByHost(service)))
       listening = await readListeningPorts();
     wanted = null;
   });
   const observe = (): Wanted => {
-    const pool = new Set(poolOf(addonSettings(config(), 'load-balancer').addresses));
+    const pool = new Set(poolOf(poolEntries(addonSettings(config(), 'load-balancer'))));
     pool.delete(config().cluster.address ?? '');
     const view = {
       nodeName,
@@ -62,8 +66,8 @@ export async function followServices(
         listening.has(port) && !pods.lister.all().some((pod) => usesHostPort(pod, port)),
     };
     const isAllowed = !isExcluded(nodes.lister.byKey(nodeName)) && members.ownRole() !== 'refused';
-    const all = [...Map.groupBy(floating.values(), ({ address }) => address)].filter(([address]) =>
-      pool.has(address),
+    const all = [...Map.groupBy([...floating.values()].flat(), ({ address }) => address)].filter(
+      ([address]) => pool.has(address),
     );
     const hasHeir = nodes.lister
       .all()
@@ -75,7 +79,8 @@ export async function followServices(
   return {
     wanted: () => (wanted ??= observe()),
     leaving: () => leaving,
-    at: (address) => [...floating].flatMap(([key, one]) => (one.address === address ? key : [])).sort(),
+    at: (address) =>
+      [...floating].flatMap(([key, all]) => (all.some((one) => one.address === address) ? key : [])).sort(),
   };
 }
 

@@ -3,6 +3,8 @@
  * ignores new connections, and finishes the open ones. Visitors repeat their first packet, and reach the next
  * holder.
  */
+
+import { byFamily, type Family } from '../../kubernetes/network/addresses.ts';
 import type { Wanted } from './floating/address-keeper.ts';
 
 export interface HandOverOptions {
@@ -12,7 +14,6 @@ export interface HandOverOptions {
   readonly writeRules: (rules: string) => Promise<unknown>;
 }
 
-const table = 'ip trivet-hand-over';
 /**
  * The kernel ends the rule by itself this long after the hand-over, so that a crash leaves no address deaf.
  */
@@ -35,10 +36,9 @@ export class HandOver {
       const begin = (): void => {
         this.#releaseAtMilliseconds &&= now() + finishMilliseconds;
       };
-      void writeRules(rulesFor(leaving, Math.ceil(finishMilliseconds / 1_000) + afterSeconds)).then(
-        begin,
-        begin,
-      );
+      const seconds = Math.ceil(finishMilliseconds / 1_000) + afterSeconds;
+      const rules = byFamily(leaving).map(([family, addresses]) => rulesFor(family, addresses, seconds));
+      void writeRules(rules.join('')).then(begin, begin);
     }
     if (now() < (this.#releaseAtMilliseconds ?? Number.POSITIVE_INFINITY)) return wanted;
     return new Map(
@@ -47,14 +47,15 @@ export class HandOver {
   }
 }
 
-function rulesFor(addresses: readonly string[], seconds: number): string {
+function rulesFor(family: Family, addresses: readonly string[], seconds: number): string {
+  const table = `${family} trivet-hand-over`;
   return `table ${table}
 delete table ${table}
 table ${table} {
-  set leaving { type ipv4_addr; timeout ${seconds}s; elements = { ${addresses.join(', ')} }; }
+  set leaving { typeof ${family} daddr; timeout ${seconds}s; elements = { ${addresses.join(', ')} }; }
   chain arriving {
     type filter hook prerouting priority raw;
-    ip daddr @leaving tcp flags & (syn | ack) == syn drop
+    ${family} daddr @leaving tcp flags & (syn | ack) == syn drop
   }
 }
 `;

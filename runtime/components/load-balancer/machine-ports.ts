@@ -1,28 +1,34 @@
 /** The ports on which the machines themselves listen, and the rules that close them for visitors. Pure. */
-import { poolOf } from '../../config/addons/address-pool.ts';
+import { poolEntries, poolOf } from '../../config/addons/address-pool.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import type { LiveConfig } from '../../config/live-config.ts';
+import { byFamily } from '../../kubernetes/network/addresses.ts';
 
-const table = 'ip trivet-visitors';
+const table = 'trivet-visitors';
 
 /** The TCP ports for administration. */
 export function managementPortsOf({ api, peers, datastore }: LiveConfig): readonly number[] {
   return [22, api.metricsPort ?? 10_250, api.port, peers.port, datastore.etcdApi.port ?? 0];
 }
 
-export const noVisitorRules = `table ${table}\ndelete table ${table}\n`;
+export const noVisitorRules = ['ip', 'ip6']
+  .map((family) => `table ${family} ${table}\ndelete table ${family} ${table}\n`)
+  .join('');
 
 /** Returns text for `nft`. Services are not affected, because their packets have another address by then. */
 export function visitorRules(config: LiveConfig, addonPorts: Iterable<number>): string {
-  const { addresses, managementPorts } = addonSettings(config, 'load-balancer');
-  const pool = poolOf(addresses).filter((address) => address !== config.cluster.address);
+  const { managementPorts, ...settings } = addonSettings(config, 'load-balancer');
+  const pool = poolOf(poolEntries(settings)).filter((address) => address !== config.cluster.address);
   if (managementPorts === 'open' || pool.length === 0) return noVisitorRules;
   const ports = new Set([...managementPortsOf(config), ...addonPorts]);
-  return `${noVisitorRules}table ${table} {
+  const tables = byFamily(pool).map(
+    ([family, addresses]) => `table ${family} ${table} {
   chain incoming {
     type filter hook input priority filter;
-    ip daddr { ${pool.join(', ')} } tcp dport { ${[...ports].join(', ')} } reject with tcp reset
+    ${family} daddr { ${addresses.join(', ')} } tcp dport { ${[...ports].join(', ')} } reject with tcp reset
   }
 }
-`;
+`,
+  );
+  return noVisitorRules + tables.join('');
 }

@@ -30,9 +30,10 @@ export function hasForeignAddress(service: Service): boolean {
   return addresses.length > 0 && conditionOf(service)?.message !== addresses.join(', ');
 }
 
-export function floatingAddressOf(service: Service): string | undefined {
+/** Returns at most one address of each family. */
+export function floatingAddressesOf(service: Service): readonly string[] {
   const isOwn = conditionOf(service)?.reason === 'Floating' && !hasForeignAddress(service);
-  return isOwn && service.spec?.type === 'LoadBalancer' ? addressesOf(service)[0] : undefined;
+  return isOwn && service.spec?.type === 'LoadBalancer' ? addressesOf(service) : [];
 }
 
 export function isExcluded(node: Node | null): boolean {

@@ -29,7 +29,7 @@ function plan(services: readonly Own[], more: Partial<ObservedServices> = {}) {
     hostPorts: new Map([['6443/TCP', 'the machines']]),
     ...more,
   });
-  return services.map((one) => planned.get(one)?.addresses[0] ?? planned.get(one)?.reason);
+  return services.map((one) => planned.get(one)?.addresses.join(' ') || planned.get(one)?.reason);
 }
 
 t.test('the setting takes three forms, and names what is wrong', async (t) => {
@@ -188,4 +188,41 @@ t.test('the ingress chooses its address before a Gateway', async (t) => {
     high,
     low,
   ]);
+});
+
+t.test('a Service gets a floating address of each of its families', async (t) => {
+  const pool = poolOf([`${low}-${high}`, '2001:DB8:0::10/127']);
+  const [first, second] = ['2001:db8::10', '2001:db8::11'];
+  const both = { ipFamilies: ['IPv6', 'IPv4'] };
+  const asking = service('b', both, { 'metallb.io/loadBalancerIPs': `2001:DB8::010, ${high}` });
+  t.strictSame(plan([service('a', both), asking], { pool }), [`${low} ${second}`, `${high} ${first}`]);
+  t.strictSame(plan([service('a'), service('b', { ipFamilies: ['IPv6'] })], { pool }), [low, first]);
+  t.strictSame(plan([service('a', both)], { pool: [first] }), [first]);
+  t.strictSame(
+    plan([service('a', both), at(low, service('b', both))], { pool: [low, high, first] }),
+    [`${high} ${first}`, low],
+    'a Service keeps its IPv4 address if no IPv6 address is left',
+  );
+  const gateway = (spec = {}) =>
+    service(
+      'a',
+      { ...both, ...spec },
+      { 'trivet/served-by-host': 'true', 'trivet/gateway': 'a/b' },
+      'kube-system',
+    );
+  for (const [one, address] of [
+    [gateway(), low],
+    [gateway({ loadBalancerIP: second }), second],
+    [at(second, gateway()), second],
+  ] as const)
+    t.strictSame(plan([one], { pool }), [address], 'a Gateway has one address');
+});
+
+t.test('the setting for IPv6 refuses a whole network, and reserved addresses', async (t) => {
+  t.equal(validatePool(['2001:DB8::100/120'], 6), null);
+  t.match(validatePool(['2001:db8::/64'], 6), /at most 256/);
+  t.strictSame(poolOf(['2001:db8::/64']), []);
+  for (const entry of ['fe80::1', '::1', 'fd42:7472:6976:1::1'])
+    t.match(validatePool([entry], 6), /reserved/);
+  t.match(validatePool(['2001:db8::1']), /to the setting ipv6Addresses/);
 });

@@ -1,11 +1,14 @@
 /** Gives Services their addresses. A Service keeps what it has, and older Services choose first. Pure. */
+
+import { familyOf, type IpFamily, ipFamilies } from '../../base/ip-address.ts';
+import { poolCommand } from '../../config/addons/address-pool.ts';
 import type { Typed } from '../../kubernetes/api/objects/object-bytes.ts';
 import type { Service } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { keyOf } from '../../kubernetes/client/object-ref.ts';
 import { isOfGateway, isServedByHost } from '../../kubernetes/network/services/service-elements.ts';
 import type { Verdict } from './floating/address-checks.ts';
-import { type Assignment, conditionOf, floatingAddressOf } from './own-services.ts';
-import { obstacleToSharing, portsOf, preferredAddress, requestedAddress } from './sharing.ts';
+import { type Assignment, conditionOf, floatingAddressesOf } from './own-services.ts';
+import { familiesOf, obstacleToSharing, portsOf, preferredAddress, requestedAddress } from './sharing.ts';
 
 type Own = Typed<Service>;
 
@@ -27,16 +30,42 @@ export interface ObservedServices {
 type Plan = Map<Own, Assignment | null>;
 type Users = Map<string, readonly Own[]>;
 
-const setRange = 'trivet enable load-balancer --set addresses=FIRST-LAST';
+/** Here, `pool` has only the addresses of the family. */
+type ObservedFamily = ObservedServices & { readonly family: IpFamily };
 
 export function planAddresses(observed: ObservedServices): Plan {
   // Routers forward to the address of the ingress, so an internal Gateway must not get it.
   const ageOf = (service: Own) =>
     `${Number(isOfGateway(service))} ${service.metadata.creationTimestamp} ${keyOf(service)}`;
   const all = observed.services.toSorted((one, other) => (ageOf(one) < ageOf(other) ? -1 : 1));
-  const floats = ({ spec }: Own) => observed.pool.length > 0 && spec?.ipFamilies?.includes('IPv4') !== false;
-  const others = all.filter((service) => !floats(service));
-  return new Map([...planFloating(all.filter(floats), observed), ...planOnNodes(others, observed)]);
+  const pools = Map.groupBy(observed.pool, familyOf);
+  const plan = planOnNodes(
+    all.filter((service) => floatingFamilies(service, pools).length === 0),
+    observed,
+  );
+  for (const family of ipFamilies) {
+    const own = all.filter((service) => floatingFamilies(service, pools).includes(family));
+    for (const [service, given] of planFloating(own, { ...observed, family, pool: pools.get(family) ?? [] }))
+      plan.set(service, join(plan.get(service), given));
+  }
+  return plan;
+}
+
+/** A Gateway gets one address, because its routes belong to that address. */
+function floatingFamilies(service: Own, pools: ReadonlyMap<IpFamily, unknown>): readonly IpFamily[] {
+  const all = familiesOf(service).filter((family) => pools.has(family));
+  if (!isOfGateway(service) || all.length === 0) return all;
+  const requested = familiesOf(service).find((family) => requestedAddress(service, family) !== undefined);
+  const held = floatingAddressesOf(service).map(familyOf);
+  return requested ? [requested] : firstThose(all, (family) => held.includes(family)).slice(0, 1);
+}
+
+/** A Service keeps the address of one family if the other one is refused. */
+function join(first: Assignment | null | undefined, second: Assignment | null): Assignment | null {
+  if (first === undefined) return second;
+  if (first === null || second === null) return null;
+  const addresses = [...first.addresses, ...second.addresses];
+  return { ...second, ...first, addresses, ...(addresses.length > 0 && { reason: 'Floating' }) };
 }
 
 /** Returns the subjects of the Services that have the port or the address which this one was refused. */
@@ -47,14 +76,18 @@ export function rivalsOf(service: Own, plan: ReadonlyMap<Own, Assignment | null>
     if (refused === 'PortInUse') return reason === 'NodeAddresses' && hasPort;
     if (reason !== 'Floating' || !obstacleToSharing(service, other)) return false;
     if (refused === 'RangeExhausted') return hasPort;
-    return refused === 'AddressUnavailable' && addresses[0] === requestedAddress(service);
+    return (
+      refused === 'AddressUnavailable' &&
+      addresses.some((one) => one === requestedAddress(service, familyOf(one)))
+    );
   };
   return [...plan].flatMap(([other, given]) =>
     given && isRival(other, given) ? `Service ${keyOf(other)}` : [],
   );
 }
 
-function planFloating(services: readonly Own[], observed: ObservedServices): Plan {
+function planFloating(services: readonly Own[], observed: ObservedFamily): Plan {
+  const { family } = observed;
   const plan: Plan = new Map();
   const users: Users = new Map();
   const give = (service: Own, address: string, verdict: Verdict): void => {
@@ -66,15 +99,15 @@ function planFloating(services: readonly Own[], observed: ObservedServices): Pla
     );
   };
   for (const service of services) {
-    const address = floatingAddressOf(service);
-    if (address === undefined || address !== (requestedAddress(service) ?? address)) continue;
+    const address = floatingAddressesOf(service).find((one) => familyOf(one) === family);
+    if (address === undefined || address !== (requestedAddress(service, family) ?? address)) continue;
     if (obstacle(service, address, users, observed) === null) give(service, address, { kind: 'free' });
   }
   const inUse = new Set(users.keys());
   const check = (address: string): Verdict =>
     inUse.has(address) ? { kind: 'free' } : observed.check(address);
-  const choosers = firstThose(services, (one) => preferredAddress(one) !== undefined);
-  for (const service of firstThose(choosers, (one) => requestedAddress(one) !== undefined)) {
+  const choosers = firstThose(services, (one) => preferredAddress(one, family) !== undefined);
+  for (const service of firstThose(choosers, (one) => requestedAddress(one, family) !== undefined)) {
     if (plan.has(service)) continue;
     const found = findAddress(service, users, { ...observed, check });
     if (typeof found === 'string') give(service, found, check(found));
@@ -84,11 +117,11 @@ function planFloating(services: readonly Own[], observed: ObservedServices): Pla
 }
 
 /** Returns an address, or the refusal. */
-function findAddress(service: Own, users: Users, observed: ObservedServices): string | Assignment {
-  const { pool, check } = observed;
-  const requested = requestedAddress(service);
+function findAddress(service: Own, users: Users, observed: ObservedFamily): string | Assignment {
+  const { pool, check, family } = observed;
+  const requested = requestedAddress(service, family);
   let [elsewhere, unusable] = ['', ''];
-  const preferred = preferredAddress(service);
+  const preferred = preferredAddress(service, family);
   const sharedFirst = firstThose(pool, (one) => users.has(one));
   for (const address of requested === undefined
     ? firstThose(sharedFirst, (one) => one === preferred)
@@ -104,7 +137,10 @@ function findAddress(service: Own, users: Users, observed: ObservedServices): st
   // Other nodes may have a network that this one lacks.
   if (elsewhere) return elsewhere;
   if (requested !== undefined) return refusal('AddressUnavailable', unusable);
-  return refusal('RangeExhausted', `No address is free: add more with "${setRange}". ${unusable}`.trim());
+  return refusal(
+    'RangeExhausted',
+    `No address is free: add more with "${poolCommand(family)}". ${unusable}`.trim(),
+  );
 }
 
 function obstacle(
@@ -113,6 +149,8 @@ function obstacle(
   users: Users,
   { pool, userOf }: ObservedServices,
 ): string | null {
+  if (!familiesOf(service).includes(familyOf(address)))
+    return `The requested address is not one of the Service’s family: request another one, or set ipFamilyPolicy to RequireDualStack.`;
   if (!pool.includes(address)) return notInPool(address);
   const user = userOf(address);
   if (user !== undefined) return `${address} belongs to ${user}: request another address.`;
@@ -134,27 +172,27 @@ function planOnNodes(
     const userOf = (one: string) => users.get(one) ?? (isServed ? undefined : addonPorts?.get(one));
     const port = portsOf(service).find(userOf);
     if (port !== undefined && !isServedByHost(service)) {
-      const problem = `At the nodes’ addresses, the port ${port} belongs to ${userOf(port)}: choose another port, or run "${setRange}".`;
+      const problem = `At the nodes’ addresses, the port ${port} belongs to ${userOf(port)}: choose another port, or run "${poolCommand(familiesOf(service)[0]!)}".`;
       return refusal('PortInUse', problem);
     }
-    const requested = requestedAddress(service);
+    const requested = familiesOf(service).flatMap((family) => requestedAddress(service, family) ?? []);
     const all = nodeAddresses(service);
-    if (requested !== undefined && !all.includes(requested))
-      return refusal('AddressUnavailable', notInPool(requested));
+    const foreign = requested.find((address) => !all.includes(address));
+    if (foreign !== undefined) return refusal('AddressUnavailable', notInPool(foreign));
     if (all.length === 0)
       return refusal(
         'NoNode',
-        'No ready node has an address of the Service’s family: see kubectl get nodes -o wide.',
+        'No ready node has an address of the Service’s family: see kubectl get nodes -o wide, or set its ipFamilyPolicy to RequireDualStack.',
       );
     for (const one of portsOf(service)) users.set(one, `the Service ${keyOf(service)}`);
-    return { addresses: requested === undefined ? all : [requested], reason: 'NodeAddresses' };
+    return { addresses: requested.length === 0 ? all : requested, reason: 'NodeAddresses' };
   };
   const served = firstThose(services, (one) => conditionOf(one)?.reason === 'NodeAddresses');
   return new Map(firstThose(served, isServedByHost).map((service) => [service, assign(service)]));
 }
 
 function notInPool(address: string): string {
-  return `The requested address ${JSON.stringify(address.slice(0, 50))} is not one of the addon’s: request another one, or add it with "${setRange}".`;
+  return `The requested address ${JSON.stringify(address.slice(0, 50))} is not one of the addon’s: request another one, or add it with "${poolCommand(familyOf(address))}".`;
 }
 
 function refusal(reason: string, problem: string): Assignment {

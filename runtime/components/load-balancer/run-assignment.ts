@@ -3,9 +3,10 @@
 import { isIP } from 'node:net';
 import { timeOf } from '../../base/clock.ts';
 import { tunnelPort } from '../../base/cluster-network.ts';
+import { canonicalForm, isInRange } from '../../base/ip-address.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { problemOf } from '../../base/problems/problem.ts';
-import { isInRange, poolOf } from '../../config/addons/address-pool.ts';
+import { poolEntries, poolOf } from '../../config/addons/address-pool.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import type { LiveConfig } from '../../config/live-config.ts';
 import type { Typed } from '../../kubernetes/api/objects/object-bytes.ts';
@@ -63,7 +64,7 @@ export function runAssignment(context: ControllerContext, options: AssignmentOpt
   const outdated = new WeakSet<Service>();
   let problems: readonly Problem[] = [];
   const observe = () => {
-    const { addresses, withoutClass } = addonSettings(config(), 'load-balancer');
+    const { withoutClass, ...settings } = addonSettings(config(), 'load-balancer');
     const all = services.lister.all();
     const hasRival = rivalTypes.some((name) => types.lister.byKey(name) !== null);
     const own = new Set(chooseOwn(all, withoutClass, hasRival));
@@ -71,7 +72,7 @@ export function runAssignment(context: ControllerContext, options: AssignmentOpt
     const users = usersOf(config(), nodes.lister.all(), others);
     const plan = planAddresses({
       services: [...own],
-      pool: poolOf(addresses),
+      pool: poolOf(poolEntries(settings)),
       check,
       userOf: (address) =>
         isInRange(address, ranges().pods ?? '') ? 'the range of pods' : users.get(address),
@@ -162,7 +163,8 @@ function leftToRival(service: Typed<Service>): readonly Problem[] {
 function usersOf({ cluster }: LiveConfig, nodes: readonly Typed<Node>[], others: readonly Typed<Service>[]) {
   const users = new Map<string, string>();
   for (const service of others)
-    for (const address of addressesOf(service)) users.set(address, `the Service ${keyOf(service)}`);
+    for (const address of addressesOf(service))
+      users.set(canonicalForm(address), `the Service ${keyOf(service)}`);
   for (const node of nodes)
     for (const { address } of node.status?.addresses ?? []) users.set(address, `the node ${keyOf(node)}`);
   if (cluster.address !== undefined) users.set(cluster.address, 'the Kubernetes API (cluster.address)');

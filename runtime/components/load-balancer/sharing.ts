@@ -1,21 +1,28 @@
 /** Reads what a Service asks for, and decides whether two Services can use one address. Pure. */
 import { isIPv6 } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
+import { canonicalForm, familyOf, type IpFamily, ipFamilies } from '../../base/ip-address.ts';
+import { poolCommand } from '../../config/addons/address-pool.ts';
 import type { Service } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 
 const kubeVipAnnotation = 'kube-vip.io/loadbalancerIPs';
 const sharingAnnotation = 'trivet/shared-address';
 
 /** Returns the address without which the Service stays pending. */
-export function requestedAddress(service: Service): string | undefined {
-  return ofFamily(service, requestedList(service));
+export function requestedAddress(service: Service, family = familiesOf(service)[0]): string | undefined {
+  return ofFamily(service, family, requestedList(service));
+}
+
+/** IPv4 comes first, because nodes of 0.4.0 hold only the first address in a status. */
+export function familiesOf({ spec }: Service): readonly IpFamily[] {
+  return ipFamilies.filter((family) => (spec?.ipFamilies ?? ['IPv4']).includes(family));
 }
 
 /**
  * Returns kube-vip's address. A Service may get another, because earlier versions ignored that annotation.
  */
-export function preferredAddress(service: Service): string | undefined {
-  return requestedAddress(service) ?? ofFamily(service, preferredList(service));
+export function preferredAddress(service: Service, family: IpFamily): string | undefined {
+  return requestedAddress(service, family) ?? ofFamily(service, family, preferredList(service));
 }
 
 /** Returns full sentences if a Service has other addresses than its annotations ask for. */
@@ -24,11 +31,18 @@ export function explainDifference(service: Service, addresses: readonly string[]
   const [asked = []] = [requestedList(service), preferredList(service)].filter(({ length }) => length > 0);
   const missing = asked.find((address) => !addresses.includes(address));
   if (missing === undefined) return null;
-  const remedy =
-    missing === preferredAddress(service)
-      ? `List it in the addon’s addresses and request it with the annotation trivet/address, or remove ${kubeVipAnnotation}.`
-      : 'A Service can request only one address, and floating addresses are IPv4: remove it from the annotation.';
-  return `It is at ${addresses.join(', ')}, but not at ${JSON.stringify(missing.slice(0, 50))}. ${remedy}`;
+  return `It is at ${addresses.join(', ')}, but not at ${JSON.stringify(missing.slice(0, 50))}. ${remedyFor(service, missing)}`;
+}
+
+function remedyFor(service: Service, missing: string): string {
+  const family = familyOf(missing);
+  if (!familiesOf(service).includes(family))
+    return `The Service lacks ${family}: set ipFamilyPolicy to RequireDualStack, or remove it from the annotation.`;
+  if (missing === requestedAddress(service, family))
+    return `It must be free, and listed: "${poolCommand(family)}".`;
+  return missing === preferredAddress(service, family)
+    ? `List it in the addon’s addresses and request it with the annotation trivet/address, or remove ${kubeVipAnnotation}.`
+    : 'A Service can request only one address of each family: remove it from the annotation.';
 }
 
 function requestedList(service: Service): readonly string[] {
@@ -40,12 +54,19 @@ function preferredList({ metadata }: Service): readonly string[] {
 }
 
 function split(text = ''): readonly string[] {
-  return text.split(',').flatMap((entry) => entry.trim() || []);
+  return text
+    .split(',')
+    .flatMap((entry) => (isIPv6(entry.trim()) ? canonicalForm(entry.trim()) : entry.trim()) || []);
 }
 
-function ofFamily({ spec }: Service, addresses: readonly string[]): string | undefined {
-  const isOnlyIpv6 = spec?.ipFamilies?.includes('IPv4') === false;
-  return addresses.find((address) => isIPv6(address) === isOnlyIpv6) ?? addresses[0];
+/** A list that fits none of the Service's families counts for all of them, so that it is refused. */
+function ofFamily(
+  service: Service,
+  family: IpFamily | undefined,
+  addresses: readonly string[],
+): string | undefined {
+  const fits = addresses.some((address) => familiesOf(service).includes(familyOf(address)));
+  return fits ? addresses.find((address) => familyOf(address) === family) : addresses[0];
 }
 
 export function sharingKey(service: Service): string | undefined {

@@ -3,7 +3,7 @@
 import { askHelper } from '../../base/helper.ts';
 import { problemIf } from '../../base/problems/problem.ts';
 import { listedProblems } from '../../base/problems/sentences.ts';
-import { poolOf } from '../../config/addons/address-pool.ts';
+import { poolEntries, poolOf } from '../../config/addons/address-pool.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
@@ -24,7 +24,7 @@ const withoutContainers: FollowedServices = { wanted: () => new Map(), leaving: 
 
 export function start(context: ComponentContext): RunningComponent {
   const { config, ranges, reservedPorts, nodeName } = context;
-  const entries = () => addonSettings(config(), 'load-balancer').addresses;
+  const entries = () => poolEntries(addonSettings(config(), 'load-balancer'));
   const cloud = cloudWarnings();
   let services: FollowedServices | null = null;
   let assignment: RunningAssignment | null = null;

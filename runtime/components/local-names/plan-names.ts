@@ -1,7 +1,7 @@
 /** Decides which `.local` names this node answers, and with which addresses. Pure. */
 
 import { isIPv4 } from 'node:net';
-import { isInRange } from '../../config/addons/address-pool.ts';
+import { isInRange } from '../../base/ip-address.ts';
 import type { Service } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { Ingress } from '../../kubernetes/api/schemas/generated/types/api-networking-v1.ts';
 
@@ -34,7 +34,8 @@ export function planNames({
       if (addresses.length > 0 && /^([a-z0-9-]{1,63}\.)+local$/.test(host))
         names.set(host, { addresses, isShared });
   }
-  if (cluster.address) names.set(`${cluster.name}.local`, { addresses: [cluster.address], isShared: false });
+  if (cluster.address && isIPv4(cluster.address))
+    names.set(`${cluster.name}.local`, { addresses: [cluster.address], isShared: false });
   return names;
 }
 

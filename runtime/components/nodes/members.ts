@@ -99,7 +99,7 @@ export function followMembers(
   let isFromLeader = false;
   let isTimeAgreed = false;
   let told: (ToldTime & { readonly atMilliseconds: number }) | null = null;
-  let addresses: readonly string[] = [];
+  let serving: ClusterView['nodes'] = [];
   let features: readonly string[] = [];
   const listeners: (() => void)[] = [];
   let wasOnline = new Set<string>();
@@ -132,20 +132,22 @@ export function followMembers(
     features = seen.features ?? features;
     // Without a leader the time is unknown, so keep the last answer.
     if (seen.time) told = { agreed: seen.time, own: dateNow(), atMilliseconds: monotonicNow() };
-    const online = nodes.filter((node) => node.online && !node.isWitness).flatMap(addressesOf);
-    if (online.length > 0) addresses = online;
+    const online = nodes.filter((node) => node.online && !node.isWitness);
+    if (online.length > 0) serving = online;
   };
   const timer = setInterval(() => void look(), membersMilliseconds);
   void look();
   return {
     service: (port: number): KubernetesService | null => {
       const range = serviceRange();
-      if (range === null || addresses.length === 0) return null;
+      if (range === null || serving.length === 0) return null;
+      const withoutIpv4 = serving.filter((node) => addressesOf(node).every((host) => isIP(host) === 6));
       return {
         clusterIp: addressIn(range, serviceNumbers.api),
         dnsIp: addressIn(range, serviceNumbers.dns),
         port,
-        addresses: addresses.filter((host) => isIP(host) !== 0),
+        addresses: serving.flatMap(addressesOf).filter((host) => isIP(host) !== 0),
+        ...(withoutIpv4.length > 0 && { withoutIpv4: withoutIpv4.map(({ name }) => name) }),
       };
     },
     known: () =>

@@ -1,5 +1,6 @@
 /** The description of the addon `ingress`. */
 import { isIP, isIPv4 } from 'node:net';
+import { validateFloatingAddress } from './address-pool.ts';
 import type { AddonDescription } from './description.ts';
 
 export const ingress = {
@@ -10,8 +11,7 @@ export const ingress = {
       default: '',
       meaning:
         'The floating address to request from the addon `load-balancer`. Without it, that addon chooses one.',
-      validate: (text: string) =>
-        text === '' || isIPv4(text) ? null : 'must be an IPv4 address, such as 192.0.2.200',
+      validate: (text: string) => (text === '' ? null : validateFloatingAddress(text)),
     },
     maxConnections: {
       default: 1000,

@@ -12,6 +12,11 @@ export const loadBalancer = {
         'Free IPv4 addresses of the site’s network: single ones, FIRST-LAST or CIDR. Without it, Services get the nodes’ own addresses.',
       validate: validatePool,
     },
+    ipv6Addresses: {
+      default: [],
+      meaning: 'The same for IPv6. The ingress and Services with this family get one of them.',
+      validate: (entries: readonly string[]) => validatePool(entries, 6),
+    },
     managementPorts: {
       default: 'open',
       choices: ['open', 'closed'],

@@ -3,14 +3,20 @@
  * an nftables map. Pure.
  */
 import { isIPv4 } from 'node:net';
-import { readAddress, readRange } from '../../base/ip-address.ts';
+import {
+  type Address as AddressBits,
+  formatAddress,
+  isInRange,
+  readAddress,
+  readRange,
+} from '../../base/ip-address.ts';
 
 /** The address families, by their names in `nft`. */
 export type Family = 'ip' | 'ip6';
 
 export interface Address {
   readonly family: Family;
-  /** In IPv6 addresses, all eight groups are written out. */
+  /** In the standard form, as the API and the kernel write it. */
   readonly text: string;
 }
 
@@ -50,17 +56,19 @@ export function contains(outer: Range, inner: Range): boolean {
   return normalRange(`${inner.text}/${outer.length}`)?.text === outer.text;
 }
 
-function write({ family, bits }: { readonly family: 4 | 6; readonly bits: bigint }): Address {
-  const [count, size] = family === 4 ? [4, 8n] : [8, 16n];
-  const parts = Array.from({ length: count }, (_, index) => {
-    const part = (bits >> (size * BigInt(count - 1 - index))) & ((1n << size) - 1n);
-    return part.toString(family === 4 ? 10 : 16);
-  });
-  return family === 4 ? { family: 'ip', text: parts.join('.') } : { family: 'ip6', text: parts.join(':') };
+function write(address: AddressBits): Address {
+  return { family: address.family === 4 ? 'ip' : 'ip6', text: formatAddress(address) };
 }
 
 export function isInRanges(address: string, ranges: readonly string[]): boolean {
-  const own = normalAddress(address);
-  const single = own && normalRange(`${own.text}/${own.family === 'ip' ? 32 : 128}`);
-  return ranges.map(normalRange).some((range) => range && single && contains(range, single));
+  return ranges.some((range) => isInRange(address, range));
+}
+
+/** Returns the distinct addresses of each family that has any. Leaves out invalid texts. */
+export function byFamily(texts: readonly string[]): readonly (readonly [Family, readonly string[]])[] {
+  const groups = Map.groupBy(
+    texts.flatMap((text) => normalAddress(text) ?? []),
+    ({ family }) => family,
+  );
+  return [...groups].map(([family, own]) => [family, [...new Set(own.map(({ text }) => text))]]);
 }

@@ -28,6 +28,8 @@ export interface NetworkContext {
   readonly managementPorts?: readonly number[];
   /** Default: none. */
   readonly floating?: (() => FloatingAddresses) | undefined;
+  /** Where kube-proxy's health check listens. Default: nowhere. */
+  readonly proxyHealthAddress?: string | undefined;
   readonly informers: Informers;
   readonly services: ServiceIndex;
   /** The pods of this node, for their host ports. Default: none. */

@@ -1,5 +1,8 @@
 /** The addresses of a node in the pod network. */
-import { serviceNumbers } from '../../base/cluster-network.ts';
+
+import { hash } from 'node:crypto';
+import { ipv6Ranges, serviceNumbers } from '../../base/cluster-network.ts';
+import { canonicalForm, familyOf } from '../../base/ip-address.ts';
 import { addressInRange, type Family, normalRange } from './addresses.ts';
 
 /**
@@ -44,6 +47,16 @@ export function rangesOfNode(ranges: readonly string[]): readonly NodeRange[] {
  */
 export function ingressSourceOf(podRange: string): string | null {
   return addressInRange(podRange, 0);
+}
+
+/**
+ * Returns the local address to which a node leads its pods' connections to a Gateway's IPv6 address. Null for
+ * IPv4, where HAProxy asks the kernel which address a pod has dialled.
+ */
+export function gatewayAliasOf(address: string): string | null {
+  if (familyOf(address) === 'IPv4') return null;
+  const number = hash('sha256', canonicalForm(address), 'buffer').readUIntBE(0, 6);
+  return addressInRange(ipv6Ranges.gatewayAliases, number);
 }
 
 /** The addresses of the cluster's DNS server, one for each service range that has room for it. */

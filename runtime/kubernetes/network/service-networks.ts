@@ -2,7 +2,7 @@
  * Returns the address ranges to treat as Service addresses. Usually, this is the whole Service range. If a
  * network outside the cluster overlaps with that range, only the addresses of existing Services are returned.
  */
-import { isIP } from 'node:net';
+import { isIPv4 } from 'node:net';
 import type { NetworkContext } from './context.ts';
 
 /** @returns ranges such as `10.96.0.0/12` or `10.96.0.1/32` */
@@ -14,6 +14,10 @@ export function serviceNetworks({
   if (!sharesServiceRange()) return serviceRanges;
   const addresses = services.keys().flatMap((key) => services.service(key)?.spec?.clusterIPs ?? []);
   // A headless Service has the word `None` instead of an address.
-  const own = addresses.filter((address) => isIP(address) !== 0);
-  return [...new Set(own)].sort().map((address) => `${address}/${isIP(address) === 6 ? 128 : 32}`);
+  const own = new Set(addresses.filter((address) => isIPv4(address)));
+  // No other network uses the IPv6 range.
+  return [
+    ...[...own].sort().map((address) => `${address}/32`),
+    ...serviceRanges.filter((range) => range.includes(':')),
+  ];
 }

@@ -9,7 +9,7 @@ import { backoff } from '../../base/backoff.ts';
 import { readBootId } from '../../base/boot-id.ts';
 import type { Clock } from '../../base/clock.ts';
 import { pause } from '../../base/clock.ts';
-import { addressIn, serviceNumbers } from '../../base/cluster-network.ts';
+import { addressIn, ipv6Ranges, serviceNumbers } from '../../base/cluster-network.ts';
 import { askHelper } from '../../base/helper.ts';
 import type { Log } from '../../base/logging/log.ts';
 import { messageOf } from '../../base/message-of.ts';
@@ -86,6 +86,7 @@ export interface NodeOptions {
   readonly registries: () => readonly Registry[];
   readonly blocked: NetworkOptions['blocked'];
   readonly floating?: NetworkOptions['floating'];
+  readonly proxyHealthAddress?: string;
   readonly managementPorts: readonly number[];
   /** The sysctls that pods may set besides the safe ones. */
   readonly allowedSysctls: readonly string[];
@@ -400,7 +401,7 @@ async function connect(
   const network = runNetwork({
     nodeName: own.name,
     podRanges,
-    serviceRanges: [services],
+    serviceRanges: [services, ipv6Ranges.services],
     sharesServiceRange: () => ranges().isShared,
     ...objects.forNetwork,
     api,
@@ -408,6 +409,7 @@ async function connect(
     ask,
     blocked: options.blocked,
     floating: options.floating,
+    proxyHealthAddress: options.proxyHealthAddress,
     managementPorts: options.managementPorts,
     dataDirectory: path.dirname(paths.pods),
     dns: { sockets: inheritedSockets(process.env, process.pid) },
@@ -426,7 +428,7 @@ async function connect(
   const listSandboxes = sandboxLister(engine);
   const policies = new Policies({
     ...shared,
-    serviceRanges: [services],
+    serviceRanges: [services, ipv6Ranges.services],
     api: master,
     listSandboxes,
     clock,

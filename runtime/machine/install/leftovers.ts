@@ -13,7 +13,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import path from 'node:path';
-import { podLinkPattern } from '../../base/cluster-network.ts';
+import { ipv6Ranges, podLinkPattern } from '../../base/cluster-network.ts';
 import type { Machine } from './machine.ts';
 import { observeTunnel } from './observe-tunnel.ts';
 import { engineUnit } from './own-units.ts';
@@ -142,11 +142,13 @@ function removeNetwork(machine: Machine): void {
   const names = [...links.matchAll(/^\d+: ([^:@]+)/gm)].map(([, name = '']) => name);
   for (const name of [...observeTunnel(machine).own, ...names.filter((link) => podLinkPattern.test(link))])
     machine.run('ip', ['link', 'delete', name]);
-  // The kernel removes the routes to Services together with the node's address.
+  // The kernel removes the IPv4 routes to Services together with the node's address.
   machine.run('ip', ['address', 'delete', `${dnsAddress}/32`, 'dev', 'lo']);
   for (const { pods, node } of readRanges(machine)) {
     const isIPv6 = node.includes(':');
     machine.run('ip', [isIPv6 ? '-6' : '-4', 'route', 'delete', 'unreachable', pods]);
+    for (const route of isIPv6 ? [[ipv6Ranges.services], ['local', ipv6Ranges.gatewayAliases]] : [])
+      machine.run('ip', ['-6', 'route', 'delete', ...route, 'dev', 'lo']);
     // The range begins with the source address of the ingress.
     for (const address of [pods.split('/')[0], node])
       machine.run('ip', ['address', 'delete', `${address}/${isIPv6 ? 128 : 32}`, 'dev', 'lo']);

@@ -1,4 +1,6 @@
 /** Finds the ports at which an application listens, and says how this computer reaches them. Pure. */
+
+import { isInRange } from '../../../../runtime/base/ip-address.ts';
 import type { Gateway, HttpRoute } from '../../../../runtime/components/ingress-api/gateway-api.ts';
 import { balancedAddressesOf, type Page, pagesOf } from '../../../../runtime/components/ingress-api/pages.ts';
 import { standardPorts } from '../../../../runtime/components/ingress-api/serving-nodes.ts';
@@ -15,7 +17,7 @@ import type {
   ServicePort,
 } from '../../../../runtime/kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { Ingress } from '../../../../runtime/kubernetes/api/schemas/generated/types/api-networking-v1.ts';
-import { addresses, maxNodes } from '../cluster-plan.ts';
+import { addresses, ipv6Addresses, maxNodes } from '../cluster-plan.ts';
 import { formatListener, type PublishedPort } from '../published-ports.ts';
 
 export interface Exposed {
@@ -48,8 +50,10 @@ export interface Address {
   readonly isPending: boolean;
 }
 
-const nodeAddresses = Array.from({ length: maxNodes }, (_, index) => addresses.ofNode(index));
-const subnetOf = (address: string): string => address.replace(/\.[^.]*$/, '');
+const networks = [addresses, ipv6Addresses];
+const nodeAddresses = networks.flatMap(({ ofNode }) =>
+  Array.from({ length: maxNodes }, (_, index) => ofNode(index)),
+);
 
 export function findEntrances({
   ingresses,
@@ -114,7 +118,7 @@ function nameOf(
 /** A recipe for a real site can have floating addresses that the local network does not reach. */
 function floatingIn(all: readonly string[]): Pick<Destination, 'target'> {
   const target = all.find(
-    (one) => subnetOf(one) === subnetOf(addresses.floating) && !nodeAddresses.includes(one),
+    (one) => networks.some(({ range }) => isInRange(one, range)) && !nodeAddresses.includes(one),
   );
   return target === undefined ? {} : { target };
 }

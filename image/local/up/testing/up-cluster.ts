@@ -44,7 +44,7 @@ export async function upCluster(
   nodes: number,
   name = 'test',
   recipeFile = busyboxRecipe,
-  { hasWitness = false, hasSlots = false } = {},
+  options: Pick<ClusterPlan, 'hasWitness' | 'hasSlots' | 'ipFamily'> = {},
 ): Promise<UpCluster> {
   const directory = mkdtempSync(path.join(tmpdir(), 'trivet-up-'));
   const { kubeconfig, logs } = pathsOf(directory);
@@ -61,8 +61,7 @@ export async function upCluster(
     name,
     directory,
     nodes,
-    hasWitness,
-    hasSlots,
+    ...options,
     recipeFile,
     isApiOnly: false,
     isOffline: true,

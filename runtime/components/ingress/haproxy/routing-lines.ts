@@ -12,7 +12,7 @@ import {
   type ValueMatch,
 } from '../routes/route.ts';
 import { escapeRegex } from '../routes/values.ts';
-import { type Definitions, hostSample, regex, word } from './words.ts';
+import { type Definitions, destinationTest, hostSample, regex, word } from './words.ts';
 
 /**
  * The key of a request is `HOST:PATH/?`. A host has no colon and a path no question mark, so each of these
@@ -31,7 +31,9 @@ export function routingLines(routes: readonly Route[], entrances: readonly Entra
     ...routes.flatMap((route, index) =>
       route.match.address ? listedLines(`own${index}`, route, define) : [],
     ),
-    ...entrances.flatMap(({ address }) => (address ? `use_backend no-route if { dst ${address} }` : [])),
+    ...entrances.flatMap(({ address }) =>
+      address ? `use_backend no-route if { ${destinationTest(address)} }` : [],
+    ),
   ];
   if (ofGateways.length === 0) return shared;
   return {
@@ -109,7 +111,7 @@ function isUndecided({ kind, value }: PathMatch): string {
 
 function placeTests({ address, host }: Match): readonly string[] {
   return [
-    ...(address ? [`dst ${address}`] : []),
+    ...(address ? [destinationTest(address)] : []),
     ...(host === '' ? [] : [`var(req.host) ${hostTest(host)}`]),
   ];
 }

@@ -1,6 +1,8 @@
 /** Writes the lines of a frontend that enforce `loadBalancerSourceRanges`. Pure. */
+
+import { gatewayAliasOf } from '../../../kubernetes/network/node-network.ts';
 import type { Entrance } from '../routes/route.ts';
-import type { Definitions } from './words.ts';
+import { type Definitions, destinationTest } from './words.ts';
 
 /**
  * `exempt` answers everybody, because an ACME server has no known address. Without such lines, a stranger's
@@ -15,10 +17,12 @@ export function sourceLines(
 ): readonly string[] {
   const list = (entries: readonly string[]) =>
     `-f ${define.file('list', entries.map((one) => `${one}\n`).join(''))}`;
-  const separate = entrances.flatMap(({ address }) => address || []);
+  const separate = entrances.flatMap(({ address }) =>
+    address ? [address].concat(gatewayAliasOf(address) ?? []) : [],
+  );
   const strangers = entrances.flatMap(({ address, sources }) => {
     if (sources === null) return [];
-    const isHere = address ? `{ dst ${address} }` : `!{ dst ${list(separate)} }`;
+    const isHere = address ? `{ ${destinationTest(address)} }` : `!{ dst ${list(separate)} }`;
     // A machine that holds an address also uses it as the source of its own connections to it.
     return `${isHere} !{ src ${list([...sources, ...insiders, ...separate])} }`;
   });

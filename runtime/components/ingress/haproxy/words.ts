@@ -1,5 +1,6 @@
 /** Encodes users' text for HAProxy's configuration, so that it is only ever read as data. Pure. */
 import { hash } from 'node:crypto';
+import { gatewayAliasOf } from '../../../kubernetes/network/node-network.ts';
 import type { Target } from '../routes/route.ts';
 
 export interface Definitions {
@@ -48,4 +49,9 @@ export function section(title: string, lines: readonly string[]): string {
 
 function encode(text: string, mark: string): string {
   return text.replace(/[^\w./:-]+/g, (run) => Buffer.from(run).toString('hex').replace(/../g, `${mark}$&`));
+}
+
+/** Tests whether a connection is for the address of a Gateway. */
+export function destinationTest(address: string): string {
+  return ['dst', address].concat(gatewayAliasOf(address) ?? []).join(' ');
 }

@@ -1,12 +1,8 @@
-/**
- * Lists the addresses of the ingress that have routes of their own, and the visitors that each admits. Pure.
- */
-import { isIPv4 } from 'node:net';
 import { keyOf } from '../../../kubernetes/client/object-ref.ts';
 import { normalRange } from '../../../kubernetes/network/addresses.ts';
 import { ingressService } from '../../ingress-api/classes.ts';
-import { floatingAddressOf } from '../../load-balancer/own-services.ts';
-import { isGatewayServiceKey } from './gateway-address.ts';
+import { floatingAddressesOf } from '../../load-balancer/own-services.ts';
+import { isGatewayServiceKey, isPlainAddress } from './gateway-address.ts';
 import type { Objects } from './objects.ts';
 import type { GatewayState } from './read-gateway.ts';
 import type { Entrance, Problem } from './route.ts';
@@ -27,10 +23,11 @@ export function planEntrances(objects: Objects): readonly Entrance[] {
       .serviceKeys()
       .filter(isGatewayServiceKey)
       .sort()
-      .flatMap((key) => {
-        const address = floatingAddressOf(objects.service(key) ?? {}) ?? '';
-        return isIPv4(address) ? { address, sources: sourcesOf(key) } : [];
-      }),
+      .flatMap((key) =>
+        floatingAddressesOf(objects.service(key) ?? {})
+          .filter(isPlainAddress)
+          .map((address) => ({ address, sources: sourcesOf(key) })),
+      ),
     { address: '', sources: sourcesOf(keyOf({ metadata: ingressService })) },
   ];
 }

@@ -3,12 +3,13 @@
  */
 
 import { hash } from 'node:crypto';
-import { isIPv4 } from 'node:net';
+import { isIP } from 'node:net';
+import { canonicalForm } from '../../../base/ip-address.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { keyOf } from '../../../kubernetes/client/object-ref.ts';
 import { ingressService } from '../../ingress-api/classes.ts';
 import type { Gateway } from '../../ingress-api/gateway-api.ts';
-import { conditionOf, floatingAddressOf } from '../../load-balancer/own-services.ts';
+import { conditionOf, floatingAddressesOf } from '../../load-balancer/own-services.ts';
 import type { Objects } from './objects.ts';
 import { RouteError } from './values.ts';
 
@@ -39,20 +40,21 @@ export function readOwnAddress(gateway: Gateway, objects: Objects): OwnAddress |
       `the annotation ${classAnnotation} of its class must be "shared" or "separate"`,
     );
   if (addresses.length === 0 && mode === 'shared') return null;
-  const { type = 'IPAddress', value: requested = '' } = addresses[0] ?? {};
-  if (addresses.length > 1 || type !== 'IPAddress' || !(requested === '' || isIPv4(requested)))
+  const { type = 'IPAddress', value = '' } = addresses[0] ?? {};
+  if (addresses.length > 1 || type !== 'IPAddress' || !(value === '' || isPlainAddress(value)))
     throw new RouteError(
       'UnsupportedAddress',
-      'spec.addresses must have one entry of the type IPAddress, with an IPv4 address or no value',
+      'spec.addresses must have one entry of the type IPAddress, with an IP address or no value',
     );
+  const requested = canonicalForm(value);
   const readable = (gateway.metadata.name ?? '').replaceAll('.', '-').slice(0, 30);
   const service = {
     ...ingressService,
     name: `${servicePrefix}${readable}-${hash('sha256', keyOf(gateway)).slice(0, 16)}`,
   };
   const found = objects.service(keyOf({ metadata: service })) ?? {};
-  const address = floatingAddressOf(found);
-  if (address !== undefined && isIPv4(address) && address === (requested || address))
+  const [address] = floatingAddressesOf(found);
+  if (address !== undefined && isPlainAddress(address) && address === (requested || address))
     return { service, requested, assigned: address };
   const { status, reason, message = '' } = conditionOf(found) ?? {};
   const assigned = new RouteError(
@@ -66,4 +68,9 @@ export function readOwnAddress(gateway: Gateway, objects: Objects): OwnAddress |
 
 export function isGatewayServiceKey(key: string): boolean {
   return key.startsWith(`${ingressService.namespace}/${servicePrefix}`);
+}
+
+/** Whether HAProxy's configuration may contain this text as an address. */
+export function isPlainAddress(text: string): boolean {
+  return isIP(text) !== 0 && !text.includes('%');
 }

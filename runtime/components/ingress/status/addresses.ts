@@ -14,6 +14,8 @@ export interface ClusterView extends Planned {
   /** The addon's own Service. */
   readonly service: Service | null;
   readonly hasLoadBalancer: boolean;
+  /** Whether the load balancer has floating IPv6 addresses. Default: false. */
+  readonly hasIpv6Pool?: boolean;
   readonly requestedAddress: string;
 }
 

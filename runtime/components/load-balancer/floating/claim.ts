@@ -1,5 +1,5 @@
 /**
- * A claim travels in every ARP packet for a floating address. Its bytes are the cluster's tag (6), the
+ * A claim travels in every ARP or NDP packet for a floating address. Its bytes are the cluster's tag (6), the
  * revision of the sender's lease or 0 (6), whether the sender holds the address (1), and its rank (5). Claims
  * are written in hexadecimal, and the greater text wins. Pure.
  */

@@ -1,8 +1,9 @@
 /** Finds the interface on which this machine can hold a floating address. */
-import { addressText, machineInterfaces, readAddressRange } from '../../../base/cluster-network.ts';
+import { machineInterfaces } from '../../../base/cluster-network.ts';
 import { readFileSync } from '../../../base/host/files.ts';
 import { os } from '../../../base/host/system.ts';
-import { isInRange } from '../../../config/addons/address-pool.ts';
+import { formatAddress, isInRange, readSpan } from '../../../base/ip-address.ts';
+import { normalRange } from '../../../kubernetes/network/addresses.ts';
 
 export interface SiteLink {
   readonly name: string;
@@ -17,13 +18,15 @@ export type Placement =
   | { readonly kind: 'link'; readonly link: string }
   | { readonly kind: 'unusable' | 'elsewhere'; readonly problem: string };
 
-/** Returns the IPv4 networks of the interfaces that have a carrier and a MAC. */
+/** Returns the networks of the interfaces that have a carrier and a MAC. */
 export function readSiteLinks(): readonly SiteLink[] {
   return Object.entries(machineInterfaces(os.networkInterfaces())).flatMap(([label, addresses]) => {
     const [name = ''] = label.split(':');
     return addresses.flatMap(({ family, internal, cidr, mac }) => {
-      if (family !== 'IPv4' || internal || cidr === null || mac === '00:00:00:00:00:00') return [];
-      return { name, cidr, ignoresArp: ignoresArp('all') || ignoresArp(name) };
+      if (internal || cidr === null || mac === '00:00:00:00:00:00') return [];
+      if (family === 'IPv4') return { name, cidr, ignoresArp: ignoresArp('all') || ignoresArp(name) };
+      // DHCPv6 gives an address without the length of its network.
+      return cidr.startsWith('fe80:') ? [] : { name, cidr: cidr.replace(/\/128$/, '/64'), ignoresArp: false };
     });
   });
 }
@@ -32,19 +35,24 @@ export function place(address: string, links: readonly SiteLink[]): Placement {
   if (links.some(({ cidr }) => cidr.startsWith(`${address}/`)))
     return { kind: 'unusable', problem: `${address} is the address of a machine: choose a free one.` };
   const link = links.find(({ cidr }) => isInRange(address, cidr));
-  const network = readAddressRange(link?.cidr ?? '');
+  const network = readSpan(link?.cidr ?? '');
   if (link === undefined || network === null) {
-    const all = links.map(({ cidr }) => readAddressRange(cidr)?.text).join(', ') || 'none';
+    const all = links.map(({ cidr }) => networkOf(cidr)).join(', ') || 'none';
     const problem = `${address} is outside of the machine’s networks (${all}): choose an address in one of them.`;
     return { kind: 'elsewhere', problem };
   }
-  if ([network.first, network.first + network.size - 1].map(addressText).includes(address)) {
-    const problem = `${address} is the first or last address of ${network.text}: choose another one.`;
+  if ([network.first, network.last].some((bits) => formatAddress({ ...network, bits }) === address)) {
+    const problem = `${address} is the first or last address of ${networkOf(link.cidr)}: choose another one.`;
     return { kind: 'unusable', problem };
   }
   if (!link.ignoresArp) return { kind: 'link', link: link.name };
   const problem = `The machine would not answer for ${address}: set the sysctls net.ipv4.conf.all.arp_ignore and net.ipv4.conf.${link.name}.arp_ignore to 0.`;
   return { kind: 'elsewhere', problem };
+}
+
+function networkOf(cidr: string): string {
+  const range = normalRange(cidr);
+  return `${range?.text}/${range?.length}`;
 }
 
 function ignoresArp(name: string): boolean {

@@ -18,8 +18,11 @@ export function strategyOf({ group, resource }: Resource): Strategy {
 }
 
 /** Like `strategyOf`, but for a cluster with its own range of addresses for Services (`servicesIn`). */
-export function strategiesIn(range: () => AddressRange): (resource: Resource) => Strategy {
-  const services = servicesIn(range);
+export function strategiesIn(
+  range: () => AddressRange,
+  prefersDualStack: () => boolean,
+): (resource: Resource) => Strategy {
+  const services = servicesIn(range, prefersDualStack);
   return (resource) => (isServices(resource) ? services : strategyOf(resource));
 }
 

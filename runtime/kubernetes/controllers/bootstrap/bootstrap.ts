@@ -7,8 +7,10 @@
 
 import { backoff } from '../../../base/backoff.ts';
 import { type Clock, pause } from '../../../base/clock.ts';
+import { addressIn, keyAnnotation, readAddressRange } from '../../../base/cluster-network.ts';
 import type { Log } from '../../../base/logging/log.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { stringAt } from '../../api/objects/read-path.ts';
 import { type DefaultsStore, eachOf, installDefaults } from '../../apiserver/access/install-defaults.ts';
 import { systemPriorityClasses } from '../../apiserver/kinds/scheduling/system-priority-classes.ts';
 import type { ApiClient } from '../../client/api-client.ts';
@@ -168,8 +170,12 @@ async function installFlowControl(client: ApiClient): Promise<void> {
 }
 
 async function installService({ client, kubernetesService }: BootstrapOptions): Promise<void> {
-  const wanted = kubernetesService();
-  if (wanted === null) return;
+  const observed = kubernetesService();
+  if (observed === null) return;
+  const inner = await Promise.all(
+    (observed.withoutIpv4 ?? []).map((name) => podNetworkAddresses(client, name)),
+  );
+  const wanted = { ...observed, addresses: [...observed.addresses, ...inner.flat()] };
   const read = (of: ResourceName) => client.find({ ...of, ...kubernetesServiceRef });
   const [service, endpoints, slice] = await Promise.all([
     read(resources.services),
@@ -178,6 +184,14 @@ async function installService({ client, kubernetesService }: BootstrapOptions): 
   ]);
   for (const write of planKubernetesService({ wanted, service, endpoints, slice }))
     await perform(client, write);
+}
+
+/** Empty for a node that runs no containers, because it has no tunnel. */
+async function podNetworkAddresses(client: ApiClient, name: string): Promise<readonly string[]> {
+  const node = await client.find({ ...resources.nodes, namespace: '', name });
+  const range = readAddressRange(node?.spec?.podCIDR ?? '');
+  const hasTunnel = stringAt(node, 'metadata', 'annotations', keyAnnotation) !== '';
+  return range !== null && hasTunnel ? [addressIn(range.text, 1)] : [];
 }
 
 async function installExtensionAuthentication({

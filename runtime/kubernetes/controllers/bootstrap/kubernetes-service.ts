@@ -18,6 +18,8 @@ export interface KubernetesService {
   readonly port: number;
   /** The addresses of the members that serve the API. */
   readonly addresses: readonly string[];
+  /** The names of those members that have only IPv6. Pods reach them inside the pod network. */
+  readonly withoutIpv4?: readonly string[];
 }
 
 export interface ObservedService {

@@ -1,16 +1,13 @@
 /** Gives every Node a range of addresses for its pods. */
 
+import { ipv6Ranges } from '../../../base/cluster-network.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';
 import { resources } from '../../client/object-ref.ts';
 import { perform } from '../../client/writes.ts';
 import { planPodRanges } from './plan-pod-ranges.ts';
 
-/**
- * The prefix of all pods' IPv6 addresses. It needs no setting: all clusters use this private prefix, and no
- * other network does (RFC 4193).
- */
-const ipv6 = 'fd42:7472:6976';
+const ipv6 = ipv6Ranges.pods.replace('::/48', '');
 /** While the cluster has no range for pods, this controller checks again after this time. */
 const waitMilliseconds = 1_000;
 

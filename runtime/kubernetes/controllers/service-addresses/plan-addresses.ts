@@ -2,6 +2,9 @@
  * Shows the cluster's range for Services as a ServiceCIDR, and each cluster IP as an IPAddress. The API
  * allocates addresses without these objects (`apiserver/kinds/core/services/allocation.ts`). Pure.
  */
+
+import { ipv6Ranges } from '../../../base/cluster-network.ts';
+import { familyOf } from '../../../base/ip-address.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { objectAt, stringsAt } from '../../api/objects/read-path.ts';
 import type { ServiceCIDR } from '../../api/schemas/generated/types/api-networking-v1.ts';
@@ -38,7 +41,7 @@ export function planIpAddress({ ip, address, service }: ObservedAddress): readon
   if (parentRef === null) return [];
   const metadata = {
     name: ip,
-    labels: { [managerLabel]: manager, 'ipaddress.kubernetes.io/ip-family': 'IPv4' },
+    labels: { [managerLabel]: manager, 'ipaddress.kubernetes.io/ip-family': familyOf(ip) },
   };
   return [{ kind: 'create', of, object: { kind: 'IPAddress', apiVersion, metadata, spec: { parentRef } } }];
 }
@@ -46,7 +49,7 @@ export function planIpAddress({ ip, address, service }: ObservedAddress): readon
 export interface ObservedCidr {
   readonly name: string;
   readonly cidr: ApiObject | null;
-  /** The cluster's range for Services; null while it is not chosen. */
+  /** The cluster's IPv4 range for Services; null while it is not chosen. */
   readonly range: string | null;
   /** As `metav1.Time`. */
   readonly now: string;
@@ -57,8 +60,9 @@ export function planServiceCidr({ name, cidr, range, now }: ObservedCidr): reado
   const of = resources.serviceCidrs;
   const isDefault = name === defaultCidrName;
   if (range === null) return [];
+  const spec = { cidrs: [range, ipv6Ranges.services] };
   if (cidr === null) {
-    const object = { kind: 'ServiceCIDR', apiVersion, metadata: { name }, spec: { cidrs: [range] } };
+    const object = { kind: 'ServiceCIDR', apiVersion, metadata: { name }, spec };
     return isDefault ? [{ kind: 'create', of, object }] : [];
   }
   const finalizing = planFinalizer(cidr, {
@@ -69,6 +73,9 @@ export function planServiceCidr({ name, cidr, range, now }: ObservedCidr): reado
   if (finalizing.length > 0 || cidr.metadata.deletionTimestamp) return finalizing;
   const isRouted = stringsAt(cidr, 'spec', 'cidrs').includes(range);
   if (isDefault && !isRouted) return [removalOf(of, cidr)];
+  // Versions up to 0.4.0 have listed only IPv4.
+  if (isDefault && stringsAt(cidr, 'spec', 'cidrs').length === 1)
+    return [{ kind: 'update', of, object: { ...cidr, spec } }];
   const wanted = isRouted
     ? { status: 'True', reason: '', message: 'Kubernetes Service CIDR is ready' }
     : { status: 'False', reason: 'NotRouted', message: `Services get addresses only from ${range}` };

@@ -1,8 +1,8 @@
 /** Connects `plan-addresses.ts` to the API. */
 import { timeOf } from '../../../base/clock.ts';
+import { canonicalForm } from '../../../base/ip-address.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { stringsAt } from '../../api/objects/read-path.ts';
-import { canonicalForm } from '../../apiserver/kinds/meta/addresses.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';

@@ -4,7 +4,7 @@
  */
 import { podLinkElements } from '../../../base/cluster-network.ts';
 import type { Destination } from '../../../config/blocked-destinations.ts';
-import { normalAddress, normalRange } from '../addresses.ts';
+import { byFamily, normalRange } from '../addresses.ts';
 import { dnsListener, dnsPort, toIngressMark } from '../node-network.ts';
 
 /** The table serves both families, because a pod without an IPv6 address still has a link-local one. */
@@ -73,9 +73,8 @@ function hostMatches(hosts: string, nodeAddresses: readonly string[]): readonly 
     const range = normalRange(hosts);
     return range === null ? [] : [`${range.family} daddr ${range.text}/${range.length}`];
   }
-  const addresses = nodeAddresses.flatMap((text) => normalAddress(text) ?? []);
-  const others = [...Map.groupBy(addresses, ({ family }) => family)].map(
-    ([family, own]) => `${family} daddr { ${[...new Set(own.map(({ text }) => text))].sort().join(', ')} }`,
+  const others = byFamily(nodeAddresses).map(
+    ([family, own]) => `${family} daddr { ${own.toSorted().join(', ')} }`,
   );
   // The only link-local neighbour of a pod is its node.
   return ['fib daddr type local', 'ip6 daddr fe80::/10', ...others];

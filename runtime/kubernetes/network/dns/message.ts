@@ -1,6 +1,6 @@
 /** Reads DNS questions and writes DNS answers (RFC 1035, RFC 6891). Pure. */
-import { isIPv6 } from 'node:net';
-import { normalAddress } from '../addresses.ts';
+import { isIPv4 } from 'node:net';
+import { readAddress } from '../../../base/ip-address.ts';
 
 export const recordTypes = {
   A: 1,
@@ -192,15 +192,9 @@ export function writeName(name: string): Buffer {
 
 /** Returns the address as 4 or 16 bytes. The address must be valid. */
 export function writeAddress(address: string): Buffer {
-  const text = normalAddress(address)?.text ?? '';
-  if (!isIPv6(text)) return Buffer.from(text.split('.').map(Number));
-  return Buffer.from(
-    text
-      .split(':')
-      .map((group) => group.padStart(4, '0'))
-      .join(''),
-    'hex',
-  );
+  if (isIPv4(address)) return Buffer.from(address.split('.').map(Number));
+  const { family, bits } = readAddress(address)!;
+  return Buffer.from(bits.toString(16).padStart(family === 4 ? 8 : 32, '0'), 'hex');
 }
 
 export function writeService(port: number, target: string): Buffer {

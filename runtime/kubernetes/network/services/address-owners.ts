@@ -43,7 +43,7 @@ export function claimsOf(service: Service): Claims {
 
 /** Returns the addresses that a load balancer has given, whether nodes forward them or not. */
 export function statusAddresses({ status }: Service): readonly string[] {
-  return (status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) => ip ?? []);
+  return (status?.loadBalancer?.ingress ?? []).flatMap(({ ip = '' }) => normalAddress(ip)?.text ?? []);
 }
 
 /** Such as `80/TCP of 192.0.2.1`. */

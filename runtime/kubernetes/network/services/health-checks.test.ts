@@ -4,7 +4,7 @@ import t from 'tap';
 import { createLog } from '../../../base/logging/log.ts';
 import { fakeClock, settle } from '../../../testing/fake-clock.ts';
 import { until } from '../../../testing/until.ts';
-import { serveHealthChecks } from './health-checks.ts';
+import { serveHealthChecks, serveProxyPages } from './health-checks.ts';
 
 t.test('serveHealthChecks tells whether this node has ready endpoints', async (t) => {
   const host = '127.0.0.1';
@@ -54,4 +54,36 @@ t.test('serveHealthChecks tells whether this node has ready endpoints', async (t
   tell('default/web');
   await settle();
   await t.rejects(ask(), 'the port is closed');
+});
+
+t.test('serveProxyPages tells load balancers whether to use this node', async (t) => {
+  const host = '127.0.0.1';
+  const free = createServer().listen(0, host);
+  await once(free, 'listening');
+  const { port } = free.address() as AddressInfo;
+  await once(free.close(), 'close');
+  const ending = new AbortController();
+  t.teardown(() => ending.abort());
+  let [hasRules, isEligible] = [true, true];
+  serveProxyPages(
+    {
+      host,
+      clock: fakeClock(),
+      signal: ending.signal,
+      log: createLog(() => {}),
+      updatedAt: () => 0,
+      hasRules: () => hasRules,
+      isEligible: () => isEligible,
+    },
+    { health: port, status: 0 },
+  );
+  const ask = (page: string) => until('the port answers', () => fetch(`http://${host}:${port}/${page}`));
+  const codes = async () => [(await ask('healthz')).status, (await ask('livez')).status];
+  t.has(await (await ask('healthz')).json(), { lastUpdated: '1970-01-01T00:00:00Z' });
+  t.equal(await (await ask('proxyMode')).text(), 'nftables');
+  t.strictSame(await codes(), [200, 200]);
+  isEligible = false;
+  t.strictSame(await codes(), [503, 200]);
+  hasRules = false;
+  t.strictSame(await codes(), [503, 503]);
 });

@@ -1,8 +1,9 @@
 /**
  * Answers at the `healthCheckNodePort` of each Service. A load balancer asks there whether this node has
- * ready endpoints. (pkg/proxy/healthcheck)
+ * ready endpoints. Also serves kube-proxy's own pages. (pkg/proxy/healthcheck)
  */
-import { createServer, type ServerResponse } from 'node:http';
+import { createServer, type RequestListener, type ServerResponse } from 'node:http';
+import { timeOf } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { repeat } from '../../../base/repeat.ts';
 import type { NetworkContext } from '../context.ts';
@@ -33,14 +34,52 @@ export function serveHealthChecks(options: HealthCheckOptions): void {
     if (port === 0) return;
     const ending = new AbortController();
     open.set(key, { port, ending });
-    void serve(key, port, { ...options, signal: AbortSignal.any([signal, ending.signal]) });
+    const handler: RequestListener = (_, response) => answer(key, response, options);
+    void serve(key, port, handler, { ...options, signal: AbortSignal.any([signal, ending.signal]) });
   });
 }
 
+/** The ports of kube-proxy. */
+const proxyPorts = { health: 10_256, status: 10_249 };
+
+interface ProxyPagesOptions extends Omit<HealthCheckOptions, 'services' | 'nodeName'> {
+  /** When the rules were last up to date, in milliseconds since 1970. */
+  readonly updatedAt: () => number;
+  /** False while the Node is being deleted, so that load balancers drain it. */
+  readonly isEligible: () => boolean;
+}
+
+/** `host` applies only to the port for health. */
+export function serveProxyPages(options: ProxyPagesOptions, ports = proxyPorts): void {
+  const handler: RequestListener = ({ url = '' }, response) => {
+    const [page] = url.split('?');
+    response.setHeader('Connection', 'close');
+    if (page === '/proxyMode') return void response.end('nftables');
+    if (page !== '/healthz' && page !== '/livez')
+      return void response
+        .writeHead(404)
+        .end('This port has /healthz, /livez and /proxyMode. Metrics are at port 10250.\n');
+    const [healthy, nodeEligible] = [options.hasRules(), options.isEligible()];
+    const times = { lastUpdated: timeOf(options.updatedAt()), currentTime: timeOf(options.clock.wallNow()) };
+    response
+      .writeHead(healthy && (nodeEligible || page === '/livez') ? 200 : 503, {
+        'Content-Type': 'application/json',
+      })
+      .end(JSON.stringify({ ...times, healthy, nodeEligible }));
+  };
+  void serve('(all)', ports.health, handler, options);
+  void serve('(all)', ports.status, handler, { ...options, host: '127.0.0.1' });
+}
+
 /** Listens until `signal` aborts. If another program has the port, warns once and keeps trying. */
-async function serve(key: string, port: number, options: HealthCheckOptions): Promise<void> {
+async function serve(
+  key: string,
+  port: number,
+  handler: RequestListener,
+  options: Pick<HealthCheckOptions, 'host' | 'clock' | 'log' | 'signal'>,
+): Promise<void> {
   const { host, clock, log, signal } = options;
-  const server = createServer((_, response) => answer(key, response, options));
+  const server = createServer(handler);
   server.maxConnections = maxConnections;
   server.setTimeout(idleMilliseconds);
   server

@@ -15,7 +15,7 @@ t.test('hostPortElements forwards host ports of the node to its pods', async (t)
     ['node-endpoints tcp . 8080 . 0', '10.42.1.7 . 80'],
     ['local-pairs 10.42.1.7 . 10.42.1.7', ''],
   ]);
-  t.same(of(web, 'ip6')[1], ['node-endpoints tcp . 8080 . 0', 'fd42:0:0:0:0:0:0:7 . 80']);
+  t.same(of(web, 'ip6')[1], ['node-endpoints tcp . 8080 . 0', 'fd42::7 . 80']);
   const single = podWith({ hostPort: 53, protocol: 'UDP', hostIP: '192.0.2.1' });
   t.same(of(single)[1], ['endpoints 192.0.2.1 . udp . 53 . 0', '10.42.1.7 . 80']);
   t.same(of(single, 'ip6'), []);

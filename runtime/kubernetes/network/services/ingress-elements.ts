@@ -9,7 +9,7 @@ import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { listAt, objectAt, stringAt, stringsAt } from '../../api/objects/read-path.ts';
 import { keyOf } from '../../client/object-ref.ts';
 import { type Family, normalAddress } from '../addresses.ts';
-import { rangesOfNode } from '../node-network.ts';
+import { gatewayAliasOf, rangesOfNode } from '../node-network.ts';
 import type { AddressOwners } from './address-owners.ts';
 import type { Viewpoint } from './choose-endpoints.ts';
 import type { Elements } from './service-elements.ts';
@@ -30,18 +30,20 @@ export function ingressElements(family: Family, view: IngressView): Elements {
     const address = normalAddress(text);
     const range = rangesOfNode(stringsAt(node, 'spec', 'podCIDRs')).find((one) => one.family === family);
     if (address?.family !== family || range === undefined) continue;
+    const alias = isOfGateway(text, view) ? gatewayAliasOf(text) : null;
     for (const port of ports) {
       const owner = view.owners.ownerOf(address.text, port);
       if (owner && owner.addresses.get(address.text) !== 'ingress') continue;
       elements.set(`ingress-ports ${address.text} . ${port}`, '');
-      elements.set(`ingress-nodes ${address.text}`, range.nodeAddress);
+      elements.set(`ingress-nodes ${address.text}`, alias ?? range.nodeAddress);
     }
   }
   return elements;
 }
 
 /** Returns each address at which an ingress answers, with the node that must get the pods' connections. */
-function destinations({ nodes, nodeName, isLost, floating, owners, isGateway }: IngressView) {
+function destinations(view: IngressView) {
+  const { nodes, nodeName, isLost, floating, owners } = view;
   // The mark of an earlier boot counts too, because the ingress starts before a node can renew it.
   const serving = nodes.filter(({ metadata }) => servingAnnotation in objectAt(metadata, 'annotations'));
   const own = serving.find((node) => keyOf(node) === nodeName);
@@ -52,13 +54,15 @@ function destinations({ nodes, nodeName, isLost, floating, owners, isGateway }: 
     .concat(floating.cluster ?? []);
   return [
     // Only this node's kernel can tell its ingress which Gateway's address was dialled.
-    ...held.map(
-      (address) => [address, owners.at(address).some(({ key }) => isGateway(key)) ? own : nearest] as const,
-    ),
+    ...held.map((address) => [address, isOfGateway(address, view) ? own : nearest] as const),
     ...serving.flatMap((node) =>
       listAt(node, 'status', 'addresses')
         .filter((one) => stringAt(one, 'type') === 'InternalIP')
         .map((one) => [stringAt(one, 'address'), node] as const),
     ),
   ];
+}
+
+function isOfGateway(address: string, { floating, owners, isGateway }: IngressView): boolean {
+  return floating.pool.includes(address) && owners.at(address).some(({ key }) => isGateway(key));
 }

@@ -24,7 +24,7 @@ import { serviceNetworks } from '../service-networks.ts';
 import { AddressOwners } from './address-owners.ts';
 import type { Viewpoint } from './choose-endpoints.ts';
 import { dnsBackupElements } from './dns-rules.ts';
-import { serveHealthChecks } from './health-checks.ts';
+import { serveHealthChecks, serveProxyPages } from './health-checks.ts';
 import { hasHostPorts, hostPortElements, hostPortsOwner } from './host-ports.ts';
 import { ingressElements } from './ingress-elements.ts';
 import { addressesOfNodes, conflictOfPod, conflictOfService, managementKeys } from './management-ports.ts';
@@ -67,10 +67,17 @@ export function runServices(options: ServicesOptions): { readonly problems: () =
   const owners = new AddressOwners((address) => view.floating.pool.includes(address));
   const isGateway = (key: string) => isOfGateway(services.service(key) ?? {});
   let writtenAtMilliseconds = Number.NEGATIVE_INFINITY;
-  serveHealthChecks({
-    ...options,
-    hasRules: () => clock.now() - writtenAtMilliseconds < outdatedMilliseconds,
-  });
+  const age = () => clock.now() - writtenAtMilliseconds;
+  const hasRules = () => age() < outdatedMilliseconds;
+  serveHealthChecks({ ...options, hasRules });
+  if (options.proxyHealthAddress !== undefined)
+    serveProxyPages({
+      ...options,
+      host: options.proxyHealthAddress,
+      hasRules,
+      updatedAt: () => Math.max(0, clock.wallNow() - age()),
+      isEligible: () => !nodes.lister.byKey(options.nodeName)?.metadata.deletionTimestamp,
+    });
 
   const work = async (): Promise<void> => {
     // The first write replaces the DNS backup of the agent's previous run, and the agent may end right after.
@@ -226,7 +233,10 @@ function viewOf(
   const keys = managementKeys(addressesOfNodes(nodes).concat(floating.cluster ?? []), managementPorts);
   const podRanges = nodes.flatMap((node) => stringsAt(node, 'spec', 'podCIDRs'));
   // In a shared range, an external address may really be one of the site's network.
-  const clusterRanges = [...(sharesServiceRange?.() ? [] : serviceRanges), ...podRanges].sort();
+  const clusterRanges = serviceRanges
+    .filter((range) => range.includes(':') || !sharesServiceRange?.())
+    .concat(podRanges)
+    .sort();
   return {
     nodeName,
     zone,

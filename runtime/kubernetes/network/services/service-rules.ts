@@ -7,7 +7,7 @@
  * rule reads it. The mark is 0 again before other rules see the packet.
  */
 
-import { podLinkElements, tunnelPort } from '../../../base/cluster-network.ts';
+import { ipv6Ranges, podLinkElements, tunnelPort } from '../../../base/cluster-network.ts';
 import type { Family } from '../addresses.ts';
 import { toIngressMark } from '../node-network.ts';
 import { type DnsAddresses, dnsRules } from './dns-rules.ts';
@@ -180,6 +180,7 @@ ${dns.translated}
     dnat to ${family} daddr map @other-ports
   }
   chain sources {
+    ${family === 'ip6' ? `ip6 daddr ${ipv6Ranges.gatewayAliases} drop` : ''}
     iifname != { "lo", ${podLinkElements}, "${tunnel}" } ${family} saddr @pod-ranges drop
     ${spareOwnPorts}
     ct state new ${service} @restricted ${service} . ${family} saddr != @allowed-sources drop

@@ -39,14 +39,14 @@ t.test('planTunnel lists the other nodes that have a key, with their pod ranges'
     'ListenPort = 51820',
     '[Peer]',
     `PublicKey = ${keyOfNumber(2)}`,
-    'AllowedIPs = 10.42.2.0/24, fd42:0:0:2:0:0:0:0/64',
+    'AllowedIPs = 10.42.2.0/24, fd42:0:0:2::/64',
     'PersistentKeepalive = 25',
     'Endpoint = 192.168.7.2:51820',
   ]);
   t.same(routes.trim().split('\n'), [
     'link set wg0 mtu 1420 up',
     'route replace unreachable 10.42.1.0/24 metric 4096',
-    'route replace unreachable fd42:0:0:1:0:0:0:0/64 metric 4096',
+    'route replace unreachable fd42:0:0:1::/64 metric 4096',
     'address replace 169.254.0.53 dev lo scope host',
     'route replace 10.96.0.0/12 dev lo src 10.42.1.1',
     'route replace 10.42.3.0/24 dev wg0 src 10.42.1.1',

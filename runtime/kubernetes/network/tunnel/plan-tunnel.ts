@@ -3,7 +3,7 @@
  * routes. Packets from a peer are accepted only if their source is in the peer's own pod ranges. Pure.
  */
 import { isIPv6 } from 'node:net';
-import { type TunnelName, tunnelPort } from '../../../base/cluster-network.ts';
+import { keyAnnotation, type TunnelName, tunnelPort } from '../../../base/cluster-network.ts';
 import { isKey, type NodeKey } from '../../../base/files/tunnel-key.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { listAt, stringAt, stringsAt } from '../../api/objects/read-path.ts';
@@ -13,8 +13,6 @@ import { dnsListener, type NodeRange } from '../node-network.ts';
 import { chooseEndpoint, linkTo, type OwnAddress } from './choose-endpoint.ts';
 import { type Link, mtuOver } from './mtu.ts';
 
-/** The annotation of a Node that contains its public WireGuard key. */
-export const keyAnnotation = 'trivet/wireguard-key';
 /** An empty packet at this interval keeps the way to this node open through NAT and stateful firewalls. */
 const keepaliveSeconds = 25;
 

@@ -4,7 +4,7 @@
  */
 import { networkInterfaces } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
-import { machineInterfaces, type TunnelName } from '../../../base/cluster-network.ts';
+import { keyAnnotation, machineInterfaces, type TunnelName } from '../../../base/cluster-network.ts';
 import { openNodeKey } from '../../../base/files/tunnel-key.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { repeat } from '../../../base/repeat.ts';
@@ -16,7 +16,7 @@ import type { NetworkContext } from '../context.ts';
 import { serviceNetworks } from '../service-networks.ts';
 import type { OwnAddress } from './choose-endpoint.ts';
 import { readLinks } from './mtu.ts';
-import { keyAnnotation, planTunnel, type TunnelPlan } from './plan-tunnel.ts';
+import { planTunnel, type TunnelPlan } from './plan-tunnel.ts';
 
 export interface TunnelOptions extends NetworkContext {
   readonly api: ApiClient;

@@ -2,6 +2,7 @@
 
 import { existsSync, mkdirSync } from 'node:fs';
 import path from 'node:path';
+import { ipv6Ranges } from '../../../base/cluster-network.ts';
 import { readTextIfPresent, writeFileDurably } from '../../../base/files/durable.ts';
 import type { AskHelper } from '../../../base/helper.ts';
 import type { ApiClient } from '../../client/api-client.ts';
@@ -34,6 +35,8 @@ export async function preparePodNetwork(
   const lines = ranges.map(({ node: address }) => `address replace ${address} dev lo`);
   // With this scope, the kernel does not choose the ingress's address for other programs' connections.
   for (const { pods } of ranges) lines.push(`address replace ${ingressSourceOf(pods)} dev lo scope host`);
+  if (ranges.some(({ pods }) => pods.includes(':')))
+    lines.push(`route replace local ${ipv6Ranges.gatewayAliases} dev lo`);
   // The DNS server needs its address at once, and the tunnel may take a while.
   lines.push(`address replace ${dnsListener} dev lo scope host`);
   await ask({ operation: 'ip', input: `${lines.join('\n')}\n` });

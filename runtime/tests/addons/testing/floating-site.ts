@@ -3,21 +3,25 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Test } from 'tap';
-import { pathsOf } from '../../../../image/local/up/cluster-plan.ts';
+import { type ClusterPlan, pathsOf } from '../../../../image/local/up/cluster-plan.ts';
 import type { LocalNode } from '../../../../image/local/up/local-node.ts';
 import { bundledTrivet } from '../../../../image/local/up/testing/local-commands.ts';
-import { upCluster } from '../../../../image/local/up/testing/up-cluster.ts';
+import { busyboxRecipe, upCluster } from '../../../../image/local/up/testing/up-cluster.ts';
+import { readAddress } from '../../../base/ip-address.ts';
 import { until } from '../../../testing/until.ts';
 
-export async function openFloatingSite(t: Test) {
-  const cluster = await upCluster(t, 3);
+export async function openFloatingSite(t: Test, ipFamily?: ClusterPlan['ipFamily']) {
+  const cluster = await upCluster(t, 3, 'test', busyboxRecipe, { ipFamily });
   const { nodes, network } = cluster;
   const directory = path.resolve(nodes[0]!.disk, '../..');
   const { system, keys } = pathsOf(directory);
   const onLink = ['nsenter', '--target', String(network.host.pid), '--net'];
   const trivet = (words: string, server = nodes[0]!.address) =>
     bundledTrivet(system)
-      .with({ prefix: onLink, suffix: ['--server', server, '--keys', keys] })
+      .with({
+        prefix: onLink,
+        suffix: ['--server', server.includes(':') ? `[${server}]` : server, '--keys', keys],
+      })
       .output(words);
   const holders = (address: string) => nodes.filter((node) => holds(node, address));
   const holderOf = (address: string) =>
@@ -40,10 +44,13 @@ export async function openFloatingSite(t: Test) {
   return { ...cluster, directory, onLink, trivet, holders, holderOf, visit };
 }
 
-/** A kernel answers ARP exactly for its local addresses. */
+/** A node answers exactly for its local addresses. */
 function holds(node: LocalNode, address: string): boolean {
+  const [file, entry] = address.includes(':')
+    ? ['if_inet6', readAddress(address)!.bits.toString(16)]
+    : ['fib_trie', `-- ${address}\n`];
   try {
-    return readFileSync(`/proc/${node.host.pid}/net/fib_trie`, 'utf8').includes(`-- ${address}\n`);
+    return readFileSync(`/proc/${node.host.pid}/net/${file}`, 'utf8').includes(entry);
   } catch {
     // The node is off.
     return false;

@@ -9,40 +9,47 @@
 /* Ethernet and IPv4, and the lengths of their addresses. */
 static const unsigned char format[] = {0, 1, 8, 0, 6, 4};
 
+/* The claim fills the padding of the shortest Ethernet frame. */
+struct __attribute__((packed)) arp_packet {
+  unsigned char format[6];
+  unsigned short operation;
+  unsigned char sender_mac[mac_bytes];
+  in_addr_t sender;
+  unsigned char target_mac[mac_bytes];
+  in_addr_t target;
+  unsigned char claim[claim_bytes];
+};
+
 int open_arp(void) {
-  int arp = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, htons(ETH_P_ARP));
-  /* The packets for all addresses can come, or leave, at the same moment. */
-  const int bytes = 2 << 20;
-  if (arp >= 0) setsockopt(arp, SOL_SOCKET, SO_RCVBUFFORCE, &bytes, sizeof bytes);
-  if (arp >= 0) setsockopt(arp, SOL_SOCKET, SO_SNDBUFFORCE, &bytes, sizeof bytes);
-  return arp;
+  return open_packet_socket(ETH_P_ARP);
 }
 
-void send_arp(int arp, const struct interface *link, in_addr_t sender, in_addr_t target,
+void send_arp(int arp, const struct interface *link, enum message_kind kind, ip_address address,
               const unsigned char *claim) {
-  struct arp_packet packet = {.operation = htons(ARPOP_REQUEST), .sender = sender, .target = target};
+  static const unsigned char all[] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
+  const in_addr_t target = address.s6_addr32[3];
+  struct arp_packet packet = {
+      .operation = htons(ARPOP_REQUEST), .sender = kind == PROBING ? 0 : target, .target = target};
   memcpy(packet.format, format, sizeof format);
   memcpy(packet.sender_mac, link->mac, mac_bytes);
   memcpy(packet.claim, claim, claim_bytes);
-  struct sockaddr_ll all = {.sll_family = AF_PACKET,
-                            .sll_protocol = htons(ETH_P_ARP),
-                            .sll_ifindex = link->index,
-                            .sll_halen = mac_bytes};
-  memset(all.sll_addr, 0xff, mac_bytes);
-  /* A failure is like a lost packet. */
-  sendto(arp, &packet, sizeof packet, 0, (struct sockaddr *)&all, sizeof all);
+  send_packet(arp, ETH_P_ARP, link->index, all, &packet, sizeof packet);
 }
 
-int receive_arp(int arp, struct arp_packet *packet) {
+int receive_arp(int arp, struct neighbour_message *message) {
   struct sockaddr_ll from = {0};
   socklen_t length = sizeof from;
-  memset(packet, 0, sizeof *packet);
-  ssize_t size = recvfrom(arp, packet, sizeof *packet, 0, (struct sockaddr *)&from, &length);
+  struct arp_packet packet = {0};
+  ssize_t size = recvfrom(arp, &packet, sizeof packet, 0, (struct sockaddr *)&from, &length);
   if (size < 0) return -1;
   /* The packets of other VLANs arrive as PACKET_OTHERHOST. */
   bool is_valid = (size_t)size >= offsetof(struct arp_packet, claim) &&
-                  from.sll_pkttype != PACKET_OTHERHOST && memcmp(packet->format, format, sizeof format) == 0;
+                  from.sll_pkttype != PACKET_OTHERHOST && memcmp(packet.format, format, sizeof format) == 0;
+  const bool is_probe = packet.sender == 0;
+  *message = (struct neighbour_message){.kind = is_probe ? PROBING : USING,
+                                        .address = from_ipv4(is_probe ? packet.target : packet.sender)};
+  memcpy(message->mac, packet.sender_mac, mac_bytes);
   /* Some devices make their reply from the request, and so repeat its padding. */
-  if (packet->operation != htons(ARPOP_REQUEST)) memset(packet->claim, 0, claim_bytes);
+  if (packet.operation == htons(ARPOP_REQUEST)) memcpy(message->claim, packet.claim, claim_bytes);
   return is_valid ? from.sll_ifindex : 0;
 }

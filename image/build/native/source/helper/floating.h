@@ -9,7 +9,7 @@
 /* Call this once, before the first connection. */
 bool prepare_floating(void);
 
-/* The descriptor that must stay open between requests, or -1. */
+/* The highest descriptor that must stay open between requests, or -1. */
 int floating_descriptor(void);
 
 /* Keeps the addresses until the connection has input. Returns at once if it never had any addresses. */

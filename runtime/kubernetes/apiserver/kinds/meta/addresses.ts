@@ -1,6 +1,5 @@
 /** Validates IP addresses and ranges. (k8s.io/apimachinery/pkg/util/validation/ip.go) Pure. */
-import { addressText } from '../../../../base/cluster-network.ts';
-import { readAddress, readRange } from '../../../../base/ip-address.ts';
+import { canonicalForm, formatAddress, readAddress, readRange } from '../../../../base/ip-address.ts';
 import { since } from '../../../../base/kubernetes-release.ts';
 import type { NameRule } from '../../../api/objects/name-rules.ts';
 import type { FieldError } from '../../../api/status.ts';
@@ -54,15 +53,6 @@ function onlyCanonical(rule: NameRule): NameRule {
     const [faults, form] = [rule(text), canonicalForm(text)];
     return faults.length > 0 || form === text ? faults : [`must be in canonical form ("${form}")`];
   };
-}
-
-/** Returns the standard form of an address or a range. Other text stays as it is. */
-export function canonicalForm(text: string): string {
-  const [first = '', length] = text.split('/');
-  const address = readAddress(first);
-  if (address === null) return text;
-  const form = address.family === 6 ? formatIpv6(address.bits) : addressText(Number(address.bits));
-  return length === undefined ? form : `${form}/${Number(length)}`;
 }
 
 /** Warns of a range in a form that is not standard, or that only older objects may have. */
@@ -121,26 +111,9 @@ export function warnOfAddress(text: string, field: string): readonly string[] {
     const sentence = 'IP address was accepted, but will be invalid in a future Kubernetes release';
     return hasZero ? [`${field}: ${sentence}: ${why}`] : [];
   }
-  const canonical = address.family === 6 ? formatIpv6(address.bits) : text;
+  const canonical = address.family === 6 ? formatAddress(address) : text;
   if (canonical === text) return [];
   return [
     `${field}: IPv6 address ${JSON.stringify(text)} is not in RFC 5952 canonical format (${JSON.stringify(canonical)}), which may cause controller apply-loops`,
   ];
-}
-
-/**
- * Writes an IPv6 address according to RFC 5952: in lower case, without leading zeros, and with the longest
- * run of zeros left out. If two runs are equally long, the first one is left out.
- */
-function formatIpv6(bits: bigint): string {
-  const groups = Array.from({ length: 8 }, (_, index) => (bits >> BigInt(112 - 16 * index)) & 0xffffn);
-  const words = groups.map((group) => group.toString(16));
-  const runs = words.map((_, start) => {
-    const end = words.findIndex((word, index) => index >= start && word !== '0');
-    return (end < 0 ? words.length : end) - start;
-  });
-  const longest = Math.max(...runs);
-  if (longest < 2) return words.join(':');
-  const start = runs.indexOf(longest);
-  return `${words.slice(0, start).join(':')}::${words.slice(start + longest).join(':')}`;
 }

@@ -2,6 +2,8 @@
  * ServiceCIDRs and IPAddresses, which show the range and the addresses of Services. (pkg/apis/networking)
  * Pure.
  */
+
+import { ipv6Ranges } from '../../../../base/cluster-network.ts';
 import { readRange } from '../../../../base/ip-address.ts';
 import { dnsSubdomain, pathSegment } from '../../../api/objects/name-rules.ts';
 import type {
@@ -38,7 +40,9 @@ export const serviceCidrs = kindStrategy<ServiceCIDR>({
       : inList(before, 'spec.cidrs', (cidr, at, index) => checkUnchanged(after[index], cidr, at));
   },
   warn: ({ spec }) =>
-    spec?.cidrs?.some((cidr) => cidr.includes(':')) ? ['spec.cidrs: Services get only IPv4 addresses'] : [],
+    spec?.cidrs?.some((cidr) => cidr.includes(':') && cidr !== ipv6Ranges.services)
+      ? [`spec.cidrs: Services get IPv6 addresses only from ${ipv6Ranges.services}`]
+      : [],
 });
 
 function checkCidrs(cidrs: readonly string[], field: string): readonly FieldError[] {

@@ -19,8 +19,6 @@ t.test('allocateService allocates the addresses and ports that the type needs', 
   t.has(plain.spec, {
     clusterIP: '10.104.0.127',
     clusterIPs: ['10.104.0.127'],
-    ipFamilies: ['IPv4'],
-    ipFamilyPolicy: 'SingleStack',
     ports: [{ port: 80 }],
   });
   t.notOk(specOf(plain).ports?.[0]?.nodePort);
@@ -109,12 +107,7 @@ t.test(
     t.same(sentences({ clusterIPs: ['192.0.2.1'] }), [
       'spec.clusterIPs: Invalid value: []string{"192.0.2.1"}: failed to allocate IP 192.0.2.1: the provided IP (192.0.2.1) is not in the valid range. The range of valid IPs is 10.96.0.0/12',
     ]);
-    t.same(sentences({ ipFamilyPolicy: 'RequireDualStack' }), [
-      'spec.ipFamilyPolicy: Invalid value: "RequireDualStack": this cluster is not configured for dual-stack services',
-    ]);
-    t.same(sentences({ ipFamilies: ['IPv6'] }), [
-      'spec.ipFamilies[0]: Invalid value: "IPv6": not configured on this cluster',
-    ]);
+    t.match(sentences({ clusterIPs: ['10.96.0.1', '2001:db8::1'] }), [/valid IPs is fd42:7472:6977::\/108$/]);
     t.same(sentences({ type: 'LoadBalancer', ports: [{ port: 80, nodePort: 80 }] }), [
       'spec.ports[0].nodePort: Invalid value: 80: provided port is not in the valid range. The range of valid ports is 30000-32767',
     ]);

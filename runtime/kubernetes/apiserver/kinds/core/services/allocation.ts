@@ -4,8 +4,14 @@
  * fails if another service already has that key. So there is no separate allocation table that could get out
  * of sync. (pkg/registry/core/service/storage/alloc.go) Pure.
  */
-import { type AddressRange, addressText } from '../../../../../base/cluster-network.ts';
-import { readAddress } from '../../../../../base/ip-address.ts';
+import { type AddressRange, ipv6Ranges } from '../../../../../base/cluster-network.ts';
+import {
+  canonicalForm,
+  familyOf,
+  formatAddress,
+  readAddress,
+  readSpan,
+} from '../../../../../base/ip-address.ts';
 import type { ApiObject } from '../../../../api/objects/object-bytes.ts';
 import type {
   Service,
@@ -17,23 +23,23 @@ import { invalidShown, invalidValue } from '../../field-errors.ts';
 import { inList, when } from '../../meta/field-checks.ts';
 import { goStrings } from '../../meta/go-syntax.ts';
 import { isHeadless } from './cluster-addresses.ts';
+import { checkFamilyPolicy } from './ip-families.ts';
 import { hasAddresses, hasNodePorts, needsHealthCheck } from './kept-values.ts';
 
 /**
  * Returns how many addresses at the start of the range are reserved. They are never allocated at random, so
  * that users can request them explicitly. The addresses of the API and of the DNS server are among them.
  */
-function reservedAddresses({ size }: AddressRange): number {
+function reservedAddresses(size: number): number {
   return Math.min(Math.max(16, size / 16), 256);
 }
 
 /** Each claim of a service begins with one of these words, for example `nodeports/30001`. */
 export const claimSorts = { address: 'serviceips', port: 'nodeports' } as const;
-const noDualStack = 'this cluster is not configured for dual-stack services';
 const nodePorts = { first: 30_000, last: 32_767 };
 
 /**
- * @param range the addresses for Services in this cluster
+ * @param range the IPv4 addresses for Services in this cluster
  * @param random returns a number from 0 up to, but not including, 1
  * @param free the claims that were still free in the last attempt to store this service. Their values are
  * reused before new values are drawn
@@ -47,11 +53,10 @@ export function allocateService(
   const { spec = {} } = object as unknown as Service;
   const valuesOf = (sort: string): string[] =>
     [...free].filter((claim) => claim.startsWith(`${sort}/`)).map((claim) => claim.slice(sort.length + 1));
-  const [address] = valuesOf(claimSorts.address);
   const ports = valuesOf(claimSorts.port).map(Number);
   return {
     ...object,
-    spec: withPorts(withAddress(spec, range, random, address), random, ports),
+    spec: withPorts(withAddresses(spec, range, random, valuesOf(claimSorts.address)), random, ports),
   } as ApiObject;
 }
 
@@ -63,7 +68,8 @@ export function claimsOfService(object: ApiObject): readonly string[] {
   const ports = [...(spec.ports ?? []).map(({ nodePort }) => nodePort), spec.healthCheckNodePort];
   const used = new Set(ports.filter((port) => port !== undefined && port !== 0));
   return [
-    ...addresses.map((address) => `${claimSorts.address}/${address}`),
+    // An IPv4 address keeps its spelling, because earlier versions have stored its claim in that way.
+    ...addresses.map((one) => `${claimSorts.address}/${familyOf(one) === 'IPv6' ? canonicalForm(one) : one}`),
     ...[...used].map((port) => `${claimSorts.port}/${port}`),
   ];
 }
@@ -90,20 +96,15 @@ function takesNodePorts({ type }: ServiceSpec): boolean {
 
 /** Refuses values that this cluster cannot allocate. */
 export function checkAllocation(range: AddressRange, spec: ServiceSpec): readonly FieldError[] {
-  const { clusterIPs = [], ipFamilies = [], ports = [] } = spec;
-  const families = inList(ipFamilies, 'spec.ipFamilies', (family, at) =>
-    when(family === 'IPv6', invalidValue(at, family, 'not configured on this cluster')),
-  );
-  const isOut = !isHeadless(spec) && clusterIPs.some((address) => !isInRange(range, address));
-  const outside = clusterIPs.find((address) => !isInRange(range, address));
-  const why = `failed to allocate IP ${outside}: the provided IP (${outside}) is not in the valid range. The range of valid IPs is ${range.text}`;
+  const { clusterIPs = [], ports = [] } = spec;
+  const outside = (isHeadless(spec) ? [] : clusterIPs).flatMap((address) => {
+    const valid = rangeOf(familyOf(address), range);
+    const why = `failed to allocate IP ${address}: the provided IP (${address}) is not in the valid range. The range of valid IPs is ${valid}`;
+    return when(!isUsable(address, valid), invalidShown('spec.clusterIPs', goStrings(clusterIPs), why));
+  });
   return [
-    ...families,
-    ...when(
-      spec.ipFamilyPolicy === 'RequireDualStack',
-      invalidValue('spec.ipFamilyPolicy', 'RequireDualStack', noDualStack),
-    ),
-    ...when(isOut, invalidShown('spec.clusterIPs', goStrings(clusterIPs), why)),
+    ...checkFamilyPolicy(spec),
+    ...outside,
     // A ClusterIP service has no node ports: `checkService` refuses them.
     ...inList(takesNodePorts(spec) ? ports : [], 'spec.ports', ({ nodePort = 0 }, at) => {
       const isPort = nodePort === 0 || (nodePort >= nodePorts.first && nodePort <= nodePorts.last);
@@ -114,31 +115,43 @@ export function checkAllocation(range: AddressRange, spec: ServiceSpec): readonl
   ];
 }
 
-function isInRange(range: AddressRange, address: string): boolean {
-  const read = readAddress(address);
-  if (read === null || read.family !== 4) return false;
-  const offset = Number(read.bits) - range.first;
-  return offset > 0 && offset < range.size - 1;
+function rangeOf(family: string, ipv4: AddressRange): string {
+  return family === 'IPv6' ? ipv6Ranges.services : ipv4.text;
 }
 
-function withAddress(
+function isUsable(address: string, range: string): boolean {
+  const { first, last } = readSpan(range)!;
+  const bits = readAddress(address)?.bits ?? first;
+  return first < bits && bits < last;
+}
+
+/** Adds an address for each family that has none. Invalid fields stay as they are, for the checks. */
+function withAddresses(
   spec: ServiceSpec,
   range: AddressRange,
   random: () => number,
-  free: string | undefined,
+  free: readonly string[],
 ): ServiceSpec {
-  if (!hasAddresses(spec)) return spec;
-  const { ipFamilies = [], ipFamilyPolicy = 'SingleStack' } = spec;
-  const families = {
-    ipFamilies: ipFamilies.length === 0 ? ['IPv4' as const] : ipFamilies,
-    // `PreferDualStack` is accepted, although this cluster has only one family.
-    ipFamilyPolicy,
-  };
-  if ((spec.clusterIP ?? '') !== '') return { ...spec, ...families };
-  const reserved = reservedAddresses(range);
-  const drawn = reserved + Math.floor(random() * (range.size - reserved - 1));
-  const clusterIP = free ?? addressText(range.first + drawn);
-  return { ...spec, ...families, clusterIP, clusterIPs: [clusterIP] };
+  if (!hasAddresses(spec) || isHeadless(spec)) return spec;
+  const { ipFamilies = ['IPv4'], clusterIP = '' } = spec;
+  const given = spec.clusterIPs ?? [];
+  const missing = [...new Set(ipFamilies)].slice(given.length, 2);
+  const clusterIPs = given.concat(
+    missing.map(
+      (family) => free.find((one) => familyOf(one) === family) ?? drawAddress(rangeOf(family, range), random),
+    ),
+  );
+  return { ...spec, clusterIP: clusterIP || clusterIPs[0], clusterIPs };
+}
+
+function drawAddress(range: string, random: () => number): string {
+  const { family, first, last } = readSpan(range)!;
+  const size = Number(last - first) + 1;
+  const reserved = reservedAddresses(size);
+  return formatAddress({
+    family,
+    bits: first + BigInt(reserved + Math.floor(random() * (size - reserved - 1))),
+  });
 }
 
 function withPorts(spec: ServiceSpec, random: () => number, free: readonly number[]): ServiceSpec {

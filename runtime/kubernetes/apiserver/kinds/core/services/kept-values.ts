@@ -28,6 +28,8 @@ function withBothAddressFields(spec: ServiceSpec): ServiceSpec {
  */
 function alignAddresses(next: ServiceSpec, before: ServiceSpec): ServiceSpec {
   const isTouched = (next.clusterIP ?? '') !== (before.clusterIP ?? '');
+  if (!isTouched && !next.clusterIPs?.length)
+    return withBothAddressFields({ ...next, clusterIPs: before.clusterIPs });
   if (!isTouched || !isSameList(next.clusterIPs, before.clusterIPs)) return withBothAddressFields(next);
   const { clusterIPs: _, ...others } = next;
   return withBothAddressFields(others);
@@ -100,7 +102,7 @@ export function hasNodePorts({ type, allocateLoadBalancerNodePorts }: ServiceSpe
   return type === 'NodePort' || (type === 'LoadBalancer' && allocateLoadBalancerNodePorts !== false);
 }
 
-function isSameList<T>(a: readonly T[] | undefined, b: readonly T[] | undefined): boolean {
+export function isSameList<T>(a: readonly T[] | undefined, b: readonly T[] | undefined): boolean {
   const [left, right] = [a ?? [], b ?? []];
   return left.length === right.length && left.every((item, index) => item === right[index]);
 }

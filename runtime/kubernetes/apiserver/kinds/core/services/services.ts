@@ -7,7 +7,11 @@ import { readAddress } from '../../../../../base/ip-address.ts';
 import { oldestRelease, since, underRelease } from '../../../../../base/kubernetes-release.ts';
 import { dnsSubdomain } from '../../../../api/objects/name-rules.ts';
 import type { ApiObject } from '../../../../api/objects/object-bytes.ts';
-import type { LoadBalancerIngress, Service } from '../../../../api/schemas/generated/types/api-core-v1.ts';
+import type {
+  LoadBalancerIngress,
+  Service,
+  ServiceSpec,
+} from '../../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../../api/status.ts';
 import type { Strategy } from '../../../handlers/served-kind.ts';
 import { forbiddenField, invalidValue, required } from '../../field-errors.ts';
@@ -17,22 +21,26 @@ import { serviceNameRule } from '../../meta/names.ts';
 import { allocateService, checkAllocation, claimsOfService, serviceClaimError } from './allocation.ts';
 import { checkService } from './check-service.ts';
 import { checkAddressesKept, checkClusterAddresses, checkFamiliesKept } from './cluster-addresses.ts';
+import { withFamilies } from './ip-families.ts';
 import { keepValues, needsHealthCheck } from './kept-values.ts';
 import { setServiceDefaults } from './service-defaults.ts';
 
 /**
- * @param range returns the addresses for Services in this cluster. It may throw an `ApiError` while the
+ * @param range returns the IPv4 addresses for Services in this cluster. It may throw an `ApiError` while the
  *   cluster has not chosen the addresses yet
+ * @param prefersDualStack returns the setting `cluster.preferDualStack`
  */
-export function servicesIn(range: () => AddressRange): Strategy {
+export function servicesIn(range: () => AddressRange, prefersDualStack = () => false): Strategy {
+  const prepare = (next: ApiObject, before: ServiceSpec | null) =>
+    withFamilies(keepValues(specOf(next), before), before ?? {}, prefersDualStack());
   return {
     name: serviceNameRule,
     countsGenerations: false,
     hasStatus: true,
     createsOnUpdate: true,
     setDefaults: setServiceDefaults,
-    prepareCreate: (object) => ({ ...object, spec: keepValues(specOf(object), null), status: {} }),
-    prepareUpdate: (next, old) => ({ ...next, spec: keepValues(specOf(next), specOf(old)) }),
+    prepareCreate: (object) => ({ ...object, spec: prepare(object, null), status: {} }),
+    prepareUpdate: (next, old) => ({ ...next, spec: prepare(next, specOf(old)) }),
     allocate: (object, random, free) => allocateService(range(), object, random, free),
     claimsOf: claimsOfService,
     claimError: serviceClaimError,
@@ -48,7 +56,7 @@ export const services = servicesIn(() => usualRange);
 
 const usualRange = readAddressRange(usualRanges.services) as AddressRange;
 
-function specOf(object: ApiObject): NonNullable<Service['spec']> {
+function specOf(object: ApiObject): ServiceSpec {
   return (object as unknown as Service).spec ?? {};
 }
 
