@@ -76,6 +76,11 @@ const typeNames: ReadonlySet<string> = new Set([
   'map',
   'null_type',
   'type',
+  'optional_type',
+  'google.protobuf.Timestamp',
+  'google.protobuf.Duration',
+  'net.IP',
+  'net.CIDR',
 ]);
 
 function compileName(compiler: Compiler, { names }: Scope, node: Extract<Node, { op: 'name' }>): Compiled {
@@ -99,7 +104,7 @@ function compileName(compiler: Compiler, { names }: Scope, node: Extract<Node, {
 
 function compileSelect(compiler: Compiler, scope: Scope, node: Extract<Node, { op: 'select' }>): Compiled {
   const wellKnown = wellKnownType(node);
-  if (wellKnown !== null && !scope.names.has('google')) return wellKnown;
+  if (wellKnown !== null && !scope.names.has(rootOf(node) ?? '')) return wellKnown;
   const operand = compiler.compile(scope, node.operand);
   const isOptional = node.isOptional || operand.type.kind === 'optional';
   const of = operand.type.kind === 'optional' ? operand.type.of : operand.type;
@@ -120,7 +125,7 @@ function compileSelect(compiler: Compiler, scope: Scope, node: Extract<Node, { o
 
 function wellKnownType(node: Extract<Node, { op: 'select' }>): Compiled | null {
   const name = qualifiedName(node);
-  if (name !== 'google.protobuf.Timestamp' && name !== 'google.protobuf.Duration') return null;
+  if (name === null || !typeNames.has(name)) return null;
   return { type: { kind: 'type' }, run: () => ({ kind: 'type', name }) };
 }
 
@@ -151,11 +156,13 @@ function asOptional(value: Value | undefined): OptionalValue {
   return isKind(value, 'optional') ? value : { kind: 'optional', value };
 }
 
-/** Returns undefined if the field is missing. */
+/**
+ * Returns undefined if the field is missing. A null, such as the `oldObject` of a creation, lacks all fields.
+ */
 function fieldIn(value: Value, field: string): Value | undefined {
   if (isKind(value, 'map')) return value.get(field);
-  if (!isKind(value, 'optional')) throw new EvaluationError('no such overload');
-  return value.value === undefined ? undefined : fieldIn(value.value, field);
+  if (isKind(value, 'list')) throw new EvaluationError('no such overload');
+  return isKind(value, 'optional') && value.value !== undefined ? fieldIn(value.value, field) : undefined;
 }
 
 function compileIndex(compiler: Compiler, scope: Scope, node: Extract<Node, { op: 'index' }>): Compiled {
@@ -196,7 +203,7 @@ function itemOf(type: Type, index: Type): Type | null {
 function itemIn(value: Value, index: Value): Value | undefined {
   if (isKind(value, 'optional')) return value.value === undefined ? undefined : itemIn(value.value, index);
   if (isKind(value, 'map')) return value.get(index);
-  if (!isKind(value, 'list')) throw new EvaluationError('no such overload');
+  if (!isKind(value, 'list')) return undefined;
   const text = keyText(index);
   if (!text.startsWith('n')) throw new EvaluationError(`unsupported index type '${typeName(index)}' in list`);
   const place = Number(text.slice(1));
@@ -218,8 +225,21 @@ function compileCall(compiler: Compiler, scope: Scope, node: Extract<Node, { op:
   const args = nodes.map((one) => compiler.compile(scope, one));
   const called = isGlobal ? qualified : name;
   const call = callOf(compiler.functions, called, target !== null && !isGlobal, args);
-  if (call.kind === 'call') return call.compiled;
-  return fault(compiler, node, call.message);
+  if (call.kind !== 'call') return fault(compiler, node, call.message);
+  return ['or', 'orValue'].includes(called)
+    ? { ...call.compiled, run: alternative(called, args) }
+    : call.compiled;
+}
+
+/** The argument of `or` and `orValue` is evaluated only if it is needed, because it may fail otherwise. */
+function alternative(name: string, [optional, other]: readonly Compiled[]): Step {
+  return (frame) => {
+    spend(frame.budget, 1);
+    const first = optional!.run(frame);
+    if (!isKind(first, 'optional')) throw new EvaluationError('no such overload');
+    if (first.value === undefined) return other!.run(frame);
+    return name === 'or' ? first : first.value;
+  };
 }
 
 function rootOf(node: Node): string | null {

@@ -238,7 +238,9 @@ export function contains({ size, at }: ListValue, wanted: Value, budget: Budget)
 export function compareNumbers(a: Value, b: Value): number | null {
   const [left, right] = [numberOf(a), numberOf(b)];
   if (left === null || right === null || Number.isNaN(left) || Number.isNaN(right)) return null;
-  return left < right ? -1 : left > right ? 1 : 0;
+  // Beside a double, an integer is rounded to one.
+  const [one, other] = typeof left === typeof right ? [left, right] : [Number(left), Number(right)];
+  return one < other ? -1 : one > other ? 1 : 0;
 }
 
 function numberOf(value: Value): number | bigint | null {

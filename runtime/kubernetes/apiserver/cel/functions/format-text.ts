@@ -34,7 +34,7 @@ function formatOne(verb: string, precision: number, value: Value, budget: Budget
     case 'd':
       return whole(value, verb).toString();
     case 'f':
-      return fraction(value, verb).toFixed(Math.min(precision, 100));
+      return toFixed(fraction(value, verb), Math.min(precision, 100));
     case 'e':
       return fraction(value, verb)
         .toExponential(Math.min(precision, 100))
@@ -48,6 +48,13 @@ function formatOne(verb: string, precision: number, value: Value, budget: Budget
       return verb === 'X' ? hex.toUpperCase() : hex;
     }
   }
+}
+
+/** Rounds an exact half to the even digit, as Go does. */
+function toFixed(number: number, precision: number): string {
+  const isHalf = Math.abs(number * 2 ** (precision + 1)) % 2 === 1 && precision < 100;
+  const cut = isHalf ? number.toFixed(precision + 1).replace(/\.?5$/, '') : '';
+  return /[02468]$/.test(cut) ? cut : number.toFixed(precision);
 }
 
 function hexOf(value: Value, verb: string): string {

@@ -148,11 +148,14 @@ export const optionals: FunctionTable = {
     if (value === undefined) throw new EvaluationError('optional.none() dereference');
     return value;
   },
-  'optional<T>.or(optional<T>): optional<T>': ([optional, other]) =>
-    (valueIn(optional) === undefined ? other : optional) as Value,
-  'optional<T>.orValue(T): T': ([optional, other]) => valueIn(optional) ?? (other as Value),
+  'optional<T>.or(optional<T>): optional<T>': evaluatedLazily,
+  'optional<T>.orValue(T): T': evaluatedLazily,
 };
 
 function valueIn(optional: Value | undefined): Value | undefined {
   return (optional as { readonly value: Value | undefined }).value;
+}
+
+function evaluatedLazily(): never {
+  throw new Error('compile.ts evaluates this function itself');
 }

@@ -38,6 +38,7 @@ function search(isLast: boolean): Run {
     const part = pointsOf(wanted as string, budget);
     spend(budget, Math.ceil((points.length * part.length) / 100));
     if (part.length === 0 && start === undefined) return isLast ? BigInt(points.length) : 0n;
+    if (Number(start) > points.length) return part.length === 0 ? (start as bigint) : -1n;
     const last = points.length - part.length;
     const from = start === undefined ? (isLast ? last : 0) : position(start, points.length);
     const isAt = (index: number): boolean => part.every((point, offset) => points[index + offset] === point);
@@ -95,6 +96,13 @@ const substring: Run = ([text, from, to], budget) => {
   return points.slice(start, end).join('');
 };
 
+/** JavaScript's own function differs from Unicode in U+0085 and U+FEFF. */
+function trim(text: string): string {
+  let end = text.length;
+  while (/\p{White_Space}/u.test(text.charAt(end - 1))) end -= 1;
+  return text.slice(0, end).replace(/^\p{White_Space}+/u, '');
+}
+
 const quoted: ReadonlyMap<string, string> = new Map([
   ['\x07', '\\a'],
   ...(['\b', '\f', '\n', '\r', '\t', '\\', '"'] as const).map(
@@ -123,7 +131,7 @@ export const strings: FunctionTable = {
   'string.split(string, int): list<string>': split,
   'string.substring(int): string': substring,
   'string.substring(int, int): string': substring,
-  'string.trim(): string': ofOne((text) => text.trim()),
+  'string.trim(): string': ofOne(trim),
   'list<string>.join(): string': joined,
   'list<string>.join(string): string': joined,
   'string.format(list<dyn>): string': ([pattern, values], budget) => {
