@@ -4,8 +4,9 @@
  */
 
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { isolated } from '../../kubernetes/client/machinery/informer.ts';
-import type { Informers } from '../../kubernetes/client/machinery/informers.ts';
+import { type Informer, isolated } from '../../kubernetes/client/machinery/informer.ts';
+import type { Informers, Part } from '../../kubernetes/client/machinery/informers.ts';
+import type { Resource } from '../../kubernetes/client/object-ref.ts';
 import type { Server } from '../component.ts';
 
 const scopes = new AsyncLocalStorage<FaultScope>();
@@ -74,7 +75,7 @@ export class FaultScope {
   /** Keeps shared informers out of this scope, and guards their listeners. */
   informers(shared: Informers, signal: AbortSignal): Informers {
     return {
-      of: (resource, part) => {
+      of: <Type>(resource: Resource<Type>, part?: Part): Informer<Type> => {
         const informer = scopes.exit(() => shared.of(resource, part));
         const { report } = informer;
         // A restart would meet the same object again.

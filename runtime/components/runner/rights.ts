@@ -17,8 +17,8 @@ import { jsonAnswer } from '../../kubernetes/apiserver/http/plain-answers.ts';
 import { readRequest } from '../../kubernetes/apiserver/request/request-info.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
-import type { Informers } from '../../kubernetes/client/machinery/informers.ts';
-import { pathOf } from '../../kubernetes/client/object-ref.ts';
+import type { Informers, Part } from '../../kubernetes/client/machinery/informers.ts';
+import { pathOf, type Resource } from '../../kubernetes/client/object-ref.ts';
 import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
 import type { AddonRights, ComponentModule, NodeServices, Server } from '../component.ts';
 
@@ -66,7 +66,7 @@ export class RightsGuard {
   term(context: ControllerContext, server: Server): ControllerContext {
     if (this.#rights === undefined) return context;
     const client = componentClient(server, `trivet-${this.#name}/1`);
-    const of: Informers['of'] = (resource, part) => {
+    const of: Informers['of'] = <Type>(resource: Resource<Type>, part?: Part) => {
       const namespace = /^metadata\.namespace=([\w-]+)$/.exec(part?.fieldSelector ?? '')?.[1] ?? '';
       const path = pathOf(resource, { namespace });
       const query = new URLSearchParams({ watch: 'true' });

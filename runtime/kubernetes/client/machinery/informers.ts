@@ -6,7 +6,7 @@ import type { Listed } from '../api-client.ts';
 import type { Resource } from '../object-ref.ts';
 import { type Informer, type InformerOptions, openInformer } from './informer.ts';
 
-type Part = Pick<Listed, 'metadataOnly' | 'fieldSelector'> & Pick<InformerOptions, 'keep'>;
+export type Part = Pick<Listed, 'metadataOnly' | 'fieldSelector'> & Pick<InformerOptions, 'keep'>;
 
 /** The compiler refuses to read the fields that an informer with `metadataOnly` has dropped. */
 interface OnlyMetadata {
