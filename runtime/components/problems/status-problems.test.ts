@@ -71,5 +71,11 @@ t.test(
     t.same(shown([here!], [here!]), ['No proxy.']);
     t.same(shown([], [here!, problemOf('ManifestNotApplied', 'Secret a/b', 'Refused.')]), []);
     t.same(shown([], [elsewhere!]), ['No proxy.']);
+    const ofLeader = reportedBy('node-2', problemOf('RestoreIncomplete', 'Cluster', 'No clone.'));
+    t.same(
+      shown([], [ofLeader]),
+      ['No clone.'],
+      'only the node with the controllers knows why a clone fails',
+    );
   },
 );
