@@ -5,6 +5,7 @@ import { until } from '../../testing/until.ts';
 import { mapOf, openSourceServer } from './fetch/testing/source-server.ts';
 import { imageInventory, inventoryOf, inventoryRef } from './inventory.ts';
 import { openSite } from './testing/open-site.ts';
+import { trialRef, verdictsIn } from './trial/verdicts.ts';
 
 t.setTimeout(200_000);
 
@@ -56,6 +57,9 @@ t.test('the cluster follows a private branch, and a failure changes nothing', as
   await has('a=1 b=1');
   const inventory = () => client.find(inventoryRef(inventoryOf('shop')));
   await until('all is applied', async () => /^All 2/.test(stringAt(await inventory(), 'data', 'status')));
+  await until('the verdict is stored', async () =>
+    verdictsIn(await client.find(trialRef(inventoryOf('shop')))).some(({ outcome }) => outcome === 'passed'),
+  );
   await two.isQuiet();
   const idle = await revision();
   await polled(3);

@@ -7,7 +7,7 @@ import t from 'tap';
 import { debianPrograms } from '../../../image/build/packages/testing/debian-programs.ts';
 import { agentDirectory } from '../../../image/local/up/cluster-plan.ts';
 import { backupSite } from '../../../image/local/up/testing/backup-site.ts';
-import { busyboxImage, withNodes } from '../../../image/local/up/testing/up-cluster.ts';
+import { busyboxImage, withNodes, writeOlderKubeconfig } from '../../../image/local/up/testing/up-cluster.ts';
 import { runScript } from '../../base/private-host/private-host.ts';
 import { until } from '../../testing/until.ts';
 import { unpackReleasedProgram } from '../integration/testing/released.ts';
@@ -16,7 +16,10 @@ const timeout = 1_800_000;
 t.setTimeout(timeout);
 
 t.test('backups go on', { ...withNodes, timeout }, async (t) => {
-  const { nodes, kubectl, trivet, inPod, step, checkRestored, paths } = await backupSite(t, 1);
+  const { nodes, kubectl, trivet, inPod, step, checkRestored, paths, plan, endpoints } = await backupSite(
+    t,
+    1,
+  );
   const node = nodes[0]!;
   const annotate = (...pairs: string[]) => kubectl(['annotate', '--overwrite', 'pod/db-0', ...pairs]);
   const run = async (): Promise<string> => JSON.parse(await trivet('backups run --json')).id;
@@ -27,12 +30,14 @@ t.test('backups go on', { ...withNodes, timeout }, async (t) => {
     const directory = path.join(paths.system, agentDirectory);
     const released = unpackReleasedProgram(t, '4475c1f', directory);
     if (released === null) return;
+    await writeOlderKubeconfig({ plan, endpoints, paths });
     const [entry, spare, held] = ['trivet.cjs', 'spare', 'held'].map((name) =>
       path.join(directory, name),
     ) as [string, string, string];
+    // A static executable cannot load the library that local nodes name in NODE_OPTIONS.
     writeFileSync(
       spare,
-      `const file = __dirname + '/${path.basename(released)}'; process.execve(file, [file, ...process.argv.slice(2)], process.env);`,
+      `const file = __dirname + '/${path.basename(released)}'; process.execve(file, [file, ...process.argv.slice(2)], { ...process.env, NODE_OPTIONS: '' });`,
     );
     for (const version of ['0.3.0', 'this version']) {
       const id = await run();

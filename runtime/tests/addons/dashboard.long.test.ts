@@ -151,7 +151,7 @@ t.test('the dashboard in a browser', { ...withNodes, timeout: 900_000 }, async (
     await apply(deployment('shop/printer', 'node-1', 'echo "no printer at /dev/usb/lp0"; exit 1'));
     await nodes[2]?.stop();
     const text = await sees(page, /2 problems.*node-3 is offline.*exit code 1.*CPU.*CPU/);
-    t.match(text, /trivet status --wait-ha --server .*kubectl -n shop logs printer/);
+    t.match(text, /trivet status --wait-ha --node node-1 .*kubectl -n shop logs printer/);
     await photograph(page, 'wide-light', desktop, 'light');
     await photograph(page, 'narrow-dark', phone, 'dark');
     await page.getByRole('link', { name: 'Logs and events' }).click();

@@ -6,7 +6,7 @@ import t from 'tap';
 import type { LocalNode } from '../../../image/local/up/local-node.ts';
 import { destroyNode } from '../../../image/local/up/testing/backup-site.ts';
 import { operatorWords } from '../../../image/local/up/testing/local-commands.ts';
-import { upCluster, withNodes } from '../../../image/local/up/testing/up-cluster.ts';
+import { upCluster, withNodes, writeOlderKubeconfig } from '../../../image/local/up/testing/up-cluster.ts';
 import { killInside } from '../../base/private-host/private-host.ts';
 import { version } from '../../base/version.ts';
 import { runtimeCommand } from '../../testing/commands.ts';
@@ -20,7 +20,7 @@ const receipt = (name: string): string =>
   JSON.stringify({ apiVersion: 'example.net/v1', kind: 'Receipt', metadata: { name } });
 
 t.test('a site of 0.2.0 reaches Kubernetes 1.36 unchanged', { ...withNodes, timeout }, async (t) => {
-  const { nodes, kubectl, renewAccess, endpoints, paths } = await upCluster(t, 3);
+  const { nodes, kubectl, renewAccess, endpoints, paths, plan } = await upCluster(t, 3);
   const [first, second, third] = nodes as [LocalNode, LocalNode, LocalNode];
   const at = (node: LocalNode): string =>
     `--server=https://127.0.0.1:${endpoints[nodes.indexOf(node)]!.apiPort}`;
@@ -159,6 +159,7 @@ t.test('a site of 0.2.0 reaches Kubernetes 1.36 unchanged', { ...withNodes, time
   await trivet('nodes', 'approve', third.name);
   // The removal has replaced the cluster's CA.
   await renewAccess();
+  await writeOlderKubeconfig({ plan, endpoints, paths });
   await untilRuns(third, 'trivet.0.2.0');
   const create = () => kubectl(['create', 'configmap', 'from-shelf', at(third)]);
   await t.rejects(create(), /cannot write objects of Kubernetes 1.36: update it/);

@@ -42,7 +42,8 @@ t.test('a site is remembered with all its addresses', async (t) => {
   blank.start();
   await until('the blank machine answers', () => blank.status());
   const known = new KnownClusters(keys);
-  known.save({ ...known.find('test')!, members: [blank.address] });
+  // The typed address stays a member's, because it would otherwise count as a tunnel.
+  known.save({ ...known.find('test')!, members: [first.address, blank.address] });
   t.match(
     await run('status'),
     { code: 1, err: /No machine of test answers.*is not a member/s },

@@ -83,7 +83,10 @@ t.test('a witness joins machines with 0.3.0 by a token, and is known after their
     node.start();
     await untilHighlyAvailable(nodes);
   }
-  const status = await witness.status();
+  const status = await until('the new leader has the witness’s report', async () => {
+    const seen = await witness.status();
+    return seen.nodes.some(({ isWitness }) => isWitness) && seen;
+  });
   t.strictSame(
     status.nodes.flatMap(({ id, isWitness }) => (isWitness ? id : [])),
     [status.self.id],

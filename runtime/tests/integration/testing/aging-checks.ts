@@ -112,7 +112,9 @@ export class AgingChecks {
       (await whoami(last, {}, { authorization: `Bearer ${token}` })).code;
     const token = await this.#until('another node accepts a new token', async () => {
       const made = (await kubectl.output('create token default --duration=1h')).trim();
-      return (await codeOf(made)) === 201 && made;
+      // The members need a few seconds to agree on a step of their clocks.
+      const { exp } = JSON.parse(Buffer.from(made.split('.')[1]!, 'base64url').toString());
+      return exp * 1000 > this.#site.calendar.now() && (await codeOf(made)) === 201 && made;
     });
     if (this.#token !== null) t.equal(await codeOf(this.#token), 401, 'the previous token has expired');
     this.#token = token;
