@@ -29,8 +29,6 @@ const shortCommands = [
   'simulate --workloads --seeds 40 --seed SEED',
   'simulate --site --seeds 100 --seed SEED',
   'simulate:volumes 5000 SEED',
-  'simulate:volumes 1 22978',
-  'simulate:volumes 1 32472',
   'faults --runs 5',
   'faults:volumes --each',
   // The demo runs the addons on x86_64.

@@ -9,17 +9,4 @@ export interface KnownFault {
   readonly isCertain: boolean;
 }
 
-export const knownFaults: readonly KnownFault[] = [
-  {
-    name: 'a simulated replicated volume does not come back',
-    check: 'npm run simulate:volumes -- 1 22978',
-    failure: /the volume did not come back/,
-    isCertain: true,
-  },
-  {
-    name: 'a simulated copy counts as current although it lacks writes',
-    check: 'npm run simulate:volumes -- 1 32472',
-    failure: /the current copy on a lacks writes/,
-    isCertain: true,
-  },
-];
+export const knownFaults: readonly KnownFault[] = [];

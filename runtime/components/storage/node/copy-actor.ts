@@ -95,6 +95,8 @@ export class CopyActor {
         return await this.#replace(seen);
       case 'saveRecord':
         return await this.#save(seen, volume);
+      case 'saveSuccessors':
+        return await folder.save({ ...files!, title: titleOf(volume), successors: record });
       case 'attach':
         return await this.#attach(seen, volume);
       case 'connect':

@@ -21,6 +21,8 @@ export interface SavedCopy {
   readonly title: string;
   /** The record at the beginning of its generation. */
   readonly record: VolumeRecord;
+  /** The last record that the node saw after this copy was replaced. Versions up to 0.4.0 ignore it. */
+  readonly successors?: VolumeRecord | undefined;
 }
 
 /**
@@ -39,10 +41,11 @@ export function readCopy(directory: string): (SavedCopy & { readonly bytes: numb
   }
 }
 
-export function writeCopy(directory: string, { id, origin, title, record }: SavedCopy): Promise<void> {
+export function writeCopy(directory: string, copy: SavedCopy): Promise<void> {
+  const { id, origin, title, record, successors } = copy;
   return writeFileDurablySoon(
     path.join(directory, 'copy.json'),
-    JSON.stringify({ id, origin, title, record }),
+    JSON.stringify({ id, origin, title, record, successors }),
   );
 }
 

@@ -6,7 +6,7 @@ import type { SavedCopy } from './copy-folder.ts';
 
 export interface ObservedCopy extends Asking {
   /** Null if this node has no complete files. */
-  readonly files: (Pick<SavedCopy, 'id' | 'origin' | 'record'> & { readonly bytes: number }) | null;
+  readonly files: (Omit<SavedCopy, 'title'> & { readonly bytes: number }) | null;
   readonly isMounted: boolean;
   /** Whether an error has made the mounted file system read-only. Default: false. */
   readonly needsRepair?: boolean;
@@ -45,6 +45,8 @@ export type Action =
   | 'growFiles'
   | 'removeFiles'
   | 'saveRecord'
+  /** Saves the record beside a copy that it no longer names. */
+  | 'saveSuccessors'
   | 'attach'
   | 'connect'
   | 'disconnect'

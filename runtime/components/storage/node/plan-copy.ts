@@ -27,11 +27,9 @@ export function planCopy(seen: ObservedCopy): readonly Step[] {
   const isTrusted = record.origin === seen.origin;
   const own = copyOn(record, node);
   if (device !== null && isDetached(device.disk)) return [{ kind: 'takeDown' }];
-  if (!isTrusted && files !== null && files.record.generation > record.generation)
-    return store(
-      { ...files.record, minor: record.minor, origin: '' },
-      'this node knows a newer pair of copies',
-    );
+  const known = files?.successors ?? files?.record;
+  if (!isTrusted && known !== undefined && known.generation > record.generation)
+    return store({ ...known, minor: record.minor, origin: '' }, 'this node knows a newer pair of copies');
   if (own === undefined || own.id !== files?.id) return planWithoutCopy(seen, own, isTrusted);
   // A peer that had just caught up may have taken writes in place of a failed disk, and been replaced since.
   const formerPair = pairBeforeReplacement(record, files.record, own);
@@ -105,11 +103,17 @@ function planWithoutCopy(seen: ObservedCopy, own: Copy | undefined, isTrusted: b
   if (own === undefined) {
     // After a restore, the record may not know that these files are the best ones.
     const isSpare = record.copies.filter(({ state }) => state === 'current').length === 2;
-    return [...planRelease(seen, own), ...(isSpare ? [{ kind: 'removeFiles' } as const] : [])];
+    return [...planRelease(seen, own), ...(isSpare ? [{ kind: 'removeFiles' } as const] : planMemory(seen))];
   }
   // Only a new copy may be created. Anything else would turn lost data into an empty volume.
   const creation: Step = { kind: files === null ? 'makeFiles' : 'removeFiles' };
   return [...(own.state === 'new' ? [creation] : []), ...planRelease(seen, own), ...planReport(seen, own)];
+}
+
+/** A replaced copy remembers its successors, so that a restored record cannot make it current again. */
+function planMemory({ files, record }: ObservedCopy): readonly Step[] {
+  const known = files?.successors ?? files?.record;
+  return known !== undefined && known.generation < record.generation ? [{ kind: 'saveSuccessors' }] : [];
 }
 
 /** After `recover` or `restore`, only the two copies together can tell which one is newer. */
@@ -118,7 +122,9 @@ function planComparison(seen: ObservedCopy, own: Copy, device: Device): readonly
   const peer = peerOf(record, node);
   // A writer must judge for itself. It may not know yet that its peer has caught up.
   const isEqual = seen.hasRightLink && isMirrored(device) && !device.isPeerPrimary;
-  if (peer === undefined ? isComplete(device.disk) : isEqual) {
+  // The mark `Outdated` is from an earlier peer: a node saves each new pair before it connects.
+  const isWhole = isComplete(device.disk) || device.disk === 'Outdated';
+  if (peer === undefined ? isWhole : isEqual) {
     const writer = device.isPrimary ? node : null;
     const copies = record.copies.map((copy) => ({ ...copy, state: 'current', percent: null }) as const);
     return store({ ...withTrust(withWriter(record, writer), origin), copies }, 'the copies were compared');

@@ -119,6 +119,7 @@ export class Replica {
       'takeDown',
       'disconnect',
       'saveRecord',
+      'saveSuccessors',
       'growFiles',
       'growFileSystem',
     );

@@ -85,7 +85,7 @@ export async function reviveStored(node: DiskNode, id: string): Promise<VolumeFa
   const facts = { ...before, name: keepsName ? before.name : `pvc-${randomUUID()}` };
   const copy = folder === 'replicas' ? aloneCopy(source) : null;
   const record = copy && recordOfCopy(copy, { ...facts, node: node.name, volumes });
-  if (copy && record) await writeCopy(source, { ...copy, record, origin: keptOrigin });
+  if (copy && record) await writeCopy(source, { id: copy.id, title: copy.title, record, origin: keptOrigin });
   const target = path.join(diskTopOf(podsDirectory, source), folder, facts.name);
   writeLabel(target, { volume: facts, node: node.name, clusterName, lineage: '', state: 'released' });
   if (target !== source) {

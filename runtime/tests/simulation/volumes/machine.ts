@@ -142,7 +142,8 @@ export class Machine {
         this.files = { id: copyOn(record, this.name)!.id, bytes: record.wantedBytes, origin, record, disk };
       },
       removeFiles: () => Object.assign(this, { files: null, hasFailed: false }),
-      saveRecord: () => Object.assign(files!, { origin, record }),
+      saveRecord: () => Object.assign(files!, { origin, record, successors: undefined }),
+      saveSuccessors: () => Object.assign(files!, { successors: record }),
       attach: () => Object.assign(this, { kernel: new Kernel(files!.disk), hasFailed: false }),
       connect: () => {
         this.#refusals = seen.hasRightLink ? this.#refusals + 1 : 0;

@@ -24,14 +24,11 @@ export const mutations: Readonly<Record<string, Patch>> = {
   'a late copy counts as current': node("record.phase === 'blank' ? 'current' : 'partial'", "'current'"),
   'a failed disk stays current': node('seen.hasFailed || (device', '(device'),
   'a writer is deposed at once': node('aloneMilliseconds >= deposeMilliseconds', 'true'),
-  'a restored record needs no comparison': node(
-    'peer === undefined ? isComplete(device.disk) : isEqual',
-    'true',
-  ),
+  'a restored record needs no comparison': node('peer === undefined ? isWhole : isEqual', 'true'),
   'the other copy compares for the writer': node(
     'isMirrored(device) && !device.isPeerPrimary',
     'isMirrored(device)',
   ),
-  'a restored pair of copies is not corrected': node('files.record.generation > record.generation', 'false'),
+  'a restored pair of copies is not corrected': node('known.generation > record.generation', 'false'),
   'the only current copy is trusted after a disk error': node('(mayHaveFailed &&', '(false &&'),
 };
