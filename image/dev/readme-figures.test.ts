@@ -17,10 +17,10 @@ const sources: Readonly<Record<string, readonly [section: string, row: string]>>
     'no successful write after a leader was killed, median of 20',
   ],
   'writes to the datastore a second, 16 at a time': [datastore, 'put, 16 in flight'],
-  '`trivet up` until a first pod runs': ['Local clusters', '1'],
+  '`trivet up` until a first pod runs': ['Starting', 'one local node runs a pod'],
   'three emulated machines, from power-on to highly available': [
-    'Building and starting',
-    'three blank machines from the start of QEMU to highly available, quiet',
+    'Starting',
+    'three emulated machines are highly available',
   ],
 };
 
@@ -61,7 +61,7 @@ t.test('the text of the README has no other figures than measured ones', async (
     measuredRow('The demo', 'the first installation and build, in addition')[1],
     measuredRow('The demo', '`npm test`')[1],
     measuredRow('Images', '`cloud-x86_64`')[1],
-    measuredRow('Conformance', 'conformance')[3]?.replaceAll('*', ''),
+    rowsOf(read('docs/compatibility.md'), "Kubernetes' test suite")[0]?.[2]?.replaceAll('*', ''),
   ]);
   const [, own, upstream] = measuredRow(pods, '100 pods: Kubernetes, MiB');
   t.match(text, /about a third of upstream's memory/);

@@ -45,13 +45,12 @@ root.test('the tutorial works as it is written', { ...withNodes, timeout }, asyn
       const filling = type('trivet up kitchen.yaml --offline && trivet down');
       t.equal(await filling.ended, 0, 'the cache has the packages for "up"', { output: filling.output() });
     },
-    Pull: async (t) =>
+    Boot: async (t) => {
       t.match(
         registry.log(),
         /"GET \/v2\/library\/nginx\/blobs\/.* 200 .*"containerd/,
         'the machine has pulled the layers',
-      ),
-    Lose: async (t) => {
+      );
       t.equal(await boot?.interrupt(), 0, 'Ctrl-C ends boot');
       t.notMatch(readFileSync(path.join(home, 'kubeconfig'), 'utf8'), 'kitchen', 'its context is gone');
     },

@@ -36,10 +36,10 @@ const readers: readonly (readonly [firstLine: RegExp, read: (text: string) => un
 export function findExamples(code: readonly Code[]): Code[] {
   return code.flatMap((one) => {
     if (/^ya?ml\b/i.test(one.language ?? '') || (one.language === '' && isYamlMap(one.text))) return [one];
-    return [...one.text.matchAll(/\.ya?ml <<'?(\w+)'?\n(.*?)^\1$/gms)].map(([, , text = '']) => ({
-      ...one,
-      text: text.startsWith('apiVersion:') ? text : `# In the recipe\n${text}`,
-    }));
+    return [...one.text.matchAll(/(\w+)\.ya?ml <<'?(\w+)'?\n(.*?)^\2$/gms)].map(([, file, , text = '']) => {
+      const firstLine = file === 'compose' ? '# For Compose' : '# In the recipe';
+      return { ...one, text: text.startsWith('apiVersion:') ? text : `${firstLine}\n${text}` };
+    });
   });
 }
 

@@ -4,7 +4,7 @@ const token = /#.*|[<>]+ *[^\s;|]+|[|&;()\n]|(?:'[^'\n]*'|"[^"\n]*"|[^\s|&;()<>]
 const separator = /^[|&;()\n]$/;
 const program = /^(\.\/)?trivet$/;
 /** A prompt, a variable, or a word after which the shell still expects the program. */
-const prefix = /^(\$|\w+=.*|sudo|env|npx|time|if|then|do|until|while)$/;
+const prefix = /^([$!]|\w+=.*|sudo|env|npx|time|if|then|do|until|while)$/;
 
 /** Returns the words after `trivet` for each call, without quotes, comments and redirections. */
 export function findCalls(text: string): string[][] {
