@@ -9,7 +9,7 @@
 #   sh image/dev/prepare.sh demo       like `machines`, and Debian's kubectl to send requests
 #   sh image/dev/prepare.sh tests      like `demo`, and the programs with which tests compare our results, such as
 #                                       Debian's etcd and readelf. Also the tools to run programs for arm64.
-#   sh image/dev/prepare.sh long       like `tests`, and Chromium with a font, debootstrap and faketime
+#   sh image/dev/prepare.sh long       like `tests`, and Chromium with a font, debootstrap, faketime and Jansson
 #   sh image/dev/prepare.sh datastore  to build images, and Debian's etcd and etcdctl
 #
 # With `x86_64` as a second word, the emulator and firmware for arm64 are left out.
@@ -47,6 +47,7 @@ missing_packages() {
 		command -v "${pair%%=*}" >/dev/null 2>&1 || printf '%s ' "${pair#*=}"
 	done
 	[ "$job" != long ] || [ -n "$(fc-list Inter 2>/dev/null)" ] || printf 'fontconfig fonts-inter '
+	[ "$job" != long ] || [ -e /usr/include/jansson.h ] || printf 'libjansson-dev '
 }
 
 host_packages() {

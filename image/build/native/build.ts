@@ -50,6 +50,8 @@ const flags = {
   ],
 } as const;
 
+const libraries = { native: ['-ljansson'], pause: [] } as const;
+
 /** The folder with the sources of each program. */
 const folders = { native: 'source', pause: 'pause' } as const;
 
@@ -58,11 +60,12 @@ export async function buildNative(options: NativeOptions): Promise<NativeProgram
   const { cache, architecture } = options;
   const toolchain = options.toolchain ?? (await findToolchain(architecture));
   const sources = { native: await readSources(folders.native), pause: await readSources(folders.pause) };
-  const key = cacheKey({ sources, flags, toolchain: toolchain.identity });
+  const key = cacheKey({ sources, flags, libraries, toolchain: toolchain.identity });
   const directory = await cached(cache, 'native', key, async (output) => {
     for (const program of ['native', 'pause'] as const) {
       const files = sources[program].map(([name]) => name).filter((name) => name.endsWith('.c'));
-      await run(toolchain.c, [...flags[program], ...files, '-o', path.join(output, program)], {
+      const words = [...flags[program], ...files, ...libraries[program], '-o', path.join(output, program)];
+      await run(toolchain.c, words, {
         // With relative names, no path of this machine gets into the program.
         cwd: path.join(import.meta.dirname, folders[program]),
       });

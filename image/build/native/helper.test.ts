@@ -397,6 +397,10 @@ t.test(
     const path = `${pods}/a`;
     const cases: readonly (readonly [string, RegExp])[] = [
       ['{"operation":', /not valid JSON/],
+      [JSON.stringify(Array(4096).fill(0)), /more than 4096 values/],
+      ['['.repeat(4000), /not valid JSON/],
+      [JSON.stringify({ operation: '\\",['.repeat(4096) }), /no operation/],
+      [JSON.stringify({ operation: 'setOwner', path, user: 1.5 }), /"user" must be a number/],
       ['[]', /name of an "operation"/],
       ['{"operation":"reboot"}', /no operation "reboot"/],
       [JSON.stringify({ operation: 'remove' }), /remove: "path" must be an absolute path/],

@@ -10,6 +10,7 @@ import { checkout } from '../../base/checkout.ts';
 import { SideJobs } from '../../base/process/side-jobs.ts';
 import {
   compilerRequest,
+  jsonLibrary,
   librariesRequest,
   openToolchain,
   type Toolchain,
@@ -217,7 +218,8 @@ async function takeFrom(file: string, options: InputOptions): Promise<InputLock>
   const bare = await resolveBare(lock.base, options);
   for (const { name } of bare)
     options.warn(`${file} does not pin ${name}, which images need, so Debian's current one is used`);
-  const { node: _node, kernel: _kernel, ...inputs } = { ...lock, base: [...lock.base, ...bare] };
+  const libraries = await completeLibraries(lock.libraries, file, options);
+  const { node: _node, kernel: _kernel, ...inputs } = { ...lock, base: [...lock.base, ...bare], libraries };
   if (plan.firmwarePackages.some((name) => !lock.base.some((item) => item.name === name)))
     options.warn(`${file} lacks packages with firmware, and so does the image: build once without --lock`);
   const hasBackports = lock.base.some(
@@ -239,9 +241,18 @@ async function takeFrom(file: string, options: InputOptions): Promise<InputLock>
     ...inputs,
     image,
     hosts: { ...lock.hosts, [hostArchitecture.name]: { ...current, tools: locked?.tools ?? current.tools } },
-    libraries:
-      lock.libraries.length > 0
-        ? lock.libraries
-        : await resolveRequest(cache, librariesRequest(plan.architecture), offline),
   };
+}
+
+/** Adds the libraries that the lock file of an earlier version lacks. */
+async function completeLibraries(
+  locked: Package[],
+  file: string,
+  { plan, cache, offline, warn }: InputOptions,
+): Promise<Package[]> {
+  if (locked.some(({ name }) => name === jsonLibrary)) return locked;
+  const current = await resolveRequest(cache, librariesRequest(plan.architecture), offline);
+  if (locked.length === 0) return current;
+  warn(`${file} does not pin ${jsonLibrary}, which images need, so Debian's current one is used`);
+  return [...locked, ...current.filter(({ name }) => name === jsonLibrary)];
 }

@@ -1,6 +1,4 @@
-/**
- * The licences of the libraries from Debian that are linked into the executable: glibc, libstdc++ and libgcc.
- */
+/** The licences of the libraries from Debian that are linked into the executable and its helper. */
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Component } from '../../../../runtime/machine/licenses/notices.ts';
@@ -20,6 +18,7 @@ const licenses: readonly DebianLicense[] = [
     license: 'GPL-3.0-or-later WITH GCC-exception-3.1',
     commonTexts: ['GPL-3'],
   },
+  { package: /^libjansson-dev\b/, license: 'MIT', commonTexts: [] },
 ];
 
 /** Packages with static libraries, and the directory into which they and base-files are unpacked. */

@@ -27,7 +27,9 @@ export interface ToolchainPackages {
 }
 
 const gccVersion = 14;
-const linkedNames = ['libc6-dev', `libgcc-${gccVersion}-dev`, `libstdc++-${gccVersion}-dev`];
+/** The programs of `native/` need it. Lock files of versions up to 0.4.0 lack it. */
+export const jsonLibrary = 'libjansson-dev';
+const linkedNames = ['libc6-dev', `libgcc-${gccVersion}-dev`, `libstdc++-${gccVersion}-dev`, jsonLibrary];
 
 export function compilerRequest(host: Architecture, target: Architecture): PackageRequest {
   return {

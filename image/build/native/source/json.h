@@ -1,33 +1,19 @@
-/* Reads and writes JSON (RFC 8259). */
+/* Reads JSON with Jansson, within limits, and writes strings. */
 #pragma once
+#include <jansson.h>
 #include <stdio.h>
 
-enum json_type { JSON_NULL, JSON_BOOLEAN, JSON_NUMBER, JSON_STRING, JSON_ARRAY, JSON_OBJECT };
-
-struct json {
-  enum json_type type;
-  /* The name of a member of an object; otherwise NULL. */
-  const char *name;
-  /* The decoded text of a string. It contains no NUL character except at its end. */
-  const char *string;
-  /* 0 or 1 for a boolean. For a number: its value if it is whole and from 0 to 2^53 - 1, otherwise -1. */
-  long long number;
-  /* `first` is the first child of an array or object. `next` is the next sibling of this value. */
-  const struct json *first, *next;
-};
-
 /*
- * Parses a text and returns its value. The strings remain in `text`, which is overwritten. The values are
- * valid until the next call. If the text is invalid, returns NULL and sets `reason`, for example to "is not
- * valid JSON".
+ * Parses a text. The value is valid until the next call. If the text is invalid, returns NULL and sets
+ * `reason`, for example to "is not valid JSON". No string in the value contains a NUL character.
  */
-const struct json *parse_json(char *text, const char **reason);
+json_t *parse_json(const char *text, const char **reason);
 
-/* The member of an object, or NULL. `object` may be NULL or a value of another type. */
-const struct json *json_member(const struct json *object, const char *name);
+/* The text of a field; NULL if it is missing or no string. `object` may be NULL or of another type. */
+const char *string_field(const json_t *object, const char *name);
 
-/* The text of a string, or NULL if `value` is NULL or not a string. */
-const char *json_string(const struct json *value);
+/* The value of a field; -1 if it is missing, or no whole number from 0 to 2^53 - 1. */
+long long number_field(const json_t *object, const char *name);
 
-/* Writes a text as a JSON string, with its quotes. */
+/* Writes a text as a JSON string, with its quotes. Unlike Jansson, it accepts file names that are no UTF-8. */
 void write_json_string(FILE *output, const char *text);

@@ -5,8 +5,10 @@ import { openCache } from '../../../base/cache/cache.ts';
 import { hostArchitecture } from '../../tools/tools.ts';
 import { buildNative, type NativePrograms } from '../build.ts';
 
+/** `sanitizers.long.test.ts` replaces `native` through the variable. */
 export async function buildForHost(): Promise<NativePrograms> {
-  return buildNative({ cache: openCache(), architecture: hostArchitecture });
+  const programs = await buildNative({ cache: openCache(), architecture: hostArchitecture });
+  return { ...programs, native: process.env.TRIVET_NATIVE ?? programs.native };
 }
 
 /** Creates links to `native` in the directory, one for each job. */

@@ -50,8 +50,8 @@ static unsigned last_number(const struct range *range) {
   return count > unusable ? count - unusable : 0;
 }
 
-static bool read_range(const struct json *value, int index, struct range *range, struct problem *problem) {
-  range->text = json_string(json_member(value, "pods"));
+static bool read_range(json_t *value, int index, struct range *range, struct problem *problem) {
+  range->text = string_field(value, "pods");
   range->family = parse_address(range->text, range->first, &range->prefix);
   range->size = range->family == AF_INET ? 4 : 16;
   if (range->family == 0 || has_host_bits(range) || last_number(range) < 2) {
@@ -60,7 +60,7 @@ static bool read_range(const struct json *value, int index, struct range *range,
                 " 10.42.1.0/24",
                 index);
   }
-  const char *node = json_string(json_member(value, "node"));
+  const char *node = string_field(value, "node");
   if (parse_address(node, range->node, NULL) != range->family) {
     return fail(
         problem, CNI_INVALID_CONFIGURATION,
@@ -71,30 +71,31 @@ static bool read_range(const struct json *value, int index, struct range *range,
   return true;
 }
 
-bool read_network(const struct json *configuration, struct network *network, struct problem *problem) {
+bool read_network(json_t *configuration, struct network *network, struct problem *problem) {
   memset(network, 0, sizeof *network);
-  const struct json *ranges = json_member(configuration, "ranges");
-  const struct json *range = ranges != NULL && ranges->type == JSON_ARRAY ? ranges->first : NULL;
-  for (; range != NULL && network->range_count < 2; range = range->next) {
+  json_t *ranges = json_object_get(configuration, "ranges");
+  const size_t count = json_array_size(ranges);
+  for (size_t index = 0; index < count && index < 2; index += 1) {
+    json_t *range = json_array_get(ranges, index);
     struct range *place = &network->ranges[network->range_count];
     if (!read_range(range, network->range_count, place, problem)) return false;
     unsigned last = last_number(place);
     if (network->range_count == 0 || last < network->last) network->last = last;
     network->range_count += 1;
   }
-  if (range != NULL || network->range_count == 0 ||
-      (network->range_count == 2 && network->ranges[0].family == network->ranges[1].family)) {
+  if (count == 0 || count > 2 || (count == 2 && network->ranges[0].family == network->ranges[1].family)) {
     return fail(
         problem, CNI_INVALID_CONFIGURATION,
         "\"ranges\" in the network configuration must have one or two ranges: one for IPv4, one for IPv6");
   }
-  const struct json *mtu = json_member(configuration, "mtu");
+  const bool has_mtu = json_object_get(configuration, "mtu") != NULL;
+  const long long mtu = number_field(configuration, "mtu");
   /* IPv6 needs links of at least 1280 bytes. */
-  if (mtu != NULL && (mtu->type != JSON_NUMBER || mtu->number < 1280 || mtu->number > 65535)) {
+  if (has_mtu && (mtu < 1280 || mtu > 65535)) {
     return fail(problem, CNI_INVALID_CONFIGURATION,
                 "\"mtu\" in the network configuration must be a number from 1280 to 65535");
   }
-  network->mtu = mtu == NULL ? 0 : (unsigned)mtu->number;
+  network->mtu = has_mtu ? (unsigned)mtu : 0;
   return true;
 }
 

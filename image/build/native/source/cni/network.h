@@ -30,7 +30,7 @@ struct network {
   unsigned mtu;
 };
 
-bool read_network(const struct json *configuration, struct network *network, struct problem *problem);
+bool read_network(json_t *configuration, struct network *network, struct problem *problem);
 
 /* Writes the address with this number to `address`, which has room for 16 bytes. */
 void address_of(const struct range *range, unsigned number, unsigned char *address);

@@ -39,7 +39,7 @@ static bool read_configuration(struct call *call, struct problem *problem) {
   if (call->configuration == NULL) {
     return fail(problem, CNI_INVALID_JSON, "The network configuration on standard input %s", reason);
   }
-  const char *asked = json_string(json_member(call->configuration, "cniVersion"));
+  const char *asked = string_field(call->configuration, "cniVersion");
   for (int index = 0; asked != NULL && index < version_count; index += 1) {
     if (strcmp(asked, versions[index]) == 0) {
       call->version = versions[index];

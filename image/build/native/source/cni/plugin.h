@@ -26,7 +26,7 @@ struct call {
   /* CNI_NETNS. NULL if it is not set, which is allowed only for DEL. */
   const char *namespace;
   const char *version;
-  const struct json *configuration;
+  json_t *configuration;
 };
 
 /* Each function handles one command. ADD writes the result to standard output. */

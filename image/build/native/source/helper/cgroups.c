@@ -50,30 +50,32 @@ static bool enable_controllers(int directory, struct problem *problem) {
   return true;
 }
 
-static bool check_settings(const struct json *wanted, struct problem *problem) {
-  for (const struct json *each = wanted == NULL ? NULL : wanted->first; each != NULL; each = each->next) {
+static bool check_settings(json_t *wanted, struct problem *problem) {
+  const char *name;
+  json_t *value;
+  json_object_foreach(wanted, name, value) {
     size_t index = 0;
     const size_t count = sizeof settings / sizeof settings[0];
-    while (index < count && strcmp(each->name, settings[index]) != 0) index += 1;
+    while (index < count && strcmp(name, settings[index]) != 0) index += 1;
     if (index == count) {
       return fail(problem, EINVAL,
                   "makeCgroup: \"settings\" cannot have \"%.100s\". It may have cpu.max, cpu.weight,"
                   " memory.{high,low,max,min,oom.group,swap.max}, cgroup.kill and pids.max",
-                  each->name);
+                  name);
     }
-    if (each->type != JSON_STRING) {
+    if (!json_is_string(value)) {
       return fail(problem, EINVAL, "makeCgroup: \"%s\" in \"settings\" must be a text, such as \"max\"",
-                  each->name);
+                  name);
     }
   }
   return true;
 }
 
-bool make_cgroup(const struct json *request, struct problem *problem) {
-  const struct json *wanted = json_member(request, "settings");
+bool make_cgroup(json_t *request, struct problem *problem) {
+  json_t *wanted = json_object_get(request, "settings");
   struct place place;
   if (!check_settings(wanted, problem) ||
-      !find_cgroup(json_member(request, "path")->string, &place, problem)) {
+      !find_cgroup(string_field(request, "path"), &place, problem)) {
     return false;
   }
   int directory = place.directory;
@@ -85,8 +87,10 @@ bool make_cgroup(const struct json *request, struct problem *problem) {
     directory = open_beneath(directory, name, O_PATH | O_DIRECTORY);
     if (directory < 0) return fail_at(&place, problem);
   }
-  for (const struct json *each = wanted == NULL ? NULL : wanted->first; each != NULL; each = each->next) {
-    if (!write_setting(directory, each->name, each->string, problem)) return false;
+  const char *name;
+  json_t *value;
+  json_object_foreach(wanted, name, value) {
+    if (!write_setting(directory, name, json_string_value(value), problem)) return false;
   }
   return true;
 }
@@ -125,9 +129,9 @@ static bool remove_in_each_hierarchy(const struct place *place, struct problem *
   return is_removed;
 }
 
-bool remove_cgroup(const struct json *request, struct problem *problem) {
+bool remove_cgroup(json_t *request, struct problem *problem) {
   struct place place;
-  if (!find_cgroup(json_member(request, "path")->string, &place, problem)) return false;
+  if (!find_cgroup(string_field(request, "path"), &place, problem)) return false;
   const bool is_unified = faccessat(place.directory, "cgroup.procs", F_OK, 0) == 0;
   return is_unified ? remove_in(place.directory, &place, problem) : remove_in_each_hierarchy(&place, problem);
 }

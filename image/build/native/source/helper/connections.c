@@ -125,10 +125,10 @@ static bool forget_matching(int family, entry_filter *matches, const void *conte
          fail(problem, error, "The kernel's list of connections cannot be read: %s", strerror(error));
 }
 
-bool forget_connections(const struct json *request, struct problem *problem) {
-  const char *address = json_member(request, "address")->string;
+bool forget_connections(json_t *request, struct problem *problem) {
+  const char *address = string_field(request, "address");
   struct endpoint endpoint = {.family = strchr(address, ':') == NULL ? AF_INET : AF_INET6,
-                              .port = htons((uint16_t)json_member(request, "port")->number)};
+                              .port = htons((uint16_t)number_field(request, "port"))};
   if (inet_pton(endpoint.family, address, endpoint.address) != 1)
     return fail(problem, EINVAL, "forgetConnections: \"address\" must be an IP address, not \"%.60s\"", address);
   return forget_matching(endpoint.family, leads_to, &endpoint, problem);
@@ -147,8 +147,8 @@ static bool has_end(const struct nlmsghdr *entry, const void *context) {
   return false;
 }
 
-bool forget_address(const struct json *request, struct problem *problem) {
-  const char *address = json_member(request, "address")->string;
+bool forget_address(json_t *request, struct problem *problem) {
+  const char *address = string_field(request, "address");
   struct endpoint end = {.family = strchr(address, ':') == NULL ? AF_INET : AF_INET6};
   if (inet_pton(end.family, address, end.address) != 1)
     return fail(problem, EINVAL, "forgetAddress: \"address\" must be an IP address, not \"%.60s\"", address);
@@ -181,9 +181,9 @@ static bool is_stale(const struct nlmsghdr *entry, const void *context) {
          is_stale_route(routes, &taken);
 }
 
-bool forget_stale_connections(const struct json *request, struct problem *problem) {
+bool forget_stale_connections(json_t *request, struct problem *problem) {
   struct udp_routes routes;
-  const bool is_done = parse_udp_routes(json_member(request, "input")->string, &routes, problem) &&
+  const bool is_done = parse_udp_routes(string_field(request, "input"), &routes, problem) &&
                        forget_matching(routes.family, is_stale, &routes, problem);
   free(routes.sorted);
   return is_done;

@@ -15,10 +15,10 @@
 #include "paths.h"
 #include "walk.h"
 
-bool make_directory(const struct json *request, struct problem *problem) {
-  const mode_t mode = (mode_t)json_member(request, "mode")->number;
+bool make_directory(json_t *request, struct problem *problem) {
+  const mode_t mode = (mode_t)number_field(request, "mode");
   struct place place;
-  if (!find_place(json_member(request, "path")->string, &place, problem)) return false;
+  if (!find_place(string_field(request, "path"), &place, problem)) return false;
   int directory = place.directory;
   char *next = place.path;
   while (next != NULL) {
@@ -59,9 +59,9 @@ static bool lift(int parent, const char *name, const void *context, struct probl
   return fail(problem, errno, "\"%s\" cannot be moved: %s", name, strerror(errno));
 }
 
-bool erase_tree(const struct json *request, struct problem *problem) {
+bool erase_tree(json_t *request, struct problem *problem) {
   struct place place;
-  if (!find_place(json_member(request, "path")->string, &place, problem)) return false;
+  if (!find_place(string_field(request, "path"), &place, problem)) return false;
   int parent = open_parent(&place, problem);
   if (parent < 0) return problem->code == ENOENT;
   const bool unmounts = has_flag(request, "unmount");
@@ -92,19 +92,19 @@ static bool has_volumes(const char *path) {
   return strcmp(path, "disks") == 0 || fnmatch("disks/*", path, FNM_PATHNAME) == 0;
 }
 
-bool remove_tree(const struct json *request, struct problem *problem) {
+bool remove_tree(json_t *request, struct problem *problem) {
   struct place place;
-  if (!find_place(json_member(request, "path")->string, &place, problem)) return false;
+  if (!find_place(string_field(request, "path"), &place, problem)) return false;
   if (has_volumes(place.path))
     return fail(problem, EPERM, "%.500s has the data of volumes, which only \"erase\" removes", place.shown);
   return erase_tree(request, problem);
 }
 
 /* Renames durably. It never replaces the target. */
-bool move_tree(const struct json *request, struct problem *problem) {
+bool move_tree(json_t *request, struct problem *problem) {
   struct place source, target;
-  if (!find_place(json_member(request, "source")->string, &source, problem) ||
-      !find_place(json_member(request, "target")->string, &target, problem))
+  if (!find_place(string_field(request, "source"), &source, problem) ||
+      !find_place(string_field(request, "target"), &target, problem))
     return false;
   int from = open_beneath(source.directory, source.parent, O_RDONLY | O_DIRECTORY);
   if (from < 0) return fail_at(&source, problem);
@@ -132,11 +132,11 @@ static bool skip(int parent, const char *name, const void *context, struct probl
 }
 
 /* The disk space of a file or a tree. Very deep directories and other mounts do not count. */
-bool measure(const struct json *request, struct problem *problem) {
+bool measure(json_t *request, struct problem *problem) {
   struct place place;
   measured_bytes = 0;
   measured_files = 0;
-  if (!find_place(json_member(request, "path")->string, &place, problem)) return false;
+  if (!find_place(string_field(request, "path"), &place, problem)) return false;
   int file = open_place(&place, problem);
   if (file < 0) return problem->code == ENOENT;
   const struct visitor visitor = {.visit = add_size, .skips_mounts = true, .visit_deep = skip};

@@ -221,10 +221,10 @@ static bool open_ipv6(struct problem *problem) {
   return ndp >= 0 || fail(problem, errno, "A socket for NDP cannot be opened: %s", strerror(errno));
 }
 
-bool float_addresses(const struct json *request, struct problem *problem) {
+bool float_addresses(json_t *request, struct problem *problem) {
   static struct order orders[max_addresses];
   int listed = 0;
-  for (const char *next = json_member(request, "input")->string; *next != '\0'; listed += 1) {
+  for (const char *next = string_field(request, "input"); *next != '\0'; listed += 1) {
     const size_t length = strcspn(next, "\n");
     if (listed == max_addresses || !read_order(next, length, &orders[listed]))
       return fail(problem, EINVAL,
@@ -232,12 +232,12 @@ bool float_addresses(const struct json *request, struct problem *problem) {
                   max_addresses);
     next += length + (next[length] == '\n');
   }
-  const long long lifetime = json_member(request, "lifetimeSeconds")->number;
-  const long long permit = json_member(request, "permitSeconds")->number;
+  const long long lifetime = number_field(request, "lifetimeSeconds");
+  const long long permit = number_field(request, "permitSeconds");
   if (lifetime < 2 || lifetime > permit || permit > max_seconds)
     return fail(problem, EINVAL, "floatAddresses: use 2 <= lifetimeSeconds <= permitSeconds <= %d",
                 max_seconds);
-  if (!open_group(json_member(request, "group")->string, problem)) return false;
+  if (!open_group(string_field(request, "group"), problem)) return false;
   for (int index = 0; index < listed; index += 1)
     if (!is_ipv4(orders[index].address) && !open_ipv6(problem)) return false;
   const int netlink = open_netlink();

@@ -79,15 +79,15 @@ static void thaw_and_exit(int signal) {
   _exit(0);
 }
 
-bool freeze_cgroups(const struct json *request, struct problem *problem) {
-  const long long seconds = json_member(request, "seconds")->number;
+bool freeze_cgroups(json_t *request, struct problem *problem) {
+  const long long seconds = number_field(request, "seconds");
   if (seconds < 1 || seconds > max_seconds)
     return fail(problem, EINVAL, "freezeCgroups: \"seconds\" must be from 1 to %d", max_seconds);
   thaw_cgroups();
   signal(SIGALRM, thaw_and_exit);
   signal(SIGTERM, thaw_and_exit);
   alarm((unsigned)seconds);
-  char *lines = strdup(json_member(request, "input")->string);
+  char *lines = strdup(string_field(request, "input"));
   while (lines != NULL && count < max_cgroups) cgroups[count++] = strsep(&lines, "\n");
   bool is_frozen = (count > 0 && lines == NULL) ||
                    fail(problem, E2BIG, "freezeCgroups: \"input\" can have at most %d lines", max_cgroups);

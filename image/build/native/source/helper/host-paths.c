@@ -45,8 +45,8 @@ static bool create_directories(const char *path, struct problem *problem) {
   return true;
 }
 
-bool check_host_path(const struct json *request, struct problem *problem) {
-  const char *path = json_member(request, "path")->string, *name = json_member(request, "type")->string;
+bool check_host_path(json_t *request, struct problem *problem) {
+  const char *path = string_field(request, "path"), *name = string_field(request, "type");
   const size_t count = sizeof types / sizeof types[0];
   size_t index = 0;
   while (index < count && strcmp(types[index].name, name) != 0) index += 1;
@@ -79,10 +79,10 @@ static const struct {
     {"strictatime", MOUNT_ATTR__ATIME, MOUNT_ATTR_STRICTATIME, 0},
 };
 
-bool bind_host_path(const struct json *request, struct problem *problem) {
+bool bind_host_path(json_t *request, struct problem *problem) {
   struct mount_attr attributes = {.propagation = MS_PRIVATE};
   unsigned flags = 0;
-  for (const char *rest = json_member(request, "options")->string; *rest != '\0';) {
+  for (const char *rest = string_field(request, "options"); *rest != '\0';) {
     const size_t length = strcspn(rest, ","), count = sizeof options / sizeof options[0];
     size_t at = 0;
     while (at < count && (strlen(options[at].name) != length || strncmp(options[at].name, rest, length) != 0))
@@ -93,8 +93,8 @@ bool bind_host_path(const struct json *request, struct problem *problem) {
     flags |= options[at].flags;
     rest += length + (rest[length] == ',');
   }
-  const char *path = json_member(request, "source")->string;
+  const char *path = string_field(request, "source");
   int source = open(path, O_PATH | O_CLOEXEC);
   if (source < 0) return fail(problem, errno, "%.500s: %s", path, strerror(errno));
-  return bind_opened(source, json_member(request, "target")->string, attributes, flags, problem);
+  return bind_opened(source, string_field(request, "target"), attributes, flags, problem);
 }

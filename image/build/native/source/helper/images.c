@@ -40,9 +40,9 @@ static bool write_files(FILE *output, int image) {
   return files >= 0 && write_archive(output, files);
 }
 
-static bool send_data(const struct json *request, bool (*write_data)(FILE *, int), struct problem *problem) {
-  const char *path = json_string(json_member(request, "path"));
-  const struct json *slot = json_member(request, "slot");
+static bool send_data(json_t *request, bool (*write_data)(FILE *, int), struct problem *problem) {
+  const char *path = string_field(request, "path");
+  json_t *slot = json_object_get(request, "slot");
   const int top = slot == NULL ? AT_FDCWD : open_slot(slot, problem);
   if (top == -1) return false;
   const int flags = O_RDONLY | O_DIRECTORY | O_CLOEXEC;
@@ -56,10 +56,10 @@ static bool send_data(const struct json *request, bool (*write_data)(FILE *, int
   return is_sent;
 }
 
-bool describe_images(const struct json *request, struct problem *problem) {
+bool describe_images(json_t *request, struct problem *problem) {
   return send_data(request, write_descriptions, problem);
 }
 
-bool archive_image(const struct json *request, struct problem *problem) {
+bool archive_image(json_t *request, struct problem *problem) {
   return send_data(request, write_files, problem);
 }

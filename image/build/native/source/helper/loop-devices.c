@@ -21,8 +21,8 @@
 /* Other programs take the lowest free numbers. */
 enum { first_loop = 1000, last_loop = 1999 };
 
-static int open_loop(const struct json *request, struct problem *problem) {
-  const long long number = json_member(request, "loop")->number;
+static int open_loop(json_t *request, struct problem *problem) {
+  const long long number = number_field(request, "loop");
   if (number < first_loop || number > last_loop) {
     fail(problem, EINVAL, "\"loop\" must be a number from %d to %d", first_loop, last_loop);
     return -1;
@@ -54,23 +54,23 @@ static bool make_synchronous(int file) {
 }
 
 /* A device without a cache gets no flushes. That only saves time, so a failure does not count. */
-static void announce_cache(const struct json *request, bool has_cache) {
+static void announce_cache(json_t *request, bool has_cache) {
   char path[64];
-  snprintf(path, sizeof path, "/sys/block/loop%lld/queue/write_cache", json_member(request, "loop")->number);
+  snprintf(path, sizeof path, "/sys/block/loop%lld/queue/write_cache", number_field(request, "loop"));
   int setting = open(path, O_WRONLY | O_CLOEXEC);
   if (setting >= 0) dprintf(setting, "write %s", has_cache ? "back" : "through");
 }
 
-bool attach_file(const struct json *request, struct problem *problem) {
+bool attach_file(json_t *request, struct problem *problem) {
   struct place place;
-  if (!find_place(json_member(request, "path")->string, &place, problem)) return false;
+  if (!find_place(string_field(request, "path"), &place, problem)) return false;
   int device = open_loop(request, problem);
   if (device < 0) return false;
   struct stat status;
   int file = open_beneath(place.directory, place.path, O_RDWR | O_SYNC);
   if (file < 0 || fstat(file, &status) != 0) return fail_at(&place, problem);
   if (!S_ISREG(status.st_mode)) return fail(problem, EINVAL, "%.500s is not a file", place.shown);
-  if (!reserve(file, &status, json_member(request, "sizeBytes")->number)) return fail_at(&place, problem);
+  if (!reserve(file, &status, number_field(request, "sizeBytes"))) return fail_at(&place, problem);
   struct statfs system;
   const bool is_ext4 = fstatfs(file, &system) == 0 && system.f_type == EXT4_SUPER_MAGIC;
   const bool is_synchronous = make_synchronous(file);
@@ -91,7 +91,7 @@ bool attach_file(const struct json *request, struct problem *problem) {
   return true;
 }
 
-bool detach_file(const struct json *request, struct problem *problem) {
+bool detach_file(json_t *request, struct problem *problem) {
   int device = open_loop(request, problem);
   if (device < 0) return false;
   /* The setting would outlast the file. */
@@ -118,9 +118,9 @@ static uint32_t checksum_of(const unsigned char *bytes, size_t length) {
 }
 
 /* Answers with eight characters for each block: its checksum, or dashes if the disk cannot read it. */
-bool checksum_blocks(const struct json *request, struct problem *problem) {
+bool checksum_blocks(json_t *request, struct problem *problem) {
   enum { block_bytes = 4096, max_blocks = 1024, blocks_at_once = 64 };
-  const long long first = json_member(request, "first")->number, count = json_member(request, "count")->number;
+  const long long first = number_field(request, "first"), count = number_field(request, "count");
   if (count > max_blocks) return fail(problem, EINVAL, "checksumBlocks: \"count\" must be at most %d", max_blocks);
   const int device = open_loop(request, problem);
   if (device < 0) return false;

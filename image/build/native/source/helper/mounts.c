@@ -45,10 +45,10 @@ static int create_memory(const struct memory_type *type, long long size_bytes, l
   return is_ready ? fsmount(context, FSMOUNT_CLOEXEC, MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV) : -1;
 }
 
-static bool mount_memory(const struct memory_type *type, const struct json *request,
+static bool mount_memory(const struct memory_type *type, json_t *request,
                          struct problem *problem) {
   struct place place;
-  if (!find_place(json_member(request, "path")->string, &place, problem)) return false;
+  if (!find_place(string_field(request, "path"), &place, problem)) return false;
   int target = open_place(&place, problem);
   if (target < 0) return false;
   if (is_mount_point(target)) {
@@ -57,24 +57,24 @@ static bool mount_memory(const struct memory_type *type, const struct json *requ
     return (fstatfs(target, &status) == 0 && status.f_type == type->magic) || is_occupied(&place, problem);
   }
   int mount =
-      create_memory(type, json_member(request, type->field)->number, json_member(request, "mode")->number);
+      create_memory(type, number_field(request, type->field), number_field(request, "mode"));
   if (mount < 0) return fail(problem, errno, "A %s cannot be created: %s", type->name, strerror(errno));
   const int flags = MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH;
   return move_mount(mount, "", target, "", flags) == 0 || fail_at(&place, problem);
 }
 
-bool mount_tmpfs(const struct json *request, struct problem *problem) {
+bool mount_tmpfs(json_t *request, struct problem *problem) {
   return mount_memory(&(struct memory_type){"tmpfs", TMPFS_MAGIC, "sizeBytes", "size"}, request, problem);
 }
 
-bool mount_huge_pages(const struct json *request, struct problem *problem) {
+bool mount_huge_pages(json_t *request, struct problem *problem) {
   const struct memory_type type = {"hugetlbfs", HUGETLBFS_MAGIC, "pageBytes", "pagesize"};
   return mount_memory(&type, request, problem);
 }
 
-bool mount_layers(const struct json *request, struct problem *problem) {
+bool mount_layers(json_t *request, struct problem *problem) {
   struct place place;
-  if (!find_place(json_member(request, "path")->string, &place, problem)) return false;
+  if (!find_place(string_field(request, "path"), &place, problem)) return false;
   int target = open_place(&place, problem);
   if (target < 0) return false;
   if (is_mount_point(target)) {
@@ -82,7 +82,7 @@ bool mount_layers(const struct json *request, struct problem *problem) {
     return (fstatfs(target, &status) == 0 && status.f_type == OVERLAYFS_SUPER_MAGIC) ||
            is_occupied(&place, problem);
   }
-  const char *layers = json_member(request, "layers")->string;
+  const char *layers = string_field(request, "layers");
   if (strchr(layers, ',')) return fail(problem, EINVAL, "The directories of layers cannot contain a comma");
   /* mount(2) takes a page of options. fsconfig(2) would take only 255 bytes. */
   char options[4096], opened[32];
@@ -132,14 +132,14 @@ bool bind_opened(int source, const char *path, struct mount_attr attributes, uns
          fail_at(&to, problem);
 }
 
-bool bind_mount(const struct json *request, struct problem *problem) {
+bool bind_mount(json_t *request, struct problem *problem) {
   struct place from;
-  if (!find_place(json_member(request, "source")->string, &from, problem)) return false;
+  if (!find_place(string_field(request, "source"), &from, problem)) return false;
   int source = open_place(&from, problem);
   /* Without MS_PRIVATE, later mounts in the source would appear here too. */
   const struct mount_attr attributes = {.attr_set = has_flag(request, "readOnly") ? MOUNT_ATTR_RDONLY : 0,
                                         .propagation = MS_PRIVATE};
-  return source >= 0 && bind_opened(source, json_member(request, "target")->string, attributes, 0, problem);
+  return source >= 0 && bind_opened(source, string_field(request, "target"), attributes, 0, problem);
 }
 
 bool detach(int parent, const char *name) {
@@ -152,9 +152,9 @@ bool detach(int parent, const char *name) {
   return is_done;
 }
 
-bool unmount(const struct json *request, struct problem *problem) {
+bool unmount(json_t *request, struct problem *problem) {
   struct place place;
-  if (!find_place(json_member(request, "path")->string, &place, problem)) return false;
+  if (!find_place(string_field(request, "path"), &place, problem)) return false;
   int parent = open_parent(&place, problem);
   if (parent < 0) return problem->code == ENOENT;
   if (detach(parent, place.name)) return true;

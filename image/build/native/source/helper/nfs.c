@@ -75,18 +75,18 @@ static bool set_options(int context, const char *options, unsigned *attributes, 
   return true;
 }
 
-bool mount_nfs(const struct json *request, struct problem *problem) {
+bool mount_nfs(json_t *request, struct problem *problem) {
   struct place place;
-  if (!find_place(json_member(request, "target")->string, &place, problem)) return false;
+  if (!find_place(string_field(request, "target"), &place, problem)) return false;
   int target = open_place(&place, problem);
   if (target < 0) return false;
   if (is_nfs_mount(target, "")) return true;
   int context = fsopen("nfs", FSOPEN_CLOEXEC);
   if (context < 0) return fail(problem, errno, "%s", strerror(errno));
-  if (fsconfig(context, FSCONFIG_SET_STRING, "source", json_member(request, "source")->string, 0) != 0)
+  if (fsconfig(context, FSCONFIG_SET_STRING, "source", string_field(request, "source"), 0) != 0)
     return fail(problem, ENAMETOOLONG, "server and path may have at most 255 bytes together");
   unsigned attributes = 0;
-  if (!set_options(context, json_member(request, "options")->string, &attributes, problem)) return false;
+  if (!set_options(context, string_field(request, "options"), &attributes, problem)) return false;
   const bool is_connected = fsconfig(context, FSCONFIG_CMD_CREATE, NULL, NULL, 0) == 0;
   int mount = is_connected ? fsmount(context, FSMOUNT_CLOEXEC, attributes) : -1;
   if (mount < 0) return fail(problem, errno, "%s", strerror(errno));

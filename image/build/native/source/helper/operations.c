@@ -14,7 +14,7 @@ struct field {
 
 struct operation {
   const char *name;
-  bool (*run)(const struct json *request, struct problem *problem);
+  bool (*run)(json_t *request, struct problem *problem);
   struct field fields[5];
 };
 
@@ -77,25 +77,28 @@ static const char *const expected[] = {
     [OBJECT] = "an object",
 };
 
-static bool is_valid(const struct json *value, enum field_type type) {
-  switch (type) {
+static bool is_valid(json_t *request, const struct field *field) {
+  const char *text = string_field(request, field->name);
+  const long long number = number_field(request, field->name);
+  const json_t *value = json_object_get(request, field->name);
+  switch (field->type) {
     case PATH:
-      return value->type == JSON_STRING && value->string[0] == '/';
+      return text != NULL && text[0] == '/';
     case TEXT:
-      return value->type == JSON_STRING;
+      return text != NULL;
     case SIZE:
-      return value->type == JSON_NUMBER && value->number > 0;
+      return number > 0;
     case ID:
       /* Refuse 0xffffffff, because the kernel reads it as "leave unchanged". */
-      return value->type == JSON_NUMBER && value->number >= 0 && value->number < 0xffffffff;
+      return number >= 0 && number < 0xffffffff;
     case MODE:
-      return value->type == JSON_NUMBER && value->number >= 0 && value->number <= 07777;
+      return number >= 0 && number <= 07777;
     case PORT:
-      return value->type == JSON_NUMBER && value->number >= 1 && value->number <= 65535;
+      return number >= 1 && number <= 65535;
     case FLAG:
-      return value->type == JSON_BOOLEAN;
+      return json_is_boolean(value);
     case OBJECT:
-      return value->type == JSON_OBJECT;
+      return json_is_object(value);
     case END:
       break;
   }
@@ -110,17 +113,17 @@ static bool has_field(const struct operation *operation, const char *name) {
   return false;
 }
 
-static bool check_fields(const struct operation *operation, const struct json *request,
-                         struct problem *problem) {
-  for (const struct json *member = request->first; member != NULL; member = member->next) {
-    if (!has_field(operation, member->name)) {
-      return fail(problem, EINVAL, "%s has no field \"%s\". Remove it", operation->name, member->name);
+static bool check_fields(const struct operation *operation, json_t *request, struct problem *problem) {
+  const char *name;
+  json_t *value;
+  json_object_foreach(request, name, value) {
+    if (!has_field(operation, name)) {
+      return fail(problem, EINVAL, "%s has no field \"%s\". Remove it", operation->name, name);
     }
   }
   for (const struct field *field = operation->fields; field->type != END; field += 1) {
-    const struct json *value = json_member(request, field->name);
-    if (value == NULL && field->is_optional) continue;
-    if (value == NULL || !is_valid(value, field->type)) {
+    if (field->is_optional && json_object_get(request, field->name) == NULL) continue;
+    if (!is_valid(request, field)) {
       return fail(problem, EINVAL, "%s: \"%s\" must be %s", operation->name, field->name,
                   expected[field->type]);
     }
@@ -129,8 +132,7 @@ static bool check_fields(const struct operation *operation, const struct json *r
 }
 
 /* Only a fatal signal ends the wait for an NFS server. The client then sees that its connection is closed. */
-static bool run_in_time(const struct operation *operation, const struct json *request,
-                        struct problem *problem) {
+static bool run_in_time(const struct operation *operation, json_t *request, struct problem *problem) {
   enum { max_server_seconds = 30 };
   /* Leave the alarm of other operations alone: freezeCgroups sets one that outlasts the request. */
   if (operation->run != mount_nfs && operation->run != bind_sub_path && operation->run != bind_host_path)
@@ -146,10 +148,10 @@ long long measured_bytes;
 long long measured_files;
 char answer_text[max_answer_text];
 
-bool run_operation(const struct json *request, struct problem *problem) {
+bool run_operation(json_t *request, struct problem *problem) {
   measured_bytes = -1;
   answer_text[0] = '\0';
-  const char *name = json_string(json_member(request, "operation"));
+  const char *name = string_field(request, "operation");
   if (name == NULL)
     return fail(problem, EINVAL, "The request must be an object with the name of an \"operation\"");
   for (size_t index = 0; index < sizeof operations / sizeof operations[0]; index += 1) {
@@ -161,7 +163,6 @@ bool run_operation(const struct json *request, struct problem *problem) {
               name);
 }
 
-bool has_flag(const struct json *request, const char *name) {
-  const struct json *flag = json_member(request, name);
-  return flag != NULL && flag->number;
+bool has_flag(json_t *request, const char *name) {
+  return json_is_true(json_object_get(request, name));
 }

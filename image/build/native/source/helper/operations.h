@@ -4,10 +4,10 @@
 #include "../problem.h"
 
 /* Checks the request and performs its operation. The code of a problem is an errno. */
-bool run_operation(const struct json *request, struct problem *problem);
+bool run_operation(json_t *request, struct problem *problem);
 
 /* Whether an optional flag of a checked request is true. */
-bool has_flag(const struct json *request, const char *name);
+bool has_flag(json_t *request, const char *name);
 
 /* The connection, for operations that send data before their answer. */
 extern FILE *client_output;
@@ -24,42 +24,42 @@ extern char answer_text[max_answer_text];
  * Each function performs one operation. The request has all required fields, and their values were checked.
  * The functions may leave descriptors open; the caller closes them.
  */
-bool mount_tmpfs(const struct json *request, struct problem *problem);
-bool bind_mount(const struct json *request, struct problem *problem);
-bool mount_layers(const struct json *request, struct problem *problem);
-bool mount_huge_pages(const struct json *request, struct problem *problem);
-bool bind_host_path(const struct json *request, struct problem *problem);
-bool bind_sub_path(const struct json *request, struct problem *problem);
-bool mount_nfs(const struct json *request, struct problem *problem);
-bool limit_size(const struct json *request, struct problem *problem);
-bool unmount(const struct json *request, struct problem *problem);
-bool make_directory(const struct json *request, struct problem *problem);
-bool erase_tree(const struct json *request, struct problem *problem);
-bool move_tree(const struct json *request, struct problem *problem);
-bool remove_tree(const struct json *request, struct problem *problem);
-bool measure(const struct json *request, struct problem *problem);
-bool check_host_path(const struct json *request, struct problem *problem);
-bool set_owner(const struct json *request, struct problem *problem);
-bool share_with_group(const struct json *request, struct problem *problem);
-bool make_cgroup(const struct json *request, struct problem *problem);
-bool remove_cgroup(const struct json *request, struct problem *problem);
-bool freeze_cgroups(const struct json *request, struct problem *problem);
-bool run_ip(const struct json *request, struct problem *problem);
-bool run_nft(const struct json *request, struct problem *problem);
-bool run_wg(const struct json *request, struct problem *problem);
-bool attach_file(const struct json *request, struct problem *problem);
-bool detach_file(const struct json *request, struct problem *problem);
-bool run_drbd(const struct json *request, struct problem *problem);
-bool mount_replica(const struct json *request, struct problem *problem);
-bool check_replica(const struct json *request, struct problem *problem);
-bool check_root(const struct json *request, struct problem *problem);
-bool checksum_blocks(const struct json *request, struct problem *problem);
-bool grow_file_system(const struct json *request, struct problem *problem);
-bool forget_connections(const struct json *request, struct problem *problem);
-bool forget_address(const struct json *request, struct problem *problem);
-bool forget_stale_connections(const struct json *request, struct problem *problem);
-bool describe_images(const struct json *request, struct problem *problem);
-bool archive_image(const struct json *request, struct problem *problem);
+bool mount_tmpfs(json_t *request, struct problem *problem);
+bool bind_mount(json_t *request, struct problem *problem);
+bool mount_layers(json_t *request, struct problem *problem);
+bool mount_huge_pages(json_t *request, struct problem *problem);
+bool bind_host_path(json_t *request, struct problem *problem);
+bool bind_sub_path(json_t *request, struct problem *problem);
+bool mount_nfs(json_t *request, struct problem *problem);
+bool limit_size(json_t *request, struct problem *problem);
+bool unmount(json_t *request, struct problem *problem);
+bool make_directory(json_t *request, struct problem *problem);
+bool erase_tree(json_t *request, struct problem *problem);
+bool move_tree(json_t *request, struct problem *problem);
+bool remove_tree(json_t *request, struct problem *problem);
+bool measure(json_t *request, struct problem *problem);
+bool check_host_path(json_t *request, struct problem *problem);
+bool set_owner(json_t *request, struct problem *problem);
+bool share_with_group(json_t *request, struct problem *problem);
+bool make_cgroup(json_t *request, struct problem *problem);
+bool remove_cgroup(json_t *request, struct problem *problem);
+bool freeze_cgroups(json_t *request, struct problem *problem);
+bool run_ip(json_t *request, struct problem *problem);
+bool run_nft(json_t *request, struct problem *problem);
+bool run_wg(json_t *request, struct problem *problem);
+bool attach_file(json_t *request, struct problem *problem);
+bool detach_file(json_t *request, struct problem *problem);
+bool run_drbd(json_t *request, struct problem *problem);
+bool mount_replica(json_t *request, struct problem *problem);
+bool check_replica(json_t *request, struct problem *problem);
+bool check_root(json_t *request, struct problem *problem);
+bool checksum_blocks(json_t *request, struct problem *problem);
+bool grow_file_system(json_t *request, struct problem *problem);
+bool forget_connections(json_t *request, struct problem *problem);
+bool forget_address(json_t *request, struct problem *problem);
+bool forget_stale_connections(json_t *request, struct problem *problem);
+bool describe_images(json_t *request, struct problem *problem);
+bool archive_image(json_t *request, struct problem *problem);
 /* Returns only if it fails. The connection then has no capabilities left. */
-bool relay(const struct json *request, struct problem *problem);
-bool float_addresses(const struct json *request, struct problem *problem);
+bool relay(json_t *request, struct problem *problem);
+bool float_addresses(json_t *request, struct problem *problem);

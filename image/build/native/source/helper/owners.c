@@ -17,18 +17,18 @@ static int change_mode(int file, mode_t mode) {
   return chmod(path, mode);
 }
 
-bool set_owner(const struct json *request, struct problem *problem) {
-  const struct json *user = json_member(request, "user"), *group = json_member(request, "group");
-  const struct json *mode = json_member(request, "mode");
+bool set_owner(json_t *request, struct problem *problem) {
+  const long long mode = number_field(request, "mode");
   struct place place;
-  if (!find_place(json_member(request, "path")->string, &place, problem)) return false;
+  if (!find_place(string_field(request, "path"), &place, problem)) return false;
   int file = open_place(&place, problem);
   if (file < 0) return false;
-  const uid_t new_user = user == NULL ? (uid_t)-1 : (uid_t)user->number;
-  const gid_t new_group = group == NULL ? (gid_t)-1 : (gid_t)group->number;
+  /* A missing field gives -1, which leaves the user or the group unchanged. */
+  const uid_t new_user = (uid_t)number_field(request, "user");
+  const gid_t new_group = (gid_t)number_field(request, "group");
   if (fchownat(file, "", new_user, new_group, AT_EMPTY_PATH) != 0) return fail_at(&place, problem);
   /* Set the mode last, because changing the owner clears the setuid and setgid bits. */
-  return mode == NULL || change_mode(file, (mode_t)mode->number) == 0 || fail_at(&place, problem);
+  return mode < 0 || change_mode(file, (mode_t)mode) == 0 || fail_at(&place, problem);
 }
 
 struct sharing {
@@ -53,11 +53,11 @@ static bool share(const struct visited *visited, const void *context, struct pro
          fail(problem, errno, "The group of \"%s\" cannot be changed: %s", visited->name, strerror(errno));
 }
 
-bool share_with_group(const struct json *request, struct problem *problem) {
-  const struct sharing sharing = {.group = (gid_t)json_member(request, "group")->number,
+bool share_with_group(json_t *request, struct problem *problem) {
+  const struct sharing sharing = {.group = (gid_t)number_field(request, "group"),
                                   .is_read_only = has_flag(request, "readOnly")};
   struct place place;
-  if (!find_place(json_member(request, "path")->string, &place, problem)) return false;
+  if (!find_place(string_field(request, "path"), &place, problem)) return false;
   /* Open the volume here, because it may be a mount, which walk() would skip. */
   int volume = open_place(&place, problem);
   if (volume < 0) return false;

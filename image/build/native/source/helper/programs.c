@@ -108,22 +108,22 @@ static bool check_ip_lines(const char *text, struct problem *problem) {
   return true;
 }
 
-bool run_ip(const struct json *request, struct problem *problem) {
+bool run_ip(json_t *request, struct problem *problem) {
   static char *const arguments[] = {"ip", "-batch", "-", NULL};
   static const struct program ip = {"ip", {"/usr/bin/ip", "/usr/sbin/ip", INSTALLED "ip"}, arguments};
-  const char *text = json_member(request, "input")->string;
+  const char *text = string_field(request, "input");
   return check_ip_lines(text, problem) && run_program(&ip, text, problem);
 }
 
 /* Replaces the settings of the tunnel between nodes. Peers that are still listed keep their connections. */
-bool run_wg(const struct json *request, struct problem *problem) {
-  const char *name = json_member(request, "interface")->string;
+bool run_wg(json_t *request, struct problem *problem) {
+  const char *name = string_field(request, "interface");
   const bool is_legacy = strcmp(name, "wg0") == 0;
   if (!is_legacy && strcmp(name, "trivet0") != 0)
     return fail(problem, EINVAL, "wg: \"interface\" must be trivet0 or wg0");
   char *const arguments[] = {"wg", "syncconf", is_legacy ? "wg0" : "trivet0", "/dev/stdin", NULL};
   const struct program wg = {"wg", {"/usr/bin/wg", "/usr/sbin/wg", INSTALLED "wg"}, arguments};
-  return run_program(&wg, json_member(request, "input")->string, problem);
+  return run_program(&wg, string_field(request, "input"), problem);
 }
 
 /* Refuses `include`, because `nft` would read any file, and quote its lines in error messages. */
@@ -139,9 +139,9 @@ static bool check_nft_text(const char *text, struct problem *problem) {
   return true;
 }
 
-bool run_nft(const struct json *request, struct problem *problem) {
+bool run_nft(json_t *request, struct problem *problem) {
   static char *const arguments[] = {"nft", "-f", "-", NULL};
   static const struct program nft = {"nft", {"/usr/sbin/nft", "/usr/bin/nft", INSTALLED "nft"}, arguments};
-  const char *text = json_member(request, "input")->string;
+  const char *text = string_field(request, "input");
   return check_nft_text(text, problem) && run_program(&nft, text, problem);
 }

@@ -63,22 +63,22 @@ static bool has_quotas(int directory) {
          control(directory, Q_GETQUOTA, 0, &quota);
 }
 
-bool limit_size(const struct json *request, struct problem *problem) {
+bool limit_size(json_t *request, struct problem *problem) {
   struct place place;
-  if (!find_place(json_member(request, "path")->string, &place, problem)) return false;
+  if (!find_place(string_field(request, "path"), &place, problem)) return false;
   int directory = open_beneath(place.directory, place.path, O_RDONLY | O_DIRECTORY);
   struct stat status;
   if (directory < 0 || fstat(directory, &status) != 0) return fail_at(&place, problem);
   if (!has_quotas(directory)) return fail(problem, EOPNOTSUPP, "The file system has no project quotas");
   /* The inode's number is unique without a list. The highest bit avoids the numbers that people choose. */
   const unsigned project = (unsigned)status.st_ino ^ 0x80000000u;
-  const struct json *size = json_member(request, "sizeBytes");
-  if (size == NULL) return set_limit(directory, project, 0, problem);
+  const long long size = number_field(request, "sizeBytes");
+  if (size < 0) return set_limit(directory, project, 0, problem);
   struct fsxattr attributes;
   if (ioctl(directory, FS_IOC_FSGETXATTR, &attributes) != 0) return fail_at(&place, problem);
   if (attributes.fsx_projid != project && !join_tree(directory, place.name, project, problem)) return false;
   /* This replaces the mount option prjquota, with which a partition without quotas would not mount. */
   if (!control(directory, Q_QUOTAON, QFMT_VFS_V1, NULL) && errno != EEXIST)
     return fail(problem, errno, "Quotas cannot be switched on: %s", strerror(errno));
-  return set_limit(directory, project, (unsigned long long)size->number, problem);
+  return set_limit(directory, project, (unsigned long long)size, problem);
 }

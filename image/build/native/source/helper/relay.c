@@ -39,8 +39,8 @@ static void join(int client, int server, unsigned linger_seconds) {
   }
 }
 
-bool relay(const struct json *request, struct problem *problem) {
-  const char *path = json_member(request, "path")->string;
+bool relay(json_t *request, struct problem *problem) {
+  const char *path = string_field(request, "path");
   struct sockaddr_un address = {.sun_family = AF_UNIX};
   if (strlen(path) >= sizeof address.sun_path)
     return fail(problem, ENAMETOOLONG, "relay: \"path\" is too long for a socket");
@@ -50,6 +50,6 @@ bool relay(const struct json *request, struct problem *problem) {
     return fail(problem, errno, "%s cannot be reached: %s", path, strerror(errno));
   fputs("{\"ok\":true}\n", client_output);
   fflush(client_output);
-  join(fileno(client_output), server, (unsigned)json_member(request, "lingerSeconds")->number);
+  join(fileno(client_output), server, (unsigned)number_field(request, "lingerSeconds"));
   _exit(0);
 }

@@ -19,9 +19,9 @@ enum { max_words = 32, block_bytes = 4096, magic_offset = 1080, drbd_major = 147
 enum { state_offset = 1082, state_has_errors = 2 };
 #define EXT4_IOC_RESIZE_FS _IOW('f', 16, uint64_t)
 
-bool run_drbd(const struct json *request, struct problem *problem) {
+bool run_drbd(json_t *request, struct problem *problem) {
   char text[1024], *words[max_words + 1] = {0}, *next = text;
-  if (snprintf(text, sizeof text, "%s", json_member(request, "input")->string) >= (int)sizeof text)
+  if (snprintf(text, sizeof text, "%s", string_field(request, "input")) >= (int)sizeof text)
     return fail(problem, EINVAL, "drbd: \"input\" is too long");
   for (int count = 0; next != NULL; count += 1) {
     if (count == max_words) return fail(problem, EINVAL, "drbd: \"input\" has too many words");
@@ -52,8 +52,8 @@ static bool format_if_blank(char *device, struct problem *problem) {
   return run_program(&(struct program){"mke2fs", {"/usr/sbin/mke2fs"}, arguments, true}, "", problem);
 }
 
-static void name_device(const struct json *request, char device[static 32]) {
-  snprintf(device, 32, "/dev/drbd%lld", json_member(request, "minor")->number);
+static void name_device(json_t *request, char device[static 32]) {
+  snprintf(device, 32, "/dev/drbd%lld", number_field(request, "minor"));
 }
 
 /* Returns a mount that is attached nowhere, so that no pod can get it. The kernel replays the journal. */
@@ -127,12 +127,12 @@ static bool check_top(int top, const char *device, const char *how, struct probl
 }
 
 /* Repairs nothing, because each write also reaches the other copy. Damage is reported as EUCLEAN. */
-bool mount_replica(const struct json *request, struct problem *problem) {
-  const char *how = json_member(request, "ifDataMissing")->string;
+bool mount_replica(json_t *request, struct problem *problem) {
+  const char *how = string_field(request, "ifDataMissing");
   if (strcmp(how, "refuse") != 0 && strcmp(how, "create") != 0 && strcmp(how, "salvage") != 0)
     return fail(problem, EINVAL, "mountReplica: \"ifDataMissing\" must be refuse, create or salvage");
   struct place place;
-  if (!find_place(json_member(request, "path")->string, &place, problem)) return false;
+  if (!find_place(string_field(request, "path"), &place, problem)) return false;
   int target = open_place(&place, problem);
   if (target < 0) return false;
   char device[32];
@@ -152,7 +152,7 @@ bool mount_replica(const struct json *request, struct problem *problem) {
 }
 
 /* Answers with the output of e2fsck, and with its exit code on the first line. */
-bool check_replica(const struct json *request, struct problem *problem) {
+bool check_replica(json_t *request, struct problem *problem) {
   char device[32];
   name_device(request, device);
   /* The last container of a killed pod may still have the file system. */
@@ -179,9 +179,9 @@ static uint32_t number_at(const unsigned char *bytes, int length) {
  * inode and root directory. It reads only what mke2fs has written, so the journal does not matter.
  * (Documentation/filesystems/ext4)
  */
-bool check_root(const struct json *request, struct problem *problem) {
+bool check_root(json_t *request, struct problem *problem) {
   struct place place;
-  if (!find_place(json_member(request, "path")->string, &place, problem)) return false;
+  if (!find_place(string_field(request, "path"), &place, problem)) return false;
   const int file = open_beneath(place.directory, place.path, O_RDONLY);
   if (file < 0) return fail_at(&place, problem);
   enum { inode_size_offset = 1112, table_offset = 8, extents_offset = 40, first_start_offset = 60 };
@@ -198,10 +198,10 @@ bool check_root(const struct json *request, struct problem *problem) {
   return is_sound || fail(problem, EUCLEAN, "The root directory in %.500s is damaged", place.shown);
 }
 
-bool grow_file_system(const struct json *request, struct problem *problem) {
+bool grow_file_system(json_t *request, struct problem *problem) {
   struct place place;
-  if (!find_place(json_member(request, "path")->string, &place, problem)) return false;
-  uint64_t blocks = (uint64_t)json_member(request, "sizeBytes")->number / block_bytes;
+  if (!find_place(string_field(request, "path"), &place, problem)) return false;
+  uint64_t blocks = (uint64_t)number_field(request, "sizeBytes") / block_bytes;
   int top = open_beneath(place.directory, place.path, O_RDONLY | O_DIRECTORY);
   struct statx status;
   if (top < 0 || statx(top, "", AT_EMPTY_PATH, 0, &status) != 0) return fail_at(&place, problem);

@@ -87,7 +87,7 @@ static void answer(FILE *output, const struct problem *problem) {
 static void answer_line(FILE *output, char *line, size_t length) {
   struct problem problem;
   const char *reason = "contains a NUL character";
-  const struct json *request = strlen(line) == length ? parse_json(line, &reason) : NULL;
+  json_t *request = strlen(line) == length ? parse_json(line, &reason) : NULL;
   bool is_done =
       request == NULL ? fail(&problem, EINVAL, "The request %s", reason) : run_operation(request, &problem);
   answer(output, is_done ? NULL : &problem);

@@ -32,28 +32,27 @@ static bool send_command(int control, unsigned long number, unsigned flags, stru
   return ioctl(control, number, command) == 0;
 }
 
-static const char *hexadecimal(const struct json *slot, const char *name) {
-  const char *text = json_string(json_member(slot, name));
+static const char *hexadecimal(json_t *slot, const char *name) {
+  const char *text = string_field(slot, name);
   const size_t length = text == NULL ? 0 : strspn(text, "0123456789abcdef");
   return length > 0 && length <= 128 && text[length] == '\0' ? text : NULL;
 }
 
-static dev_t block_device(const struct json *slot, const char *name) {
-  const char *path = json_string(json_member(slot, name));
+static dev_t block_device(json_t *slot, const char *name) {
+  const char *path = string_field(slot, name);
   struct stat status;
   return path != NULL && stat(path, &status) == 0 && S_ISBLK(status.st_mode) ? status.st_rdev : 0;
 }
 
 /* The table is that of the initrd, without panic_on_corruption. */
-static bool make_table(const struct json *slot, struct command *command) {
+static bool make_table(json_t *slot, struct command *command) {
   const char *root_hash = hexadecimal(slot, "rootHash"), *salt = hexadecimal(slot, "salt");
   const dev_t data = block_device(slot, "data"), hashes = block_device(slot, "hashes");
-  const struct json *blocks = json_member(slot, "blocks");
-  if (!root_hash || !salt || !data || !hashes || !blocks || blocks->type != JSON_NUMBER || blocks->number < 1)
-    return false;
-  command->target = (struct dm_target_spec){.length = (__u64)blocks->number * 8, .target_type = "verity"};
+  const long long blocks = number_field(slot, "blocks");
+  if (!root_hash || !salt || !data || !hashes || blocks < 1) return false;
+  command->target = (struct dm_target_spec){.length = (__u64)blocks * 8, .target_type = "verity"};
   snprintf(command->table, sizeof command->table, "1 %u:%u %u:%u 4096 4096 %lld 1 sha256 %s %s", major(data),
-           minor(data), major(hashes), minor(hashes), blocks->number, root_hash, salt);
+           minor(data), major(hashes), minor(hashes), blocks, root_hash, salt);
   return true;
 }
 
@@ -78,7 +77,7 @@ static int mount_detached(dev_t device) {
   return fsmount(context, FSMOUNT_CLOEXEC, MOUNT_ATTR_RDONLY | MOUNT_ATTR_NODEV | MOUNT_ATTR_NOEXEC);
 }
 
-int open_slot(const struct json *slot, struct problem *problem) {
+int open_slot(json_t *slot, struct problem *problem) {
   struct command load = {0}, other = {0};
   if (!make_table(slot, &load)) {
     fail(problem, EINVAL, "\"slot\" needs the block devices data and hashes, blocks, rootHash and salt");

@@ -53,11 +53,11 @@ static int open_or_create(const struct volume *volume, const char *below) {
   return file;
 }
 
-bool bind_sub_path(const struct json *request, struct problem *problem) {
-  const char *below = json_member(request, "subPath")->string;
+bool bind_sub_path(json_t *request, struct problem *problem) {
+  const char *below = string_field(request, "subPath");
   if (strlen(below) >= PATH_MAX) return fail(problem, ENAMETOOLONG, "%s", strerror(ENAMETOOLONG));
   struct volume volume;
-  const bool exists = realpath(json_member(request, "volume")->string, volume.path) != NULL;
+  const bool exists = realpath(string_field(request, "volume"), volume.path) != NULL;
   volume.directory = exists ? open(volume.path, O_PATH | O_DIRECTORY | O_CLOEXEC) : -1;
   if (volume.directory < 0 || fstat(volume.directory, &volume.status) != 0)
     return fail(problem, errno, "the volume cannot be opened: %s", strerror(errno));
@@ -66,5 +66,5 @@ bool bind_sub_path(const struct json *request, struct problem *problem) {
   if (source < 0) return fail(problem, errno, "%s", strerror(errno));
   /* Later mounts in the source appear here, for `HostToContainer`. Unmounting here leaves the source alone. */
   const struct mount_attr attributes = {.propagation = MS_SLAVE};
-  return bind_opened(source, json_member(request, "target")->string, attributes, 0, problem);
+  return bind_opened(source, string_field(request, "target"), attributes, 0, problem);
 }
