@@ -23,7 +23,8 @@ import { startHelper } from '../engine/testing/start-helper.ts';
 import { LocalCopy } from '../local-copy/local-copy.ts';
 import { textOfLog } from '../logs/log-line.ts';
 import type { PodDirectories } from '../pods/paths.ts';
-import { podsOfNode, type RunningPods, type RunPodsOptions, runPods } from '../run-pods.ts';
+import { podsOfNode, type RunningPods, runPods } from '../run-pods.ts';
+import type { RunPodsOptions } from '../run-pods-options.ts';
 
 export interface TestPodSpec extends Omit<Partial<PodSpec>, 'containers'> {
   /** Changes to the only container, `main`. */

@@ -1,0 +1,68 @@
+/** Observes one pod, plans its next steps and carries them out, until nothing is left to do. */
+import type { openWorkQueue } from '../client/machinery/work-queue.ts';
+import { linkLogs } from './logs/log-links.ts';
+import { planPod } from './plan/plan-pod.ts';
+import { actOnPlan } from './pods/act-on-plan.ts';
+import { observePod } from './pods/observe-pod.ts';
+import type { pacer } from './pods/pace.ts';
+import { removeLeftovers } from './pods/remove-leftovers.ts';
+import type { RunPodsOptions } from './run-pods-options.ts';
+import type { PodParts } from './pod-parts.ts';
+
+export interface SyncContext {
+  readonly options: RunPodsOptions;
+  readonly parts: PodParts;
+  readonly queue: Pick<ReturnType<typeof openWorkQueue>, 'add' | 'addAfter'>;
+  /** Lets other work of the thread run between two rounds. */
+  readonly pace: ReturnType<typeof pacer>;
+}
+
+export async function syncPod({ options, parts, queue, pace }: SyncContext, uid: string): Promise<void> {
+  const { copy, directories, log, signal } = options;
+  const { observer, actor, held } = parts;
+  while (!signal.aborted) {
+    await options.guard?.usable();
+    await pace();
+    if (parts.findPod(uid) === null && held.holdsUnknown(uid)) return;
+    const { state } = copy;
+    const seen = await observePod(observer, uid);
+    if (seen === null) return await forgetPod(parts, uid);
+    parts.records.put(seen);
+    options.onObserved?.(seen);
+    // The API may have answered during the observation, and may no longer have this pod.
+    if (copy.state !== state) continue;
+    if (held.holds(seen)) return;
+    parts.notices.tellNew(seen);
+    linkLogs(directories, seen, log);
+    parts.statuses.put(uid, seen);
+    const { actions, againInMilliseconds } = planPod(seen);
+    if (againInMilliseconds !== null) queue.addAfter(uid, againInMilliseconds);
+    if (!(await actOnPlan(actor, observer.problems, seen, actions))) return queue.add(uid);
+    // Stop if only `endContainer` and `removeObject` were left. Containers end in the background, and then
+    // `onChange` puts the pod into the queue again. After `removeObject` has deleted the pod in the API,
+    // nothing is left to do, even if a finalizer keeps the pod.
+    if (actions.every(({ kind }) => kind === 'endContainer' || kind === 'removeObject')) return;
+  }
+}
+
+async function forgetPod(parts: PodParts, uid: string): Promise<void> {
+  const { observer, actor } = parts;
+  const memories = [
+    observer.problems,
+    actor.ends,
+    parts.sources,
+    parts.tokens,
+    actor.startSources,
+    parts.podEnds,
+    observer.admission,
+    parts.sizes,
+    parts.volumes,
+    parts.notices,
+    parts.records,
+    actor.shims,
+    observer.runs,
+  ];
+  for (const memory of memories) memory.forget(uid);
+  await parts.volumes.release(uid);
+  await removeLeftovers(actor.directories, uid, parts.ask);
+}
