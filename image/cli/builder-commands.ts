@@ -84,7 +84,7 @@ export const builderCommands: readonly Command[] = [
     name: 'build',
     group: 'images',
     takes: '<recipe>',
-    summary: 'Build an image from a recipe',
+    summary: 'Build a system image and its update file from a recipe',
     options: [
       ['--out <dir>', 'Directory for the image (default: out/NAME-OF-THE-RECIPE)'],
       ['--arch <names>', 'Build only these architectures of the recipe, separated by commas'],
@@ -154,7 +154,7 @@ export const builderCommands: readonly Command[] = [
       ['--online', 'Let the machines reach registries, and everything else that this computer reaches'],
       [
         '-p, --publish <ports>',
-        'Forward a port of this computer to a node port: [[ADDRESS:]PORT:]NODE-PORT[/udp][@FLOATING-ADDRESS]; may be repeated',
+        'Forward a port of this computer to a node port: [[ADDRESS:]PORT:]NODE-PORT[/udp][@VIRTUAL-IP]; may be repeated',
       ],
       ['--disk <size>', 'Disk of each machine, such as 20G (default: 4G more than the image)'],
       ['--direct', 'Load the kernel without firmware and boot loader, which is quicker'],
@@ -189,7 +189,7 @@ export const builderCommands: readonly Command[] = [
     name: 'flash',
     group: 'images',
     takes: '<image> [device]',
-    summary: 'Write an image onto a disk or card, and read it back',
+    summary: 'Write a system image onto a disk or SD card, and read it back',
     details: `IMAGE is a .raw or .raw.zst file, or - for standard input (either kind). DEVICE is a disk such as /dev/sdb, or a file. If DEVICE is left out, you choose from a list of suitable disks. The command never writes to a mounted disk or to the disk of the running system. At a terminal, the command asks for the settings of the machine, unless options give them. If SHA256SUMS and the block map (.bmap) are beside the image, the image is checked against them. All written data is read back and compared, bypassing this machine's cache if possible. A cache in the card itself cannot be bypassed. With a block map, the parts of the image without data are not written, and the disk keeps its old data there. Exit codes: 0 written and compared, 1 failed, 2 wrong usage, 130 stopped.`,
     options: [
       [

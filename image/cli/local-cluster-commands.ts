@@ -21,7 +21,7 @@ export const localClusterCommands: readonly Command[] = [
       ],
       [
         '-p, --publish <ports>',
-        'Forward a port of this computer to a node port or host port: [[ADDRESS:]PORT:]NODE-PORT[/udp][@FLOATING-ADDRESS]; may be repeated',
+        'Forward a port of this computer to a node port or host port: [[ADDRESS:]PORT:]NODE-PORT[/udp][@VIRTUAL-IP]; may be repeated',
       ],
       ['--offline', 'Give nodes and pods no way out of the cluster’s network'],
       ['--ip-family <family>', 'Give the nodes’ network ipv4 (the default), dual, or only ipv6'],
@@ -60,7 +60,7 @@ export const localClusterCommands: readonly Command[] = [
     name: 'machines',
     group: 'local',
     takes: '[operation] [...machines]',
-    summary: 'Cut the power of a machine of "trivet up" or "trivet boot", switch it on, or add one',
+    summary: 'Act as the power switch of "trivet up" and "trivet boot", or add a machine there',
     operations: {
       '': 'Show the machines',
       'off MACHINE…': 'Cut the power, without a shutdown',

@@ -73,7 +73,7 @@ t.test(
     );
     for (const site of fleet.sites) site.fallsBack = true;
     await update();
-    t.match(await job(), { code: 0, out: /paused.*Fell back: shop-.*upload it/s });
+    t.match(await job(), { code: 0, out: /paused.*Rolled back: shop-.*upload it/s });
     t.match(await job(), { code: 1, out: /paused.*unchanged/s });
     const paused = await update();
     t.match(

@@ -14,7 +14,7 @@ export const waveRules: FleetOperation['options'] = [
   ['--waves <percentages>', 'The share of sites after each wave; default: 1,10,50,100'],
   ['--canary <sites>', 'Sites that get it before the first wave, separated by commas'],
   ['--min-healthy <percent>', 'How much of a wave must be healthy before the next one; default: 90'],
-  ['--max-failed <percent>', 'Pause if more of a wave falls back or goes silent; default: 5'],
+  ['--max-failed <percent>', 'Pause if more of a wave rolls back or goes silent; default: 5'],
   ['--soak <minutes>', 'How long a wave must stay healthy; default: 60'],
 ];
 

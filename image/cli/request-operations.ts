@@ -65,7 +65,7 @@ export const requestOperations: readonly FleetOperation[] = [
   },
   {
     usage: 'request SITE ACTION [VALUE]',
-    summary: 'Ask a site for: support-bundle, restart, backup, update, pin VERSION, unpin, rollback [LIST]',
+    summary: 'Ask a site for: support-bundle, restart, backup, update, pin VERSION, unpin, rollback [ORIGIN]',
     options: [
       ...sending.filter((option) => option !== timeout),
       withRule(timeout, { needs: ['--wait'] }),

@@ -27,7 +27,13 @@ const cli = cac('trivet');
 const completion = completionCommand(() => [...localClusterCommands, ...builderCommands, ...deviceCommands]);
 addCommands(cli, [...localClusterCommands, ...builderCommands, completion]);
 cli.option('-v, --version', 'Print version, commit and components of the program; with --json as JSON');
-setHelp(cli, 'Trivet: from a recipe to a highly available Kubernetes cluster', [
+const introduction = `Trivet: from a recipe to a highly available Kubernetes cluster
+
+First steps, in a folder with or without a Compose file:
+  trivet recipe new shop    Write the recipe shop.yaml
+  sudo trivet up shop.yaml  Run it on this computer
+  trivet build shop.yaml    Build the system image for real machines`;
+setHelp(cli, introduction, [
   ...localClusterCommands,
   ...builderCommands,
   ...deviceCommands,

@@ -46,7 +46,7 @@ export const sourceCommands: readonly Command[] = [
     name: 'publish',
     group: 'updates',
     takes: '<directory> [...images]',
-    summary: 'Publish updates in a directory, from which a web server or bucket serves them to clusters',
+    summary: 'Publish OTA updates in a directory, from which a web server or bucket serves them',
     details:
       'IMAGE is the output directory of a build, or its .update file. DIRECTORY is created if it does not exist. Machines get the updates from the URL that "update.source" sets in their recipe. Without IMAGE, the command changes the settings of versions that are already published. Also run this command after "trivet keys replace".',
     options: [

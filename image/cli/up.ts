@@ -173,7 +173,7 @@ export async function upCommand(options: UpOptions): Promise<void> {
   const advice = `Correct the recipe, and run this command again. To try the same release again: trivet update retry${optionFor(report.context)}`;
   throw new BuildError(
     'local-cluster',
-    `${said.has(verdict) ? 'The release was undone.' : verdict}\n${advice}`,
+    `${said.has(verdict) ? 'The release was rolled back.' : verdict}\n${advice}`,
   );
 }
 

@@ -88,7 +88,7 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
     job: 'build',
   },
   volumes: {
-    measures: 'a replicated claim beside a local one',
+    measures: 'a replicated PVC beside a local one',
     file: 'qemu-tests/volumes/bench/main.ts',
     job: 'datastore',
   },

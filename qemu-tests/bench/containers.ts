@@ -112,7 +112,7 @@ async function main(): Promise<void> {
     const busy = (rested.busySeconds - idle.busySeconds) / seconds;
     const written = ((rested.writtenMegabytes - idle.writtenMegabytes) / seconds) * 86_400;
     say(`memory of the idle machine, with one pod: ${rested.usedMebibytes.toFixed(0)} MiB`);
-    say(`processor of the idle machine: ${(busy * 100).toFixed(1)} %`);
+    say(`CPU of the idle machine: ${(busy * 100).toFixed(1)} %`);
     say(`written by the idle machine: ${written.toFixed(0)} MB a day`);
 
     const times: number[] = [];
@@ -124,7 +124,7 @@ async function main(): Promise<void> {
     await pause(settleMilliseconds);
     const after = await readCounters(kubeconfig);
     say(`seconds until a container runs: ${times.map((time) => time.toFixed(1)).join(', ')}`);
-    say(`processor time for each: ${((used - ownShare) / pods).toFixed(1)} s`);
+    say(`CPU time for each: ${((used - ownShare) / pods).toFixed(1)} s`);
     say(`memory of each pod: ${((after.usedMebibytes - rested.usedMebibytes) / pods).toFixed(1)} MiB`);
   } finally {
     await lab.close();

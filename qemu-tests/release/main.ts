@@ -28,7 +28,7 @@ const help = `npm run release:check -- [options]
   --only TEXTS   the checks whose name contains one of these texts, separated by commas
   --rotation     the checks outside the gate, beginning with those that have waited longest
   --again        also run the checks that have a result; an earlier failure still counts
-  --jobs N       the number of processors that small checks share (default: 2)
+  --jobs N       the number of CPUs that small checks share (default: 2)
   --minutes N    start no check after this time
   --shard K/N    run one of N parts, for several computers
   --allow-skipped

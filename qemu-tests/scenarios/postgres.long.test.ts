@@ -109,11 +109,11 @@ await step('it returns when both copies lose power at once', async (t) => {
   t.match(table, /default\/data-postgres-0 +replicated +128 MiB .*\(writer\)/);
 });
 
-await step('its claim grows while it runs', async (t) => {
+await step('its PVC grows while it runs', async (t) => {
   const claim = 'pvc/data-postgres-0';
   const patch = JSON.stringify({ spec: { resources: { requests: { storage: '192Mi' } } } });
-  await patiently('the claim is changed', () => first.kubectl('patch', claim, '-p', patch));
-  await patiently('the claim has grown', () =>
+  await patiently('the PVC is changed', () => first.kubectl('patch', claim, '-p', patch));
+  await patiently('the PVC has grown', () =>
     first.kubectl('wait', claim, '--for=jsonpath={.status.capacity.storage}=192Mi'),
   );
   const size = await patiently('the pod tells the size', () =>

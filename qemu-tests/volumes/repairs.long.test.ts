@@ -171,7 +171,7 @@ await step(
   },
 );
 
-await step('the volume outlasts the addon, and ends with its claim', async (t, { copy }) => {
+await step('the volume outlasts the addon, and ends with its PVC', async (t, { copy }) => {
   await lab.trivet(['disable', 'storage']);
   await copy.cutPower();
   await t.resolves(writers.untilWriting());

@@ -23,7 +23,7 @@ export function whyNoWitness({
     return `${begin} has volumes, such as ${volumes.slice(0, maxNamedVolumes).join(', ')}. Move or delete them and restart it, or ${anew}`;
   // Further disks are mounted only later, so their volumes cannot be listed now.
   if (readDiskRecords(pods).length > 0)
-    return `${begin} has further disks, which may have volumes. First ${anew}`;
+    return `${begin} has additional disks, which may have volumes. First ${anew}`;
   return existsSync(containers.request)
     ? `${begin} may still run containers. Restart the whole machine.`
     : null;

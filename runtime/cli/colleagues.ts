@@ -56,12 +56,12 @@ export async function revokeKubeconfig(
     throw new CommandError(
       isOperator
         ? `${name} is an operator, and keeps all rights. Name one kubeconfig by its ID from --list, or use: ${removal}`
-        : `No colleague or kubeconfig ${name} is known, so nothing was revoked. See: trivet kubeconfig --list`,
+        : `No user or kubeconfig ${name} is known, so nothing was revoked. See: trivet kubeconfig --list`,
     );
   const team = await revoke();
   await unbindColleague(api, name);
   if (isOperator)
-    return `The colleague ${name} is revoked. The operator ${name} keeps all rights, until: ${removal}`;
+    return `The user ${name} is revoked. The operator ${name} keeps all rights, until: ${removal}`;
   if (team?.outdated.length === 0) return `${name} has no rights in the cluster ${cluster} any more.`;
   return `${name} has no rights from trivet kubeconfig any more. But machines with an earlier version keep open connections, and rights from other bindings. Update the cluster ${cluster}, and revoke again.`;
 }

@@ -24,7 +24,7 @@ export function formatKubeconfigs(team: Listed | null, bindings: readonly Bindin
   ]);
   return [
     colleagues.length === 0
-      ? 'There are no colleagues. To add one: trivet kubeconfig --user NAME'
+      ? 'There are no users. To add one: trivet kubeconfig --user NAME'
       : table([['NAME', 'ROLE', 'NAMESPACE', 'EXPIRES'], ...colleagues.sort()]),
     ...(ofOperators.length === 0
       ? []

@@ -49,7 +49,7 @@ export async function kubeconfigCommand(options: KubeconfigOptions): Promise<voi
   const agent = () => connectRemote(options);
   if (answerer.role !== undefined && !isOwn)
     throw new CommandError(
-      `Only full operators manage colleagues and kubeconfigs, and your key has the role ${answerer.role}.`,
+      `Only full operators manage users and kubeconfigs, and your key has the role ${answerer.role}.`,
     );
   if (isListing || revoke !== undefined) {
     const result =

@@ -88,7 +88,7 @@ async function unlockDisk(input: Input): Promise<Acceptance> {
 
 function idOf({ args: [, id = ''] }: Input): string {
   if (/^[a-z0-9][a-z0-9.-]*$/.test(id)) return id;
-  throw usageError('Give the ID that "trivet volumes" shows, or the name of a volume without a claim.');
+  throw usageError('Give the ID that "trivet volumes" shows, or the name of a volume without a PVC.');
 }
 
 function uuidOf({ args: [, uuid = ''] }: Input): string {
@@ -102,7 +102,7 @@ function claimOf(input: Input) {
     /^([a-z0-9][a-z0-9-]*)\/([a-z0-9](?:[a-z0-9.-]*[a-z0-9])?)$/.exec(text ?? '') ?? [];
   if (namespace && name) return { namespace, name };
   if (text === undefined) return null;
-  throw usageError('--as must be NAMESPACE/CLAIM, such as shop/old-orders.');
+  throw usageError('--as must be NAMESPACE/PVC, such as shop/old-orders.');
 }
 
 function confirmOf(input: Input): string | null {

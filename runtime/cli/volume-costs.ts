@@ -56,6 +56,6 @@ export function formatCosts({ lost, degraded }: VolumeCosts): string {
 export function requireConsent(node: string, { lost }: VolumeCosts, loseVolumes: boolean): void {
   if (lost.length === 0 || loseVolumes) return;
   throw new CommandError(
-    `${node} has the only usable copy of ${lost.join(', ')}. Nothing was done. Move each claim first ("trivet volumes move"), or add --lose-volumes to give up the data.`,
+    `${node} has the only usable copy of ${lost.join(', ')}. Nothing was done. Move each PVC first ("trivet volumes move"), or add --lose-volumes to give up the data.`,
   );
 }

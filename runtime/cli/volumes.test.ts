@@ -91,10 +91,10 @@ t.test('volumes shows size, use, copies and state', async (t) => {
     '(volume spare)  some   1 GiB  -              Pending          b',
     '',
     'default/logs: Its only copy is on c',
-    'default/old: The data of the claim "old" is lost: the node d',
+    'default/old: The data of the PVC "old" is lost: the node d',
     /^The volume default.orders waits/,
   ]);
-  t.equal(answer.volumes[4]?.node, '', 'a claim learns nothing about the volume of another');
+  t.equal(answer.volumes[4]?.node, '', 'a PVC learns nothing about the volume of another');
 });
 
 t.test('a machine costs the claims that have no usable copy elsewhere', async (t) => {

@@ -20,7 +20,7 @@ export async function volumesCommand(input: Input): Promise<void> {
     throw usageError(
       `"trivet volumes" has no operation ${JSON.stringify(operation)}: see "trivet volumes --help".`,
     );
-  if (claim !== undefined) throw usageError('A claim is only for the operations that change a volume.');
+  if (claim !== undefined) throw usageError('A PVC is only for the operations that change a volume.');
   const listed = await askAgent(agentOf(input), 'volumes.list');
   const { stored, warnings } = await readStored(agentOf(input));
   const answer = { ...listed, stored, warnings: [...listed.warnings, ...warnings] };
@@ -30,7 +30,7 @@ export async function volumesCommand(input: Input): Promise<void> {
 async function accept(input: Input, key: string): Promise<void> {
   const [, namespace, claim] = /^([a-z0-9-]+)\/([a-z0-9.-]+)$/.exec(key) ?? [];
   if (!namespace || !claim)
-    throw usageError('Name the claim as NAMESPACE/CLAIM, as "trivet volumes" shows it.');
+    throw usageError('Name the PVC as NAMESPACE/PVC, as "trivet volumes" shows it.');
   const node = input.text('node');
   if (!node)
     throw usageError('Name the copy with --node NAME. "trivet volumes" shows the nodes that have one.');

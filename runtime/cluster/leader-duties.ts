@@ -333,7 +333,7 @@ export class LeaderDuties {
       // These duties are the last, because they use the users' data, which can be in an external etcd that
       // does not answer.
       { name: 'choose the ranges of addresses', run: () => this.#ranges.run() },
-      { name: 'switch the release of Kubernetes', run: () => this.#release.run() },
+      { name: 'switch the version of Kubernetes', run: () => this.#release.run() },
     ];
   }
 

@@ -222,7 +222,7 @@ t.test('the fields of later versions are accepted, and answers keep them', async
 t.test('a malformed job or manifest is refused', async (t) => {
   await t.rejects(
     exchange(['backup.save', { repository, claims: [null] }, manifest]),
-    /claims.0: is not a claim/,
+    /claims.0: is not a PVC/,
   );
   await t.rejects(
     exchange(['backup.fill', { ...order, source: { ...source, directory: '..' } }, null]),

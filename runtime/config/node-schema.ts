@@ -59,10 +59,10 @@ const reservedSchema = z.strictObject({
     .union([z.string(), z.number().min(0)])
     .refine(
       (value) => /^\d{1,6}(m|\.\d{1,3})?$/.test(String(value)),
-      'must be a number of processors, such as 0.5 or 500m',
+      'must be a number of CPUs, such as 0.5 or 500m',
     )
     .optional()
-    .describe('Processors. Default: `100m`.'),
+    .describe('CPUs. Default: `100m`.'),
   memory: sizeWithUnit.optional().describe('Memory. Default: `200Mi`.'),
   storage: sizeWithUnit.optional().describe('Space on the data partition. Default: a tenth of it.'),
 });
@@ -108,13 +108,13 @@ export const nodeSettingsSchema = z.strictObject({
     .describe(
       'The address of kube-proxy’s health check, on port 10256. Use `::` for a load balancer outside of the machine. Default: 127.0.0.1.',
     ),
-  disks: disksSchema.optional().describe('Further disks, for volumes and container images.'),
+  disks: disksSchema.optional().describe('Additional disks, for volumes and container images.'),
   syslog: nodeSyslogSchema.optional().describe('A syslog server that gets the machine’s log.'),
   addQuotas: z
     .boolean()
     .optional()
     .describe(
-      'At its next boot, a machine from before version 0.3 gets the quotas that enforce the sizes of claims. It can then never run an older version.',
+      'At its next boot, a machine from before version 0.3 gets the quotas that enforce the sizes of PVCs. It can then never run an older version.',
     ),
 });
 

@@ -44,13 +44,13 @@ export const releaseSchema = z
       .boolean()
       .optional()
       .describe(
-        '`true`: the release’s claims get snapshots first, for `trivet update rollback --with-data`.',
+        '`true`: the release’s PVCs get snapshots first, for `trivet update rollback --with-data`.',
       ),
     undoData: z
       .boolean()
       .optional()
       .describe(
-        '`true`: like `snapshotFirst`, and if the trial fails, the claims go back to the snapshots together with the previous release. That discards the writes since the snapshots.',
+        '`true`: like `snapshotFirst`, and if the trial fails, the PVCs go back to the snapshots together with the previous release. That discards the writes since the snapshots.',
       ),
     trialSeconds: z
       .int()
@@ -84,7 +84,7 @@ export const releaseSchema = z
   })
   .refine(({ undo, undoData }) => !undoData || undo === 'safe', {
     path: ['undoData'],
-    message: 'decides how a release is undone: remove "undo"',
+    message: 'decides how a release is rolled back: remove "undo"',
   });
 export type ReleaseRules = z.infer<typeof releaseSchema>;
 

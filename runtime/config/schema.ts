@@ -283,7 +283,7 @@ const apiSchema = z.strictObject({
     .transform((given) => releases.find((release) => Number(release) === Number(given)))
     .optional()
     .describe(
-      'The release of Kubernetes. The cluster switches to it when all members can, and never back. Default: a new cluster gets the newest, and an existing one keeps its own.',
+      'The version of Kubernetes. The cluster switches to it when all members can, and never back. Default: a new cluster gets the newest, and an existing one keeps its own.',
     ),
   address: z.string().default('::').describe('The address to listen on for clients of the Kubernetes API.'),
   port: z

@@ -44,7 +44,7 @@ export function decideDiskHealth(disk: DiskObservation): DiskProblem | null {
     return { text: 'The disk does not answer: replace it if this continues.', stores: false };
   if (!isMostlySlow(disk.syncMilliseconds)) return null;
   return {
-    text: 'Writes are very slow: each takes more than a second. The processor or the disk is overloaded, or the disk is failing. If this continues on an idle machine, test the disk: trivet check-hardware.',
+    text: 'Writes are very slow: each takes more than a second. The CPU or the disk is overloaded, or the disk is failing. If this continues on an idle machine, test the disk: trivet check-hardware.',
     stores: true,
   };
 }

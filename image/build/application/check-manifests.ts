@@ -54,7 +54,7 @@ export async function checkManifests(
       context.warn(describeRefusal(manifest, { field: '', message }));
     const claim = overlappingClaim(sent);
     if (claim !== undefined) {
-      const message = `at each change, its old and its new pod both write to the claim ${claim}. ${overlapAdvice}`;
+      const message = `at each change, its old and its new pod both write to the PVC ${claim}. ${overlapAdvice}`;
       context.warn(describeRefusal(manifest, { field: 'spec.strategy', message }));
     }
     // If the kind's definition was refused, that is reported already.

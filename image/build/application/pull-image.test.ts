@@ -187,7 +187,7 @@ await t.test('a pull trusts the authority that the recipe names, and never leave
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const host = `127.0.0.1:${(server.address() as AddressInfo).port}`;
   const pull = (tag: string, more = '') => resolve(`images: [{ pull: "${host}/a:${tag}" }]\n${more}`);
-  await t.rejects(pull('1'), /add its authority to the recipe/);
+  await t.rejects(pull('1'), /add its CA to the recipe/);
   t.match((await pull('1', `registries: [{ host: "${host}", ca: ca }]`)).pins, { pulled: [{ digest }] });
   await t.rejects(pull('plain', 'certificates: [ca]'), /an address without TLS/);
 });

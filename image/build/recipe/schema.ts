@@ -105,7 +105,7 @@ export const recipeFields = z.strictObject({
       'The image’s version. An update must have a higher version. The default is Trivet’s own version.',
     ),
   architecture: architectureSchema.describe(
-    'The processor architecture, or a list of them. The build makes one image for each.',
+    'The CPU architecture, or a list of them. The build makes one image for each.',
   ),
   target: z
     .enum(targetNames as readonly [TargetName, ...TargetName[]])
@@ -159,7 +159,7 @@ export const recipeFields = z.strictObject({
     .literal(newestEdition)
     .optional()
     .describe(
-      'Chooses safer defaults for workloads: a claim gets one writer, and a changed ConfigMap or Secret restarts its pods.',
+      'Chooses safer defaults for workloads: a PVC gets one writer, and a changed ConfigMap or Secret restarts its pods.',
     ),
   strict: z
     .boolean()

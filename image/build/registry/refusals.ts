@@ -36,7 +36,7 @@ export function explainFailure(error: unknown, attempt: Attempt): unknown {
   const advice = isPlainHttp(error)
     ? `if it has no TLS, add to the recipe: registries: [{ host: "${host}", plainHttp: true }]`
     : remedyOf(error, {
-        authority: `check its certificate, or add its authority to the recipe: registries: [{ host: "${host}", ca: FILE }]`,
+        authority: `check its certificate, or add its CA to the recipe: registries: [{ host: "${host}", ca: FILE }]`,
         otherwise: 'check the name, the network and HTTPS_PROXY, or build with --offline',
       });
   return new BuildError('registry', `the connection to ${host} fails (${reasonOf(error)}): ${advice}.`);

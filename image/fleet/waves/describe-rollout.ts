@@ -14,7 +14,7 @@ const columns = [
   ['held', 'Held'],
   ['unhealthy', 'Unhealthy'],
   ['broken', 'Broken'],
-  ['fellBack', 'Fell back'],
+  ['fellBack', 'Rolled back'],
   ['silent', 'Silent'],
 ] as const;
 /** Further sites with the same outcome are named only in JSON. */

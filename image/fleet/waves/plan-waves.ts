@@ -146,5 +146,5 @@ function explainFailures(
 ): string | null {
   const sum = sumOf(tallies);
   if ((sum('fellBack') + sum('broken') + sum('silent')) * 100 <= sum('total') * maxFailedPercent) return null;
-  return `In ${name}, ${sum('fellBack')} of ${sum('total')} sites fell back, ${sum('broken')} broke after their update, and ${sum('silent')} went silent. The limit is ${maxFailedPercent} %.`;
+  return `In ${name}, ${sum('fellBack')} of ${sum('total')} sites rolled back, ${sum('broken')} broke after their update, and ${sum('silent')} went silent. The limit is ${maxFailedPercent} %.`;
 }

@@ -14,7 +14,7 @@ t.test('a backup file with volumes', { ...withNodes, timeout: 1_200_000 }, async
     await backupSite(t, 1);
   const node = nodes[0]!;
 
-  await step('backup saves both claims, and says what it leaves out', async (t) => {
+  await step('backup saves both PVCs, and says what it leaves out', async (t) => {
     const report = await trivet('backup good');
     t.comment(report);
     t.match(
@@ -45,7 +45,7 @@ t.test('a backup file with volumes', { ...withNodes, timeout: 1_200_000 }, async
     await t.rejects(trivet('backup good --force --strict'), /good was not written/);
   });
 
-  await step('restore replaces the files of one claim', async (t) => {
+  await step('restore replaces the files of one PVC', async (t) => {
     await inPod('echo wrong >/a/large; mkdir /a/stray; chmod 755 /a; rm /a/own');
     await t.rejects(trivet('restore good --claim default/a-db-0'), /--confirm test/);
     await t.rejects(trivet('restore good --claim default/nothing'), /it has default\/a-db-0, /);

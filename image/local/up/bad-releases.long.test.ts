@@ -154,7 +154,7 @@ root.test('a site undoes bad releases', { ...withNodes, timeout }, async (t) => 
   await until('a record is written', () => inDatabase('echo kept >/data/record').then(() => true), 120);
   await ended();
 
-  await step('a crashing addon is undone and reported', async (t) => {
+  await step('a crashing addon is rolled back and reported', async (t) => {
     const { code, err } = await trivet('up', next({ dashboardPort: 10_250 }));
     t.comment(err);
     t.match({ code, err }, { code: 1, err: /dashboard.*start the previous version again/s });
@@ -164,22 +164,22 @@ root.test('a site undoes bad releases', { ...withNodes, timeout }, async (t) => 
   });
 
   for (const [name, flaws, reason] of badReleases)
-    await step(`${name} is undone and reported`, async (t) => {
+    await step(`${name} is rolled back and reported`, async (t) => {
       // The command fails if the release is undone before it returns.
       const { code, err } = await trivet('up', next(flaws), '--wait', '0');
-      t.equal(code, /(was|is being) undone/.test(err) ? 1 : 0, err);
+      t.equal(code, /(was|is being) rolled back/.test(err) ? 1 : 0, err);
       await ended();
       await serves(1);
       const { out } = await trivet('status');
       t.comment(out);
-      t.match(out.slice(out.indexOf('was undone.')), reason);
+      t.match(out.slice(out.indexOf('was rolled back.')), reason);
     });
 
   await step('a slow but good release stays, until an operator consents to a rollback', async (t) => {
     await up(next({ start: 'sleep 70', migration: 'true' }));
     await ended();
     await serves(version);
-    t.notMatch((await trivet('status')).out, /undone/);
+    t.notMatch((await trivet('status')).out, /rolled back/);
     t.match((await trivet('update', 'status')).out, /has passed its trial/);
     t.match(await trivet('update', 'rollback'), { err: /Job default\/migrate has run.*--force/ });
     t.match(await trivet('update', 'rollback', '--force'), { code: 0, out: /The site runs/ });

@@ -73,7 +73,7 @@ t.test('a Compose project serves, keeps its data, and rolls back', { ...withNode
 
   change('const title', "throw new Error('broken');\nconst title");
   await trivet('up', recipe, '--timeout=900');
-  await until('the third version is undone', hasEnded(/undone/), 600);
+  await until('the third version is undone', hasEnded(/rolled back/), 600);
   await shows(/^Second version.*oven: 180/s);
 
   for (const state of ['off', 'on']) t.has(await trivet('machines', state, 'node-1'), { code: 0 });

@@ -14,7 +14,7 @@ const faults = [
     ],
   },
   {
-    name: 'pruning deletes claims through their owners',
+    name: 'pruning deletes PVCs through their owners',
     steps: 'write,changeManifests',
     edits: [['components/manifests/spare-data.ts', 'if (mayGo ||', 'if (!mayGo ||']],
   },

@@ -39,7 +39,7 @@ export function parsePublishedPort(text: string): PublishedPort {
     };
   throw new BuildError(
     'usage',
-    `--publish ${JSON.stringify(text)}: write [[ADDRESS:]PORT:]NODE-PORT[/udp][@FLOATING-ADDRESS] with ports up to 65535, such as 8080:30080.`,
+    `--publish ${JSON.stringify(text)}: write [[ADDRESS:]PORT:]NODE-PORT[/udp][@VIRTUAL-IP] with ports up to 65535, such as 8080:30080.`,
   );
 }
 
@@ -66,5 +66,5 @@ export interface FloatingPorts extends ForwardedPorts<'floating'> {
 }
 
 export function formatFloating({ address, httpPort, httpsPort }: FloatingPorts): string {
-  return `Floating:   ${address}, for the addon load-balancer, is at http://127.0.0.1:${httpPort} and https://127.0.0.1:${httpsPort}`;
+  return `Virtual IP: ${address}, for the addon load-balancer, is at http://127.0.0.1:${httpPort} and https://127.0.0.1:${httpsPort}`;
 }

@@ -74,13 +74,13 @@ t.test('claims get new volumes', { ...withNodes, timeout }, async (t) => {
     );
   });
 
-  await step('a claim from any repository is filled without a pod', async (t) => {
+  await step('a PVC from any repository is filled without a pod', async (t) => {
     const copy = 'restore --claim default/b-db-0 --from /var/usb --as copy';
     await t.rejects(trivet(`${copy} --to-class replicated`), /trivet enable storage/);
     t.match(await trivet(copy), /default\/copy is restored/);
   });
 
-  await step('a cancelled move leaves the claim where it is', async (t) => {
+  await step('a cancelled move leaves the PVC where it is', async (t) => {
     await t.rejects(trivet('volumes move default/a-db-0 --to-node node-2'), /already has the class/);
     await t.rejects(trivet('volumes move default/a-db-0 --to-disk ssd'), /has no disk "ssd"/);
     const failing = t.rejects(trivet('volumes move default/a-db-0 --to-node node-1'), /It was cancelled/);
@@ -91,7 +91,7 @@ t.test('claims get new volumes', { ...withNodes, timeout }, async (t) => {
     t.equal(await get('pod/db-0', '.spec.nodeName'), 'node-2');
   });
 
-  await step('a move takes all claims of the pod, and survives a power cut', async (t) => {
+  await step('a move takes all PVCs of the pod, and survives a power cut', async (t) => {
     const volume = async () => `pv/${await get('pvc/b-db-0', '.spec.volumeName')}`;
     await kubectl(['patch', await volume(), '-p', '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}']);
     const cut = t.rejects(trivet('volumes move default/a-db-0 --to-node node-1'));
@@ -107,7 +107,7 @@ t.test('claims get new volumes', { ...withNodes, timeout }, async (t) => {
     t.equal((await get('pv', '..phase')).split(' ').sort().join(), 'Bound,Bound,Bound,Released');
   });
 
-  await step('a claim moves to another disk, and is restored there without room for two', async (t) => {
+  await step('a PVC moves to another disk, and is restored there without room for two', async (t) => {
     const record = JSON.stringify([
       { name: 'ssd', use: ['volumes'], uuid: '1', isFormatted: true, problem: '' },
     ]);

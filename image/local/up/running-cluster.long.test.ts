@@ -62,7 +62,7 @@ root.test('a running cluster takes commands', { ...withNodes, timeout }, async (
   t.match(await succeed('machines add'), /node-3 +on/);
   t.match(await succeed('status --wait-ha'), 'node-3 online', 'a blank node joins');
   await succeed(`enable load-balancer --set addresses=${floating?.address}`);
-  await t.resolves(untilPage(floating?.httpPort, 'version 1'), 'the floating address answers');
+  await t.resolves(untilPage(floating?.httpPort, 'version 1'), 'the virtual IP answers');
   t.match(await succeed('status --node node-2'), 'this node: node-2 ');
   t.match(await trivet('recover'), { code: 2, err: /add --node with one of node-1, node-2, node-3/ });
   await kubectl(['create', 'configmap', 'kept']);
@@ -102,7 +102,7 @@ root.test('a running cluster takes commands', { ...withNodes, timeout }, async (
   t.match(await trivet('up', recipe, '--timeout', '1'), { code: 1, err: /start the previous version again/ });
   await t.resolves(
     untilPage(floating?.httpPort, 'version 2'),
-    'a version that does not start in time is undone',
+    'a version that does not start in time is rolled back',
   );
   await succeed('status --wait-ha');
 

@@ -70,7 +70,7 @@ t.test('a site with the addons', { ...withNodes, timeout }, async (t) => {
   const write = (page: string) =>
     kubectl(['exec', 'web-0', '--', 'busybox', 'sh', '-c', `echo ${page} | busybox tee /www/index.html`]);
   await until('the pod runs', () => write('soup'), 180);
-  await t.resolves(untilServed('soup'), 'the floating address serves the page with HTTPS');
+  await t.resolves(untilServed('soup'), 'the virtual IP serves the page with HTTPS');
   await until(
     'all addons run',
     async () => {
@@ -93,5 +93,5 @@ t.test('a site with the addons', { ...withNodes, timeout }, async (t) => {
   await write('spilled');
   await untilServed('spilled');
   await trivetOn(nodes[0]!, `restore --claim default/www-web-0 --backup ${id} --confirm test`);
-  await t.resolves(untilServed('soup'), 'the restored claim has the old page');
+  await t.resolves(untilServed('soup'), 'the restored PVC has the old page');
 });

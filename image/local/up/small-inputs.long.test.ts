@@ -123,7 +123,7 @@ t.test('an agent with 400 MB', { ...withNodes, timeout }, async (t) => {
     /more than 6 MiB/.test(await kubectl(['get', 'pod', 'nested', '-o', 'json'])),
   );
 
-  await expect('a claim', 201, `POST ${below}/persistentvolumeclaims`, {
+  await expect('a PVC', 201, `POST ${below}/persistentvolumeclaims`, {
     metadata: { name: 'a' },
     spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } },
   });

@@ -47,7 +47,7 @@ t.test('claims get snapshots and clones', { ...withNodes, timeout }, async (t) =
     until(`${pod} has read its note`, async () => (await kubectl(['logs', pod])) || null, 120);
   const events = () => kubectl(['get', 'events']);
 
-  await step('a snapshot has all claims of the pod, and a revert keeps the newer files', async (t) => {
+  await step('a snapshot has all PVCs of the pod, and a revert keeps the newer files', async (t) => {
     await inPod('echo before >/a/hook');
     t.match(
       await trivet('volumes snapshot default/a-db-0 --name one'),

@@ -60,12 +60,12 @@ root.test('the status and the logs explain a site', { ...withNodes, timeout }, a
   };
   await up(recipeWith(web(serve), database), '--offline', '--nodes', '3');
   const status = await shows(/^high-availability: yes.*at risk: +2 workloads/s, 'status');
-  t.match(status, /StatefulSet default.db stays down without node-\d: its claim data-db-0 is only there/);
+  t.match(status, /StatefulSet default.db stays down without node-\d: its PVC data-db-0 is only there/);
   t.match(status, /returns by itself: Deployment default.web/);
   t.has(JSON.parse((await trivet('status', '--json')).out).singlePoints, { stopped: 2, stayDown: 1 });
 
   await up(recipeWith(web(crash), database));
-  t.match(await shows(/was undone/, 'status'), /\| Error: Cannot find module mqtt\n +\| …\n/);
+  t.match(await shows(/was rolled back/, 'status'), /\| Error: Cannot find module mqtt\n +\| …\n/);
   await shows(/default.web-/, 'logs', 'pods');
   for (const node of ['node-1', 'node-2', 'node-3'])
     await shows(
@@ -83,7 +83,7 @@ root.test('the status and the logs explain a site', { ...withNodes, timeout }, a
   }
 
   await up(recipeWith(web(serve)));
-  const notice = await shows(/no longer uses the claim default.data-db-0/, 'status');
+  const notice = await shows(/no longer uses the PVC default.data-db-0/, 'status');
   await kubectl(/run "kubectl (.*? trivet.dropped-)"/.exec(notice)![1]!.split(' '));
   await shows(/^(?!.*data-db-0)high-availability/s, 'status');
 });

@@ -86,7 +86,7 @@ export async function cutPods({
     while (done < cuts && returns.length > 0 && random() < repeatedShare)
       await cutWithin(Math.min(...returns) * 1000, 'the recovery');
     if ((await untilInOrder(site, round, cutMilliseconds)) !== page)
-      throw new Error('the claim has lost its data');
+      throw new Error('the PVC has lost its data');
     returns.push((Date.now() - cutMilliseconds) / 1000);
     say(`  all applications ran after ${returns.at(-1)?.toFixed(1)} s`);
     if (damage !== undefined) await untilRepairEvent(site, sinceMilliseconds);

@@ -109,7 +109,7 @@ await t.test('csi-driver-nfs', { skip: chart === '' && 'needs TRIVET_NFS_CHART',
   await create({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'data' }, spec });
   await createPod('writer', 'data');
   t.match(await append('writer', 'first'), / \/v nfs4 /);
-  t.equal(onServer(), 'first\n', 'the claim is a folder of the server');
+  t.equal(onServer(), 'first\n', 'the PVC is a folder of the server');
   t.equal((await inPod('writer', 'stat -c %g /v')).trim(), '7', 'fsGroup is applied');
   const node = await run('get', 'nodes', '-o', 'jsonpath={.items[0].metadata.name}');
   await untilMatch(() => run('get', '--raw', `/api/v1/nodes/${node}/proxy/stats/summary`), /"pvcRef"/);

@@ -119,7 +119,7 @@ await t.test('a claim that fills the disk is named, and leaves the datastore its
     { ...smallClaim, metadata: { name: 'big', annotations: { 'trivet.local/enforce-size': 'false' } } },
     greedyPod('claim', fillDisk('/v/x'), { persistentVolumeClaim: { claimName: 'big' } }),
   );
-  await survive(t, readWarnings, /The claim default\/big uses \d{4}Mi/);
+  await survive(t, readWarnings, /The PVC default\/big uses \d{4}Mi/);
   await untilMatch(() => run('logs', 'claim', '--tail=5'), /No space left/);
   for (let index = 0; index < 10; index += 1) await write(`large-${index}`, 500_000);
   t.match(await rowOf('claim'), /Running/, 'an eviction would free nothing');
@@ -127,7 +127,7 @@ await t.test('a claim that fills the disk is named, and leaves the datastore its
   const file = path.join(lab.directory, 'support.tar.gz');
   await trivet(['support-bundle', file, '--server', `127.0.0.1:${forward.peerPort}`, '--keys', keys]);
   const part = (name: string) => execFileSync('tar', ['-xOf', file, '--wildcards', `*/${name}`]).toString();
-  t.match(part('disk.txt'), /\d{4}Mi +claim default\/big/);
+  t.match(part('disk.txt'), /\d{4}Mi +PVC default\/big/);
   t.match(part('memory.txt'), /pod default\/web/);
   t.match(part('pods.jsonl'), /"name":"layer".*Evicted/);
   t.match(part('events.jsonl'), /ClaimFillsDisk/);

@@ -79,7 +79,7 @@ await t.test("kubectl top leaves out the pod's idle cache, and the Node names po
   const mebibytesOf = (name: string) => Number(new RegExp(`\\b${name} (\\d+)`).exec(counters)?.[1]) / 2 ** 20;
   t.comment(counters);
   t.equal(mebibytesOf('shmem'), 8);
-  t.ok(mebibytesOf('inactive_file') >= 8, 'the kernel still has the file of the claim in its cache');
+  t.ok(mebibytesOf('inactive_file') >= 8, 'the kernel still has the file of the PVC in its cache');
   // The pod is also charged for the pages of its program, if it is the first to read them.
   const working = Math.floor(mebibytesOf('current') - mebibytesOf('inactive_file'));
   t.ok(Math.abs(shown - working) <= 1, `${shown} MiB are shown, and the kernel counts ${working}`);

@@ -104,13 +104,13 @@ async function checkRows(t: Test, lostTable: string): Promise<void> {
 async function interruptReturn(t: Test, lostTable: string): Promise<void> {
   const { trial, good } = await wait('the state is known', readState);
   const { snapshots } = trial?.release ?? good;
-  const { volumeName } = (await wait('the claim is known', readClaim)).spec;
+  const { volumeName } = (await wait('the PVC is known', readClaim)).spec;
   await cutWhen(
     t,
-    'the claim is held',
+    'the PVC is held',
     async () => (await readClaim()).metadata.annotations['trivet/restore'],
   );
-  await cutWhen(t, 'the claim is switched', async () => (await readClaim()).spec.volumeName !== volumeName);
+  await cutWhen(t, 'the PVC is switched', async () => (await readClaim()).spec.volumeName !== volumeName);
   await cutWhen(t, 'the old release is applied', async () => (await readState())?.dataReturn === undefined);
   await wait('the undo has ended', async () => ((await readState())?.trial === null ? true : null));
   for (const client of clients) client.returnTo(snapshots?.madeAt ?? '');
@@ -149,7 +149,7 @@ await t.test('a failed migration goes back by its rule', { timeout }, async (t) 
     { number: 2, name: 'db-2', migrates: true, hasCrashingWeb: true },
     { ...rules, undoData: true },
   );
-  await cutWhen(t, 'the claim is read', isAtStep('read'));
+  await cutWhen(t, 'the PVC is read', isAtStep('read'));
   await cutWhen(t, 'the snapshot is written', isAtStep('fill'));
   await untilApplied();
   await cutWhen(t, 'the snapshot has just been completed', async () => true);

@@ -70,8 +70,8 @@ export async function restoreSite(
     get('-n', 'kube-system', 'secret/backup', '-o', 'json'),
   );
   t.equal(atob(JSON.parse(secret).data.AWS_SECRET_ACCESS_KEY), bucketKey.AWS_SECRET_ACCESS_KEY);
-  await patiently('the claims have volumes', async () => (await get('pvc')).includes('Bound') || null);
-  await patiently('the claims have their files', async () => {
+  await patiently('the PVCs have volumes', async () => (await get('pvc')).includes('Bound') || null);
+  await patiently('the PVCs have their files', async () => {
     const orders = await get(
       '-n',
       'kube-system',

@@ -39,10 +39,10 @@ export async function takeReleases(root: Test, count: 1 | 3): Promise<ShopVisito
     for (const system of systems) t.has(system, { version: '2', state: 'good' });
     await expectRecords(t, visitor, 2);
   });
-  await step('a bad release is undone, and its machine returns', async (t) => {
+  await step('a bad release is rolled back, and its machine returns', async (t) => {
     await t.rejects(
       install(bad),
-      /ended with 1.*(Version 3 failed on this site|shop 3 (is being|was) undone)/s,
+      /ended with 1.*(Version 3 failed on this site|shop 3 (is being|was) rolled back)/s,
     );
     const wait = { what: 'all machines run release 2', limitSeconds: 5_400, pauseMilliseconds: 10_000 };
     const systems = await waitUntil(wait, async () => {

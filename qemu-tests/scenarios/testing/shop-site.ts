@@ -50,7 +50,7 @@ export async function createClaim(node: SiteNode, directory: string, count: numb
     file,
     JSON.stringify({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'ledger' }, spec }),
   );
-  await patiently('the claim exists', () => node.kubectl('apply', '--validate=false', '-f', file), noAnswer);
+  await patiently('the PVC exists', () => node.kubectl('apply', '--validate=false', '-f', file), noAnswer);
 }
 
 export async function expectRecords(t: Test, visitor: ShopVisitor, version: number): Promise<void> {

@@ -269,7 +269,7 @@ export class Upkeep {
     const { clusterName, dataDirectory, restart } = this.#parts;
     const warnings = [
       'The datastore is damaged, so the new cluster has only the objects and settings of its recipe. With a backup, use "trivet restore FILE --without-volumes" instead.',
-      'Each volume returns to the claim with its former namespace and name.',
+      'Each volume returns to the PVC with its former namespace and name.',
     ];
     const plan = {
       clusterName,

@@ -41,7 +41,7 @@ const operations: Readonly<Record<string, (client: AdminClient, input: Input, id
       print(input, answer, [
         ...(rows.length > 0
           ? alignColumns([['CLAIM', 'SAVED', 'BACKUP', 'SIZE', 'VERIFIED'], ...rows])
-          : ['There are no claims.']),
+          : ['There are no PVCs.']),
         ...answer.claims.flatMap(({ claim, leftOut }) => (leftOut ? `left out: ${claim}: ${leftOut}` : [])),
         ...answer.warnings.map((text) => `warning: ${text}`),
       ]);

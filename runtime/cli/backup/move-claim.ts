@@ -11,16 +11,16 @@ export async function moveCommand(agent: () => AgentAddress, input: Input): Prom
   const claim = claimIn(input);
   const destination = destinationOf(input);
   if (!Object.values(destination).some(Boolean))
-    throw usageError('Say where the claim goes: --to-node NAME, --to-disk NAME or --to-class NAME.');
+    throw usageError('Say where the PVC goes: --to-node NAME, --to-disk NAME or --to-class NAME.');
   const { notes } = await withAgent(agent(), (client) =>
     client.request('volumes.move', { claim, ...destination }, { ...noLimit, onEvent: stepPrinter(input) }),
   );
-  print(input, { claim, moved: true, notes }, [`The claim ${claim} is moved.`, ...notes]);
+  print(input, { claim, moved: true, notes }, [`The PVC ${claim} is moved.`, ...notes]);
 }
 
 export function claimIn({ args: [, claim = ''] }: Input): string {
   if (/^[a-z0-9][a-z0-9-]*\/[a-z0-9][a-z0-9.-]*$/.test(claim)) return claim;
-  throw usageError('Name the claim as NAMESPACE/CLAIM, as "trivet volumes" shows it.');
+  throw usageError('Name the PVC as NAMESPACE/PVC, as "trivet volumes" shows it.');
 }
 
 export function destinationOf(input: Input): Destination {

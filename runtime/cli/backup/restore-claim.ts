@@ -65,8 +65,8 @@ export async function restoreClaim(
   const source = result?.source ? describeSource(result.source) : 'the backup';
   print(input, { claim: as, ...result, plan }, [
     result?.state === 'restored'
-      ? `The claim ${as} is restored from ${source}.`
-      : `The claim ${as} gets a new volume with the files of ${source} when a pod needs it. The pod waits for the files.`,
+      ? `The PVC ${as} is restored from ${source}.`
+      : `The PVC ${as} gets a new volume with the files of ${source} when a pod needs it. The pod waits for the files.`,
     ...(result?.notes ?? []),
   ]);
 }

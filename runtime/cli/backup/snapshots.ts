@@ -14,7 +14,7 @@ export async function snapshotCommand(agent: () => AgentAddress, input: Input): 
     const params = { snapshot: claim, confirm: input.text('confirm') ?? '' };
     const answer = await withAgent(agent(), (client) => client.request('volumes.revert', params, options));
     return print(input, answer, [
-      ...answer.claims.map((one) => `The claim ${one} is reverted.`),
+      ...answer.claims.map((one) => `The PVC ${one} is reverted.`),
       ...answer.notes,
     ]);
   }

@@ -42,16 +42,16 @@ export const accessCommands: readonly Command[] = [
     name: 'ca',
     group: 'access',
     takes: '<operation>',
-    summary: 'Show or replace the authority that signs the nodes’ certificates',
+    summary: 'Show or replace the CA that signs the nodes’ certificates',
     operations: {
-      status: 'Show the authority',
-      rotate: 'Replace the authority; the earlier one stays valid during the overlap',
+      status: 'Show the CA',
+      rotate: 'Replace the CA; the earlier one stays valid during the overlap',
       retire: 'End the overlap now: earlier kubeconfigs become invalid',
     },
     options: [
       ...onlyFor(
         ['rotate'],
-        ['--overlap <time>', 'How long the earlier authority stays valid: 0, 12h, 30d (default: 7d)'],
+        ['--overlap <time>', 'How long the earlier CA stays valid: 0, 12h, 30d (default: 7d)'],
       ),
       json,
       ...nodeOptions,
@@ -90,7 +90,7 @@ export const accessCommands: readonly Command[] = [
     group: 'applications',
     summary: 'Create a kubeconfig for kubectl, with a certificate from the cluster’s CA',
     details:
-      'Each kubeconfig has its own key, and can be revoked alone. Without --user, it allows everything to a full operator, and viewing to the others. With --user, it is for a colleague, who has a role until you revoke it.',
+      'Each kubeconfig has its own key, and can be revoked alone. Without --user, it allows everything to a full operator, and viewing to the others. With --user, it is for a user, who has a role until you revoke it.',
     options: [
       ...remoteOptions,
       withRule(
@@ -102,11 +102,11 @@ export const accessCommands: readonly Command[] = [
         ['--merge', 'Add the cluster to the kubeconfig that kubectl uses (KUBECONFIG, or ~/.kube/config)'],
         { ignoredWith: ['--revoke'] },
       ),
-      ['--user <name>', 'Create the kubeconfig for this colleague'],
+      ['--user <name>', 'Create the kubeconfig for this user'],
       withRule(
         [
           '--role <role>',
-          'The colleague’s role: view, edit, admin, cluster-admin, or another ClusterRole',
+          'The user’s role: view, edit, admin, cluster-admin, or another ClusterRole',
           'view',
         ],
         { needs: ['--user'] },
@@ -120,11 +120,11 @@ export const accessCommands: readonly Command[] = [
       withRule(
         [
           '--revoke <name>',
-          'Refuse the kubeconfig of this colleague, or with this ID, and end its connections',
+          'Refuse the kubeconfig of this user, or with this ID, and end its connections',
         ],
         { excludes: ['--user'] },
       ),
-      withRule(['--list', 'Show the colleagues with their roles, and the kubeconfigs of operators'], {
+      withRule(['--list', 'Show the users with their roles, and the kubeconfigs of operators'], {
         excludes: ['--user', '--revoke', '--out', '--merge'],
       }),
       ['--api-port <port>', 'The port of the Kubernetes API on the nodes', 6443],

@@ -23,7 +23,7 @@ export const backupCommands: readonly Command[] = [
     name: 'backup',
     group: 'data',
     takes: '<file>',
-    summary: 'Write the datastore, the volumes and the loaded images to FILE',
+    summary: 'Write one backup to FILE, with the datastore, the volumes and the loaded images',
     details: 'Pods with volumes are frozen for a moment. Without a quorum, only the datastore is saved.',
     options: [
       ['--force', 'Replace FILE if it exists'],
@@ -46,11 +46,11 @@ export const backupCommands: readonly Command[] = [
     name: 'backups',
     group: 'data',
     takes: '[operation] [id]',
-    summary: 'List, make and check the backups of the addon backup',
+    summary: 'List, make and check the scheduled backups in the repository of the addon backup',
     operations: {
       list: 'List the backups, the newest first',
       'show [ID]': 'Show what a backup contains and leaves out',
-      status: 'Show when each claim was last saved and verified',
+      status: 'Show when each PVC was last saved and verified',
       run: 'Make a backup now, verify a part of the repository, and repair damage',
       check: 'Read and verify all data of the repository',
       'password [FILE]':
@@ -66,9 +66,9 @@ export const backupCommands: readonly Command[] = [
     name: 'restore',
     group: 'data',
     takes: '[file]',
-    summary: 'Restore a site on a blank machine, or one namespace or claim',
+    summary: 'Restore a backup: a whole site on a blank machine, or one namespace or PVC',
     details:
-      'It shows its plan first. Without FILE and --from, a namespace or claim comes from the repository of the addon backup.',
+      'It shows its plan first. Without FILE and --from, a namespace or PVC comes from the repository of the addon backup.',
     options: [
       withRule(['--confirm <name>', "The cluster's name (cluster.name), to confirm"], {
         ignoredWith: ['--check'],
@@ -90,16 +90,16 @@ export const backupCommands: readonly Command[] = [
       withRule(
         [
           '--namespace <name>',
-          'Restore only this namespace, with its objects and claims, in the running cluster',
+          'Restore only this namespace, with its objects and PVCs, in the running cluster',
         ],
         { excludes: ['--claim'] },
       ),
-      ['--claim <namespace/name>', 'Restore only this claim, in the running cluster'],
-      withRule(['--as <name>', 'Restore the claim under this NAME or NAMESPACE/NAME'], {
+      ['--claim <namespace/name>', 'Restore only this PVC, in the running cluster'],
+      withRule(['--as <name>', 'Restore the PVC under this NAME or NAMESPACE/NAME'], {
         needs: ['--claim'],
       }),
-      withRule(['--to-class <name>', 'Restore the claim into this StorageClass'], { needs: ['--claim'] }),
-      withRule(['--to-node <name>', 'Restore the claim on this node'], { needs: ['--claim'] }),
+      withRule(['--to-class <name>', 'Restore the PVC into this StorageClass'], { needs: ['--claim'] }),
+      withRule(['--to-node <name>', 'Restore the PVC on this node'], { needs: ['--claim'] }),
       withRule(['--identity <file>', 'Open an encrypted FILE with this key of age-keygen'], {
         needs: ['FILE'],
       }),
@@ -121,7 +121,7 @@ export const backupCommands: readonly Command[] = [
         ],
         { excludes: ['--claim', '--from'], ignoredWith: ['--check'] },
       ),
-      withRule(['--without-volumes', 'Restore only the datastore; claims keep the volumes that they had'], {
+      withRule(['--without-volumes', 'Restore only the datastore; PVCs keep the volumes that they had'], {
         excludes: ['--claim'],
         ignoredWith: ['--check'],
       }),

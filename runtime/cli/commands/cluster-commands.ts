@@ -70,7 +70,7 @@ export const clusterCommands: readonly Command[] = [
     name: 'nodes',
     group: 'members',
     takes: '[operation] [node]',
-    summary: 'Show the members, and approve or refuse machines that are waiting to join',
+    summary: 'Show the nodes, and approve or refuse machines that are waiting to join',
     operations: {
       '': 'Show all members and waiting machines',
       'approve NODE': 'Let a waiting machine join',

@@ -50,7 +50,7 @@ export const dataCommands: readonly Command[] = [
   {
     name: 'recover',
     group: 'data',
-    summary: 'After a lost quorum: let this node continue alone with its data, as a new cluster',
+    summary: 'After a lost quorum: let this node continue alone, without a backup, as a new cluster',
     options: [
       ['--confirm <name>', "The cluster's name, to confirm; without it nothing is done"],
       json,

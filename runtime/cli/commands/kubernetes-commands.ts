@@ -5,7 +5,7 @@ export const kubernetesCommands: readonly Command[] = [
   {
     name: 'upgrade-kubernetes',
     group: 'updates',
-    summary: 'Switch an existing cluster to the newest release of Kubernetes',
+    summary: 'Switch an existing cluster to the newest version of Kubernetes',
     details: 'First lists the objects and roles that would stop working. Running containers do not restart.',
     options: [
       ['--confirm <name>', 'The cluster’s name, to confirm; without it nothing is done'],

@@ -137,7 +137,7 @@ export const machineCommands: readonly Command[] = [
     name: 'update',
     group: 'updates',
     takes: '<operation> [file]',
-    summary: 'Install a version of the system, and show the versions of a machine',
+    summary: 'Install an A/B update of the system, or roll back a release of the application',
     operations: {
       'install [FILE]': 'Install an update from a file or disk, and restart into it',
       status: 'Show the versions in the machine’s two slots, and the updates of the cluster',
@@ -146,10 +146,10 @@ export const machineCommands: readonly Command[] = [
       resume: 'Let the cluster update itself again',
       'pin VERSION': 'Keep the cluster from installing versions above VERSION',
       unpin: 'Remove the pin, so that the cluster installs every new version',
-      'rollback [LIST]':
-        'Return to the previous release of the application. LIST is image, fleet or a source',
-      'accept [LIST]': 'Let a release of the application pass its trial as it is',
-      'retry [LIST]': 'Give a failed release of the application another trial',
+      'rollback [ORIGIN]':
+        'Roll back the application’s release, but not the system. ORIGIN is image, fleet or a manifest source',
+      'accept [ORIGIN]': 'Let a release of the application pass its trial as it is',
+      'retry [ORIGIN]': 'Give a failed release of the application another trial',
     },
     internalOperations: {
       confirm: 'Decide whether a version has passed its trial (runs at every start)',
@@ -180,7 +180,7 @@ export const machineCommands: readonly Command[] = [
       ...onlyFor(
         ['rollback'],
         ['--force', 'Roll back although a Job of the release has run'],
-        withRule(['--with-data', 'Also turn the claims back to their snapshots from before the release'], {
+        withRule(['--with-data', 'Also roll the PVCs back to their snapshots from before the release'], {
           excludes: ['--force'],
         }),
       ),

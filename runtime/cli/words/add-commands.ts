@@ -33,7 +33,7 @@ function allOptions({ options, internalOptions = [] }: Command) {
   return distinctOptions([...options, ...internalOptions]);
 }
 
-/** @param about one line about the program */
+/** @param about the text before the list of commands */
 export function setHelp(cli: CAC, about: string, commands: readonly Command[]): void {
   cli.help(() => {
     const name = cli.matchedCommand?.name;

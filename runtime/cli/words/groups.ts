@@ -2,7 +2,7 @@
 
 const titles = {
   local: 'A cluster on this computer',
-  images: 'Build and write images',
+  images: 'Build and write system images',
   diagnosis: 'See what is wrong',
   applications: 'Run applications',
   data: 'Keep and restore data',

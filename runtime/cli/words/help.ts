@@ -13,7 +13,8 @@ const maxOverviewExamples = 4;
 
 const programFooter = `Commands find a cluster on this computer. For a site, add --server ADDRESS or --cluster NAME.
 Options and examples of a command: trivet COMMAND --help
-Version of this program: trivet --version`;
+Version of this program: trivet --version
+Manual: docs/README.md in Trivet's package or sources`;
 
 /** Lists the commands that people use. */
 export function formatProgramHelp(about: string, commands: readonly Command[]): string {

@@ -117,5 +117,5 @@ export function findSavedVolume({ volumes, leftOut }: Manifest, key: string): Sa
   const reason =
     leftOut.find((one) => claimKey(one) === key)?.reason ??
     `it has ${volumes.map(claimKey).join(', ') || 'no volumes'}`;
-  throw new Error(`The backup does not have the claim ${key} (${reason}): choose another claim or backup.`);
+  throw new Error(`The backup does not have the PVC ${key} (${reason}): choose another PVC or backup.`);
 }

@@ -108,7 +108,7 @@ export function planCopies(volumes: readonly SavedVolume[], isChosen: boolean): 
 /** Says what becomes of the claims that a restored site gets no files for. */
 export function planMissingData(manifest: Manifest | null): readonly PlanItem[] {
   if (manifest === null)
-    return [{ topic: 'no data', text: 'no claim gets files; each needs the volume that it had' }];
+    return [{ topic: 'no data', text: 'no PVC gets files; each needs the volume that it had' }];
   const fates = {
     empty: 'starts empty',
     foreign: 'keeps its volume, which the backup lacks',

@@ -40,7 +40,7 @@ export function planTeam(situation: TeamSituation, change: TeamChange): TeamReco
   // Kubeconfigs have a limit of their own, and must not keep a new operator out.
   const counted = isRemoval ? next : { ...next, kubeconfigs: undefined };
   if (JSON.stringify(counted).length >= maxTeamCharacters / (isRemoval ? 1 : 2))
-    throw refusal('The list of present and former operators and colleagues is full. Use api.oidc');
+    throw refusal('The list of present and former operators and users is full. Use api.oidc');
   return next;
 }
 

@@ -117,7 +117,7 @@ export class TeamDuty {
   problems(): readonly Problem[] {
     const { team, settings } = this.#context.settings.now;
     const ignored = [
-      ...(team.serial > 0 ? ['the changes of operators and colleagues'] : []),
+      ...(team.serial > 0 ? ['the changes of operators and users'] : []),
       ...Object.keys(settings).filter((key) => partOf(key) === 'access'),
     ];
     return this.#others().flatMap(({ name, report }) => {

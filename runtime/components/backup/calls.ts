@@ -11,7 +11,7 @@ import { orderSchema } from './restore/orders.ts';
 /** The API has validated the other fields. */
 const claimSchema = z.custom<ApiObject>(
   (claim) => ['namespace', 'name'].every((field) => stringAt(claim, 'metadata', field) !== ''),
-  'is not a claim',
+  'is not a PVC',
 );
 
 const saveJobSchema = z.object({

@@ -4,7 +4,7 @@ import { dashboard } from '../../config/addons/dashboard.ts';
 import type { AddonNeeds } from '../../config/addons/needs.ts';
 
 export const needs = {
-  memory: { mebibytes: 6, remark: 'without a visitor' },
+  memory: { mebibytes: 6, remark: 'without a client' },
   ports: [
     {
       number: dashboard.settings.port.default,

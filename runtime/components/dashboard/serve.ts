@@ -105,7 +105,7 @@ function viewServer({ sessions, views, hasQuorum }: ServeOptions): HttpHandler {
     if (view === undefined) throw new ApiError('NotFound', 'There is no such page.');
     const pool = grant.credential === null ? 'operators' : 'users';
     if (running[pool] >= maxRunningViews)
-      throw new ApiError('TooManyRequests', 'The machine is busy with other visitors.');
+      throw new ApiError('TooManyRequests', 'The machine is busy with other clients.');
     running[pool] += 1;
     try {
       if (await isRevoked(grant)) {

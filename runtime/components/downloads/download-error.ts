@@ -40,7 +40,7 @@ export function connectionError(
   whereToTrust = '"certificates" in the recipe',
 ): DownloadError {
   const advice = remedyOf(error, {
-    authority: `check the server’s certificate, or add its authority to ${whereToTrust}`,
+    authority: `check the server’s certificate, or add its CA to ${whereToTrust}`,
     otherwise: 'check the URL and the network',
   });
   return new DownloadError(`The connection to ${origin} fails (${reasonOf(error)}): ${advice}.`);

@@ -45,5 +45,5 @@ const fullShare = 0.95;
 /** Returns null while HAProxy has room for new visitors. */
 export function explainFull(load: ProxyLoad | null): string | null {
   if (load === null || !(load.connections >= load.limit * fullShare)) return null;
-  return `The ingress is at its limit of ${load.limit} connections, so new visitors of all hosts wait. Find the application that keeps them open, or raise the limit: trivet enable ingress --set maxConnections=NUMBER`;
+  return `The ingress is at its limit of ${load.limit} connections, so new clients of all hosts wait. Find the application that keeps them open, or raise the limit: trivet enable ingress --set maxConnections=NUMBER`;
 }

@@ -63,8 +63,8 @@ export async function start(context: ComponentContext): Promise<RunningComponent
 function loadMetrics(load: ProxyLoad | null) {
   if (load === null) return [];
   return [
-    gauge('trivet_ingress_connections', 'Open connections of visitors.', load.connections),
-    gauge('trivet_ingress_max_connections', 'Further visitors wait.', load.limit),
+    gauge('trivet_ingress_connections', 'Open connections of clients.', load.connections),
+    gauge('trivet_ingress_max_connections', 'Further clients wait.', load.limit),
   ];
 }
 

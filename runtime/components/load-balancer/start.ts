@@ -64,7 +64,7 @@ export function start(context: ComponentContext): RunningComponent {
     ],
     details: () =>
       entries().length === 0
-        ? ['Services get the nodes’ own addresses; for floating ones: --set addresses=FIRST-LAST']
+        ? ['Services get the nodes’ own addresses; for virtual IPs: --set addresses=FIRST-LAST']
         : keeper.held().map((one) => `${one} is at ${nodeName()} for ${services?.at(one).join(', ')}`),
     stop: async (reason) => {
       const leaves = reason === 'shutdown' && keeper.held().length > 0 && (await isShuttingDown());

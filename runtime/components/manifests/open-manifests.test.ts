@@ -33,7 +33,7 @@ t.test('the manifests and sources of the highest version apply, whichever machin
   await old.isQuiet();
   // The API refuses a name with a capital letter.
   await openMachine('n4', { version: '3', maps: ['v3X'] });
-  await old.warns(/^The release of kitchen 3 was undone.* ConfigMap default\/v3X is not applied.*lowercase/);
+  await old.warns(/^The release of kitchen 3 was rolled back.* ConfigMap default\/v3X is not applied.*lowercase/);
 });
 
 t.test('the cluster follows a private branch, and a failure changes nothing', async (t) => {
@@ -117,7 +117,7 @@ t.test('each source prunes only its own objects, and two sources do not overwrit
   });
   set(pinned('first', 'empty', '# nothing'), pinned('second', 'bad', mapOf('a/b')));
   await machine.warns(/"first" stay as they are: There are no objects/);
-  await machine.warns(/was undone.* is not applied.*a\/b/);
+  await machine.warns(/was rolled back.* is not applied.*a\/b/);
   set();
   await machine.isQuiet();
   t.equal(await maps(), 'a=1 b=1 both=2', 'the objects of a removed source stay');

@@ -180,7 +180,7 @@ class ReleaseFollower {
     await labelDroppedClaims(this.#options.client, applied.list.objects, objects).catch((error: unknown) =>
       this.#context.log.warn(
         { error: messageOf(error) },
-        'the claims that a release drops were not labelled',
+        'the PVCs that a release drops were not labelled',
       ),
     );
   }

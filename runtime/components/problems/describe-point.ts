@@ -58,17 +58,17 @@ function explain({ kind, namespace, name, pods, cause, claim }: PointFacts): rea
   switch (cause) {
     case 'localClaim':
       return [
-        `its claim ${claim} is only there`,
+        `its PVC ${claim} is only there`,
         `With the addon storage: trivet volumes move ${namespace}/${claim} --to-class replicated`,
       ];
     case 'oneCopy':
       return [
-        `its claim ${claim} has no second current copy`,
+        `its PVC ${claim} has no second current copy`,
         'See what the other copy needs: trivet volumes',
       ];
     case 'driverDisk':
       return [
-        `the disk of its claim ${claim} waits for that machine`,
+        `the disk of its PVC ${claim} waits for that machine`,
         'After a loss, the problem VolumeHeld has the command that frees the disk.',
       ];
     case 'tied':
@@ -90,7 +90,7 @@ function explain({ kind, namespace, name, pods, cause, claim }: PointFacts): rea
           : 'To spread them, delete one of them.',
       ];
     case 'sharedClaim':
-      return [`all its ${pods} ready pods are there, because they share the claim ${claim}`, ''];
+      return [`all its ${pods} ready pods are there, because they share the PVC ${claim}`, ''];
     case 'onePod':
       return ['its only ready pod is there', ''];
   }

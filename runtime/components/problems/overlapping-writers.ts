@@ -9,7 +9,7 @@ export function overlappingWriters({ deployments }: Pick<Workloads, 'deployments
     if (claim === undefined) return [];
     const { namespace = '', name } = deployment.metadata ?? {};
     const subject = `Deployment ${namespace}/${name}`;
-    const title = `At each change of ${subject}, its old and its new pod both write to the claim ${claim}.`;
+    const title = `At each change of ${subject}, its old and its new pod both write to the PVC ${claim}.`;
     return problemOf('WritersOverlap', subject, { namespace, title, advice: overlapAdvice });
   });
 }

@@ -37,7 +37,7 @@ export function start(context: ComponentContext): RunningComponent {
       return [...lines].map(([, id, name, volumes]) =>
         problemOf('MachineHasData', `Node ${name}`, {
           title: `${name} was replaced, but stays a member because it has the data of ${volumes}.`,
-          advice: `Move its disk to a running machine, or restore the claims from a backup. Remove it only when it is switched off. To give the data up: trivet remove-node ${id}`,
+          advice: `Move its disk to a running machine, or restore the PVCs from a backup. Remove it only when it is switched off. To give the data up: trivet remove-node ${id}`,
         }),
       );
     },

@@ -54,5 +54,5 @@ export function setbacksOf({ setbacks }: RolloutState, { node, version }: Subjec
 }
 
 export function explainSetback({ node, version, cause }: Setback): string {
-  return `${node} has fallen back from version ${version}, and tries it again later. ${causes[cause].reason}`;
+  return `${node} has rolled back from version ${version}, and tries it again later. ${causes[cause].reason}`;
 }

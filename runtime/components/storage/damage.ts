@@ -89,8 +89,8 @@ export function explainDamage(record: VolumeRecord, damage: Damage, title: strin
     case 'otherIsOlder':
       return `Its file system is damaged on ${own}, and the copy on ${other} lacks the newest writes. Both are kept. Use the older copy with "${accept(other)}", or ${repair}`;
     case 'bothDamaged':
-      return `Its file system is damaged on ${own} and on ${other}, in different ways. Both copies are kept. Restore the claim from a backup under another name (--as), or choose either copy, and ${repair}`;
+      return `Its file system is damaged on ${own} and on ${other}, in different ways. Both copies are kept. Restore the PVC from a backup under another name (--as), or choose either copy, and ${repair}`;
     default:
-      return `Its file system is damaged, and the repair on ${own} has not brought the volume's folder back. Restore the claim from a backup under another name (--as), or go on with the files that are left: ${accept(own)}`;
+      return `Its file system is damaged, and the repair on ${own} has not brought the volume's folder back. Restore the PVC from a backup under another name (--as), or go on with the files that are left: ${accept(own)}`;
   }
 }

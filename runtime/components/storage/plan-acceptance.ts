@@ -36,7 +36,7 @@ export function planAcceptance(choice: Choice): PlannedAcceptance {
   if (copy.problem !== '') throw refusal(`The copy on ${node} is unusable: ${copy.problem}.`);
   if (copy.state !== 'outdated')
     throw refusal(
-      `${node} has reported no complete copy. If that stays so, restore the claim from a backup.`,
+      `${node} has reported no complete copy. If that stays so, restore the PVC from a backup.`,
     );
   const others = record.copies.flatMap((one) => (one.node === node ? [] : one.node)).join(' and ');
   const isDamaged = heldDamageOf(record) !== null;

@@ -17,6 +17,6 @@ export async function requireVolume(
   const volume = named.find((one) => !isReleased(one)) ?? named[0] ?? null;
   const record = recordOf(volume);
   if (volume === null || record === null)
-    throw new AdminRefusal('notFound', `The claim ${title} has no replicated volume: see trivet volumes.`);
+    throw new AdminRefusal('notFound', `The PVC ${title} has no replicated volume: see trivet volumes.`);
   return { volume, record };
 }

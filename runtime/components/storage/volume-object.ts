@@ -20,7 +20,7 @@ export function originOf(clusterId: string, { metadata }: ApiObject): string {
   return `${clusterId}/${metadata.uid}`;
 }
 
-/** Returns `NAMESPACE/CLAIM`, or the volume's own name if it has no claim. */
+/** Returns `NAMESPACE/PVC`, or the volume's own name if it has no claim. */
 export function titleOf(volume: ApiObject): string {
   const [namespace, name] = ['namespace', 'name'].map((key) => stringAt(volume, 'spec', 'claimRef', key));
   return name ? `${namespace}/${name}` : (volume.metadata.name ?? '');

@@ -107,7 +107,7 @@ function describeUnclaimed(volume: ApiObject, members: Members): VolumeView {
 function adviseUnclaimed(volume: ApiObject): string {
   const { namespace, name, uid } = (volume as PersistentVolume).spec?.claimRef ?? {};
   if (!name || !(isLocalVolume(volume) || replicationOf(volume))) return '';
-  if (!uid) return `It is reserved for the claim ${namespace}/${name}.`;
+  if (!uid) return `It is reserved for the PVC ${namespace}/${name}.`;
   return `To use the former data of ${namespace}/${name} again: trivet volumes bring-back ${keyOf(volume)}`;
 }
 
@@ -175,10 +175,10 @@ function unboundHealth(phase: string | undefined, isUsed: boolean): Health {
     return health(
       'critical',
       'Lost',
-      'Its PersistentVolume was deleted. Use "trivet volumes bring-back", restore it from a backup, or delete the claim to begin with an empty one.',
+      'Its PersistentVolume was deleted. Use "trivet volumes bring-back", restore it from a backup, or delete the PVC to begin with an empty one.',
     );
   return isUsed
-    ? health('warning', 'Pending', 'It has no volume yet. The events of the claim and of its pod say why.')
+    ? health('warning', 'Pending', 'It has no volume yet. The events of the PVC and of its pod say why.')
     : health('neutral', 'Waits for a pod');
 }
 

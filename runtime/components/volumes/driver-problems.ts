@@ -125,8 +125,8 @@ function unansweredClaim(claim: ApiObject): Problem | null {
   const { namespace = '', name } = claim.metadata;
   if (awaitedProvisionerOf(claim) === '' || isSet(claim.metadata, 'deletionTimestamp')) return null;
   return problemOf('VolumeNotProvisioned', `Volume ${keyOf(claim)}`, {
-    title: `The claim ${keyOf(claim)} gets no volume.`,
-    advice: `Check that the provisioner of the class ${stringAt(claim, 'spec', 'storageClassName')} is installed and runs. The claim's events have its errors.`,
+    title: `The PVC ${keyOf(claim)} gets no volume.`,
+    advice: `Check that the provisioner of the class ${stringAt(claim, 'spec', 'storageClassName')} is installed and runs. The PVC's events have its errors.`,
     command: `kubectl -n ${namespace} describe pvc ${name}`,
     namespace,
   });

@@ -10,18 +10,18 @@ export const ingress = {
     address: {
       default: '',
       meaning:
-        'The floating address to request from the addon `load-balancer`. Without it, that addon chooses one.',
+        'The virtual IP to request from the addon `load-balancer`. Without it, that addon chooses one.',
       validate: (text: string) => (text === '' ? null : validateFloatingAddress(text)),
     },
     maxConnections: {
       default: 1000,
       range: [10, 100_000],
-      meaning: 'How many connections of visitors a node serves at a time. Further visitors wait.',
+      meaning: 'How many connections of clients a node serves at a time. Further clients wait.',
     },
     timeoutSeconds: {
       default: 60,
       range: [1, 86_400],
-      meaning: 'How long an application or a visitor may stay silent during a request.',
+      meaning: 'How long an application or a client may stay silent during a request.',
     },
     maxHeaderKilobytes: {
       default: 32,
@@ -36,7 +36,7 @@ export const ingress = {
       validate: (ranges: readonly string[]) =>
         ranges.every(isProxyRange)
           ? null
-          : 'must be addresses or ranges, such as 192.0.2.0/24; /0 would let every visitor choose an address',
+          : 'must be addresses or ranges, such as 192.0.2.0/24; /0 would let every client choose an address',
     },
   },
 } satisfies AddonDescription;

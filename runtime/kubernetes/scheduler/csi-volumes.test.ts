@@ -278,7 +278,7 @@ await t.test(
     const names = ['x', 'y', 'z'];
     for (const name of names) await addPod(name, 'many');
     await addClaim('many', 'ReadWriteMany', 'replicated');
-    await untilEvent('SharedVolume All pods of the claim "many"');
+    await untilEvent('SharedVolume All pods of the PVC "many"');
     await pass(3);
     const placed = await Promise.all(names.map((name) => client.get(ref(pods, name))));
     t.match(placed.map(({ spec }) => spec?.nodeName).join(''), /^(aaa|fff)$/);

@@ -25,13 +25,13 @@ export function explainVolumes({ namespace, claims }: PodFacts, cluster: Snapsho
       return [{ type: 'Warning', reason: 'ClaimLost', message: explainLoss(volume) }];
     const [node] = volume === null ? cluster.nodesOfClaim(namespace, name) : [nodeOfVolume(volume)];
     if (!node) return [];
-    const message = `The data of the claim "${name}" is on the node ${node}. The pod runs only there, and waits while this node is unavailable.`;
+    const message = `The data of the PVC "${name}" is on the node ${node}. The pod runs only there, and waits while this node is unavailable.`;
     return [{ type: 'Normal', reason: 'LocalVolume', message } as const];
   });
 }
 
 function explainSharing(name: string, [node]: ReadonlySet<string>): EventText[] {
   if (node === undefined) return [];
-  const message = `All pods of the claim "${name}" run on one node, now ${node}, because a replicated volume has one writer. If this pod does not fit there, remove its required anti-affinity or spreading, delete the other pods so that all move, or use an NFS volume.`;
+  const message = `All pods of the PVC "${name}" run on one node, now ${node}, because a replicated volume has one writer. If this pod does not fit there, remove its required anti-affinity or spreading, delete the other pods so that all move, or use an NFS volume.`;
   return [{ type: 'Normal', reason: 'SharedVolume', message }];
 }

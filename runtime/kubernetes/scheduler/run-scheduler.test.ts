@@ -190,6 +190,6 @@ t.test('runScheduler says that a local volume ties a pod to its node', async (t)
         (one) => one.reason === 'LocalVolume' && stringAt(one, 'involvedObject', 'name') === name,
       );
     });
-    t.match(event.message, /^The data of the claim "data" is on the node n1\. The pod runs only there/);
+    t.match(event.message, /^The data of the PVC "data" is on the node n1\. The pod runs only there/);
   }
 });

@@ -71,7 +71,7 @@ function mountedDiskWarnings(name: string, directory: string): readonly string[]
     const { bavail, blocks, bsize } = statfsSync(directory);
     if (bavail >= blocks * minFree.share || bavail * bsize >= minFree.bytes) return [];
     return [
-      `The disk "${name}" is nearly full. Delete data on it: "trivet volumes" shows the use of each claim.`,
+      `The disk "${name}" is nearly full. Delete data on it: "trivet volumes" shows the use of each PVC.`,
     ];
   } catch (error) {
     return [

@@ -90,7 +90,7 @@ function findObstacle({ disk: rule, minDiskBytes }: Rules, disk: FoundDisk): str
   if (disk.kinds.includes('usb') && rule.kind !== 'usb')
     return 'is taken only with "kind: usb" or by its serial';
   // After the system's disk has died, a forgotten stick must not erase the volumes.
-  return 'uuid' in disk.content ? 'is a further disk of Trivet, and is taken only by its serial' : null;
+  return 'uuid' in disk.content ? 'is an additional disk of Trivet, and is taken only by its serial' : null;
 }
 
 function refuse(reason: string): InstallationStep {

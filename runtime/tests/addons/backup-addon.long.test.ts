@@ -55,7 +55,7 @@ t.test('the addon backup', { skip: withNodes.skip || withSeaweed.skip, timeout }
     t.notMatch(await trivet('status'), /backup/);
   });
 
-  await step('a lost machine makes backups incomplete, and its claims are restored elsewhere', async (t) => {
+  await step('a lost machine makes backups incomplete, and its PVCs are restored elsewhere', async (t) => {
     await third.stop();
     await until('the node is offline', () =>
       kubectl(['wait', '--for=condition=Ready=Unknown', 'node/node-3']),

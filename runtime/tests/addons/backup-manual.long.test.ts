@@ -87,7 +87,7 @@ t.test('the examples of the manual', { skip: withNodes.skip || withMinio.skip, t
   await site.fill();
   let rows = 0;
 
-  await step('a file gives a copy of the claim, and replaces it', async (t) => {
+  await step('a file gives a copy of the PVC, and replaces it', async (t) => {
     rows = await underLoad(() => type(/^trivet backup shop\.backup$/));
     t.match(await type(/shop\.backup --check/), /complete and verified.*shop\/data-db-0.*frozen/s);
     await type(/--as before/);
@@ -127,7 +127,7 @@ t.test('the examples of the manual', { skip: withNodes.skip || withMinio.skip, t
     t.equal((await type(/copies\.json/)).trim(), atob(JSON.parse(password).data.password));
   });
 
-  await step('the bucket gives copies of the claim, and replaces it', async (t) => {
+  await step('the bucket gives copies of the PVC, and replaces it', async (t) => {
     await type(/--as yesterday/);
     await checkCopy(t, 'yesterday', rows);
     await command.output('enable storage');

@@ -60,7 +60,7 @@ t.test('backups go on', { ...withNodes, timeout }, async (t) => {
     }
   });
 
-  await step('an encrypted file restores a claim', async (t) => {
+  await step('an encrypted file restores a PVC', async (t) => {
     writeFileSync(path.join(paths.logs, 'words'), 'sesame\n');
     await trivet('backup sealed --passphrase-file words');
     await t.rejects(trivet('restore sealed --check'), /it is encrypted/);

@@ -82,7 +82,7 @@ t.test('a fleet of two sites', { skip: withNodes.skip || withSeaweed.skip, timeo
     t.equal(await rome.kubectl(values), 'pasta');
   });
 
-  await step('a revision whose settings crash an addon is undone and reported', async (t) => {
+  await step('a revision whose settings crash an addon is rolled back and reported', async (t) => {
     const rules = JSON.stringify(rulesOf({ trialSeconds: 20, stableSeconds: 10 }));
     const publish = (port: number, menu: string) => {
       write({
@@ -95,7 +95,7 @@ t.test('a fleet of two sites', { skip: withNodes.skip || withSeaweed.skip, timeo
     t.match(await publish(8443, 'pasta'), /^0 /);
     await untilPrints('fleet status', /2 healthy/);
     t.match(await publish(10_250, 'pizza'), /^0 /);
-    t.match(await untilPrints('fleet show rome', /was undone/), /was undone\..*dashboard/s);
+    t.match(await untilPrints('fleet show rome', /was rolled back/), /was rolled back\..*dashboard/s);
     await until('the addon runs', async () => /dashboard +running/.test(await onSite(rome, 'addons')), 90);
     t.equal(await rome.kubectl(['get', 'configmap', 'menu', '-o', 'jsonpath={..value}']), 'pasta');
     t.match(await publish(8444, 'pizza'), /^0 /);

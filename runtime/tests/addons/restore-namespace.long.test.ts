@@ -82,7 +82,7 @@ t.test('a namespace that kubectl has filled', { ...withNodes, timeout }, async (
     t.equal(await ask('SELECT count(*) FROM later'), '0');
   });
 
-  await step('a power cut starts no pod on an empty claim, and the repeated command finishes', async (t) => {
+  await step('a power cut starts no pod on an empty PVC, and the repeated command finishes', async (t) => {
     await kubectl(['delete', 'namespace', 'shop']);
     await apply(serviceOf('other', 30082, { clusterIP: taken }, 'default'));
     const running = command.start('restore file --namespace shop');
@@ -155,7 +155,7 @@ t.test('a namespace of the site’s manifests', { ...withNodes, timeout }, async
   const rows = await site.underLoad(() => command.output('backup file --strict'));
   t.match(await command.output('restore file --check'), /release: +the recipe \(\w+\) \(image\)/);
 
-  await step('the data of a newer release needs consent, except in a new claim', async (t) => {
+  await step('the data of a newer release needs consent, except in a new PVC', async (t) => {
     await release(1);
     for (const what of ['--claim shop/data-db-0', '--namespace shop'])
       t.match(await command.run(`restore file ${what} --confirm test`), {

@@ -90,7 +90,7 @@ spec: { replicas: "\${values.tills | number}" }
 
 function format(name: string, runs: readonly Awaited<ReturnType<typeof runCommand>>[]): string {
   const middle = (key: keyof (typeof runs)[0]): string => median(runs.map((run) => run[key])).toFixed(1);
-  return `${name}: ${middle('seconds')} s, processor ${middle('processorSeconds')} s, at most ${middle('mebibytes')} MiB resident`;
+  return `${name}: ${middle('seconds')} s, CPU ${middle('processorSeconds')} s, at most ${middle('mebibytes')} MiB resident`;
 }
 
 async function runCommand(fleet: SimulatedFleet, words: string, expected: string) {

@@ -39,7 +39,7 @@ export async function measureIdle(bench: Bench): Promise<Row[]> {
   };
   return [
     {
-      name: 'processor while idle',
+      name: 'CPU while idle',
       unit: '% of a core',
       better: 'lower',
       trivet: share('trivet'),

@@ -37,7 +37,7 @@ export async function measureSaturation(bench: Bench): Promise<Row[]> {
   return [
     only(`elections in ${seconds} s with every main thread saturated`, 'elections', 'lower', elections),
     only(
-      'main thread running or waiting for a processor, least busy member',
+      'main thread running or waiting for a CPU, least busy member',
       '%',
       'higher',
       Math.min(...busy),

@@ -22,7 +22,7 @@ import { pinToCore, type StartedPeer, startPeer } from './scheduler/peer.ts';
 const help = `Usage: npm run bench -- scheduler [OPTIONS]
 
 Creates pods in a cluster with many nodes, and measures how many pods per second get a node. The agent, with
-its API, datastore and scheduler, runs on one processor core. The client runs on the others.
+its API, datastore and scheduler, runs on one CPU core. The client runs on the others.
 A second figure leaves out the creation: all pods wait before the scheduler begins.
 
   --nodes N       number of nodes (default 1000)

@@ -44,8 +44,8 @@ async function main(): Promise<void> {
     ]);
     process.stdout.write(`${formatTable([['', ...titles], ...rows])}\n`);
   };
-  await print(['help, processor ms'], ['kubectl', ...programs, ...installed], measureHelp);
-  await print(['start, processor ms', 'peak, MiB', 'at rest, MiB', 'anonymous, MiB'], programs, measureAgent);
+  await print(['help, CPU ms'], ['kubectl', ...programs, ...installed], measureHelp);
+  await print(['start, CPU ms', 'peak, MiB', 'at rest, MiB', 'anonymous, MiB'], programs, measureAgent);
 }
 
 async function measureHelp(program: string): Promise<number[]> {

@@ -81,7 +81,7 @@ try {
       const [served, { seconds }] = await Promise.all([secondsUntilPage(port), up()]);
       const used = (commandSeconds() - before).toFixed(1);
       process.stdout.write(
-        `new ${changed.join(' and ')}: served after ${served.toFixed(1)} s; the command took ${seconds} s, and ${used} s of processor time\n`,
+        `new ${changed.join(' and ')}: served after ${served.toFixed(1)} s; the command took ${seconds} s, and ${used} s of CPU time\n`,
       );
     }
 } finally {

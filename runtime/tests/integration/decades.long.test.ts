@@ -44,7 +44,7 @@ t.test('a site lives for decades', { timeout }, async (t) => {
     keys = await checks.countKeys();
   });
 
-  await step('events, operators and colleagues expire while the site runs', async (t) => {
+  await step('events, operators and users expire while the site runs', async (t) => {
     const { kubectl } = original;
     const event = objectOf('v1', 'Event', 'bell', { involvedObject: { namespace: 'default' } });
     await kubectl.output(`create --validate=false -f ${write('event', JSON.stringify(event))}`);

@@ -246,7 +246,7 @@ async function openData(t: Test, release: Release): Promise<void> {
   t.equal(await node.get('greeting'), 'hello');
   if (release.commit !== secondRelease) return;
   const [sales = ''] = globSync(path.join(node.dataDirectory, 'pods/claims/*/sales'));
-  t.match(readFileSync(sales, 'utf8'), '1234 sales', 'the claim has its data');
+  t.match(readFileSync(sales, 'utf8'), '1234 sales', 'the PVC has its data');
   t.ok(keys.includes(`/registry/persistentvolumes/${path.basename(path.dirname(sales))}`), 'and its volume');
   t.match(
     JSON.stringify(await node.request('config.show')),

@@ -26,7 +26,7 @@ t.test('a writable folder becomes a claim, and its files are shipped only on req
   );
   t.match(JSON.stringify(objects), 'page');
   t.notMatch(JSON.stringify(objects), 'test rows');
-  t.match(warnings, [/becomes the empty claim folder-app-db.*\.\/app\/db: \{ seed: true/]);
+  t.match(warnings, [/becomes the empty PVC folder-app-db.*\.\/app\/db: \{ seed: true/]);
   t.has(pod('a'), {
     containers: [
       {

@@ -16,7 +16,7 @@ const present = [
   '/etc/machine-id',
   '/etc/localtime',
 ];
-const advice = 'use a claim, or a path below /var, /opt, /mnt or /srv.';
+const advice = 'use a PVC, or a path below /var, /opt, /mnt or /srv.';
 
 export function checkHostPaths(application: Application): readonly Finding[] {
   const sources = [

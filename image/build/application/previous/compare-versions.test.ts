@@ -87,7 +87,7 @@ await t.test('names each field that cannot change', async (t) => {
     [
       [set('1Gi')],
       [set('2Gi', 2)],
-      /^(?!.*replicas).*m\.json, line 1: StatefulSet a: spec\.volumeClaimTemplates\[0\]\.spec\.resources\.requests\.storage: sites with old\.yaml refuse .*empty claims/s,
+      /^(?!.*replicas).*m\.json, line 1: StatefulSet a: spec\.volumeClaimTemplates\[0\]\.spec\.resources\.requests\.storage: sites with old\.yaml refuse .*empty PVCs/s,
     ],
     [
       [workload('Deployment')],
@@ -156,7 +156,7 @@ await t.test('lists what is deleted, and what stays', async (t) => {
     previous: 'old.yaml',
     deleted: [
       { object: 'PersistentVolumeClaim default/b', note: 'WITH ITS DATA' },
-      { object: 'StatefulSet.apps default/a', note: 'its claims stay' },
+      { object: 'StatefulSet.apps default/a', note: 'its PVCs stay' },
       { object: 'Thing.a.test default/a', note: '' },
     ],
     kept: [

@@ -153,5 +153,5 @@ function findDoubt({ earlier, body }: Change, field: string, objects: readonly A
 function noteOnDeletion(object: ApiObject): string {
   if (isDefinition(object)) return 'as soon as the site has no objects of this kind';
   if (holdsData(object)) return 'WITH ITS DATA';
-  return listAt(object, 'spec', 'volumeClaimTemplates').length > 0 ? 'its claims stay' : '';
+  return listAt(object, 'spec', 'volumeClaimTemplates').length > 0 ? 'its PVCs stay' : '';
 }

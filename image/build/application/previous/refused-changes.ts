@@ -16,9 +16,9 @@ export interface Change {
 const usualAdvice = 'Keep the earlier value, or give the object a new name.';
 const adviceByKind: Readonly<Record<string, string>> = {
   StatefulSet:
-    'Keep the earlier value: under a new name, it would get empty claims. To grow its claims, see docs/volumes.md.',
+    'Keep the earlier value: under a new name, it would get empty PVCs. To grow its PVCs, see docs/volumes.md.',
   PersistentVolumeClaim:
-    'Keep the earlier value: a claim with a new name would be empty. See docs/moving-claims.md.',
+    'Keep the earlier value: a PVC with a new name would be empty. See docs/moving-claims.md.',
   CustomResourceDefinition:
     'Keep the earlier value. An old version can stay in the list with "served: false".',
 };

@@ -40,7 +40,7 @@ export async function readFormat(file: FileNode): Promise<ProgramFormat> {
   const [is64Bit, isLittleEndian] = [head[4] === 2, head[5] === 1];
   const half = (at: number): number => (isLittleEndian ? head.readUInt16LE(at) : head.readUInt16BE(at));
   if (!loadableTypes.includes(half(16))) return { kind: 'data' };
-  const platform = machines.get(half(18)) ?? 'another processor';
+  const platform = machines.get(half(18)) ?? 'another CPU';
   return {
     kind: 'binary',
     platform,

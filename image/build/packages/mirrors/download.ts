@@ -72,7 +72,7 @@ function explain(error: unknown): MirrorError {
     );
   }
   const remedy = remedyOf(error, {
-    authority: 'log in if this network has a login page, or name the authority in NODE_EXTRA_CA_CERTS',
+    authority: 'log in if this network has a login page, or name the CA in NODE_EXTRA_CA_CERTS',
     otherwise: 'check the address and the proxy',
   });
   return new MirrorError('network', `the connection fails (${reasonOf(error)}): ${remedy}`);

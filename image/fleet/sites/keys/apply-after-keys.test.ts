@@ -25,7 +25,7 @@ t.test('after a change of people, apply publishes only for the sites that need i
     'reports/oslo.report',
     sealReport(healthyReport('oslo', { keys: undefined }), signer, readers),
   );
-  t.strictSame(await apply(true), ['oslo ~ readers'], 'a site has fallen back to 0.3.0');
+  t.strictSame(await apply(true), ['oslo ~ readers'], 'a site has rolled back to 0.3.0');
   server.files.set('orders/rome.configuration', before);
   t.strictSame(await apply(true), ['oslo ~ readers', 'rome ~ readers'], 'a file lacks the new list');
 });

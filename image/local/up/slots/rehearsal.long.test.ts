@@ -99,7 +99,7 @@ t.test('local nodes with slots do what machines do', { ...withNodes, timeout }, 
   const step = (title: string, act: (t: Test) => Promise<void>) =>
     t.test(title, { timeout, skip: !t.passing() && 'an earlier step has failed' }, act);
 
-  await step('a replicated claim binds with one copy', async (t) => {
+  await step('a replicated PVC binds with one copy', async (t) => {
     t.equal(await page(), '1');
     t.ok(skipped.includes('the second copy of replicated volumes'));
     t.match(await trivet('up', recipe), { code: 2, err: /trivet build .* --local/ });

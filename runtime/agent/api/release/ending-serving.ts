@@ -6,7 +6,7 @@ export function endingServing(serving: Serving, ended: AbortSignal): Serving {
   let joined: { readonly of: AbortSignal; readonly signal: AbortSignal } | undefined;
   return {
     get obstacle() {
-      return ended.aborted ? 'This node is switching to another release of Kubernetes.' : serving.obstacle;
+      return ended.aborted ? 'This node is switching to another version of Kubernetes.' : serving.obstacle;
     },
     get lost() {
       if (joined?.of !== serving.lost) {

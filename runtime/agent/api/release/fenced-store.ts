@@ -25,7 +25,7 @@ export function fencedTransact(store: Pick<Store, 'transact'>, release: Release)
     if (record?.operation === 'range' && releaseIn(record.items[0]) !== release)
       throw new StoreError(
         'unavailable',
-        'This node is switching to another release of Kubernetes: try again.',
+        'This node is switching to another version of Kubernetes: try again.',
       );
     return { ...done, results: done.results.slice(0, -1) };
   };

@@ -36,7 +36,7 @@ export function followRelease({ store, dataDirectory, log, signal, onRelease }: 
     try {
       writeFileDurably(file, release);
     } catch (error) {
-      log.warn(`The release of Kubernetes could not be kept for the next start: ${messageOf(error)}`);
+      log.warn(`The version of Kubernetes could not be kept for the next start: ${messageOf(error)}`);
     }
   };
   const onBatch = ({ changes }: WatchBatch): void => {
@@ -53,7 +53,7 @@ export function followRelease({ store, dataDirectory, log, signal, onRelease }: 
           signal,
         );
       } catch (error) {
-        log.debug({ error: messageOf(error) }, 'the release of Kubernetes cannot be read now');
+        log.debug({ error: messageOf(error) }, 'the version of Kubernetes cannot be read now');
       }
       await pause(realClock, retryMilliseconds, signal);
     }

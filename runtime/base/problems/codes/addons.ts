@@ -27,11 +27,11 @@ export const addonCodes = {
     severity: 'critical',
     isHealth: true,
     command: 'trivet addons',
-    help: "HAProxy has reached its limit of connections, so new visitors wait. Raise the addon's `maxConnections`.",
+    help: "HAProxy has reached its limit of connections, so new clients wait. Raise the addon's `maxConnections`.",
   },
   AddressUnusable: {
     command: 'trivet addons',
-    help: "A node cannot hold a floating address, or another device uses it. Choose a free one in the nodes' network.",
+    help: "A node cannot hold a virtual IP, or another device uses it. Choose a free one in the nodes' network.",
   },
   LocalNameTaken: { help: 'Another device answers for a `.local` name. Rename one of them.' },
   CertificateFault: {

@@ -34,7 +34,7 @@ export const applicationCodes = {
   },
   WritersOverlap: {
     delaySeconds: 300,
-    help: 'A Deployment starts its next pod while the old one still writes to a claim. Give the claim [one writer](release-data.md#one-writer).',
+    help: 'A Deployment starts its next pod while the old one still writes to a PVC. Give the PVC [one writer](release-data.md#one-writer).',
   },
   RouteBroken: {
     severity: 'critical',
@@ -54,7 +54,7 @@ export const applicationCodes = {
   },
   RouteCertificateWrong: {
     delaySeconds: 120,
-    help: 'Visitors get a certificate that does not fit. Correct the [TLS Secret](certificates.md).',
+    help: 'Clients get a certificate that does not fit. Correct the [TLS Secret](certificates.md).',
   },
   PolicyOmitsIngress: {
     help: 'A NetworkPolicy admits another ingress controller. [Admit this one](network-policies.md#dns-and-the-ingress) too.',
@@ -77,7 +77,7 @@ export const applicationCodes = {
     isHealth: true,
     delaySeconds: 60,
     command: 'trivet addons',
-    help: "No node holds a floating address. The address must be in the nodes' network, and a node must be able to serve it.",
+    help: "No node holds a virtual IP. The address must be in the nodes' network, and a node must be able to serve it.",
   },
   VolumeUnavailable: {
     severity: 'critical',
@@ -115,19 +115,19 @@ export const applicationCodes = {
   VolumeNotProvisioned: {
     followsOffline: true,
     delaySeconds: 300,
-    help: "A provisioner has made no volume for a claim. Read the claim's events, and check the driver's pods.",
+    help: "A provisioner has made no volume for a PVC. Read the PVC's events, and check the driver's pods.",
   },
   UnclaimedData: {
     command: 'trivet volumes',
-    help: 'A node has data that no claim uses. [Bring it back or erase it](volumes.md#the-trash).',
+    help: 'A node has data that no PVC uses. [Bring it back or erase it](volumes.md#the-trash).',
   },
   VolumesReleased: {
     severity: 'info',
     command: 'trivet volumes',
-    help: 'A revert, a rollback or a deleted claim has left data on the disks. [Bring it back or erase it](volumes.md#the-trash).',
+    help: 'A revert, a rollback or a deleted PVC has left data on the disks. [Bring it back or erase it](volumes.md#the-trash).',
   },
   RestoreIncomplete: {
     followsOffline: true,
-    help: 'A restore, move or copy of claims or images has not finished. The message says what it waits for.',
+    help: 'A restore, move or copy of PVCs or images has not finished. The message says what it waits for.',
   },
 } as const satisfies Entries;

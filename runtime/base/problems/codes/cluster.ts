@@ -15,7 +15,7 @@ export const clusterCodes = {
   },
   MachineHasData: {
     command: 'trivet volumes',
-    help: 'A dead machine was replaced, but has the data of a claim, so it is [not retired](cluster.md#replace-a-machine).',
+    help: 'A dead machine was replaced, but has the data of a PVC, so it is [not retired](cluster.md#replace-a-machine).',
   },
   NotHighlyAvailable: {
     kind: 'NotHighlyAvailable',
@@ -61,7 +61,7 @@ export const clusterCodes = {
   },
   KubernetesReleaseWaits: {
     followsOffline: true,
-    help: 'The cluster does not serve the wanted release of Kubernetes. The message says what it waits for.',
+    help: 'The cluster does not serve the wanted version of Kubernetes. The message says what it waits for.',
   },
   WrongClock: {
     command: 'trivet check-hardware',

@@ -63,7 +63,7 @@ export const machineCodes = {
   },
   ExtraDiskFault: {
     command: 'trivet volumes',
-    help: 'A further disk is missing, full, locked or unused, or quotas are missing. Follow the message.',
+    help: 'An additional disk is missing, full, locked or unused, or quotas are missing. Follow the message.',
   },
   ConntrackTableFilling: {
     help: 'The kernel is near its limit of [tracked connections](nodes.md#tracked-connections), where it drops new ones.',

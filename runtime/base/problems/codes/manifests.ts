@@ -32,11 +32,11 @@ export const manifestCodes = {
   ReleaseStopped: {
     severity: 'critical',
     command: 'trivet update status',
-    help: 'A release has failed, and [must not be undone](releases.md#jobs-hooks-and-data) without consent. Publish a repaired release, or roll back with `--force`.',
+    help: 'A release has failed, and [must not be rolled back](releases.md#jobs-hooks-and-data) without consent. Publish a repaired release, or roll back with `--force`.',
   },
   ClaimDropped: {
     severity: 'info',
-    help: 'A release no longer uses a claim with data. [Keep it or delete it](volumes.md#claims-that-a-release-drops).',
+    help: 'A release no longer uses a PVC with data. [Keep it or delete it](volumes.md#claims-that-a-release-drops).',
   },
   ReleaseWaiting: {
     command: 'trivet update status',

@@ -12,7 +12,7 @@ export const updateCodes = {
   },
   UpdatePostponed: {
     command: 'trivet update status',
-    help: 'A machine has fallen back, but the power or the network may be the cause. It [tries the version again](updates.md#new-trials) by itself. To prevent that, withdraw the version or pause the updates.',
+    help: 'A machine has rolled back, but the power or the network may be the cause. It [tries the version again](updates.md#new-trials) by itself. To prevent that, withdraw the version or pause the updates.',
   },
   UpdateHeld: {
     command: 'trivet update status',

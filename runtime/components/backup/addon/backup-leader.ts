@@ -55,7 +55,7 @@ export class BackupLeader {
     const next = scheduleOf(this.#site).nextAfter(this.#record?.triedAt ?? this.#site.clock.wallNow());
     return [
       `last complete backup: ${completeAt ? timeOf(completeAt) : 'none'}`,
-      `all data last verified: ${verifiedAt ? timeOf(verifiedAt) : 'not yet'} ("trivet backups status" shows each claim)`,
+      `all data last verified: ${verifiedAt ? timeOf(verifiedAt) : 'not yet'} ("trivet backups status" shows each PVC)`,
       this.#isRunning
         ? `${this.#site.nodeName()} is making a backup`
         : `next backup: ${next ? timeOf(next) : 'never'}`,

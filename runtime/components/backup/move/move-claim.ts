@@ -50,7 +50,7 @@ export async function moveClaim(
   await requireSettledMembers(site);
   const claim = await site.client.find(claimRefOf({ namespace, name }));
   if (claim?.status?.phase !== 'Bound')
-    throw refusal(`there is no claim ${namespace}/${name} with a volume: see "trivet volumes".`);
+    throw refusal(`there is no PVC ${namespace}/${name} with a volume: see "trivet volumes".`);
   const first = { claim, volume: await site.client.get(volumeRefOf(claim)) };
   const from = await requireMovable(site, first);
   const { node = from } = destination;

@@ -55,7 +55,7 @@ export async function carryOut(
       await writer.stop(step);
   await write(0);
   // A pod must not start without its Secret or its NetworkPolicy.
-  requireNoFailure(writer, 'No claim or workload was restored yet');
+  requireNoFailure(writer, 'No PVC or workload was restored yet');
   for (const step of claims.filter(({ present }) => present === null))
     await client.create(resources.persistentVolumeClaims, newClaim(step, observed.classes, randomUUID()));
   const notes = [...(await replaceFiles(site, restore, call))];
@@ -116,7 +116,7 @@ async function untilReplaced(
   if (!isRestored(await read(), progress))
     throw new AdminRefusal(
       'failed',
-      `The claim ${keyOf(saved)} still has its old files: repeat the command.`,
+      `The PVC ${keyOf(saved)} still has its old files: repeat the command.`,
     );
 }
 
@@ -149,10 +149,10 @@ async function fillClaims(
   }
   const notes = [];
   for (const { saved } of filled) {
-    emit({ text: `Filling the claim ${keyOf(saved)}.` });
+    emit({ text: `Filling the PVC ${keyOf(saved)}.` });
     const id = restoreIdOf(await client.get(claimRefOf(saved.metadata)));
     if ((await untilFilled(site, id, saved.metadata, bindingSeconds, signal)) === 'awaitsPod')
-      notes.push(`The claim ${keyOf(saved)} gets its files when its pod has a node: see "trivet status".`);
+      notes.push(`The PVC ${keyOf(saved)} gets its files when its pod has a node: see "trivet status".`);
   }
   return notes;
 }

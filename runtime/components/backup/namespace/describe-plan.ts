@@ -36,7 +36,7 @@ export function describeObjects(steps: Steps, observed: Observed): readonly Plan
     'are left to the site’s manifests': having('manifests'),
     'are left out, because the site’s manifests have dropped them': having('dropped'),
     'are left out, because they would run again': having('job'),
-    'cannot be created until the site has their definitions': having('create').filter(
+    'cannot be created until the site has their CRDs': having('create').filter(
       (one) => resourceOf(one, observed.served) === null,
     ),
     'are not in the backup, and stay': addedObjects(steps, observed),
@@ -116,7 +116,7 @@ export function findRival(steps: Steps, { present }: Observed): string | null {
     for (const claim of writtenClaims(body)) {
       const rival = others.find((one) => writtenClaims(one).includes(claim));
       if (rival !== undefined)
-        return `${nameOf(rival)} and the backup’s ${nameOf(body)} would both write to ${claim}: first delete ${nameOf(rival)}, or restore only the claim with --claim.`;
+        return `${nameOf(rival)} and the backup’s ${nameOf(body)} would both write to ${claim}: first delete ${nameOf(rival)}, or restore only the PVC with --claim.`;
     }
   return null;
 }

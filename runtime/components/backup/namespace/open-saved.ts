@@ -99,7 +99,7 @@ export async function openSavedInRepository(
     const lost = manifest.volumes.find((one) => one.namespace === namespace && isLost(one));
     if (lost !== undefined)
       throw refusal(
-        `the backup ${backup.id} has lost data of the claim ${lost.name}: choose another one from "trivet backups" with --backup ID.`,
+        `the backup ${backup.id} has lost data of the PVC ${lost.name}: choose another one from "trivet backups" with --backup ID.`,
       );
     return { ...saved, id: backup.id, identity: backup.id, madeAt: backup.madeAt, manifest, repository };
   }

@@ -65,7 +65,7 @@ export async function restoreNamespace(
   if (params.isPlan) return { ...answer, notes: [] };
   if (unconfirmed !== null) throw refusal(unconfirmed);
   if ('file' in params.source && params.source.file.volumesRoot === undefined && answer.folders.length > 0)
-    throw refusal('the claims have just changed: try again.');
+    throw refusal('the PVCs have just changed: try again.');
   return { ...answer, notes: await carryOut(site, restore, call) };
 }
 

@@ -83,7 +83,7 @@ export async function copyOldVolume(
         state === cri.sandboxState.ready && replacement.stopped.includes(labels[podUidLabel] ?? ''),
     )
   )
-    throw new Error('A pod of the claim still runs.');
+    throw new Error('A pod of the PVC still runs.');
   const claim = await site.client.get(claimRefOf(replacement.items[index]!));
   const facts = await describeClaim(site, claim);
   await using stack = new AsyncDisposableStack();

@@ -101,7 +101,7 @@ async function untilDone(
     if (stored === undefined) continue;
     const replacement = replacementIn(stored);
     if (replacement === null)
-      throw new AdminRefusal('failed', 'Its record was deleted: "trivet volumes" shows where the claim is.');
+      throw new AdminRefusal('failed', 'Its record was deleted: "trivet volumes" shows where the PVC is.');
     const { step, problem } = replacement;
     if (isOver(replacement)) await perform(client, { kind: 'remove', ref: orderRef(id) });
     if (step === 'done') return;
@@ -126,7 +126,7 @@ function notesOn({ claim, volume }: BoundClaim, now: ApiObject, isKept: boolean)
   return [
     `The earlier volume of ${keyOf(claim)}, ${volume.metadata.name}, ${fate}: see "trivet volumes".`,
     ...(changes.length > 0
-      ? [`If you apply this claim with kubectl or Helm, set ${changes.join(', ')} there.`]
+      ? [`If you apply this PVC with kubectl or Helm, set ${changes.join(', ')} there.`]
       : []),
   ];
 }

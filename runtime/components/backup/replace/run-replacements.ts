@@ -58,7 +58,7 @@ export async function runReplacements(site: BackupContext, term: ControllerConte
     unrecorded.endRound();
   };
   let mustLook = true;
-  const failure = { log, message: 'the moves and restores of claims could not be read' };
+  const failure = { log, message: 'the moves and restores of PVCs could not be read' };
   await repeat({ clock, signal, everyMilliseconds: roundMilliseconds, failure }, async () => {
     const marked = claims.lister.all().filter(replacementIdOf);
     if (mustLook || marked.length > 0) await round(marked);
@@ -89,7 +89,7 @@ async function carryOut(site: BackupContext, id: string, signal: AbortSignal): P
         );
         log.info(
           { id, step: change.step ?? step, problem: change.problem },
-          `the ${replacement.kind} of a claim goes on`,
+          `the ${replacement.kind} of a PVC goes on`,
         );
       }
       if (change.step === undefined)

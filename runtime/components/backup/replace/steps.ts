@@ -143,7 +143,7 @@ async function read(site: BackupContext, replacement: Replacement, signal: Abort
 async function readSource({ client }: BackupContext, { namespace, from }: Item) {
   const claim = await client.find(claimRefOf({ namespace, name: from }));
   const volume = claim && (await findVolumeOf(client, claim));
-  if (claim === null || volume === null) throw new LastingError(`The claim ${namespace}/${from} is gone.`);
+  if (claim === null || volume === null) throw new LastingError(`The PVC ${namespace}/${from} is gone.`);
   return { claim, volume };
 }
 
@@ -176,7 +176,7 @@ async function switchVolumes(site: BackupContext, replacement: Replacement) {
       objects.push(...planFirstVolume(replacement, index, claim, next, reclaimPolicy));
     }
   }
-  if (!(await replaceObjects(store, objects))) throw new NotYetError('The claim keeps changing.');
+  if (!(await replaceObjects(store, objects))) throw new NotYetError('The PVC keeps changing.');
   return {};
 }
 

@@ -83,6 +83,6 @@ export function chooseForClaim(
     ({ backup, bytes }) => `--backup ${backup.id} (${backup.madeAt}, ${megabytes(bytes)})`,
   );
   throw new Error(
-    `The claim ${claim} was deleted and created anew. Choose its last backup before that with ${before}, or the newest with ${after}.`,
+    `The PVC ${claim} was deleted and created anew. Choose its last backup before that with ${before}, or the newest with ${after}.`,
   );
 }

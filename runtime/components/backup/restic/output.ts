@@ -20,7 +20,7 @@ const advice: readonly (readonly [RegExp, string, ResticFault?])[] = [
   ],
   [/x509:/, 'The bucket’s certificate is not trusted: give its CA, or correct the address'],
   [/dial tcp|HTTP response to HTTPS/, 'The bucket cannot be reached: check its address and the network'],
-  [noSpace, 'There is no space left: free some, or enlarge the claim or bucket'],
+  [noSpace, 'There is no space left: free some, or enlarge the PVC or bucket'],
   [
     /ciphertext verification|not found in (the )?(repository|index)|invalid data returned/,
     'The backup is damaged: use another one, and see "trivet backups check"',

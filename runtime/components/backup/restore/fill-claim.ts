@@ -22,5 +22,5 @@ export async function fillClaim(site: BackupContext, order: Order, signal: Abort
       { op: 'remove', path },
     ],
   });
-  site.log.info({ claim: `${namespace}/${name}` }, 'a claim was restored');
+  site.log.info({ claim: `${namespace}/${name}` }, 'a PVC was restored');
 }

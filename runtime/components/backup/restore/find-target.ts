@@ -63,7 +63,7 @@ export async function findTarget(
   if (claim === null) return { ...named, claim, volume: null, isLost: false, plan: null };
   const volume = await findVolumeOf(client, claim);
   if (volume !== null && !isManaged(volume))
-    throw refusal(`Trivet has not created the volume of ${key}: restore into a new claim with --as NAME.`);
+    throw refusal(`Trivet has not created the volume of ${key}: restore into a new PVC with --as NAME.`);
   const isGone = (node: string) => members.known()?.every((member) => member.name !== node);
   const record = recordOf(volume);
   const isLost =
@@ -82,7 +82,7 @@ export async function findTarget(
   const cluster = site.config().cluster.name;
   if (confirm !== cluster)
     throw refusal(
-      `this would restart the pods of ${key}, and replace all of its files by those of ${describeSource(facts)}.${describeFate(plan, volume)} Restore into a new claim with --as NAME, or confirm: --confirm ${cluster}`,
+      `this would restart the pods of ${key}, and replace all of its files by those of ${describeSource(facts)}.${describeFate(plan, volume)} Restore into a new PVC with --as NAME, or confirm: --confirm ${cluster}`,
     );
   return { ...named, claim, volume, isLost, plan };
 }

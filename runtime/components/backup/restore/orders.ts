@@ -75,6 +75,6 @@ export async function readOrders(client: ApiClient): Promise<readonly Order[]> {
 
 export function describeOrder({ namespace, name, problem }: Order): string {
   return problem === ''
-    ? `The claim ${namespace}/${name} is being restored. If it stays Pending, "kubectl -n ${namespace} describe pvc ${name}" and the events of its pod say why.`
-    : `The claim ${namespace}/${name} could not be restored yet, so its pods wait. ${problem}`;
+    ? `The PVC ${namespace}/${name} is being restored. If it stays Pending, "kubectl -n ${namespace} describe pvc ${name}" and the events of its pod say why.`
+    : `The PVC ${namespace}/${name} could not be restored yet, so its pods wait. ${problem}`;
 }

@@ -122,7 +122,7 @@ t.test('planSite gives new volumes only to claims that are saved or may be empty
 
 t.test('planVolumes names a retained volume without a claim', async (t) => {
   const plan = planVolumes({ claims: [], volumes: volumes.slice(0, 1), pods, isOnline: () => true });
-  t.match(plan.leftOut, [{ name: 'data', reason: /has no claim/ }]);
+  t.match(plan.leftOut, [{ name: 'data', reason: /has no PVC/ }]);
 });
 
 t.test('a claim that is restored takes no volume that has other files', async (t) => {
@@ -160,7 +160,7 @@ t.test('planVolumes does not save a volume for another claim that only names it'
   t.strictSame(plan.groups, []);
   t.match(plan.leftOut, [
     { name: 'other', kind: 'empty' },
-    { name: 'data', reason: /has no claim/ },
+    { name: 'data', reason: /has no PVC/ },
   ]);
 });
 

@@ -117,12 +117,12 @@ async function overwrite(
     isReplicated && source.storageClassName !== claimSpecOf(claim).storageClassName,
   );
   if (hasLimit(volume) && bytesOf(needed) > bytesOf(size))
-    throw refusal(`the files do not fit into ${claimKey(target)}: enlarge the claim to ${needed}.`);
+    throw refusal(`the files do not fit into ${claimKey(target)}: enlarge the PVC to ${needed}.`);
   if (!isReplicated && target.outdated === null) {
     const { bytes, freeBytes } = await surveyClaim(site, { claim, volume });
     if (source.bytes > bytes + freeBytes)
       throw refusal(
-        `the claim’s disk lacks ${megabytes(source.bytes - bytes - freeBytes)}: free some space, or add --to-node NAME.`,
+        `the PVC’s disk lacks ${megabytes(source.bytes - bytes - freeBytes)}: free some space, or add --to-node NAME.`,
       );
   }
   await using session = await openSession(site, { ...repository, folder: source.folder }, signal);
@@ -130,7 +130,7 @@ async function overwrite(
     throw refusal(`the backup cannot be read. ${messageOf(error)}`);
   });
   const now = await site.client.get(claimRefOf(target));
-  if (now.spec?.volumeName !== volume.metadata.name) throw refusal('the claim has just changed: try again.');
+  if (now.spec?.volumeName !== volume.metadata.name) throw refusal('the PVC has just changed: try again.');
   await requireRestartable(site, now);
   const id = randomUUID();
   await annotate(
@@ -169,7 +169,7 @@ async function fillNew(
   if (claim === null) await site.client.create(resources.persistentVolumeClaims, marked);
   // Between a deletion and a creation, a StatefulSet would create an empty claim.
   else if (!(await replaceObjects(site.store, [marked])))
-    throw new AdminRefusal('busy', 'The claim has just changed: try again.');
+    throw new AdminRefusal('busy', 'The PVC has just changed: try again.');
   const keeps = volume === null ? name === source.name && source.isRetained : isRetained(volume);
   await order(site, id, { ...restore, source: { ...source, isRetained: keeps } }, 'nothing');
   const hasNode = destination.node !== undefined || (await placeIfUnused(site, marked, source));

@@ -53,11 +53,11 @@ export class Restores {
     if (this.#term.signal.aborted) return [];
     if (this.#lastingFailure !== null)
       return [
-        `Restores of claims cannot continue (${this.#lastingFailure}). They go on by themselves when you have removed this cause.`,
+        `Restores of PVCs cannot continue (${this.#lastingFailure}). They go on by themselves when you have removed this cause.`,
       ];
     return this.#withoutOrder.map(
       (key) =>
-        `The restore of the claim ${key} was interrupted, so its pods wait. Run "trivet restore --claim ${key}", or remove the claim’s annotation ${restoreAnnotation} to use it as it is.`,
+        `The restore of the PVC ${key} was interrupted, so its pods wait. Run "trivet restore --claim ${key}", or remove the PVC’s annotation ${restoreAnnotation} to use it as it is.`,
     );
   }
 
@@ -83,7 +83,7 @@ export class Restores {
     const { clock, log } = this.#term;
     this.#failingSince ??= clock.now();
     if (clock.now() - this.#failingSince < lastingMilliseconds) return;
-    if (this.#lastingFailure === null) log.warn({ error }, 'the restores of claims cannot continue');
+    if (this.#lastingFailure === null) log.warn({ error }, 'the restores of PVCs cannot continue');
     this.#lastingFailure = error;
   }
 

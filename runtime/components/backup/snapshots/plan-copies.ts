@@ -32,7 +32,7 @@ export async function requireBound(
 ): Promise<BoundClaim> {
   const claim = await client.find(claimRefOf(splitKey(key)));
   const volume = claim?.status?.phase === 'Bound' ? await findVolumeOf(client, claim) : null;
-  if (claim === null || volume === null) throw refusal(`there is no claim ${key} with a volume: ${remedy}.`);
+  if (claim === null || volume === null) throw refusal(`there is no PVC ${key} with a volume: ${remedy}.`);
   return { claim, volume };
 }
 

@@ -87,10 +87,10 @@ async function readPairs(
     if (!copy || saved === null || !hasFiles(site, saved)) return `the snapshot of ${key} is gone`;
     const volume = claim && (await findVolumeOf(client, claim));
     if (claim === null || volume === null || isSet(claim.metadata, 'deletionTimestamp'))
-      return `the claim ${key} is gone`;
+      return `the PVC ${key} is gone`;
     const isRestored = restoreIdOf(claim) !== '' && !restoreIdOf(claim).startsWith(holdOf(''));
     if (isRestored || replacementIdOf(claim) || replacementIdOf(copy))
-      return `the claim ${key} or its snapshot is being moved or restored`;
+      return `the PVC ${key} or its snapshot is being moved or restored`;
     const bare = (await placedUsersOf(site, claim)).find(isIrreplaceable);
     if (bare !== undefined) return `the pod ${keyOf(bare)} uses ${key}, and no controller would replace it`;
     pairs.push({ present: { claim, volume }, snapshot: { claim: copy, volume: saved } });

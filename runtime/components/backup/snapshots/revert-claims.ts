@@ -45,7 +45,7 @@ async function readWishes(site: BackupContext, namespace: string, setId: string)
     const key = `${namespace}/${cloneSourceOf(snapshot)}`;
     const { claim, volume } = await requireBound(site, key).catch(() => {
       throw refusal(
-        `${key} has no volume: create a new claim with ${snapshot.metadata.name} as its dataSource.`,
+        `${key} has no volume: create a new PVC with ${snapshot.metadata.name} as its dataSource.`,
       );
     });
     if (!isManaged(volume)) throw refusal(`Trivet has not created the volume of ${key}.`);

@@ -70,7 +70,7 @@ export class Clones {
     const { informers, clock, log, signal } = this.#term;
     const claims = informers.of(resources.persistentVolumeClaims);
     await claims.synced;
-    const failure = { log, message: 'the clones of claims could not be read' };
+    const failure = { log, message: 'the clones of PVCs could not be read' };
     await repeat({ clock, signal, everyMilliseconds: roundMilliseconds, failure }, async () => {
       const all = claims.lister.all().filter((claim) => !isSet(claim.metadata, 'deletionTimestamp'));
       const waiting = all.filter((claim) => awaitsCopy(claim) && snapshotSetOf(claim) === '');
@@ -95,7 +95,7 @@ export class Clones {
       // The claim has just changed, or another node leads.
       if (signal.aborted || (error as { reason?: string }).reason === 'Conflict') return;
       const message = error instanceof AdminRefusal ? error.message : `The copy failed: ${messageOf(error)}`;
-      const sentence = `The claim ${keyOf(claim)} has no copy of ${cloneSourceOf(claim)} yet, so its pods wait. ${message}`;
+      const sentence = `The PVC ${keyOf(claim)} has no copy of ${cloneSourceOf(claim)} yet, so its pods wait. ${message}`;
       const pause = backoff(count, retryMilliseconds);
       this.#failures.set(uid, { count: count + 1, dueAt: clock.now() + pause, sentence });
       await this.#tell(claim, { type: 'Warning', reason: 'ProvisioningFailed', message });
@@ -131,7 +131,7 @@ export class Clones {
     if (bytesOf(size) < bytesOf(needed))
       throw refusal(`it is smaller than its source: create it again with at least ${needed}.`);
     if (claimSpecOf(target).volumeMode === 'Block')
-      throw refusal('a copy has files: create the claim again without spec.volumeMode.');
+      throw refusal('a copy has files: create the PVC again without spec.volumeMode.');
     const { id, items, repository } = await planCopies(site, [{ source, target, node }]);
     await annotate(site.client, claimRefOf(target.metadata), { [replacementAnnotation]: id }, target);
     const message = `Copying the files of ${cloneSourceOf(target)}`;

@@ -51,7 +51,7 @@ export async function snapshotCommand(site: BackupContext, params: unknown, call
   const first = await requireBound(site, claim.join('/'));
   if (snapshotSetOf(first.claim) !== '')
     throw refusal(
-      `${keyOf(first.claim)} is a snapshot itself: to copy it, name it as a new claim’s dataSource.`,
+      `${keyOf(first.claim)} is a snapshot itself: to copy it, name it as a new PVC’s dataSource.`,
     );
   const { sources, notes } = await withCompanions(site, first);
   const suffix = name ?? timeOf(site.clock.wallNow()).replace(/[-:Z]/g, '').replace('T', '-');
@@ -89,7 +89,7 @@ export async function takeSnapshots(
   const wishes = order.sources.map((source) => ({ source, target: snapshotOf(source.claim, order) }));
   for (const { target } of wishes)
     if ((await client.find(claimRefOf(target.metadata))) !== null)
-      throw refusal(`the claim ${keyOf(target)} exists: choose another --name.`);
+      throw refusal(`the PVC ${keyOf(target)} exists: choose another --name.`);
   const { id, items, bytes, repository } = await planCopies(site, wishes);
   const created: ApiObject[] = [];
   try {
@@ -101,7 +101,7 @@ export async function takeSnapshots(
     for (const claim of created) await perform(client, removalOf(resources.persistentVolumeClaims, claim));
     const { namespace } = wishes[created.length]!.target.metadata;
     throw refusal(
-      `the namespace ${namespace} takes no claim for a snapshot. Raise its quota, or change the policy that refuses it: ${messageOf(error)}`,
+      `the namespace ${namespace} takes no PVC for a snapshot. Raise its quota, or change the policy that refuses it: ${messageOf(error)}`,
     );
   }
   const names = order.sources.map(({ claim }) => keyOf(claim)).join(', ');

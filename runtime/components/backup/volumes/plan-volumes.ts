@@ -88,7 +88,7 @@ export function isRetained(volume: ApiObject | null | undefined): boolean {
 }
 
 function omitVolume(volume: ApiObject): Omission {
-  const reason = 'this retained volume has no claim: bind one to it, so that it is saved';
+  const reason = 'this retained volume has no PVC: bind one to it, so that it is saved';
   return { ...omit(volume, 'foreign', reason), namespace: 'persistentvolume' };
 }
 
@@ -105,7 +105,7 @@ function whyLeftOut(claim: ApiObject, volume: ApiObject | undefined): [Omission[
   if (restoreIdOf(claim) !== '')
     return ['failed', isSwitching(claim) ? 'it is getting a new volume' : 'it is being restored'];
   if (stringAt(claim, 'status', 'phase') === 'Lost')
-    return ['failed', 'its data is lost: restore the claim, or delete it'];
+    return ['failed', 'its data is lost: restore the PVC, or delete it'];
   return volume === undefined ? ['empty', 'it has no volume yet'] : null;
 }
 

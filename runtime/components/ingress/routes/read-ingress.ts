@@ -196,7 +196,7 @@ function certificatesOf({ ingress, objects, report, orReport }: Reading): readon
   const second = findPublicPair(ingress, objects);
   return (ingress.spec?.tls ?? []).flatMap(({ hosts = [], secretName }, index) => {
     const key = `${namespace}/${secretName || defaultSecretName(name)}`;
-    const certificates = orReport('Visitors get a fallback certificate', () => {
+    const certificates = orReport('Clients get a fallback certificate', () => {
       if (!secretName && objects.secret(key) === null)
         throw new RouteError(
           'CertificatePending',

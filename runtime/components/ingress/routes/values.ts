@@ -22,7 +22,7 @@ export function attempt<Result>(read: () => Result): Result | RouteError {
     if (error instanceof TypeError)
       return new RouteError(
         'UnsupportedValue',
-        'a field has the wrong type; apply the official definitions of Gateway API',
+        'a field has the wrong type; apply the official CRDs of Gateway API',
       );
     throw error;
   }

@@ -23,7 +23,7 @@ export function describeIngress(view: ClusterView | null): readonly string[] {
     addresses.length > 0 && `Ports 80 and 443 of ${addresses.join(', ')}`,
     hasLoadBalancer &&
       floatingAddresses(view).length === 0 &&
-      'No floating address yet: see "kubectl describe service -n kube-system trivet-ingress".',
+      'No virtual IP yet: see "kubectl describe service -n kube-system trivet-ingress".',
     !hasLoadBalancer &&
       requestedAddress !== '' &&
       `The address ${requestedAddress} needs "trivet enable load-balancer".`,

@@ -56,7 +56,7 @@ function foreignPolicies(
     const subject = `NetworkPolicy ${keyOf(policy)}`;
     return problemOf('PolicyOmitsIngress', subject, {
       namespace,
-      title: `${subject} admits "${other}", but not Trivet’s ingress, so visitors may get 503.`,
+      title: `${subject} admits "${other}", but not Trivet’s ingress, so clients may get 503.`,
       advice: remedy,
       command: `kubectl -n ${namespace} edit networkpolicy ${name}`,
     });

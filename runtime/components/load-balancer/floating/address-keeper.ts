@@ -88,7 +88,7 @@ export class AddressKeeper {
   warnings(): readonly string[] {
     const { links, timing } = this.#options;
     if (this.#failure !== null && this.#followed.size > 0)
-      return [`Floating addresses need the helper, which fails (${this.#failure}): see trivet services.`];
+      return [`Virtual IPs need the helper, which fails (${this.#failure}): see trivet services.`];
     return [...this.#followed].flatMap(([address, { occupancy, unheardTicks }]) => {
       const placement = place(address, links());
       if (placement.kind !== 'link') return placement.problem;
@@ -151,7 +151,7 @@ export class AddressKeeper {
       this.#failure = messageOf(error);
     }
     for (const address of this.held())
-      if (!before.delete(address)) log.info({ address }, 'this node holds a floating address');
-    for (const address of before) log.info({ address }, 'this node has given up a floating address');
+      if (!before.delete(address)) log.info({ address }, 'this node holds a virtual IP');
+    for (const address of before) log.info({ address }, 'this node has given up a virtual IP');
   }
 }

@@ -71,6 +71,6 @@ export function unheldProblem(address: string, user: string, namespace = ''): Pr
 export function cloudWarnings(): readonly string[] {
   if (findCloud(readDmi('/sys/class/dmi/id')) === null) return [];
   return [
-    'This machine runs in a cloud, whose network usually drops floating addresses: allow them there, or use the nodes’ own addresses behind the cloud’s load balancer.',
+    'This machine runs in a cloud, whose network usually drops virtual IPs: allow them there, or use the nodes’ own addresses behind the cloud’s load balancer.',
   ];
 }

@@ -27,7 +27,7 @@ t.test('a claim has one writer through renamings and their undos', async (t) => 
   t.equal(site.serving(), 'db:4');
   site.offer(5, [workloadOf('Deployment', 'c', 'slow:20'), database('d', 'db:5')]);
   await site.reaches(5, 'passed');
-  t.equal(site.serving(), 'db:5 slow:20', 'a workload that stays can hand its claim on');
+  t.equal(site.serving(), 'db:5 slow:20', 'a workload that stays can hand its PVC on');
   t.strictSame([...site.pods.contested], []);
 });
 
@@ -64,7 +64,7 @@ t.test('no claim is deleted before the last verdict', async (t) => {
   const before = await uidOf('data-db-1');
   site.offer(2, [set(1), workloadOf('Deployment', 'web', 'crash:2')]);
   await site.reaches(2, 'undone');
-  t.equal(await uidOf('data-db-1'), before ?? 'a claim');
+  t.equal(await uidOf('data-db-1'), before ?? 'a PVC');
   site.offer(3, [set(2)], { stableSeconds: 20 });
   await site.reaches(3, 'passed');
   t.ok(await uidOf('cache'), 'pruning can still fail the release');
@@ -103,7 +103,7 @@ t.test('the status names the claims that a release drops, until somebody decides
     severity: 'info',
     isHealth: false,
     title:
-      'The release no longer uses the claims default/data-db-0, default/data-db-1, default/files, whose data stays.',
+      'The release no longer uses the PVCs default/data-db-0, default/data-db-1, default/files, whose data stays.',
   });
   t.match(notice?.advice, 'kubectl -n default label pvc data-db-0 data-db-1 files trivet/dropped-');
   for (const name of ['data-db-0', 'data-db-1', 'files'])

@@ -63,7 +63,7 @@ function noticeOf(namespace: string, all: readonly string[]): Problem {
   const kubectl = (verb: string): string => `kubectl -n ${namespace} ${verb} pvc ${names.join(' ')}`;
   return problemOf('ClaimDropped', `Namespace ${namespace}`, {
     namespace,
-    title: `The release no longer uses the claim${all.length > 1 ? 's' : ''} ${listed}, whose data stays.`,
+    title: `The release no longer uses the PVC${all.length > 1 ? 's' : ''} ${listed}, whose data stays.`,
     advice: `To keep the data and end this notice, run "${kubectl('label')} ${droppedLabel}-". To give it up, run "${kubectl('delete')}".`,
   });
 }

@@ -77,7 +77,7 @@ export function planHandovers(
   return {
     waits: [...new Map(handovers.map((one) => [one.what, one])).values()].map(({ what, claim, key }) => ({
       what,
-      reason: `It waits until ${subjectOfKey(key)} has stopped writing to the claim ${claim}.`,
+      reason: `It waits until ${subjectOfKey(key)} has stopped writing to the PVC ${claim}.`,
     })),
     stops: removals
       .filter(({ key }) => handovers.some((one) => one.key === key))

@@ -74,7 +74,7 @@ t.test('requests go through the machine’s proxy, and TLS errors are explained'
     await serveTls({ hostName: 'sources.test', address: '127.0.0.1' }),
     await serveTls(future),
   ];
-  t.match(await fetchAt(good.origin), /add its authority to "certificates"/);
+  t.match(await fetchAt(good.origin), /add its CA to "certificates"/);
   tls.setDefaultCACertificates([authority.pem]);
   t.equal(await fetchAt(good.origin), 'a=1');
   t.match(await fetchAt(early.origin), /CERT_NOT_YET_VALID.* check this machine’s clock/);

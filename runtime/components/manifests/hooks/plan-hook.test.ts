@@ -43,6 +43,6 @@ t.test('planReleases upgrades only what is installed', async (t) => {
   const actionOf = (live: ApiObject, recorded = new Map()) =>
     planReleases([wanted(live)], '2', recorded)[0]?.progress.action;
   t.equal(actionOf(job), 'upgrade');
-  t.equal(actionOf(claim), 'install', 'a claim outlives its chart');
+  t.equal(actionOf(claim), 'install', 'a PVC outlives its chart');
   t.equal(actionOf(job, new Map([['shop', { run: '1', action: 'install', done: 1, total: 2 }]])), 'install');
 });

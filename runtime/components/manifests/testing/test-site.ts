@@ -6,7 +6,7 @@ import { applicationProblems } from '../../problems/application-problems.ts';
 import { followWorkloads } from '../../problems/follow-workloads.ts';
 import type { TrialSite } from '../trial/trial-site.ts';
 
-export const noSnapshots = () => Promise.reject(new Error('This site copies no claims.'));
+export const noSnapshots = () => Promise.reject(new Error('This site copies no PVCs.'));
 
 export function testSite(term: ControllerContext, changes: Partial<TrialSite> = {}): TrialSite {
   const workloads = followWorkloads(term);

@@ -3,9 +3,9 @@
 const headlines: Readonly<Record<string, string>> = {
   trial: 'is on trial',
   passed: 'has passed its trial',
-  undoing: 'is being undone',
-  undone: 'was undone',
-  postponed: 'was undone for now',
+  undoing: 'is being rolled back',
+  undone: 'was rolled back',
+  postponed: 'was rolled back for now',
   stopped: 'has failed, and is still applied',
 };
 

@@ -149,7 +149,7 @@ export function fail(
   const obstacle = withData ? 'it has no snapshots' : findObstacle(state, force);
   return obstacle === null
     ? undo(state, release, outcome ?? 'undone', reason)
-    : stop(state, release, `${reason} It is not undone, because ${obstacle}.`, subjects);
+    : stop(state, release, `${reason} It is not rolled back, because ${obstacle}.`, subjects);
 }
 
 /** @param obstacle a clause if the claims could not go back to their snapshots */
@@ -157,11 +157,11 @@ export function endDataReturn({ dataReturn, ...state }: TrialState, obstacle: st
   if (dataReturn === undefined) return state;
   const { outcome, reason, log } = dataReturn;
   const release = appliedRelease(state);
-  const returned = `The claims have their data of ${release.snapshots?.madeAt} again. The newer data stays as released volumes: see "trivet volumes".`;
+  const returned = `The PVCs have their data of ${release.snapshots?.madeAt} again. The newer data stays as released volumes: see "trivet volumes".`;
   const next =
     obstacle === null
       ? undo(state, release, outcome, `${reason} ${returned}`)
-      : stop(state, release, `${reason} It is not undone, because ${obstacle}.`);
+      : stop(state, release, `${reason} It is not rolled back, because ${obstacle}.`);
   return { ...next, failures: next.failures.map((one) => (one.id === release.id ? { ...one, log } : one)) };
 }
 

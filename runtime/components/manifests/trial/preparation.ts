@@ -87,7 +87,7 @@ export class Preparation {
     // The snapshots come last, because going back to them discards all later writes.
     if (isCalm && mayBegin(prepared) && clock.now() >= this.#attempts.dueAt)
       void this.#takeSnapshots(objects);
-    return { ...prepared, awaitedBackup: this.snapshotFailure ?? 'Its claims get snapshots first.' };
+    return { ...prepared, awaitedBackup: this.snapshotFailure ?? 'Its PVCs get snapshots first.' };
   }
 
   async #takeSnapshots(objects: readonly ApiObject[]): Promise<void> {
@@ -105,7 +105,7 @@ export class Preparation {
         set.claims.length > 0 ? { ...set, madeAt: await takeSnapshots(set, inventory, signal) } : undefined;
       this.snapshotFailure = null;
     } catch (error) {
-      this.snapshotFailure = `Its claims need snapshots first, and the site keeps trying. ${reasonOf(error)}`;
+      this.snapshotFailure = `Its PVCs need snapshots first, and the site keeps trying. ${reasonOf(error)}`;
       this.#attempts = { count: count + 1, dueAt: clock.now() + backoff(count, snapshotRetryMilliseconds) };
     }
   }

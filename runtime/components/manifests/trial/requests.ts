@@ -65,7 +65,7 @@ export async function answerAboutReleases(
   const set = request.withData ? usableSnapshots(chosen.state) : null;
   const obstacle = set && (await (await snapshots()).findObstacle(set));
   if (obstacle)
-    throw new AdminRefusal('invalid', `The release of ${request.origin} is not undone, because ${obstacle}.`);
+    throw new AdminRefusal('invalid', `The release of ${request.origin} is not rolled back, because ${obstacle}.`);
   await sendRequest(client, chosen.inventory, request).catch(unavailable);
   return { lists: [describe({ ...chosen, request })], origin: request.origin };
 }
@@ -112,7 +112,7 @@ function planRequest(
   const { trial } = state;
   const applied = appliedRelease(state);
   if (trial?.phase === 'undo' || state.dataReturn)
-    throw refuse(`The release of ${(trial?.release ?? applied).origin} is being undone: wait two minutes.`);
+    throw refuse(`The release of ${(trial?.release ?? applied).origin} is being rolled back: wait two minutes.`);
   const failed = state.failures.findLast(({ isOutdated }) => !isOutdated);
   if (action === 'accept' || action === 'retry') {
     const origin = (action === 'accept' ? (trial?.release ?? failed) : failed)?.origin;
@@ -123,7 +123,7 @@ function planRequest(
   // An operator may not have seen that the site was faster, and would go back two releases.
   if (trial === null && failed && failed.outcome !== 'stopped' && state.previous && !force)
     throw refuse(
-      `The release of ${failed.origin} is undone already. To leave ${applied.origin} too, add --force.`,
+      `The release of ${failed.origin} is rolled back already. To leave ${applied.origin} too, add --force.`,
     );
   if (action === 'rollback --with-data') return planDataReturn(state);
   // The machines may lack the images of the releases in between.
@@ -135,7 +135,7 @@ function planRequest(
     const advice = findObstacle(state, true)
       ? 'Publish the older application as a new release.'
       : `If the previous release can use the data as it is now, add --force.${adviseDataReturn(state, 'add --with-data')}`;
-    throw refuse(`The release of ${applied.origin} is not undone, because ${obstacle}. ${advice}`);
+    throw refuse(`The release of ${applied.origin} is not rolled back, because ${obstacle}. ${advice}`);
   }
   return {
     action: 'undo',
@@ -155,7 +155,7 @@ function planDataReturn(state: TrialState): Omit<TrialRequest, 'id'> {
   if (usableSnapshots(state) === null)
     throw new AdminRefusal(
       'invalid',
-      `The site has no snapshots from before the release of ${origin}. Only the rules snapshotFirst and undoData make them. Restore its claims from a backup.`,
+      `The site has no snapshots from before the release of ${origin}. Only the rules snapshotFirst and undoData make them. Restore its PVCs from a backup.`,
     );
   return { action: 'undo', origin, reason: 'An operator has asked for a rollback.', withData: true };
 }

@@ -193,7 +193,7 @@ export function verdictsOf({ good, trial, failures, dataReturn }: TrialState): r
       const isUnderway = trial?.phase === 'undo' && trial.release.id === id;
       // Rollouts and waves give a release up as soon as they read `undoing`.
       if (isUnderway && outcome === 'postponed')
-        return { origin, outcome: 'trial', reason: `It is being undone for now. ${reason}` };
+        return { origin, outcome: 'trial', reason: `It is being rolled back for now. ${reason}` };
       if (unrepaired?.[0]) return { origin, outcome, reason, unrepaired: unrepaired[0].title };
       return { origin, outcome: isUnderway ? 'undoing' : outcome, reason };
     }),
@@ -203,7 +203,7 @@ export function verdictsOf({ good, trial, failures, dataReturn }: TrialState): r
       origin: trial.release.origin,
       outcome: 'trial',
       reason: dataReturn
-        ? `${dataReturn.reason} Its claims are going back to their snapshots.`
+        ? `${dataReturn.reason} Its PVCs are going back to their snapshots.`
         : trial.reason,
     });
   return [...new Map(verdicts.map((one) => [one.origin, one])).values()];

@@ -66,7 +66,7 @@ function explainLoss(seen: ObservedVolume, title: string): string {
       : `After a recovery, a restore or a disk error, its copies on ${nodes} must be compared.`,
     ...needed.map((copy) => whyUnusable(seen, copy)),
     older === undefined
-      ? 'If no copy can come back, restore the claim from a backup, or delete it to begin with an empty one.'
+      ? 'If no copy can come back, restore the PVC from a backup, or delete it to begin with an empty one.'
       : `If no other copy can come back, use the one that may be older: trivet volumes accept ${title} --node ${older.node}`,
   ];
   return sentences.filter((sentence) => sentence !== '').join(' ');

@@ -91,7 +91,7 @@ t.test('the health says what to do', async (t) => {
   });
   const partial = { copies: [copy('a'), copy('b', { state: 'partial', percent: 5 })] };
   t.equal(health(partial, [a, b]).state, 'syncing');
-  t.match(health(partial, [b]).sentence, /restore the claim from a backup/);
+  t.match(health(partial, [b]).sentence, /restore the PVC from a backup/);
 });
 
 t.test('updates wait for a second copy only if it can come', async (t) => {

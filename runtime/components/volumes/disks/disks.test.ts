@@ -36,7 +36,7 @@ t.test('a deleted claim starts empty, and an operator brings its data back', asy
   );
   const { sentences } = await finish(bringBack(node, { ...request, confirm: 'shop' }));
   t.equal(await site.use('a', 'x'), 'old,x');
-  await t.rejects(erase(node, { id: item?.volume, confirm: 'shop' }, 'ada'), /belongs to the claim a.data/);
+  await t.rejects(erase(node, { id: item?.volume, confirm: 'shop' }, 'ada'), /belongs to the PVC a.data/);
   const [id] = /pvc-\S+/.exec(sentences.join()) ?? [];
   await finish(bringBack(node, { id, claim: { namespace: 'b', name: 'data' }, confirm: null }));
   t.equal(await site.use('b', 'x'), 'new,x', 'the displaced volume has stayed');

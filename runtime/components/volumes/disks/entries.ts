@@ -37,7 +37,7 @@ export function listEntries(podsDirectory: string): readonly Entry[] {
   );
 }
 
-/** Returns `NAMESPACE/CLAIM`; '' if the claim is unknown. */
+/** Returns `NAMESPACE/PVC`; '' if the claim is unknown. */
 export function claimTitle(claim: VolumeLabel['volume']['claim'] | undefined): string {
   return claim ? `${claim.namespace}/${claim.name}` : '';
 }

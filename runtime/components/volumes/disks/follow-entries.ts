@@ -95,7 +95,7 @@ async function offer(node: DiskNode, here: Place, entry: Entry, label: VolumeLab
   const record = entry.copy && recordOfCopy(entry.copy, { ...facts, node: node.name, volumes });
   const volume = withRank(volumeOf({ ...facts, name: entry.name }, node.name, record), label);
   await client.create<unknown>(allVolumes, withAnnotations(volume, { [offeredAnnotation]: 'true' }));
-  log.info({ volume: entry.name, claim: title }, 'a volume of an earlier cluster is reserved for its claim');
+  log.info({ volume: entry.name, claim: title }, 'a volume of an earlier cluster is reserved for its PVC');
   await withdrawOlderOffers(node, title);
 }
 

@@ -42,7 +42,7 @@ export async function giveToClaim(node: DiskNode, gift: Gift): Promise<void> {
     }
     await pause(clock, pollMilliseconds, signal);
   }
-  throw unfinished(gift, 'The claim is not bound yet. Perhaps one of its pods does not end');
+  throw unfinished(gift, 'The PVC is not bound yet. Perhaps one of its pods does not end');
 }
 
 /** Returns true when the claim is bound. */
@@ -77,7 +77,7 @@ async function takeStep(
     throw unfinished(gift, `${title} names the volume ${present}: remove its spec.volumeName`);
   if (uid || claimTitle(factsOf(volume).claim) !== title) {
     if (stringAt(volume, 'status', 'phase') === 'Bound' && claimTitle(factsOf(volume).claim) !== title)
-      throw new AdminRefusal('refused', `Another claim has just got the volume ${gift.volume}.`);
+      throw new AdminRefusal('refused', `Another PVC has just got the volume ${gift.volume}.`);
     const spec = { claimRef: referenceTo(gift.claim), persistentVolumeReclaimPolicy: 'Retain' };
     await client.update<unknown>(
       allVolumes,

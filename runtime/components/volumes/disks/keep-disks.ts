@@ -57,7 +57,7 @@ export class DiskKeeper {
   warnings(): readonly string[] {
     const names = this.#found.map(({ label, name }) => claimTitle(label?.volume.claim) || name);
     const more = names.length > maxNamed ? ` and ${names.length - maxNamed} more` : '';
-    const sentence = `This node has data that no claim uses. It is from ${names.slice(0, maxNamed).join(', ')}${more}. To bring it back or erase it, see "trivet volumes".`;
+    const sentence = `This node has data that no PVC uses. It is from ${names.slice(0, maxNamed).join(', ')}${more}. To bring it back or erase it, see "trivet volumes".`;
     return names.length === 0 ? [] : [sentence];
   }
 

@@ -60,20 +60,20 @@ export async function bringBack(node: DiskNode, params: unknown): Promise<Accept
   const title = claimTitle(named) || before;
   const [namespace, name] = title.split('/');
   if (!namespace || !name)
-    throw refusal(`The claim of ${id} is unknown: name one with --as NAMESPACE/CLAIM.`);
+    throw refusal(`The PVC of ${id} is unknown: name one with --as NAMESPACE/PVC.`);
   if ('metadata' in source && isLost(source))
     throw refusal(`No node has the files of ${id}: connect its disk.`);
   const home = await client.find({ ...resources.namespaces, namespace: '', name: namespace });
   if (home === null || isSet(home.metadata, 'deletionTimestamp'))
-    throw refusal(`The namespace ${namespace} is gone: create it, or name another claim with --as.`);
+    throw refusal(`The namespace ${namespace} is gone: create it, or name another PVC with --as.`);
   const claim = await client.find({ ...resources.persistentVolumeClaims, namespace, name });
   if (restoreIdOf(claim) || replacementIdOf(claim))
-    throw refusal(`${title} is being restored or moved: wait, or name another claim with --as.`);
+    throw refusal(`${title} is being restored or moved: wait, or name another PVC with --as.`);
   const present = stringAt(claim, 'spec', 'volumeName');
   const kept = `Its former volume ${present} stays until you erase it.`;
   if (present !== '' && !mayReplace) {
     const cost = `${title} exists. Its pods are deleted, and it is created again with the data of ${id}.`;
-    return { isDone: false, cluster, sentences: [cost, kept, 'To get a second claim instead, use --as.'] };
+    return { isDone: false, cluster, sentences: [cost, kept, 'To get a second PVC instead, use --as.'] };
   }
   const { name: volume, reclaimPolicy } =
     'metadata' in source ? factsOf(source) : await node.call(source.node, 'volumes.revive', { id });
@@ -98,7 +98,7 @@ export async function erase(node: DiskNode, params: unknown, operator: string): 
     });
   const lines = chosen.map(
     (one) =>
-      `${one.id} (${one.claim || 'unknown claim'}, on ${one.node}) ${isDone ? 'is erased' : 'would be erased for good'}.`,
+      `${one.id} (${one.claim || 'unknown PVC'}, on ${one.node}) ${isDone ? 'is erased' : 'would be erased for good'}.`,
   );
   if (lines.length === 0)
     return { isDone: true, cluster, sentences: ['There is nothing to erase.', ...warnings] };
@@ -135,7 +135,7 @@ async function findSource(node: DiskNode, id: string): Promise<StoredVolume | Ap
   const { claim } = factsOf(volume);
   const owner = claim && (await client.find({ ...resources.persistentVolumeClaims, ...claim }));
   if (owner && owner.metadata.uid === claimOf(volume)?.uid)
-    throw refusal(`${id} belongs to the claim ${claimTitle(claim)}.`);
+    throw refusal(`${id} belongs to the PVC ${claimTitle(claim)}.`);
   if (!isLocalVolume(volume) && recordOf(volume) === null)
     throw refusal(`Trivet has not created ${id}: change it with kubectl.`);
   if (isSet(volume.metadata, 'deletionTimestamp'))

@@ -15,7 +15,7 @@ export const volumeFields: SupportTable = {
         fields: `awsElasticBlockStore azureDisk azureFile cephfs cinder fc flexVolume flocker
           gcePersistentDisk gitRepo glusterfs iscsi photonPersistentDisk portworxVolume
           quobyte rbd scaleIO storageos vsphereVolume`,
-        text: 'Trivet cannot mount this kind of volume, so the pod does not start; use a claim of the StorageClass "local", a CSI driver, nfs or hostPath',
+        text: 'Trivet cannot mount this kind of volume, so the pod does not start; use a PVC of the StorageClass "local", a CSI driver, nfs or hostPath',
       },
     ],
   },
@@ -67,7 +67,7 @@ export const volumeFields: SupportTable = {
       },
       {
         fields: 'dataSource dataSourceRef',
-        text: 'Trivet\'s provisioner copies only a PersistentVolumeClaim, so the new volume is empty; name a claim, such as one from "trivet volumes snapshot"',
+        text: 'Trivet\'s provisioner copies only a PersistentVolumeClaim, so the new volume is empty; name a PVC, such as one from "trivet volumes snapshot"',
         when: (source, claim) => isLocal(claim) && stringAt(source, 'kind') !== 'PersistentVolumeClaim',
       },
       offUntil(34, 'volumeAttributesClassName', 'VolumeAttributesClass'),

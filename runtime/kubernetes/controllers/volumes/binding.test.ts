@@ -177,10 +177,10 @@ t.test('a pod gets claims for its ephemeral volumes, which are deleted with the 
     const { items } = await client.list({ ...resources.events, namespace: 'd' });
     return items.find(({ reason }) => reason === 'FailedBinding');
   });
-  t.match(event.message, /^The claim p-taken exists, but does not belong to this pod/);
+  t.match(event.message, /^The PVC p-taken exists, but does not belong to this pod/);
   await client.remove({ ...resources.pods, namespace: 'd', name: 'p' }, { graceSeconds: 0 });
   await until('the claim is gone', async () => (await client.find(claimOf('p-scratch'))) === null);
-  t.ok(await client.find(claimOf('p-taken')), 'the claim of somebody else stays');
+  t.ok(await client.find(claimOf('p-taken')), 'the PVC of somebody else stays');
   t.same(warnings, []);
 });
 

@@ -35,7 +35,7 @@ export function nodeOfVolume({ spec }: Volume): string {
 }
 
 export function explainLoss(volume: Volume): string {
-  return `The data of the claim "${volume.spec?.claimRef?.name}" is lost: the node ${nodeOfVolume(volume)} was removed or reset, or no longer has the disk. Bring it back with "trivet restore" or by connecting the disk to any node, or delete the claim and its pod to start with an empty one.`;
+  return `The data of the PVC "${volume.spec?.claimRef?.name}" is lost: the node ${nodeOfVolume(volume)} was removed or reset, or no longer has the disk. Bring it back with "trivet restore" or by connecting the disk to any node, or delete the PVC and its pod to start with an empty one.`;
 }
 
 /** An empty value removes the annotation. */

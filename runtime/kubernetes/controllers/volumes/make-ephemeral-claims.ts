@@ -36,7 +36,7 @@ export function runEphemeralClaims(context: ControllerContext): void {
   const record = eventRecorder({ client, component: 'ephemeral_volume', clock, log });
   runController<ObservedClaims, ClaimAction>(
     {
-      name: 'ephemeral claims',
+      name: 'ephemeral PVCs',
       sources: [
         { informer: pods, keysOf: (pod) => (ephemeralVolumes(pod).length === 0 ? [] : [keyOf(pod)]) },
         {
@@ -60,7 +60,7 @@ export function runEphemeralClaims(context: ControllerContext): void {
           void record(action.pod, { type: 'Warning', reason: 'FailedBinding', message: text });
         if (action.kind === 'conflict') {
           warn(
-            `The claim ${action.name} exists, but does not belong to this pod. Delete the claim, or give the pod or its volume another name.`,
+            `The PVC ${action.name} exists, but does not belong to this pod. Delete the PVC, or give the pod or its volume another name.`,
           );
           return;
         }
@@ -74,7 +74,7 @@ export function runEphemeralClaims(context: ControllerContext): void {
         } catch (error) {
           // If the claim exists already, the informer shows it soon.
           if (error instanceof ApiError && error.reason === 'AlreadyExists') return;
-          warn(`The claim ${claim.metadata.name} cannot be created: ${messageOf(error)}`);
+          warn(`The PVC ${claim.metadata.name} cannot be created: ${messageOf(error)}`);
           throw error;
         }
       },

@@ -68,7 +68,7 @@ export function explainLocalVolume(volume: ApiObject, claim: ApiObject): EventTe
   return {
     type: wish === 'true' ? 'Warning' : 'Normal',
     reason: 'SizeNotEnforced',
-    message: `The size is not enforced, because the file system of the node ${nodeOfVolume(volume)} had no project quotas. On a Trivet image, set node.addQuotas, restart it, and annotate the claim with ${enforceAnnotation}=true.`,
+    message: `The size is not enforced, because the file system of the node ${nodeOfVolume(volume)} had no project quotas. On a Trivet image, set node.addQuotas, restart it, and annotate the PVC with ${enforceAnnotation}=true.`,
   };
 }
 

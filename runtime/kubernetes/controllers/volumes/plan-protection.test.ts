@@ -33,7 +33,7 @@ t.test('planClaim removes the finalizer if no scheduled pod uses the claim', asy
   t.match(
     planClaim({ claim: claim('c'), pods: [pod(using, {}, '')] }),
     [released],
-    'a pod that is not scheduled does not use the claim',
+    'a pod that is not scheduled does not use the PVC',
   );
   t.match(planClaim({ claim: claim('other'), pods: [pod(using)] }), [released]);
   t.same(planClaim({ claim: claim('c'), pods: [pod(using)] }), []);
@@ -41,7 +41,7 @@ t.test('planClaim removes the finalizer if no scheduled pod uses the claim', asy
   t.same(
     planClaim({ claim: claim('c'), pods: [pod(using, ended)] }),
     [],
-    'a pod that has ended still uses a claim that it names, until the pod itself is deleted',
+    'a pod that has ended still uses a PVC that it names, until the pod itself is deleted',
   );
 });
 
@@ -54,13 +54,13 @@ t.test('planClaim recognizes claims for ephemeral volumes', async (t) => {
   t.match(
     planClaim({ claim: claim('p-v'), pods: [pod(ephemeral)] }),
     [released],
-    'a claim with the same name that does not belong to the pod is released',
+    'a PVC with the same name that does not belong to the pod is released',
   );
   const ended = { deletionTimestamp, deletionGracePeriodSeconds: 0 };
   t.match(
     planClaim({ claim: own, pods: [pod(ephemeral, ended)] }),
     [released],
-    'a claim for an ephemeral volume is released as soon as its pod has ended on its node',
+    'a PVC for an ephemeral volume is released as soon as its pod has ended on its node',
   );
 });
 

@@ -37,5 +37,5 @@ t.test('explainDisk names large pods and images, and host paths that may be larg
   const text = await explain([pod], [{ repoTags: ['model:1'], size: 2 ** 29 }]);
   t.match(text, 'Space is used by image model:1 (512Mi), pod d/p (256Mi).');
   t.match(text, '"/srv/films" of pod d/p');
-  t.match(await explain([], []), 'Full. No claim, pod or image is large');
+  t.match(await explain([], []), 'Full. No PVC, pod or image is large');
 });

@@ -21,7 +21,7 @@ export async function explainDisk(
     ...listed('Space is used by', others),
     ...listed('These host paths are not measured, and may be the cause:', paths),
   ];
-  const otherwise = 'No claim, pod or image is large: delete other files on this disk, or make it larger.';
+  const otherwise = 'No PVC, pod or image is large: delete other files on this disk, or make it larger.';
   return `${message} ${sentences.join(' ') || otherwise}`;
 }
 

@@ -62,7 +62,7 @@ export async function measureClaims(
 
 function report({ pods, tell }: LargeClaimsOptions, { volume, claim, bytes }: ClaimUse): string {
   if (claim === undefined) return `The volume ${volume} uses ${mebibytes(bytes)}.`;
-  const sentence = `The claim ${claim.namespace}/${claim.name} uses ${mebibytes(bytes)}: delete files in it, or the claim.`;
+  const sentence = `The PVC ${claim.namespace}/${claim.name} uses ${mebibytes(bytes)}: delete files in it, or the PVC.`;
   for (const pod of pods()) {
     const names = (pod.spec?.volumes ?? []).map((one) =>
       one.ephemeral === undefined

@@ -106,7 +106,7 @@ t.test(
       30,
     );
     state.usedDisk = 0.93;
-    await node.untilEvent(/ClaimFillsDisk: .*claim d\/data uses 40Mi/);
+    await node.untilEvent(/ClaimFillsDisk: .*PVC d\/data uses 40Mi/);
     t.equal((await node.engine.client.listContainers({})).containers.length, 1);
     await node.create('filler', command, { main, volumes: [{ name: 'data', emptyDir: {} }] });
     await node.untilPhase('filler', 'Failed');

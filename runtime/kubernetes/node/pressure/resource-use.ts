@@ -22,7 +22,7 @@ export function useReports(options: LargeClaimsOptions): UseReports {
   return {
     disk: async () => {
       const claims = (await measureClaims(options)).map(({ volume, claim, bytes }) => ({
-        name: claim === undefined ? `volume ${volume}` : `claim ${claim.namespace}/${claim.name}`,
+        name: claim === undefined ? `volume ${volume}` : `PVC ${claim.namespace}/${claim.name}`,
         bytes,
       }));
       return tableOf([...claims, ...(await diskConsumers(options))]);

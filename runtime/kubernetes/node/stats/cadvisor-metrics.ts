@@ -45,7 +45,7 @@ export async function cadvisorMetrics(
     ...containerMetrics(containers, cgroups, snapshot.timeMilliseconds),
     ...diskMetrics(groups, files),
     ...networkMetrics(snapshot, files),
-    gauge('machine_cpu_cores', 'Logical processors.', files.read('/proc/stat').match(/^cpu\d/gm)?.length),
+    gauge('machine_cpu_cores', 'Logical CPUs.', files.read('/proc/stat').match(/^cpu\d/gm)?.length),
     gauge('machine_memory_bytes', 'Memory of the machine.', fieldsOf(files.read('/proc/meminfo')).MemTotal),
   ];
 }
@@ -61,10 +61,10 @@ function groupMetrics(groups: readonly DetailedGroup[]): readonly Metric[] {
     groups.filter(({ periods }) => periods > 0),
   );
   return [
-    total('cpu_usage_seconds_total', 'Processor time used.', (row) => row.cpuNanoseconds / 1e9),
-    metric('cpu_user_seconds_total', 'Processor time in programs.', (row) => row.userSeconds),
-    metric('cpu_system_seconds_total', 'Processor time in the kernel.', (row) => row.systemSeconds),
-    limited('periods_total', 'Periods of the processor limit.', (row) => row.periods),
+    total('cpu_usage_seconds_total', 'CPU time used.', (row) => row.cpuNanoseconds / 1e9),
+    metric('cpu_user_seconds_total', 'CPU time in programs.', (row) => row.userSeconds),
+    metric('cpu_system_seconds_total', 'CPU time in the kernel.', (row) => row.systemSeconds),
+    limited('periods_total', 'Periods of the CPU limit.', (row) => row.periods),
     limited('throttled_periods_total', 'Periods that reached the limit.', (row) => row.throttledPeriods),
     limited('throttled_seconds_total', 'Time waited because of the limit.', (row) => row.throttledSeconds),
     metric('memory_usage_bytes', 'Memory with all cached files.', (row) => row.memory.usageBytes),

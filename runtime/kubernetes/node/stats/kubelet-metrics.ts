@@ -50,11 +50,11 @@ async function claimMetrics(sources: StatsSources, storage: StorageUse): Promise
   const claims = new Map(rows.map((row) => [JSON.stringify(row.labels), row]));
   const metric = seriesOf('kubelet_volume_stats', [...claims.values()]);
   return [
-    metric('capacity_bytes', "Size of the claim's file system.", (row) => row.capacityBytes),
-    metric('available_bytes', "Free space of the claim's file system.", (row) => row.availableBytes),
-    metric('used_bytes', "Size of the claim's files.", (row) => row.usedBytes),
-    metric('inodes', "Inodes of the claim's file system.", (row) => row.inodes),
-    metric('inodes_free', "Free inodes of the claim's file system.", (row) => row.inodesFree),
-    metric('inodes_used', 'Files and directories in the claim.', (row) => row.inodesUsed),
+    metric('capacity_bytes', "Size of the PVC's file system.", (row) => row.capacityBytes),
+    metric('available_bytes', "Free space of the PVC's file system.", (row) => row.availableBytes),
+    metric('used_bytes', "Size of the PVC's files.", (row) => row.usedBytes),
+    metric('inodes', "Inodes of the PVC's file system.", (row) => row.inodes),
+    metric('inodes_free', "Free inodes of the PVC's file system.", (row) => row.inodesFree),
+    metric('inodes_used', 'Files and directories in the PVC.', (row) => row.inodesUsed),
   ];
 }

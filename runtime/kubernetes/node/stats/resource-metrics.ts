@@ -15,7 +15,7 @@ export function resourceMetrics({ node, pods, timeMilliseconds }: Snapshot): rea
       rows.map((row) => ({ ...row, timeMilliseconds })),
     );
     return [
-      metric('cpu_usage_seconds_total', 'Processor time used.', (row) => row.cpuNanoseconds / 1e9),
+      metric('cpu_usage_seconds_total', 'CPU time used.', (row) => row.cpuNanoseconds / 1e9),
       metric('memory_working_set_bytes', 'Memory in use.', (row) => row.memory.workingSetBytes),
       metric('swap_usage_bytes', 'Swap space in use.', (row) => row.memory.swapBytes),
     ];

@@ -16,7 +16,7 @@ function provideFor(namespace: string) {
   });
 }
 
-t.test('provideClaim refuses a volume that belongs to another claim', async (t) => {
+t.test('provideClaim refuses a volume that belongs to another PVC', async (t) => {
   t.has(await provideFor('shop'), { path: '/srv' });
-  await t.rejects(provideFor('guests'), /belongs to another claim/);
+  await t.rejects(provideFor('guests'), /belongs to another PVC/);
 });

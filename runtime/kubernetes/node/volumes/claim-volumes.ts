@@ -77,26 +77,26 @@ async function findVolume({ api, pod, refuse }: VolumeContext, volume: Volume): 
     namespace,
     name,
   });
-  if (claim === null) throw new ConfigError(`the claim "${name}" does not exist`);
+  if (claim === null) throw new ConfigError(`the PVC "${name}" does not exist`);
   if (volume.ephemeral !== undefined && !claim.metadata?.ownerReferences?.some((one) => one.uid === uid))
-    refuse(`the claim "${name}" was not created for this pod: delete the claim, or rename the volume`);
+    refuse(`the PVC "${name}" was not created for this pod: delete the PVC, or rename the volume`);
   if (restoreIdOf(claim) !== '')
-    throw new ConfigError(`the claim "${name}" is being restored from a backup: see "trivet status"`);
+    throw new ConfigError(`the PVC "${name}" is being restored from a backup: see "trivet status"`);
   if (snapshotSetOf(claim) !== '' && !volume.persistentVolumeClaim?.readOnly)
     throw new ConfigError(
-      `the claim "${name}" is a snapshot: set persistentVolumeClaim.readOnly, or use a new claim with it as the dataSource`,
+      `the PVC "${name}" is a snapshot: set persistentVolumeClaim.readOnly, or use a new PVC with it as the dataSource`,
     );
   const volumeName = claim.spec?.volumeName;
   // If the claim is not bound yet, the agent tries again: the controller binds it within seconds.
   if (!['Bound', 'Lost'].includes(claim.status?.phase ?? '') || !volumeName)
-    throw new ConfigError(`the claim "${name}" is not bound to a volume yet`);
+    throw new ConfigError(`the PVC "${name}" is not bound to a volume yet`);
   const ref = { ...resources.persistentVolumes, namespace: '', name: volumeName };
   const found: PersistentVolume = await api.get(ref);
   // A lost claim still names its volume, which an operator may have given to another claim.
   const owner = found.spec?.claimRef;
   if ((owner?.namespace || namespace) !== namespace || (owner?.name || name) !== name)
     throw new ConfigError(
-      `the volume of the claim "${name}" now belongs to another claim: restore or delete "${name}"`,
+      `the volume of the PVC "${name}" now belongs to another PVC: restore or delete "${name}"`,
     );
   return found;
 }

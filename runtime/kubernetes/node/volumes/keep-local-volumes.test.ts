@@ -121,7 +121,7 @@ t.test('a volume waits for its disk until the disk is given up, and is deleted f
   t.match(await keep(), /^lost/);
   renameSync(away, disk);
   Object.assign(volume.metadata, { deletionTimestamp: '2026-03-01T00:00:00Z' });
-  t.match(await keep(), /^present/, 'its claim still exists');
+  t.match(await keep(), /^present/, 'its PVC still exists');
   volume.status.phase = 'Released';
   await keep();
   t.same([listVolumeData(pods, 'claims'), volume.metadata.finalizers], [[], []]);

@@ -15,7 +15,7 @@ export interface ComparedRow {
   readonly theirs: Figures;
 }
 
-const heads = ['', 'this', 'other', '', 'factor', 'processor ms a request', 'switches a request'];
+const heads = ['', 'this', 'other', '', 'factor', 'CPU ms a request', 'switches a request'];
 
 export function formatComparison(rows: readonly ComparedRow[]): string {
   const lines = [heads, ...rows.map(cellsOf)];

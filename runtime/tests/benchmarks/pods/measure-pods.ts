@@ -77,7 +77,7 @@ async function measureManyStarts({ bench, client, record }: Context): Promise<vo
     record(`${row}: all ready, s`, (performance.now() - startMilliseconds) / 1000);
   };
   await Promise.all([askHealth(), start().finally(() => (isStarting = false))]);
-  record(`${row}: Kubernetes, processor s`, processorSeconds());
+  record(`${row}: Kubernetes, CPU s`, processorSeconds());
   record(`${row}: /healthz, median ms`, median(answers));
   record(`${row}: /healthz, worst ms`, Math.max(...answers));
 }

@@ -13,7 +13,7 @@ import { measureSite } from './site.ts';
 const help = `Usage: npm run bench -- scale [OPTIONS]
 
 Measures 30 members, 3,000 pods, 200 custom resource definitions and 1,000 Ingresses, and a tenth of each.
-All times are processor time. Those of single actions leave out the idle share.
+All times are CPU time. Those of single actions leave out the idle share.
 
   --only PART           members, pods, definitions or ingresses
   --definitions FOLDER  YAML files with definitions, which that part needs. Copies fill up to 200.

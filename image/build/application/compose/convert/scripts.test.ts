@@ -106,7 +106,7 @@ t.test('a claim with the other layout stops its service', asRoot, async (t) => {
   await prepare('web', 'fill', 'image');
   await t.rejects(
     script(requireForeignClaims, at('claim')),
-    /the claim claim has its files in the folder data/,
+    /the PVC claim has its files in the folder data/,
   );
 });
 

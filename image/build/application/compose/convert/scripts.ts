@@ -44,7 +44,7 @@ const enterClaim = `enter() {
   cd "$1"
   [ ! -e ${claimMark} ] || return 0
   if [ -n "$(find . -mindepth 1 -maxdepth 1 ! -name lost+found ! -name ${claimMark})" ] && [ ! -e ${claimMark} ]; then
-    echo "the claim \${1##*/} has files from a manifest's workload: mark its volume as external" >&2
+    echo "the PVC \${1##*/} has files from a manifest's workload: mark its volume as external" >&2
     exit 1
   fi
   touch ${claimMark}
@@ -55,7 +55,7 @@ const enterClaim = `enter() {
 /** The opposite check, for external volumes. Arguments: CLAIM, repeated. */
 export const requireForeignClaims = `${start}for claim; do
   [ -e "$claim/${claimMark}" ] || continue
-  echo "the claim \${claim##*/} has its files in the folder ${dataFolder}: give its mount the subpath ${dataFolder}, or remove external" >&2
+  echo "the PVC \${claim##*/} has its files in the folder ${dataFolder}: give its mount the subpath ${dataFolder}, or remove external" >&2
   exit 1
 done
 `;

@@ -134,7 +134,7 @@ class MountPlanner {
       else if (value.seed && !claim.isSeeded)
         this.#conversion.refuse(
           [...at, 'seed'],
-          'only an existing file or folder of the project can fill a claim.',
+          'only an existing file or folder of the project can fill a PVC.',
         );
     }
   }
@@ -163,7 +163,7 @@ class MountPlanner {
     if (!['none', 'tmpfs', undefined].includes(options.type))
       return this.#refuse(
         [...defined, 'driver_opts'],
-        'only NFS with "addr" is supported. Put a claim under "manifests", and mark the volume as external.',
+        'only NFS with "addr" is supported. Put a PVC under "manifests", and mark the volume as external.',
       );
     // With `name`, a renamed volume keeps its data. The loader's default is the key after the project's name.
     const prefix = `${this.#conversion.project.name}_`;
@@ -171,7 +171,7 @@ class MountPlanner {
     if (this.#settings.has(source)) this.#settings.set(id, this.#settings.get(source)!);
     if (id !== source) this.#settings.delete(source);
     if (Object.keys(options).length > 0 && !this.#claims.has(id))
-      this.#conversion.warn([...defined, 'driver_opts'], 'has no effect. The volume becomes a claim.');
+      this.#conversion.warn([...defined, 'driver_opts'], 'has no effect. The volume becomes a PVC.');
     return { source: this.#claim(id, objectName(id), defined) };
   }
 
@@ -251,7 +251,7 @@ class MountPlanner {
     if (kind === 'folder' && settings.seed === undefined)
       this.#conversion.warn(
         at,
-        `the folder is writable, so it becomes the empty claim ${name}, and its files are not shipped. To ship them with each version, add ":ro". To fill only a new claim, add ${this.#seedLine(id)}; "seed: false" ends this warning.`,
+        `the folder is writable, so it becomes the empty PVC ${name}, and its files are not shipped. To ship them with each version, add ":ro". To fill only a new PVC, add ${this.#seedLine(id)}; "seed: false" ends this warning.`,
       );
     const claim: Claim = {
       kind: 'claim',

@@ -60,8 +60,8 @@ export async function undoManifests(t: Test, { bob, oslo, rome }: Shops): Promis
   await addTill(bob, 3, { isBroken: true });
   await bob.change('fleet apply --canary oslo --waves 100 --soak 0');
   await bob.untilReport('oslo', ({ releases }) => releases?.some(({ outcome }) => outcome === 'undone'), 180);
-  t.match(await bob.change('fleet apply', 1), /paused.*Fell back: oslo/s);
-  t.match(await bob.run('fleet show oslo'), /was undone/);
+  t.match(await bob.change('fleet apply', 1), /paused.*Rolled back: oslo/s);
+  t.match(await bob.run('fleet show oslo'), /was rolled back/);
   t.match(await logOf(oslo), /^till 2,/m);
   t.equal(await podsOf(rome), before, 'the bad release has not left its canary');
 
@@ -104,7 +104,7 @@ export async function debugBehindNat(t: Test, { ada, bob, rome }: Shops): Promis
     bob.run('fleet logs rome deploy/till -n shop'),
   ]);
   const [, pod = ''] = /^(till-\S+) +1\/1 +Running/m.exec(pods) ?? [];
-  t.not(pod, '', 'both colleagues get their answers');
+  t.not(pod, '', 'both users get their answers');
   t.match(log, /^till \d, Da Luca/);
   t.match(
     await bob.run('fleet describe rome deploy/till -n shop'),

@@ -93,7 +93,7 @@ export function stepsOf(site: DatabaseSite, history: History, random: () => numb
       await run('volumes', 'revert', `default/data-${name}`, '--confirm', clusterName);
       returnTo(t, err);
     },
-    'a backup and the restore of its claim': async (t) => {
+    'a backup and the restore of its PVC': async (t) => {
       const time = await backUp();
       await run('restore', backupFile, '--claim', 'default/data', '--confirm', clusterName);
       returnTo(t, time);

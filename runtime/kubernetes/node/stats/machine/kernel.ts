@@ -45,7 +45,7 @@ function processorMetrics(stat: string): readonly Metric[] {
     })),
   );
   return [
-    counter('node_cpu_seconds_total', 'Time of each processor by mode.', times),
+    counter('node_cpu_seconds_total', 'Time of each CPU by mode.', times),
     counter('node_context_switches_total', 'Context switches.', fields.ctxt),
     counter('node_intr_total', 'Interrupts.', fields.intr),
     counter('node_forks_total', 'New processes and threads.', fields.processes),
