@@ -1,6 +1,6 @@
 # A Raspberry Pi 5, started from an SD card, an NVMe disk or a USB disk. Not for the Pi 500 or the Compute Module 5.
 #
-# UNTESTED ON HARDWARE. The kernel is from Debian's backports, and cannot control the fan. Read docs/raspberry-pi-5.md first.
+# UNTESTED ON HARDWARE. The kernel is from Debian's backports, and cannot control the fan. Read docs/raspberry-pi.md#limits-of-the-pi-5 first.
 #
 #   trivet build raspberry-pi-5
 #   trivet flash out/raspberry-pi-5/*.raw.zst   asks which card to use, writes it, and reads it back

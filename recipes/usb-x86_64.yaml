@@ -15,7 +15,7 @@ name: usb-x86_64
 architecture: x86_64
 target: generic
 
-# Also build an ISO that installs the image on the machine's inner disk (docs/installer.md).
+# Also build an ISO that installs the image on the machine's inner disk (docs/install.md#the-installer-for-pcs).
 # installer:
 #   disk: { kind: nvme }
 

@@ -102,7 +102,7 @@ const table: Readonly<Record<TargetName, Target>> = {
     kernelFlavour: 'full',
     needsBackports: true,
     warning:
-      'the target raspberry-pi-5 is untested on hardware, and its kernel cannot control the fan: read docs/raspberry-pi-5.md before you rely on it',
+      'the target raspberry-pi-5 is untested on hardware, and its kernel cannot control the fan: read docs/raspberry-pi.md#limits-of-the-pi-5 before you rely on it',
     components: [],
     hasWifi: true,
     hasTpm: false,

@@ -33,7 +33,7 @@ export async function policiesCommand(input: Input): Promise<void> {
   if (!bucket.isS3)
     throw new BuildError(
       'usage',
-      'Only S3 has policies. docs/fleet-buckets.md lists the rights for a web server.',
+      'Only S3 has policies. docs/fleet.md#the-bucket lists the rights for a web server.',
     );
   try {
     for (const { name } of fleet.sites) {

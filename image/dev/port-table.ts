@@ -5,7 +5,7 @@ import { formatTable } from './tables.ts';
 const systemRows = [
   ['TCP 7443', 'other machines, operators', 'enrolment, the datastore, commands with `--server`'],
   ['TCP 6443', 'kubectl, other machines, pods', 'the Kubernetes API'],
-  ['TCP 10250', 'other machines, pods, Prometheus', '[metrics](metrics.md#port-10250)'],
+  ['TCP 10250', 'other machines, pods, Prometheus', '[metrics](monitoring.md#port-10250)'],
   ['UDP 51820', 'other machines', 'traffic between pods (WireGuard)'],
   ['UDP 5353', 'the same link', 'discovery by multicast DNS'],
   ['UDP 68, 546', 'the DHCP server', "the machine's IPv4 and IPv6 addresses, unless they are fixed"],

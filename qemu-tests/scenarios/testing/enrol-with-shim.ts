@@ -1,4 +1,4 @@
-/** Presses the keys that docs/firmware.md names for shim's key manager. */
+/** Presses the keys that docs/hardware.md#secure-boot names for shim's key manager. */
 import { setTimeout } from 'node:timers/promises';
 import { waitUntil } from '../../../image/local/qemu/lab/wait.ts';
 import type { Machine } from '../../../image/local/qemu/machine/machine.ts';

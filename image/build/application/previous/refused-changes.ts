@@ -18,7 +18,7 @@ const adviceByKind: Readonly<Record<string, string>> = {
   StatefulSet:
     'Keep the earlier value: under a new name, it would get empty PVCs. To grow its PVCs, see docs/volumes.md.',
   PersistentVolumeClaim:
-    'Keep the earlier value: a PVC with a new name would be empty. See docs/moving-claims.md.',
+    'Keep the earlier value: a PVC with a new name would be empty. See docs/volumes.md#move-a-volume.',
   CustomResourceDefinition:
     'Keep the earlier value. An old version can stay in the list with "served: false".',
 };

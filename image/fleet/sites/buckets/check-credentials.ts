@@ -52,7 +52,7 @@ export function describeVerdicts({ bucket }: Fleet, verdicts: readonly Verdict[]
   const groups = [...Map.groupBy(failed, (verdict) => linesOf(verdict).join()).values()];
   const remedy = bucket.address.startsWith('s3:')
     ? 'Give each credential its policy.json, and no other right. To write these files again: trivet fleet policies'
-    : 'Give each user the rights that docs/fleet-buckets.md lists, and no others.';
+    : 'Give each user the rights that docs/fleet.md#the-bucket lists, and no others.';
   return [
     ...groups.flatMap((same) => [firstOf(same.map(({ site }) => site)), ...linesOf(same[0]!)]),
     `The credential works, and is confined, for ${verdicts.length - failed.length} of ${count(verdicts.length, 'site')}.`,

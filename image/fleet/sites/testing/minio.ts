@@ -58,7 +58,7 @@ export async function startMinio(
   return {
     address: `s3:http://${host}/shops`,
     mc,
-    /** Does what docs/fleet-buckets.md says, for the folder of a batch. */
+    /** Does what docs/fleet.md#the-bucket says, for the folder of a batch. */
     register: async (batch: string): Promise<void> => {
       for (const row of readFileSync(path.join(batch, 'credentials.csv'), 'utf8')
         .trim()

@@ -71,10 +71,10 @@ export const addonCodes = {
   },
   FleetImageLoading: {
     severity: 'info',
-    help: "The site is downloading [an image from the fleet's bucket](fleet-images.md). Its release waits for it.",
+    help: "The site is downloading [an image from the fleet's bucket](fleet-applications.md#container-images). Its release waits for it.",
   },
   FleetImageMissing: {
-    help: "[An image from the fleet's bucket](fleet-images.md) cannot reach all nodes, so its release waits. The message has the remedy.",
+    help: "[An image from the fleet's bucket](fleet-applications.md#container-images) cannot reach all nodes, so its release waits. The message has the remedy.",
   },
   FleetSettingRefused: {
     help: 'The cluster has refused a setting of the fleet. Correct it, and publish again.',

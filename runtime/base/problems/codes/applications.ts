@@ -34,7 +34,7 @@ export const applicationCodes = {
   },
   WritersOverlap: {
     delaySeconds: 300,
-    help: 'A Deployment starts its next pod while the old one still writes to a PVC. Give the PVC [one writer](release-data.md#one-writer).',
+    help: 'A Deployment starts its next pod while the old one still writes to a PVC. Give the PVC [one writer](releases.md#one-writer).',
   },
   RouteBroken: {
     severity: 'critical',

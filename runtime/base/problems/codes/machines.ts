@@ -27,12 +27,12 @@ export const machineCodes = {
     help: 'The state of the slots cannot be read. Check the boot disk.',
   },
   SecondUplinkInUse: {
-    help: "A machine reaches the internet through its [second uplink](second-uplink.md). Repair the site's connection.",
+    help: "A machine reaches the internet through its [second uplink](site-networks.md#a-second-uplink). Repair the site's connection.",
   },
   SecondUplinkDown: {
     delaySeconds: 180,
     command: 'trivet logs system',
-    help: 'The [second uplink](second-uplink.md) could not take over. The message has the cause.',
+    help: 'The [second uplink](site-networks.md#a-second-uplink) could not take over. The message has the cause.',
   },
   LogNotForwarded: {
     help: 'The log or the audit log does not reach its syslog server. Check the address and the certificates.',

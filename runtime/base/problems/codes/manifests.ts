@@ -27,7 +27,7 @@ export const manifestCodes = {
   },
   ReleasePostponed: {
     command: 'trivet update status',
-    help: 'A release has failed for a reason that may lie elsewhere. The site [tries it again](releases.md#when-the-release-may-be-innocent).',
+    help: 'A release has failed for a reason that may lie elsewhere. The site [tries it again](releases.md#postponed-releases).',
   },
   ReleaseStopped: {
     severity: 'critical',
@@ -36,7 +36,7 @@ export const manifestCodes = {
   },
   ClaimDropped: {
     severity: 'info',
-    help: 'A release no longer uses a PVC with data. [Keep it or delete it](volumes.md#claims-that-a-release-drops).',
+    help: 'A release no longer uses a PVC with data. [Keep it or delete it](volumes.md#pvcs-that-a-release-drops).',
   },
   ReleaseWaiting: {
     command: 'trivet update status',

@@ -1,4 +1,4 @@
-/** The jobs of docs/fleet-applications.md, fleet-images.md and fleet-debugging.md. */
+/** The jobs of docs/fleet-applications.md, fleet-applications.md#container-images and fleet-debugging.md. */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Test } from 'tap';
