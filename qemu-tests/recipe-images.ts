@@ -2,7 +2,7 @@
 import path from 'node:path';
 import type { ArchitectureName } from '../image/base/architecture.ts';
 import { oncePerRun } from '../image/base/cache/testing/once-per-run.ts';
-import { readRecipe } from '../image/build/recipe/parse.ts';
+import { readRecipe } from '../image/builder/recipe/parse.ts';
 import { type BootImage, openImage } from '../image/local/qemu/machine/image.ts';
 import { buildRecipe, readBuildReport } from './trivet-command.ts';
 

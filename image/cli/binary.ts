@@ -15,12 +15,12 @@ import { openCache } from '../base/cache/cache.ts';
 import { sweepCache } from '../base/cache/sweep.ts';
 import { checkout, version } from '../base/checkout.ts';
 import { Progress } from '../base/progress.ts';
-import { buildExecutable, placeBinary } from '../build/binary/binary.ts';
-import { writeEngineArchive } from '../build/binary/engine/engine-archive.ts';
-import { writeRelinkKit } from '../build/binary/relink/relink-kit.ts';
-import { type Apt, openApt, updateLists } from '../build/packages/apt.ts';
-import { noSecurityWarning } from '../build/packages/lists.ts';
-import { hostArchitecture } from '../build/tools/tools.ts';
+import { buildExecutable, placeBinary } from '../builder/binary/binary.ts';
+import { writeEngineArchive } from '../builder/binary/engine/engine-archive.ts';
+import { writeRelinkKit } from '../builder/binary/relink/relink-kit.ts';
+import { type Apt, openApt, updateLists } from '../builder/packages/apt.ts';
+import { noSecurityWarning } from '../builder/packages/lists.ts';
+import { hostArchitecture } from '../builder/tools/tools.ts';
 
 export interface BinaryCommandOptions {
   /** Names separated by commas. Default: the architecture of the build host. */

@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs';
 import { dnsLabelSchema } from '../../runtime/config/schema.ts';
 import { BuildError } from '../base/build-error.ts';
-import { readRecipeBeside } from '../build/recipe/recipe-beside.ts';
+import { readRecipeBeside } from '../builder/recipe/recipe-beside.ts';
 import type { MachineView } from '../local/qemu/lab/cluster-watch.ts';
 import { floatingAddress } from '../local/qemu/lab/gateway.ts';
 import { defaultMemoryMebibytes, Lab } from '../local/qemu/lab/lab.ts';

@@ -7,10 +7,10 @@ import type { ArchitectureName } from '../base/architecture.ts';
 import { BuildError } from '../base/build-error.ts';
 import { openCache } from '../base/cache/cache.ts';
 import { Progress } from '../base/progress.ts';
-import { buildImage } from '../build/build.ts';
-import { findRecipe } from '../build/recipe/find-recipe.ts';
-import { readRecipe } from '../build/recipe/parse.ts';
-import { type BuildReport, formatReport } from '../build/report.ts';
+import { buildImage } from '../builder/build.ts';
+import { findRecipe } from '../builder/recipe/find-recipe.ts';
+import { readRecipe } from '../builder/recipe/parse.ts';
+import { type BuildReport, formatReport } from '../builder/report.ts';
 
 export interface BuildCommandOptions {
   readonly recipe: string;

@@ -2,14 +2,14 @@
 import { BuildError } from '../base/build-error.ts';
 import { openCache } from '../base/cache/cache.ts';
 import { version as builderVersion } from '../base/checkout.ts';
-import { describeFindings, type Finding, isFault, recipeLines } from '../build/drivers/check/advise.ts';
-import { checkDevice, driversOfPlan } from '../build/drivers/check/check-device.ts';
-import { type Device, parseDeviceList } from '../build/drivers/check/device-list.ts';
-import { openKernel } from '../build/drivers/check/open-kernel.ts';
-import { type ImagePlan, planImage } from '../build/plan/plan.ts';
-import { readRecipe } from '../build/recipe/parse.ts';
-import { readInput } from '../build/recipe/read-input.ts';
-import type { Recipe } from '../build/recipe/schema.ts';
+import { describeFindings, type Finding, isFault, recipeLines } from '../builder/drivers/check/advise.ts';
+import { checkDevice, driversOfPlan } from '../builder/drivers/check/check-device.ts';
+import { type Device, parseDeviceList } from '../builder/drivers/check/device-list.ts';
+import { openKernel } from '../builder/drivers/check/open-kernel.ts';
+import { type ImagePlan, planImage } from '../builder/plan/plan.ts';
+import { readRecipe } from '../builder/recipe/parse.ts';
+import { readInput } from '../builder/recipe/read-input.ts';
+import type { Recipe } from '../builder/recipe/schema.ts';
 
 type KernelChange = Pick<Recipe['kernel'], 'flavour' | 'backports'>;
 

@@ -9,14 +9,14 @@ import {
   type MemoryNeeds,
   memoryNeedsOf,
   warnAboutMemory,
-} from '../build/application/memory-needs.ts';
-import { readPrevious } from '../build/application/previous/read-previous.ts';
-import { describeRemovals, type Removals } from '../build/application/previous/removals.ts';
-import { resolveApplication } from '../build/application/resolve-application.ts';
-import { planImage } from '../build/plan/plan.ts';
-import { faultsOf, readRecipe } from '../build/recipe/parse.ts';
-import { warnAbout } from '../build/recipe/warnings.ts';
-import { chosenKeyDirectory } from '../build/signing/choose-signer.ts';
+} from '../builder/application/memory-needs.ts';
+import { readPrevious } from '../builder/application/previous/read-previous.ts';
+import { describeRemovals, type Removals } from '../builder/application/previous/removals.ts';
+import { resolveApplication } from '../builder/application/resolve-application.ts';
+import { planImage } from '../builder/plan/plan.ts';
+import { faultsOf, readRecipe } from '../builder/recipe/parse.ts';
+import { warnAbout } from '../builder/recipe/warnings.ts';
+import { chosenKeyDirectory } from '../builder/signing/choose-signer.ts';
 
 interface Passed {
   readonly ok: true;

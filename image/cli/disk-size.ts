@@ -1,6 +1,6 @@
 /** The size of a new disk, for `trivet boot --disk` and `trivet flash --size`. Pure. */
 import { BuildError } from '../base/build-error.ts';
-import { containerDataBytes, minDataBytes } from '../build/disk/data-partition.ts';
+import { containerDataBytes, minDataBytes } from '../builder/disk/data-partition.ts';
 
 const mebibyte = 2 ** 20;
 /** Room for some container images and an update. The files are sparse, so unused room costs nothing. */

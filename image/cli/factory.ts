@@ -8,8 +8,8 @@ import path from 'node:path';
 import { fingerprintOfKey } from '../../runtime/cluster/vouchers/format/batch-key.ts';
 import { type Manifest, maxDevices } from '../../runtime/cluster/vouchers/format/manifest.ts';
 import { BuildError } from '../base/build-error.ts';
-import { readRecipe } from '../build/recipe/parse.ts';
-import { readInput } from '../build/recipe/read-input.ts';
+import { readRecipe } from '../builder/recipe/parse.ts';
+import { readInput } from '../builder/recipe/read-input.ts';
 import { type ClusterSection, names } from '../fleet/factory/batch-files.ts';
 import {
   type BatchKey,

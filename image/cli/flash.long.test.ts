@@ -10,8 +10,8 @@ import { Command, type Output } from '../../runtime/testing/command.ts';
 import { builderCommand } from '../../runtime/testing/commands.ts';
 import { empty } from '../../runtime/testing/empty.ts';
 import { checkout } from '../base/checkout.ts';
-import { writeSums } from '../build/disk/sums.ts';
-import { runForeign, smallDisk } from '../build/disk/testing/small-disk.ts';
+import { writeSums } from '../builder/disk/sums.ts';
+import { runForeign, smallDisk } from '../builder/disk/testing/small-disk.ts';
 import { FlashProgress, progressLine } from './flash-progress.ts';
 
 const mebibyte = 2 ** 20;

@@ -5,7 +5,7 @@
 import { isInstaller } from '../../runtime/machine/installer/medium.ts';
 import { BuildError } from '../base/build-error.ts';
 import { openCache } from '../base/cache/cache.ts';
-import { minDataBytes } from '../build/disk/data-partition.ts';
+import { minDataBytes } from '../builder/disk/data-partition.ts';
 import type { BootFiles } from '../media/flash/boot-files.ts';
 import { type CheckedImage, checkImage } from '../media/flash/check-image.ts';
 import { chooseDestination, type Destination } from '../media/flash/choose-destination.ts';

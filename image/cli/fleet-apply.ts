@@ -2,7 +2,7 @@
 import type { Input } from '../../runtime/cli/words/command.ts';
 import { configurationSchema } from '../../runtime/components/fleet/format/orders.ts';
 import { BuildError } from '../base/build-error.ts';
-import { readInput } from '../build/recipe/read-input.ts';
+import { readInput } from '../builder/recipe/read-input.ts';
 import { findSite, lockFleet, writeFleet } from '../fleet/sites/change-fleet.ts';
 import { readFleet } from '../fleet/sites/fleet-directory.ts';
 import { importSites } from '../fleet/sites/import-sites.ts';

@@ -1,6 +1,6 @@
 /** `trivet inspect FILE`: shows the contents of a finished image, an update or a patch. */
 import { openCache } from '../base/cache/cache.ts';
-import type { FileRecord } from '../build/sbom/provenance.ts';
+import type { FileRecord } from '../builder/sbom/provenance.ts';
 import { type Inspection, inspectFiles, inspectImage } from '../media/inspect/inspect.ts';
 import { type InspectedUpdate, inspectUpdate } from '../media/inspect/inspect-update.ts';
 

@@ -9,18 +9,18 @@ import {
 } from '../../runtime/cluster/operator/operator-key.ts';
 import { toPem } from '../../runtime/machine/updates/source/signed-document.ts';
 import { BuildError } from '../base/build-error.ts';
-import { developmentKeys, developmentSource } from '../build/signing/development-keys.ts';
-import { enrolmentNames } from '../build/signing/enrolment.ts';
-import { fingerprintOf, type ImageKeys } from '../build/signing/image-keys.ts';
-import { createKeyDirectory, readKeyDirectory } from '../build/signing/key-directory.ts';
-import { type Replacement, replaceKey } from '../build/signing/replace-key.ts';
+import { developmentKeys, developmentSource } from '../builder/signing/development-keys.ts';
+import { enrolmentNames } from '../builder/signing/enrolment.ts';
+import { fingerprintOf, type ImageKeys } from '../builder/signing/image-keys.ts';
+import { createKeyDirectory, readKeyDirectory } from '../builder/signing/key-directory.ts';
+import { type Replacement, replaceKey } from '../builder/signing/replace-key.ts';
 import {
   newestRoot,
   type RootDocuments,
   readRoots,
   type SourceKeyName,
   sourceKeyNames,
-} from '../build/signing/root-documents.ts';
+} from '../builder/signing/root-documents.ts';
 
 export interface KeysCommandOptions {
   readonly action: string;

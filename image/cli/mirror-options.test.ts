@@ -1,6 +1,6 @@
 import t from 'tap';
 import { builderCommand } from '../../runtime/testing/commands.ts';
-import { mockHost, serve, startMirror } from '../build/packages/testing/mock-mirror.ts';
+import { mockHost, serve, startMirror } from '../builder/packages/testing/mock-mirror.ts';
 
 t.setTimeout(180_000);
 

@@ -1,6 +1,6 @@
 /** The options that say where Debian's packages come from. */
 
-import { parseAddress } from '../build/packages/mirrors/address.ts';
+import { parseAddress } from '../builder/packages/mirrors/address.ts';
 
 export const mirrorOptions = [
   ['--mirror <url>', "Debian's mirror (default: TRIVET_MIRROR, or one that this computer names)"],

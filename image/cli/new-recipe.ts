@@ -4,9 +4,9 @@ import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { newestEdition } from '../../runtime/config/release-schema.ts';
 import { BuildError } from '../base/build-error.ts';
-import { findComposeFiles } from '../build/application/compose/load/load-project.ts';
-import { findRecipe, publishedRecipe } from '../build/recipe/find-recipe.ts';
-import { recipeFields } from '../build/recipe/schema.ts';
+import { findComposeFiles } from '../builder/application/compose/load/load-project.ts';
+import { findRecipe, publishedRecipe } from '../builder/recipe/find-recipe.ts';
+import { recipeFields } from '../builder/recipe/schema.ts';
 
 const secretBytes = 16;
 

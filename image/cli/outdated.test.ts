@@ -1,7 +1,7 @@
 /** Tests `trivet outdated` with a mirror on loopback. */
 import t from 'tap';
-import { compareDebianVersions } from '../build/packages/debian-version.ts';
-import { mockHost, mockPackage, startMirror } from '../build/packages/testing/mock-mirror.ts';
+import { compareDebianVersions } from '../builder/packages/debian-version.ts';
+import { mockHost, mockPackage, startMirror } from '../builder/packages/testing/mock-mirror.ts';
 import { checkOutdated } from './outdated.ts';
 
 const kernel = (version: string) => `linux-image-${version}+deb13-amd64 ${version}-1`;

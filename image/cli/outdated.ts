@@ -1,9 +1,9 @@
 /** `trivet outdated IMAGE`: says whether Debian has newer packages than those in an image's lock file. */
 import { BuildError } from '../base/build-error.ts';
 import { openCache } from '../base/cache/cache.ts';
-import { readLock } from '../build/packages/lock.ts';
-import { Mirrors } from '../build/packages/mirrors/mirrors.ts';
-import { findNewerPackages, type PackageReport } from '../build/packages/newer-packages.ts';
+import { readLock } from '../builder/packages/lock.ts';
+import { Mirrors } from '../builder/packages/mirrors/mirrors.ts';
+import { findNewerPackages, type PackageReport } from '../builder/packages/newer-packages.ts';
 
 const exitCodes = { current: 0, security: 3, other: 4 } as const;
 const endings = /\.(raw(\.zst)?|update|(lock|cdx|spdx)\.json)$/;

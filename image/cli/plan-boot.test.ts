@@ -1,6 +1,6 @@
 import t from 'tap';
 import { parse } from 'yaml';
-import type { RecipeBeside } from '../build/recipe/recipe-beside.ts';
+import type { RecipeBeside } from '../builder/recipe/recipe-beside.ts';
 import { type BootOptions, planBoot, planTiming } from './plan-boot.ts';
 
 const gibibyte = 2 ** 30;

@@ -1,6 +1,6 @@
 /** Decides how `trivet boot` sets up its machines and their router, and what it tells the user. Pure. */
 import { BuildError } from '../base/build-error.ts';
-import type { RecipeBeside } from '../build/recipe/recipe-beside.ts';
+import type { RecipeBeside } from '../builder/recipe/recipe-beside.ts';
 import {
   floatingAddress,
   type GatewayOptions,

@@ -6,10 +6,10 @@ import { isInstaller, type ListedMachine, machinesFile } from '../../runtime/mac
 import { BuildError } from '../base/build-error.ts';
 import { openCache } from '../base/cache/cache.ts';
 import { temporaryDirectory } from '../base/cache/temporary.ts';
-import { copyIso } from '../build/installer/iso.ts';
-import { installerNeeds } from '../build/installer/needs.ts';
-import { readLock } from '../build/packages/lock.ts';
-import { toolsFor } from '../build/tools/provide-tools.ts';
+import { copyIso } from '../builder/installer/iso.ts';
+import { installerNeeds } from '../builder/installer/needs.ts';
+import { readLock } from '../builder/packages/lock.ts';
+import { toolsFor } from '../builder/tools/provide-tools.ts';
 import { listMachines } from '../fleet/factory/list-machines.ts';
 import { readBootFiles } from '../media/flash/boot-files.ts';
 import { checkImage } from '../media/flash/check-image.ts';

@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { channelSchema, indexPath } from '../../runtime/machine/updates/source/channel-index.ts';
 import { BuildError } from '../base/build-error.ts';
-import { developmentSource } from '../build/signing/development-keys.ts';
-import { readSourceKeys, type SourceKeys } from '../build/signing/source-keys.ts';
+import { developmentSource } from '../builder/signing/development-keys.ts';
+import { readSourceKeys, type SourceKeys } from '../builder/signing/source-keys.ts';
 import { type Publication, publishUpdates } from '../fleet/source/publish.ts';
 import { defaultDirectory } from './keys.ts';
 

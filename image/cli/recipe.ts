@@ -4,9 +4,9 @@
  */
 import { stringify } from 'yaml';
 import { BuildError } from '../base/build-error.ts';
-import { findRecipe, isReadable } from '../build/recipe/find-recipe.ts';
-import { recipeJsonSchema } from '../build/recipe/json-schema.ts';
-import { readRecipe } from '../build/recipe/parse.ts';
+import { findRecipe, isReadable } from '../builder/recipe/find-recipe.ts';
+import { recipeJsonSchema } from '../builder/recipe/json-schema.ts';
+import { readRecipe } from '../builder/recipe/parse.ts';
 import { checkDevices } from './check-devices.ts';
 import { checkRecipes } from './check-recipes.ts';
 import { newRecipe } from './new-recipe.ts';

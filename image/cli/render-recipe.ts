@@ -4,9 +4,9 @@ import { stringify } from 'yaml';
 import { formatList } from '../../runtime/components/manifests/parse/list-manifests.ts';
 import { architectureOf } from '../base/architecture.ts';
 import { openCache } from '../base/cache/cache.ts';
-import { composeRecipe, resolveApplication } from '../build/application/resolve-application.ts';
-import { type LocatedRecipe, readRecipe } from '../build/recipe/parse.ts';
-import { readManifests } from '../build/recipe/read-manifests.ts';
+import { composeRecipe, resolveApplication } from '../builder/application/resolve-application.ts';
+import { type LocatedRecipe, readRecipe } from '../builder/recipe/parse.ts';
+import { readManifests } from '../builder/recipe/read-manifests.ts';
 import { formatObjects } from '../fleet/sites/publish/format-configuration.ts';
 
 export async function renderRecipe(file: string, showsSecrets: boolean): Promise<void> {

@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import { openCache } from '../base/cache/cache.ts';
 import { checkout, version } from '../base/checkout.ts';
 import { Progress } from '../base/progress.ts';
-import { hostArchitecture } from '../build/tools/tools.ts';
+import { hostArchitecture } from '../builder/tools/tools.ts';
 
 /**
  * Resolves with the exit code. Signals from the terminal reach the runtime directly, because it is in the
@@ -16,7 +16,7 @@ export async function runExecutable(words: readonly string[]): Promise<number> {
 
 /** Builds the executable for this machine, unless the builder's cache has it. Returns its path. */
 async function provideExecutable(): Promise<string> {
-  const { buildExecutable } = await import('../build/binary/binary.ts');
+  const { buildExecutable } = await import('../builder/binary/binary.ts');
   const progress = new Progress((line) => process.stderr.write(`${line}\n`));
   const options = { checkout, version, architecture: hostArchitecture, cache: openCache(), progress };
   return (await buildExecutable(options)).file;

@@ -6,7 +6,7 @@ import { DownloadError } from '../../runtime/components/downloads/download-error
 import { YamlFaultsError } from '../../runtime/config/yaml-faults.ts';
 import { FleetError } from '../../runtime/machine/updates/source/fleet-error.ts';
 import { BuildError } from '../base/build-error.ts';
-import { readInput } from '../build/recipe/read-input.ts';
+import { readInput } from '../builder/recipe/read-input.ts';
 import { addSites } from '../fleet/sites/add-sites.ts';
 import { describeWideRights, readAddress } from '../fleet/sites/buckets/read-address.ts';
 import { createFleet, findSite, lockFleet, writeFleet } from '../fleet/sites/change-fleet.ts';

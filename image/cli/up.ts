@@ -5,7 +5,7 @@ import { isRunning } from '../../runtime/base/process-identity.ts';
 import { describeVerdict } from '../../runtime/components/manifests/trial/describe-verdict.ts';
 import { BuildError } from '../base/build-error.ts';
 import { sudoUser } from '../base/process/sudo-user.ts';
-import { findRecipe } from '../build/recipe/find-recipe.ts';
+import { findRecipe } from '../builder/recipe/find-recipe.ts';
 import { isAnnouncedTo, optionFor } from '../local/up/announcement.ts';
 import { type ApplicationState, isUndone } from '../local/up/application/application-state.ts';
 import { awaitApplication } from '../local/up/application/await-application.ts';

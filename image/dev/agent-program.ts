@@ -9,8 +9,8 @@ import path from 'node:path';
 import { BuildError } from '../base/build-error.ts';
 import { openCache } from '../base/cache/cache.ts';
 import { checkout, version } from '../base/checkout.ts';
-import { buildBinary, buildExecutable, placeBinary } from '../build/binary/binary.ts';
-import { hostArchitecture } from '../build/tools/tools.ts';
+import { buildBinary, buildExecutable, placeBinary } from '../builder/binary/binary.ts';
+import { hostArchitecture } from '../builder/tools/tools.ts';
 
 const options = { checkout, version, architecture: hostArchitecture, cache: openCache() };
 const place = (source: string, name: string): Promise<void> =>

@@ -32,7 +32,7 @@ const pureFolders: readonly PureFolder[] = [
   { folder: 'runtime/kubernetes/apiserver/authorization', modules: ['node:util'] },
   { folder: 'runtime/kubernetes/apiserver/kinds', modules: [] },
   { folder: 'runtime/base/formats', modules: ['node:buffer', 'node:zlib'] },
-  { folder: 'image/build/plan', modules: ['node:crypto', 'yaml'] },
+  { folder: 'image/builder/plan', modules: ['node:crypto', 'yaml'] },
   { folder: 'image/base/formats', modules: ['node:buffer', 'node:zlib'] },
 ];
 

@@ -7,7 +7,7 @@ t.test('checkImports accepts imports from lower layers', async (t) => {
     { path: 'runtime/raft/tick.ts', text: "import t from 'tap';\n" },
     { path: 'runtime/datastore/replica.ts', text: "import { step } from '../raft/raft.ts';\n" },
     {
-      path: 'image/build/recipe/schema.ts',
+      path: 'image/builder/recipe/schema.ts',
       text: "import { c } from '../../../runtime/config/schema.ts';\n",
     },
     { path: 'runtime/config/schema.ts', text: '' },
@@ -26,8 +26,8 @@ t.test('checkImports reports imports upwards, sideways and of test code', async 
     /peers is not a lower layer/,
   );
   t.match(check('runtime/raft/a.ts', 'runtime/admin/b.ts', '../admin/b.ts'), /admin is not a lower layer/);
-  t.match(check('image/build/a.ts', 'image/fleet/b.ts', '../fleet/b.ts'), /fleet is not a lower layer/);
-  t.equal(check('image/build/a.test.ts', 'image/fleet/b.ts', '../fleet/b.ts'), '');
+  t.match(check('image/builder/a.ts', 'image/fleet/b.ts', '../fleet/b.ts'), /fleet is not a lower layer/);
+  t.equal(check('image/builder/a.test.ts', 'image/fleet/b.ts', '../fleet/b.ts'), '');
   t.match(check('image/base/a.ts', 'qemu-tests/b.ts', '../../qemu-tests/b.ts'), /only tests may import it/);
   t.match(check('image/base/a.ts', 'image/base/testing/b.ts', './testing/b.ts'), /only tests may import it/);
 });

@@ -24,7 +24,7 @@ const layers: readonly (readonly string[])[] = [
   ['runtime/cli'],
   ['runtime/main.ts', 'runtime/main.test.ts'],
   ['image/base'],
-  ['image/build'],
+  ['image/builder'],
   ['image/media'],
   ['image/fleet'],
   ['image/local'],

@@ -43,7 +43,7 @@ t.test('help, completion and reference leave out internal actions', async (t) =>
 });
 
 t.test('the parser accepts internal actions, as the units of the image start them', async (t) => {
-  const lines = globSync(path.join(import.meta.dirname, '../build/units/system/*.service')).flatMap(
+  const lines = globSync(path.join(import.meta.dirname, '../builder/units/system/*.service')).flatMap(
     (file) => readFileSync(file, 'utf8').match(/(?<=^ExecStart=\/usr\/bin\/trivet ).*/gm) ?? [],
   );
   t.ok(lines.includes('update confirm'));

@@ -1,5 +1,5 @@
 /** Extracts from npm's lock file what an installed Trivet needs to build its executable. */
-import type { LockedPackage } from '../build/binary/locked-package.ts';
+import type { LockedPackage } from '../builder/binary/locked-package.ts';
 
 interface LockEntry extends LockedPackage {
   readonly optional?: boolean;

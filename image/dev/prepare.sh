@@ -102,6 +102,6 @@ arm=$machines
 
 host_packages
 npm_packages
-[ "$schemas" = no ] || node_modules/.bin/node image/build/generate/main.ts --quiet
+[ "$schemas" = no ] || node_modules/.bin/node image/builder/generate/main.ts --quiet
 [ "$reference" = no ] || node_modules/.bin/node image/dev/reference-tools.ts >/dev/null
 [ "$machines" = no ] || node_modules/.bin/node image/dev/fetch-firmware.ts "${2:-}"

@@ -17,12 +17,12 @@ import { BuildError } from '../base/build-error.ts';
 import { type Cache, cached, cacheKey, openCache } from '../base/cache/cache.ts';
 import { temporaryDirectory } from '../base/cache/temporary.ts';
 import { checkout } from '../base/checkout.ts';
-import { openApt, updateLists } from '../build/packages/apt.ts';
-import { extractDeb } from '../build/packages/archives/deb.ts';
-import { fetchPackages, packageFile } from '../build/packages/fetch.ts';
-import type { Package } from '../build/packages/package.ts';
-import { resolvePackages } from '../build/packages/resolve.ts';
-import { hostArchitecture } from '../build/tools/tools.ts';
+import { openApt, updateLists } from '../builder/packages/apt.ts';
+import { extractDeb } from '../builder/packages/archives/deb.ts';
+import { fetchPackages, packageFile } from '../builder/packages/fetch.ts';
+import type { Package } from '../builder/packages/package.ts';
+import { resolvePackages } from '../builder/packages/resolve.ts';
+import { hostArchitecture } from '../builder/tools/tools.ts';
 import { type NodePrograms, placeNodePrograms, provideNodePrograms } from '../local/up/node-programs.ts';
 
 const programs = ['etcd', 'etcdctl', 'kubectl'] as const;

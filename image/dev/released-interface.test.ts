@@ -5,7 +5,7 @@ import t from 'tap';
 import * as z from 'zod';
 import { deviceCommands } from '../../runtime/cli/commands/device-commands.ts';
 import { configSchema } from '../../runtime/config/schema.ts';
-import { recipeFields } from '../build/recipe/schema.ts';
+import { recipeFields } from '../builder/recipe/schema.ts';
 import { builderCommands } from '../cli/builder-commands.ts';
 
 const lines = ['0.1.0', '0.2.0', '0.4.0'].flatMap((version) =>

@@ -3,8 +3,8 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
-import { Mirrors } from '../build/packages/mirrors/mirrors.ts';
-import type { BuildReport } from '../build/report.ts';
+import { Mirrors } from '../builder/packages/mirrors/mirrors.ts';
+import type { BuildReport } from '../builder/report.ts';
 import { home, makeBareRoot, runInBareRoot } from './testing/bare-root.ts';
 import { installPackage } from './testing/installation.ts';
 

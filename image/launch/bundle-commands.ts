@@ -7,7 +7,7 @@ import { createRequire } from 'node:module';
 import path from 'node:path';
 import type { Plugin } from 'esbuild';
 import { checkout } from '../base/checkout.ts';
-import { writeChunks } from '../build/binary/chunks.ts';
+import { writeChunks } from '../builder/binary/chunks.ts';
 
 /** Many commands need these packages, which load slowly from their own files. npm provides the others. */
 const bundledPackages = ['cac', 'yaml', 'zod'];

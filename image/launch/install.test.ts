@@ -12,10 +12,10 @@ import { commitOf } from '../../runtime/base/version.ts';
 import { longOnly } from '../../runtime/testing/long-run.ts';
 import { openCache } from '../base/cache/cache.ts';
 import { checkout, version } from '../base/checkout.ts';
-import { buildExecutable } from '../build/binary/binary.ts';
-import type { BuildReport } from '../build/report.ts';
-import type { FileRecord } from '../build/sbom/provenance.ts';
-import { hostArchitecture } from '../build/tools/tools.ts';
+import { buildExecutable } from '../builder/binary/binary.ts';
+import type { BuildReport } from '../builder/report.ts';
+import type { FileRecord } from '../builder/sbom/provenance.ts';
+import { hostArchitecture } from '../builder/tools/tools.ts';
 import { installPackage } from './testing/installation.ts';
 
 t.setTimeout(2_400_000);

@@ -4,8 +4,8 @@ import { chmodSync, cpSync, existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
 import { checkout } from '../base/checkout.ts';
-import { listLockedPackages } from '../build/binary/locked-checkout.ts';
-import { lockFile } from '../build/binary/locked-package.ts';
+import { listLockedPackages } from '../builder/binary/locked-checkout.ts';
+import { lockFile } from '../builder/binary/locked-package.ts';
 
 t.test('no required npm package is limited to one system', async (t) => {
   const { packages } = JSON.parse(readFileSync(path.join(checkout, 'package-lock.json'), 'utf8'));

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import t from 'tap';
 import { checkout, version } from '../base/checkout.ts';
-import { sha256OfFile } from '../build/disk/write-disk.ts';
-import { hostArchitecture } from '../build/tools/tools.ts';
+import { sha256OfFile } from '../builder/disk/write-disk.ts';
+import { hostArchitecture } from '../builder/tools/tools.ts';
 
 const timeout = 1_800_000;
 t.setTimeout(3 * timeout);

@@ -14,7 +14,7 @@ sh image/dev/prepare.sh packages >&2
 # The package has the generated schemas, because Debian's mirrors will drop their sources some day.
 if [ "$(uname -s)" = Linux ]; then
 	ln -s "$PWD/node_modules" "$directory/node_modules"
-	node_modules/.bin/node "$directory/sources/image/build/generate/main.ts" >&2
+	node_modules/.bin/node "$directory/sources/image/builder/generate/main.ts" >&2
 	node_modules/.bin/node "$directory/sources/image/launch/bundle-commands.ts" >&2
 else
 	echo "pack: This is not Linux, so the package lacks Kubernetes' schemas, and its commands start slowly." >&2

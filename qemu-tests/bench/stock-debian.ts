@@ -12,25 +12,25 @@ import { zstdCompressSync } from 'node:zlib';
 import { architectureOf } from '../../image/base/architecture.ts';
 import { type Cache, openCache } from '../../image/base/cache/cache.ts';
 import { type CpioEntry, encodeCpio } from '../../image/base/formats/cpio/cpio.ts';
-import { buildEsp } from '../../image/build/boot/esp.ts';
-import { uefiFiles } from '../../image/build/boot/uefi.ts';
-import { buildUki } from '../../image/build/boot/uki.ts';
-import { writeDisk } from '../../image/build/disk/write-disk.ts';
-import { openApt, updateLists } from '../../image/build/packages/apt.ts';
-import { fetchPackages } from '../../image/build/packages/fetch.ts';
-import { resolvePackages } from '../../image/build/packages/resolve.ts';
-import { unpackPackages } from '../../image/build/packages/unpack.ts';
-import { derivedUuid } from '../../image/build/plan/plan.ts';
+import { buildEsp } from '../../image/builder/boot/esp.ts';
+import { uefiFiles } from '../../image/builder/boot/uefi.ts';
+import { buildUki } from '../../image/builder/boot/uki.ts';
+import { writeDisk } from '../../image/builder/disk/write-disk.ts';
+import { openApt, updateLists } from '../../image/builder/packages/apt.ts';
+import { fetchPackages } from '../../image/builder/packages/fetch.ts';
+import { resolvePackages } from '../../image/builder/packages/resolve.ts';
+import { unpackPackages } from '../../image/builder/packages/unpack.ts';
+import { derivedUuid } from '../../image/builder/plan/plan.ts';
 import {
   type KernelModules,
   kernelVersionOf,
   moduleDirectory,
   selectModules,
-} from '../../image/build/root/modules.ts';
-import { developmentKeys } from '../../image/build/signing/development-keys.ts';
-import { signerOf } from '../../image/build/signing/signer.ts';
-import { targetOf } from '../../image/build/targets.ts';
-import { runTool, type Tools, toolPackages } from '../../image/build/tools/tools.ts';
+} from '../../image/builder/root/modules.ts';
+import { developmentKeys } from '../../image/builder/signing/development-keys.ts';
+import { signerOf } from '../../image/builder/signing/signer.ts';
+import { targetOf } from '../../image/builder/targets.ts';
+import { runTool, type Tools, toolPackages } from '../../image/builder/tools/tools.ts';
 import type { BootImage } from '../../image/local/qemu/machine/image.ts';
 import { backupSectors } from '../../runtime/base/formats/gpt/gpt.ts';
 import { sectorSize } from '../../runtime/base/formats/gpt/layout.ts';

@@ -5,22 +5,22 @@ import path from 'node:path';
 import { architectureOf } from '../../image/base/architecture.ts';
 import { openCache } from '../../image/base/cache/cache.ts';
 import { encodeCpio } from '../../image/base/formats/cpio/cpio.ts';
-import { buildUki } from '../../image/build/boot/uki.ts';
-import { readLock } from '../../image/build/packages/lock.ts';
-import { unpackPackages } from '../../image/build/packages/unpack.ts';
-import { planImage } from '../../image/build/plan/plan.ts';
-import { readRecipe } from '../../image/build/recipe/parse.ts';
-import { developmentKeys } from '../../image/build/signing/development-keys.ts';
-import { signerOf } from '../../image/build/signing/signer.ts';
-import { toolsFor } from '../../image/build/tools/provide-tools.ts';
-import { runTool, type Tools } from '../../image/build/tools/tools.ts';
+import { buildUki } from '../../image/builder/boot/uki.ts';
+import { readLock } from '../../image/builder/packages/lock.ts';
+import { unpackPackages } from '../../image/builder/packages/unpack.ts';
+import { planImage } from '../../image/builder/plan/plan.ts';
+import { readRecipe } from '../../image/builder/recipe/parse.ts';
+import { developmentKeys } from '../../image/builder/signing/development-keys.ts';
+import { signerOf } from '../../image/builder/signing/signer.ts';
+import { toolsFor } from '../../image/builder/tools/provide-tools.ts';
+import { runTool, type Tools } from '../../image/builder/tools/tools.ts';
 import { decodeTable, type Partition, primarySectors } from '../../runtime/base/formats/gpt/gpt.ts';
 import { sectorSize } from '../../runtime/base/formats/gpt/layout.ts';
 import { readBuildReport } from '../trivet-command.ts';
 import type { InitChange } from './failures.ts';
 import type { Subject } from './subject.ts';
 
-const initScript = path.resolve(import.meta.dirname, '../../image/build/root/initrd/init');
+const initScript = path.resolve(import.meta.dirname, '../../image/builder/root/initrd/init');
 /**
  * Shortens the watchdog's timeout in a version that hangs, only to make the test faster. Other versions keep
  * theirs: on a slow host, the short one would end their tries before the health check does.
@@ -34,7 +34,7 @@ export async function breakInit(subject: Subject, disk: string, change: InitChan
   const broken = change.hangs ? changed.replace(watchdogSeconds.replace, watchdogSeconds.by) : changed;
   if (!script.includes(change.replace) || broken === script) {
     throw new Error(
-      `image/build/root/initrd/init has changed: it does not contain ${JSON.stringify(change.replace)}`,
+      `image/builder/root/initrd/init has changed: it does not contain ${JSON.stringify(change.replace)}`,
     );
   }
   const file = path.join(path.dirname(disk), `${path.basename(disk)}.efi`);

@@ -6,7 +6,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import path from 'node:path';
 import t, { type Test } from 'tap';
-import { sha256OfFile } from '../../image/build/disk/write-disk.ts';
+import { sha256OfFile } from '../../image/builder/disk/write-disk.ts';
 import { putKey, waitForHa } from '../../image/local/qemu/lab/observe.ts';
 import { waitUntil } from '../../image/local/qemu/lab/wait.ts';
 import type { Machine } from '../../image/local/qemu/machine/machine.ts';
@@ -23,7 +23,7 @@ import {
 const timeout = 9_000_000;
 t.setTimeout(timeout);
 
-const image = await stageImage('image/build/installer/testing/installer.yaml');
+const image = await stageImage('image/builder/installer/testing/installer.yaml');
 const lab = stageLab(t, image, { ...calm, memoryMebibytes: 1024 });
 const at = (name: string): string => path.join(lab.directory, name);
 const [iso, stick, batch] = [at('batch.iso'), at('stick'), at('batch')];

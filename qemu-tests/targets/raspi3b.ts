@@ -43,7 +43,7 @@ const stages = [
 const files = { uBoot: 'u-boot.bin', deviceTree: 'bcm2837-rpi-3-b.dtb' } as const;
 /** The size of a card must be a power of two. */
 const cardBytes = 2 * 1024 ** 3;
-/** The offset of the boot partition. See image/build/disk/partitions.ts. */
+/** The offset of the boot partition. See image/builder/disk/partitions.ts. */
 const bootPartitionOffset = 2048 * sectorSize;
 /** Long, because the emulated card transfers only one to ten megabytes per second. */
 const limitSeconds = 2400;

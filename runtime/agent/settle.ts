@@ -48,7 +48,7 @@ const maxBusyPeriods = 6;
 /**
  * Regularly returns malloc's free pages, which the buffers of requests and V8's compilers leave behind. Call
  * it in one thread. The static executable and local nodes have the native function for this
- * (image/build/binary/static/glue/memory.c).
+ * (image/builder/binary/static/glue/memory.c).
  */
 export async function keepMallocTrimmed(
   trim = (globalThis as { trimMalloc?: () => void }).trimMalloc,

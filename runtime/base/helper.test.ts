@@ -1,4 +1,4 @@
-/** Tests the client with a simulated helper. image/build/native/helper.test.ts uses the real helper. */
+/** Tests the client with a simulated helper. image/builder/native/helper.test.ts uses the real helper. */
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';

@@ -1,7 +1,7 @@
 /**
  * The client of the helper, a small C program that listens at a Unix socket. The agent has no Linux
  * capabilities. So the helper mounts file systems, sets file owners, and changes cgroups and the node's
- * network. image/build/native/README.md describes its operations.
+ * network. image/builder/native/README.md describes its operations.
  */
 
 import { once } from 'node:events';

@@ -271,7 +271,7 @@ function shell(script: string): void {
 /** Checks that this program and the systemd units agree on paths and options. */
 function testUnits(): void {
   t.test('the image’s systemd units use the paths and options of the command', async (t) => {
-    const units = path.resolve(import.meta.dirname, '../../image/build/units');
+    const units = path.resolve(import.meta.dirname, '../../image/builder/units');
     const read = (name: string): string => readFileSync(path.join(units, name), 'utf8');
     const { image, bootPartition, collected } = deviceConfigPaths;
     const agent = `/usr/bin/trivet agent --config ${image} --over ${bootPartition} --collected ${collected} --credentials %d`;

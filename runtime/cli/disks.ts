@@ -20,7 +20,7 @@ export function disksCommand(operation: string | undefined): Promise<void> {
   );
 }
 
-/** Tells `image/build/installer/init` that the reason is on the screen already. */
+/** Tells `image/builder/installer/init` that the reason is on the screen already. */
 const explainedExitCode = 3;
 
 async function install(): Promise<void> {

@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import t from 'tap';
 import { parseReference } from '../../../runtime/kubernetes/node/registries/reference.ts';
-import { openHelm } from '../../build/application/render/helm.ts';
-import { readMirrorSettings } from '../../build/packages/mirrors/settings.ts';
-import { findLogin } from '../../build/registry/logins.ts';
+import { openHelm } from '../../builder/application/render/helm.ts';
+import { readMirrorSettings } from '../../builder/packages/mirrors/settings.ts';
+import { findLogin } from '../../builder/registry/logins.ts';
 
 const skip = process.geteuid?.() !== 0 && 'needs root';
 

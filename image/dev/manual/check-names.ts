@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { configSchema } from '../../../runtime/config/schema.ts';
 import { listAt, objectAt } from '../../../runtime/kubernetes/api/objects/read-path.ts';
-import { recipeFields } from '../../build/recipe/schema.ts';
+import { recipeFields } from '../../builder/recipe/schema.ts';
 import { checkLinks, type Page } from '../links.ts';
 import type { SourceFile } from '../sources.ts';
 import type { Code } from './read-code.ts';

@@ -4,8 +4,8 @@ import { describeInvalidRules } from '../../../runtime/components/manifests/gene
 import { parseTexts } from '../../../runtime/components/manifests/parse/list-manifests.ts';
 import { readRules } from '../../../runtime/components/manifests/trial/read-rules.ts';
 import type { ApiObject } from '../../../runtime/kubernetes/api/objects/object-bytes.ts';
-import { checkManifests } from '../../build/application/check-manifests.ts';
-import type { DryApi } from '../../build/application/dry-api.ts';
+import { checkManifests } from '../../builder/application/check-manifests.ts';
+import type { DryApi } from '../../builder/application/dry-api.ts';
 import { choiceOf } from '../../fleet/sites/render/annotations.ts';
 import { mergeValues, substitute, type Values } from '../../fleet/sites/render/substitute.ts';
 import { checkRoutes, isOfGatewayApi } from './check-routes.ts';

@@ -2,7 +2,7 @@
 import { createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { lstat, writeFile } from 'node:fs/promises';
 import { BuildError } from '../../base/build-error.ts';
-import { readPrivateKey, writePrivate } from '../../build/signing/key-files.ts';
+import { readPrivateKey, writePrivate } from '../../builder/signing/key-files.ts';
 
 export interface BatchKey {
   readonly file: string;

@@ -9,7 +9,7 @@ import { nearestWord } from '../../../runtime/config/did-you-mean.ts';
 import { publicKeyOf } from '../../../runtime/machine/updates/source/signed-document.ts';
 import { BuildError } from '../../base/build-error.ts';
 import { lockDirectory } from '../../base/process/directory-lock.ts';
-import { writePrivate } from '../../build/signing/key-files.ts';
+import { writePrivate } from '../../builder/signing/key-files.ts';
 import { type Fleet, fleetFiles, readFleet, type SiteEntry } from './fleet-directory.ts';
 
 export async function createFleet(directory: string, bucket: BucketLocation): Promise<void> {

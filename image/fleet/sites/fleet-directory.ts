@@ -14,7 +14,7 @@ import { labelPattern, labelRule } from '../../../runtime/config/addons/fleet.ts
 import { dnsLabelSchema } from '../../../runtime/config/schema.ts';
 import { publicKeySchema } from '../../../runtime/machine/updates/source/signed-document.ts';
 import { BuildError } from '../../base/build-error.ts';
-import { readInput } from '../../build/recipe/read-input.ts';
+import { readInput } from '../../builder/recipe/read-input.ts';
 import { keyFiles, readerOf, readKey, readKeys } from './keys/key-files.ts';
 import { fleetKeyFields, siteKeysSchema } from './keys/key-records.ts';
 import { SplitBucket } from './keys/split-bucket.ts';

@@ -7,9 +7,9 @@ import { readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { architectureNames } from '../../base/architecture.ts';
 import { BuildError } from '../../base/build-error.ts';
-import type { BuildReport } from '../../build/report.ts';
-import { digestOfRoot } from '../../build/signing/root-documents.ts';
-import type { SourceKeys } from '../../build/signing/source-keys.ts';
+import type { BuildReport } from '../../builder/report.ts';
+import { digestOfRoot } from '../../builder/signing/root-documents.ts';
+import type { SourceKeys } from '../../builder/signing/source-keys.ts';
 
 const reportName = 'build.json';
 export const howToName = 'Name the folder that trivet build has filled, or an .update file in it.';

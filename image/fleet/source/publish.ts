@@ -8,8 +8,8 @@ import type { ChannelIndex, VersionEntry } from '../../../runtime/machine/update
 import { rootPath } from '../../../runtime/machine/updates/source/root-document.ts';
 import { BuildError } from '../../base/build-error.ts';
 import { lockDirectory } from '../../base/process/directory-lock.ts';
-import { newestRoot } from '../../build/signing/root-documents.ts';
-import type { SourceKeys } from '../../build/signing/source-keys.ts';
+import { newestRoot } from '../../builder/signing/root-documents.ts';
+import type { SourceKeys } from '../../builder/signing/source-keys.ts';
 import {
   changeIndex,
   emptyIndex,

@@ -15,7 +15,7 @@ import {
   type SignedDocument,
 } from '../../../runtime/machine/updates/source/signed-document.ts';
 import { BuildError } from '../../base/build-error.ts';
-import { newestRoot, type RootDocuments } from '../../build/signing/root-documents.ts';
+import { newestRoot, type RootDocuments } from '../../builder/signing/root-documents.ts';
 
 interface PublishedIndex {
   readonly index: ChannelIndex;

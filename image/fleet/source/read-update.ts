@@ -5,7 +5,7 @@ import { toPem } from '../../../runtime/machine/updates/source/signed-document.t
 import { UpdateError } from '../../../runtime/machine/updates/update-error.ts';
 import { UpdateFile } from '../../../runtime/machine/updates/update-file.ts';
 import { BuildError } from '../../base/build-error.ts';
-import { sha256OfFile } from '../../build/disk/write-disk.ts';
+import { sha256OfFile } from '../../builder/disk/write-disk.ts';
 import { howToName } from './find-updates.ts';
 
 export interface CheckedUpdate {

@@ -3,9 +3,9 @@ import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, truncateSync, writ
 import path from 'node:path';
 import t from 'tap';
 import { signDocument } from '../../../runtime/machine/updates/source/signed-document.ts';
-import { createKeyDirectory } from '../../build/signing/key-directory.ts';
-import { digestOfRoot, newestRoot } from '../../build/signing/root-documents.ts';
-import { readSourceKeys } from '../../build/signing/source-keys.ts';
+import { createKeyDirectory } from '../../builder/signing/key-directory.ts';
+import { digestOfRoot, newestRoot } from '../../builder/signing/root-documents.ts';
+import { readSourceKeys } from '../../builder/signing/source-keys.ts';
 import { makeBuild } from '../testing/make-build.ts';
 import { Workshop } from '../testing/workshop.ts';
 

@@ -5,8 +5,8 @@ import {
   indexPath,
   type VersionEntry,
 } from '../../../runtime/machine/updates/source/channel-index.ts';
-import { newestRoot } from '../../build/signing/root-documents.ts';
-import type { SourceKeys } from '../../build/signing/source-keys.ts';
+import { newestRoot } from '../../builder/signing/root-documents.ts';
+import type { SourceKeys } from '../../builder/signing/source-keys.ts';
 import { openUpdate } from './read-update.ts';
 
 /** @param say prints a sentence for the user */

@@ -2,9 +2,9 @@
 import { cpSync, mkdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
-import { replaceKey } from '../../build/signing/replace-key.ts';
-import { digestOfRoot } from '../../build/signing/root-documents.ts';
-import { readSourceKeys } from '../../build/signing/source-keys.ts';
+import { replaceKey } from '../../builder/signing/replace-key.ts';
+import { digestOfRoot } from '../../builder/signing/root-documents.ts';
+import { readSourceKeys } from '../../builder/signing/source-keys.ts';
 import { followRoots, readSource } from '../testing/read-source.ts';
 import { Workshop } from '../testing/workshop.ts';
 

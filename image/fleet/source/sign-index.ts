@@ -11,8 +11,8 @@ import {
   signDocument,
 } from '../../../runtime/machine/updates/source/signed-document.ts';
 import { BuildError } from '../../base/build-error.ts';
-import { formatSigned, newestRoot } from '../../build/signing/root-documents.ts';
-import type { SourceKeys } from '../../build/signing/source-keys.ts';
+import { formatSigned, newestRoot } from '../../builder/signing/root-documents.ts';
+import type { SourceKeys } from '../../builder/signing/source-keys.ts';
 
 /** @throws `BuildError` if the index is too large for machines */
 export function signIndex(index: ChannelIndex, keys: SourceKeys): SignedDocument {

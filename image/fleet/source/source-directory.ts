@@ -15,8 +15,8 @@ import {
   type SignedDocument,
 } from '../../../runtime/machine/updates/source/signed-document.ts';
 import { BuildError } from '../../base/build-error.ts';
-import { pieces, sha256OfFile } from '../../build/disk/write-disk.ts';
-import { formatSigned, type RootDocuments } from '../../build/signing/root-documents.ts';
+import { pieces, sha256OfFile } from '../../builder/disk/write-disk.ts';
+import { formatSigned, type RootDocuments } from '../../builder/signing/root-documents.ts';
 
 const filesDirectory = 'files';
 const rootDirectory = path.dirname(rootPath(1));

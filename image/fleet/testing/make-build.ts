@@ -1,10 +1,10 @@
 /** Makes small update files for tests, in the output directories of builds. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import type { BuildReport } from '../../build/report.ts';
-import { signFile } from '../../build/signing/image-keys.ts';
-import { readPrivateKey } from '../../build/signing/key-files.ts';
-import { type UpdateSource, writeUpdate } from '../../build/updates/write-update.ts';
+import type { BuildReport } from '../../builder/report.ts';
+import { signFile } from '../../builder/signing/image-keys.ts';
+import { readPrivateKey } from '../../builder/signing/key-files.ts';
+import { type UpdateSource, writeUpdate } from '../../builder/updates/write-update.ts';
 
 export interface SmallBuild {
   readonly version: string;

@@ -2,8 +2,8 @@
 import { cpSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
-import { createKeyDirectory } from '../../build/signing/key-directory.ts';
-import { readSourceKeys } from '../../build/signing/source-keys.ts';
+import { createKeyDirectory } from '../../builder/signing/key-directory.ts';
+import { readSourceKeys } from '../../builder/signing/source-keys.ts';
 import { type IndexOptions, noIndexOptions } from '../source/change-index.ts';
 import { type Publication, publishUpdates } from '../source/publish.ts';
 import { makeBuild, type SmallBuild } from './make-build.ts';

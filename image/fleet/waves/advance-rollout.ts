@@ -5,7 +5,7 @@ import { type ChannelIndex, indexPath } from '../../../runtime/machine/updates/s
 import type { WaveRollout } from '../../../runtime/machine/updates/source/wave-rollout.ts';
 import { BuildError } from '../../base/build-error.ts';
 import { lockDirectory } from '../../base/process/directory-lock.ts';
-import type { SourceKeys } from '../../build/signing/source-keys.ts';
+import type { SourceKeys } from '../../builder/signing/source-keys.ts';
 import type { Readings } from '../reports/read-reports.ts';
 import { readIndexes } from '../source/read-indexes.ts';
 import { signIndex } from '../source/sign-index.ts';

@@ -1,7 +1,7 @@
 /** Rolls versions out to 1,000 simulated sites, with the default rules, signed indexes and sealed reports. */
 import t, { type Test } from 'tap';
 import { servePuts } from '../../../runtime/components/bucket/testing/put-server.ts';
-import { readSourceKeys } from '../../build/signing/source-keys.ts';
+import { readSourceKeys } from '../../builder/signing/source-keys.ts';
 import { readSource } from '../testing/read-source.ts';
 import { SimulatedFleet } from '../testing/simulated-fleet.ts';
 import { Workshop } from '../testing/workshop.ts';

@@ -3,9 +3,9 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { openCache } from '../../base/cache/cache.ts';
-import { provideAnyVersion } from '../../build/packages/request.ts';
-import { unpackPackages } from '../../build/packages/unpack.ts';
-import { hostArchitecture } from '../../build/tools/tools.ts';
+import { provideAnyVersion } from '../../builder/packages/request.ts';
+import { unpackPackages } from '../../builder/packages/unpack.ts';
+import { hostArchitecture } from '../../builder/tools/tools.ts';
 
 const user = '1234:1234';
 export const home = '/home/ann';

@@ -7,7 +7,7 @@ import path from 'node:path';
 import { commitOf } from '../../../runtime/base/version.ts';
 import { type Cache, cached, cacheKey } from '../../base/cache/cache.ts';
 import { checkout, version } from '../../base/checkout.ts';
-import { hostArchitecture } from '../../build/tools/tools.ts';
+import { hostArchitecture } from '../../builder/tools/tools.ts';
 
 /** Returns a directory in the cache with `trivet.cjs` and the files that it needs. */
 export function provideAgent(cache: Cache): Promise<string> {
@@ -18,8 +18,8 @@ export function provideAgent(cache: Cache): Promise<string> {
 
 export async function bundleAgent(cache: Cache, directory: string, commit: string): Promise<void> {
   // Load the bundler only now, because most starts find the bundles in the cache.
-  const { bundleRuntime } = await import('../../build/binary/bundle.ts');
-  const { addSchemas } = await import('../../build/binary/schemas.ts');
+  const { bundleRuntime } = await import('../../builder/binary/bundle.ts');
+  const { addSchemas } = await import('../../builder/binary/schemas.ts');
   const bundledFiles = await bundleRuntime({
     checkout,
     version,
@@ -33,7 +33,7 @@ export async function bundleAgent(cache: Cache, directory: string, commit: strin
 
 /** Lists the sources with the times of their last changes, which is quicker than reading them. */
 function listSources(): readonly string[] {
-  const files = ['runtime', 'image/base/formats', 'image/build/binary', 'image/build/generate'].flatMap(
+  const files = ['runtime', 'image/base/formats', 'image/builder/binary', 'image/builder/generate'].flatMap(
     (folder) =>
       readdirSync(path.join(checkout, folder), { recursive: true, encoding: 'utf8' })
         .filter((name) => /\.(tsx?|css|html|svg)$/.test(name) && !name.endsWith('.test.ts'))

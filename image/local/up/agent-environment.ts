@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import type { ClusterPlan } from './cluster-plan.ts';
 
-const unitFile = path.join(import.meta.dirname, '../../build/units/system/trivet.service');
+const unitFile = path.join(import.meta.dirname, '../../builder/units/system/trivet.service');
 const privateRanges = '10.0.0.0/8,172.16.0.0/12,192.168.0.0/16,127.0.0.0/8,localhost,.svc,.cluster.local';
 
 /**

@@ -3,7 +3,7 @@ import path from 'node:path';
 import t from 'tap';
 import { earlierImagesOf, readRootImages } from '../../../runtime/kubernetes/node/engine/root-images.ts';
 import { writeImage } from '../../../runtime/kubernetes/node/engine/testing/write-image.ts';
-import { imagesDirectory } from '../../build/containers/make-images.ts';
+import { imagesDirectory } from '../../builder/containers/make-images.ts';
 import { carryImages } from './carry-images.ts';
 
 t.test('carryImages keeps the previous version, and wanted images of older ones', async (t) => {

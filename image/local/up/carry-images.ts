@@ -8,7 +8,7 @@ import { canonicalName } from '../../../runtime/components/images/store/record.t
 import { wantedBy, wantingLists } from '../../../runtime/components/images/system/wanted-images.ts';
 import { listAt } from '../../../runtime/kubernetes/api/objects/read-path.ts';
 import { earlierImagesOf, readRootImages } from '../../../runtime/kubernetes/node/engine/root-images.ts';
-import { imagesDirectory } from '../../build/containers/make-images.ts';
+import { imagesDirectory } from '../../builder/containers/make-images.ts';
 
 /** @param read gets a path of the API */
 export async function readWantedImages(read: (path: string) => Promise<unknown>): Promise<readonly string[]> {

@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import t, { type Test } from 'tap';
 import { until } from '../../../runtime/testing/until.ts';
 import { checkout } from '../../base/checkout.ts';
-import { debianPrograms } from '../../build/packages/testing/debian-programs.ts';
+import { debianPrograms } from '../../builder/packages/testing/debian-programs.ts';
 import { withNodes } from './testing/up-cluster.ts';
 import { openWorkstation } from './testing/workstation.ts';
 

@@ -8,8 +8,8 @@ import { canonicalName } from '../../../runtime/components/images/store/record.t
 import { manifestsFile } from '../../../runtime/components/manifests/manifest-list.ts';
 import { earlierImagesOf } from '../../../runtime/kubernetes/node/engine/root-images.ts';
 import { cacheKey } from '../../base/cache/cache.ts';
-import { imagesDirectory } from '../../build/containers/make-images.ts';
-import { imageFiles } from '../../build/containers/write-image.ts';
+import { imagesDirectory } from '../../builder/containers/make-images.ts';
+import { imageFiles } from '../../builder/containers/write-image.ts';
 
 interface ImageFolder {
   readonly folder: string;

@@ -11,7 +11,7 @@ import {
   startPrivateHost,
 } from '../../../runtime/base/private-host/private-host.ts';
 import { run } from '../../base/process/run.ts';
-import { hostArchitecture } from '../../build/tools/tools.ts';
+import { hostArchitecture } from '../../builder/tools/tools.ts';
 import { addresses, type ClusterPlan, ipv6Addresses, pathsOf } from './cluster-plan.ts';
 import { SupervisedProgram } from './supervised-program.ts';
 

@@ -15,7 +15,7 @@ import {
 import { addonNeeds } from '../../../runtime/components/needs.ts';
 import type { AddonName } from '../../../runtime/config/addons/list.ts';
 import { memberFile } from '../../../runtime/config/member-file.ts';
-import { recipeAuthorities } from '../../build/root/certificates.ts';
+import { recipeAuthorities } from '../../builder/root/certificates.ts';
 import { proxyEnvironment, unitEnvironment } from './agent-environment.ts';
 import {
   addresses,

@@ -4,13 +4,13 @@
  */
 import path from 'node:path';
 import type { Cache } from '../../base/cache/cache.ts';
-import { placeText } from '../../build/root/place.ts';
+import { placeText } from '../../builder/root/place.ts';
 import { placeCompiled } from './place-compiled.ts';
 
 /** The agent's Node must load this file first. */
 export const trimPreload = 'usr/lib/trivet/trim-malloc.cjs';
 
-const source = path.join(import.meta.dirname, '../../build/binary/static/glue/memory.c');
+const source = path.join(import.meta.dirname, '../../builder/binary/static/glue/memory.c');
 /** Node finds an addon by this name, and has the C library already. */
 const flags = ['-Os', '-shared', '-fPIC', '-nostdlib', '-Dglue_register_memory=napi_register_module_v1'];
 const addon = 'memory.node';

@@ -7,19 +7,19 @@ import { addonNeeds } from '../../../runtime/components/needs.ts';
 import { type Cache, cached, cacheKey } from '../../base/cache/cache.ts';
 import { temporaryDirectory } from '../../base/cache/temporary.ts';
 import { version } from '../../base/checkout.ts';
-import { extractAddonImages } from '../../build/containers/addon-images.ts';
-import { addonPrograms } from '../../build/containers/addon-programs.ts';
-import { buildNative, type NativePrograms } from '../../build/native/build.ts';
-import { type Apt, openApt, updateLists } from '../../build/packages/apt.ts';
-import { extractDeb } from '../../build/packages/archives/deb.ts';
-import { fetchPackages, packageFile } from '../../build/packages/fetch.ts';
-import type { Package } from '../../build/packages/package.ts';
-import { resolvePackages } from '../../build/packages/resolve.ts';
-import { placePublicAuthorities } from '../../build/root/certificates.ts';
-import { addLibraries } from '../../build/root/libraries.ts';
-import { placeNativePrograms } from '../../build/root/native-programs.ts';
-import { placeCopy } from '../../build/root/place.ts';
-import { hostArchitecture } from '../../build/tools/tools.ts';
+import { extractAddonImages } from '../../builder/containers/addon-images.ts';
+import { addonPrograms } from '../../builder/containers/addon-programs.ts';
+import { buildNative, type NativePrograms } from '../../builder/native/build.ts';
+import { type Apt, openApt, updateLists } from '../../builder/packages/apt.ts';
+import { extractDeb } from '../../builder/packages/archives/deb.ts';
+import { fetchPackages, packageFile } from '../../builder/packages/fetch.ts';
+import type { Package } from '../../builder/packages/package.ts';
+import { resolvePackages } from '../../builder/packages/resolve.ts';
+import { placePublicAuthorities } from '../../builder/root/certificates.ts';
+import { addLibraries } from '../../builder/root/libraries.ts';
+import { placeNativePrograms } from '../../builder/root/native-programs.ts';
+import { placeCopy } from '../../builder/root/place.ts';
+import { hostArchitecture } from '../../builder/tools/tools.ts';
 
 export interface NodePrograms extends NativePrograms {
   /** A directory in the cache with Debian's programs and their libraries, and the public authorities. */

@@ -11,16 +11,16 @@ import {
   imagesDirectory,
   type MadeImage,
   makeImages,
-} from '../../build/containers/make-images.ts';
-import { packageFile } from '../../build/packages/fetch.ts';
-import type { ImagePackages } from '../../build/packages/lock.ts';
-import { warnAboutImagePackages } from '../../build/packages/package-warnings.ts';
-import type { ImagePlan } from '../../build/plan/plan.ts';
-import { debianPackagesOf } from '../../build/recipe/images-schema.ts';
-import { addCertificates } from '../../build/root/certificates.ts';
-import { placeExpectedFiles } from '../../build/root/expected-files.ts';
-import { placeCopy, placeDirectory, placeText } from '../../build/root/place.ts';
-import { hostArchitecture } from '../../build/tools/tools.ts';
+} from '../../builder/containers/make-images.ts';
+import { packageFile } from '../../builder/packages/fetch.ts';
+import type { ImagePackages } from '../../builder/packages/lock.ts';
+import { warnAboutImagePackages } from '../../builder/packages/package-warnings.ts';
+import type { ImagePlan } from '../../builder/plan/plan.ts';
+import { debianPackagesOf } from '../../builder/recipe/images-schema.ts';
+import { addCertificates } from '../../builder/root/certificates.ts';
+import { placeExpectedFiles } from '../../builder/root/expected-files.ts';
+import { placeCopy, placeDirectory, placeText } from '../../builder/root/place.ts';
+import { hostArchitecture } from '../../builder/tools/tools.ts';
 import { dnsSocketsProgram } from './dns-sockets.ts';
 import { listImageFolders } from './live-change.ts';
 import { placeMallocTrim } from './malloc-trim.ts';
@@ -44,7 +44,7 @@ export interface SystemOptions {
   readonly running?: string | undefined;
 }
 
-const imageFiles = path.join(import.meta.dirname, '../../build/root/files');
+const imageFiles = path.join(import.meta.dirname, '../../builder/root/files');
 const engineSettings = 'usr/lib/trivet/containerd.toml';
 
 export async function placeNodeSystem(system: string, options: SystemOptions): Promise<void> {

@@ -3,9 +3,9 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type Cache, cached, cacheKey } from '../../base/cache/cache.ts';
 import { run } from '../../base/process/run.ts';
-import { findToolchain } from '../../build/binary/static/toolchain.ts';
-import { placeCopy } from '../../build/root/place.ts';
-import { hostArchitecture } from '../../build/tools/tools.ts';
+import { findToolchain } from '../../builder/binary/static/toolchain.ts';
+import { placeCopy } from '../../builder/root/place.ts';
+import { hostArchitecture } from '../../builder/tools/tools.ts';
 
 export interface CompiledFile {
   readonly source: string;

@@ -2,10 +2,10 @@
 import path from 'node:path';
 import type { Cache } from '../../base/cache/cache.ts';
 import { version } from '../../base/checkout.ts';
-import { resolveApplication } from '../../build/application/resolve-application.ts';
-import { type ImagePlan, planImage } from '../../build/plan/plan.ts';
-import { type ParsedRecipe, parseRecipe, readRecipe } from '../../build/recipe/parse.ts';
-import { hostArchitecture } from '../../build/tools/tools.ts';
+import { resolveApplication } from '../../builder/application/resolve-application.ts';
+import { type ImagePlan, planImage } from '../../builder/plan/plan.ts';
+import { type ParsedRecipe, parseRecipe, readRecipe } from '../../builder/recipe/parse.ts';
+import { hostArchitecture } from '../../builder/tools/tools.ts';
 import { provideAgent } from './agent-bundles.ts';
 import { makeNodeContent, type NodeContent } from './node-system.ts';
 

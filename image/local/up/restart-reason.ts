@@ -1,6 +1,6 @@
 /** Says why the next version cannot reach the running nodes without a restart (`next-version.ts`). */
 import { manifestsFile } from '../../../runtime/components/manifests/manifest-list.ts';
-import { differences } from '../../build/application/differences.ts';
+import { differences } from '../../builder/application/differences.ts';
 import { agentDirectory } from './cluster-plan.ts';
 import { changedFiles, planLiveChange } from './live-change.ts';
 import type { NextVersion } from './next-version.ts';

@@ -6,7 +6,7 @@ import t from 'tap';
 import { runScript } from '../../../runtime/base/private-host/private-host.ts';
 import { until } from '../../../runtime/testing/until.ts';
 import { openCache } from '../../base/cache/cache.ts';
-import { authorityFiles } from '../../build/packages/authorities.ts';
+import { authorityFiles } from '../../builder/packages/authorities.ts';
 import { provideNodePrograms } from './node-programs.ts';
 import { trivetOn } from './testing/local-commands.ts';
 import { upCluster, withNodes } from './testing/up-cluster.ts';

@@ -7,7 +7,7 @@ import { BuildError } from '../../base/build-error.ts';
 import type { Cache } from '../../base/cache/cache.ts';
 import { temporaryDirectory } from '../../base/cache/temporary.ts';
 import { planRootFile } from '../../base/formats/fat/root-file.ts';
-import { pieces as piecesOfFile } from '../../build/disk/write-disk.ts';
+import { pieces as piecesOfFile } from '../../builder/disk/write-disk.ts';
 import type { Piece } from './image-source.ts';
 import type { Range } from './ranges.ts';
 

@@ -12,8 +12,8 @@ import { recipeLineFor } from '../../../runtime/config/machine/uplink-files.ts';
 import { checkPartialConfig } from '../../../runtime/config/partial.ts';
 import { YamlFaultsError } from '../../../runtime/config/yaml-faults.ts';
 import { BuildError } from '../../base/build-error.ts';
-import { readInput } from '../../build/recipe/read-input.ts';
-import { type RecipeBeside, readRecipeBeside } from '../../build/recipe/recipe-beside.ts';
+import { readInput } from '../../builder/recipe/read-input.ts';
+import { type RecipeBeside, readRecipeBeside } from '../../builder/recipe/recipe-beside.ts';
 import type { BootFile } from './boot-config.ts';
 import { findValueFault, type MachineValues, machineFields } from './machine-values.ts';
 

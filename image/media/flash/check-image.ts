@@ -9,8 +9,8 @@ import { messageOf } from '../../../runtime/base/message-of.ts';
 import { hasMediumLabel } from '../../../runtime/machine/installer/medium.ts';
 import { BuildError } from '../../base/build-error.ts';
 import { type BlockMap, decodeBmap, type MappedRange } from '../../base/formats/bmap/bmap.ts';
-import { parseSums, sumsName } from '../../build/disk/sums.ts';
-import { sha256OfFile } from '../../build/disk/write-disk.ts';
+import { parseSums, sumsName } from '../../builder/disk/sums.ts';
+import { sha256OfFile } from '../../builder/disk/write-disk.ts';
 import type { ImageSource } from './image-source.ts';
 import { lengthByHeader, readImageTable, tableBytes } from './ranges.ts';
 

@@ -7,7 +7,7 @@ import { type FileHandle, open } from 'node:fs/promises';
 import path from 'node:path';
 import { constants, zstdCompressSync } from 'node:zlib';
 import t, { type Test } from 'tap';
-import { smallDisk } from '../../build/disk/testing/small-disk.ts';
+import { smallDisk } from '../../builder/disk/testing/small-disk.ts';
 import { checkImage } from './check-image.ts';
 import { type FlashOptions, type FlashResult, flashImage } from './flash.ts';
 import { type ImageSource, openImage } from './image-source.ts';

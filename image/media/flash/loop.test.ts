@@ -7,7 +7,7 @@ import { mkdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
 import { builderCommand } from '../../../runtime/testing/commands.ts';
-import { runForeign, smallDisk } from '../../build/disk/testing/small-disk.ts';
+import { runForeign, smallDisk } from '../../builder/disk/testing/small-disk.ts';
 
 const mebibyte = 2 ** 20;
 /** The size of the image (54 MiB) plus 128 MiB for a machine's data, and some room. */

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { BuildError } from '../../base/build-error.ts';
-import { isZero } from '../../build/disk/write-disk.ts';
+import { isZero } from '../../builder/disk/write-disk.ts';
 import { checkLength } from './check-image.ts';
 import type { Piece } from './image-source.ts';
 import { cut, type Range } from './ranges.ts';

@@ -2,10 +2,10 @@
 
 import { mkdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { listsLoader } from '../../build/boot/loader-digests.ts';
-import { listTree } from '../../build/root/select.ts';
-import { type EnrolmentFiles, enrolmentNames } from '../../build/signing/enrolment.ts';
-import { runTool, type Tools } from '../../build/tools/tools.ts';
+import { listsLoader } from '../../builder/boot/loader-digests.ts';
+import { listTree } from '../../builder/root/select.ts';
+import { type EnrolmentFiles, enrolmentNames } from '../../builder/signing/enrolment.ts';
+import { runTool, type Tools } from '../../builder/tools/tools.ts';
 import { readOptional } from './image-file.ts';
 
 export interface BootPartition {

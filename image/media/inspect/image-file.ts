@@ -7,7 +7,7 @@ import { unpackZstd } from '../../../runtime/base/encoding/unpack-zstd.ts';
 import { primarySectors } from '../../../runtime/base/formats/gpt/gpt.ts';
 import { sectorSize } from '../../../runtime/base/formats/gpt/layout.ts';
 import { BuildError } from '../../base/build-error.ts';
-import { type Lock, readLock } from '../../build/packages/lock.ts';
+import { type Lock, readLock } from '../../builder/packages/lock.ts';
 
 export interface ImageFile {
   /** The name as the user gave it. */

@@ -7,7 +7,7 @@ import {
   makeUpdate,
   sha256,
 } from '../../../runtime/machine/updates/testing/update.ts';
-import { makePatch } from '../../build/updates/testing/make-patch.ts';
+import { makePatch } from '../../builder/updates/testing/make-patch.ts';
 import { inspectUpdate } from './inspect-update.ts';
 
 const { device, directory } = makeDevice();

@@ -16,9 +16,9 @@ import { readPatchStart } from '../../../runtime/machine/updates/patch-file.ts';
 import { isPatch } from '../../../runtime/machine/updates/patch-format.ts';
 import { openSource, type UpdateSource } from '../../../runtime/machine/updates/update-file.ts';
 import { BuildError } from '../../base/build-error.ts';
-import { developmentKeys } from '../../build/signing/development-keys.ts';
-import { isSignedBy } from '../../build/signing/image-keys.ts';
-import { publicKeyFile } from '../../build/signing/key-files.ts';
+import { developmentKeys } from '../../builder/signing/development-keys.ts';
+import { isSignedBy } from '../../builder/signing/image-keys.ts';
+import { publicKeyFile } from '../../builder/signing/key-files.ts';
 import { readOptional } from './image-file.ts';
 
 export interface InspectedUpdate

@@ -10,9 +10,9 @@ import { BuildError } from '../../base/build-error.ts';
 import type { Cache } from '../../base/cache/cache.ts';
 import { temporaryDirectory } from '../../base/cache/temporary.ts';
 import { readSections } from '../../base/formats/pe/pe.ts';
-import { packagesBeyond } from '../../build/packages/lock.ts';
-import type { FileRecord } from '../../build/sbom/provenance.ts';
-import { toolsFor } from '../../build/tools/provide-tools.ts';
+import { packagesBeyond } from '../../builder/packages/lock.ts';
+import type { FileRecord } from '../../builder/sbom/provenance.ts';
+import { toolsFor } from '../../builder/tools/provide-tools.ts';
 import { readBootPartition } from './boot-partition.ts';
 import {
   type ImageFile,

@@ -1,13 +1,13 @@
 /** Finds out who signed the files of an image. */
 import type { X509Certificate } from 'node:crypto';
 import path from 'node:path';
-import { sumsName } from '../../build/disk/sums.ts';
-import { readProgramSignature } from '../../build/signing/authenticode.ts';
-import { developmentKeys } from '../../build/signing/development-keys.ts';
-import { readEnrolmentFile } from '../../build/signing/enrolment.ts';
-import { fingerprintOf, isSignedBy, type KeyKind } from '../../build/signing/image-keys.ts';
-import { publicKeyFile } from '../../build/signing/key-files.ts';
-import { signatureName } from '../../build/signing/sign-sums.ts';
+import { sumsName } from '../../builder/disk/sums.ts';
+import { readProgramSignature } from '../../builder/signing/authenticode.ts';
+import { developmentKeys } from '../../builder/signing/development-keys.ts';
+import { readEnrolmentFile } from '../../builder/signing/enrolment.ts';
+import { fingerprintOf, isSignedBy, type KeyKind } from '../../builder/signing/image-keys.ts';
+import { publicKeyFile } from '../../builder/signing/key-files.ts';
+import { signatureName } from '../../builder/signing/sign-sums.ts';
 import type { BootPartition } from './boot-partition.ts';
 import { type ImageFile, readOptional } from './image-file.ts';
 

@@ -1,7 +1,7 @@
 /** Checks the code that a BIOS would run. */
 import { primarySectors } from '../../../runtime/base/formats/gpt/gpt.ts';
-import { listsLoader } from '../../build/boot/loader-digests.ts';
-import { alignmentSectors } from '../../build/disk/partitions.ts';
+import { listsLoader } from '../../builder/boot/loader-digests.ts';
+import { alignmentSectors } from '../../builder/disk/partitions.ts';
 import { type BootPartition, firstKernelImage } from '../inspect/boot-partition.ts';
 import { type ImageFile, readSectors } from '../inspect/image-file.ts';
 import { type CheckResult, failed, fetchAgain, passed } from './result.ts';

@@ -3,9 +3,9 @@ import { mkdir, open, readFile, readlink } from 'node:fs/promises';
 import path from 'node:path';
 import type { PartitionTable } from '../../../runtime/base/formats/gpt/gpt.ts';
 import { sectorSize } from '../../../runtime/base/formats/gpt/layout.ts';
-import { copyRange } from '../../build/disk/copy-range.ts';
-import { listTree } from '../../build/root/select.ts';
-import { runTool, type Tools } from '../../build/tools/tools.ts';
+import { copyRange } from '../../builder/disk/copy-range.ts';
+import { listTree } from '../../builder/root/select.ts';
+import { runTool, type Tools } from '../../builder/tools/tools.ts';
 import { readBootPartition } from '../inspect/boot-partition.ts';
 
 export interface ComparisonOptions {

@@ -1,7 +1,7 @@
 /** Checks the image's description of itself, and the key with which a device checks updates. */
 
-import { developmentKeys } from '../../build/signing/development-keys.ts';
-import { runTool, type Tools } from '../../build/tools/tools.ts';
+import { developmentKeys } from '../../builder/signing/development-keys.ts';
+import { runTool, type Tools } from '../../builder/tools/tools.ts';
 import type { ImageFile } from '../inspect/image-file.ts';
 import { expectedPublicKey, type KeySource } from './expected-keys.ts';
 import { type CheckResult, failed, fetchAgain, passed, runCheck } from './result.ts';

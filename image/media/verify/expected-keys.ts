@@ -4,9 +4,9 @@
  */
 import type { X509Certificate } from 'node:crypto';
 import path from 'node:path';
-import { developmentKeys } from '../../build/signing/development-keys.ts';
-import { readEnrolmentFile } from '../../build/signing/enrolment.ts';
-import { publicKeyFile, readCertificate, readPublicKey } from '../../build/signing/key-files.ts';
+import { developmentKeys } from '../../builder/signing/development-keys.ts';
+import { readEnrolmentFile } from '../../builder/signing/enrolment.ts';
+import { publicKeyFile, readCertificate, readPublicKey } from '../../builder/signing/key-files.ts';
 import type { BootPartition } from '../inspect/boot-partition.ts';
 import { type ImageFile, readOptional } from '../inspect/image-file.ts';
 

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { promisify } from 'node:util';
 import { waitUntil } from '../../../image/local/qemu/lab/wait.ts';
 
-const unit = path.resolve(import.meta.dirname, '../../../image/build/units/system/var.mount');
+const unit = path.resolve(import.meta.dirname, '../../../image/builder/units/system/var.mount');
 const sizeBytes = 4 * 2 ** 30;
 /**
  * EXT4_IOC_SHUTDOWN with the flag NOLOGFLUSH. Node has no ioctl. The comparison of the devices makes sure

@@ -7,7 +7,7 @@ import { stageImage, stageLab, waitForConsole } from '../testing/stage.ts';
 
 const [timeout, limitSeconds, diskBytes] = [7_200_000, 2_400, 2 ** 32];
 t.setTimeout(timeout);
-const image = await stageImage('image/build/installer/testing/installer-arm64.yaml');
+const image = await stageImage('image/builder/installer/testing/installer-arm64.yaml');
 const lab = stageLab(t, image, { memoryMebibytes: 1024 });
 
 await t.test('a blank machine is installed, and starts from its disk', { timeout }, async (t) => {

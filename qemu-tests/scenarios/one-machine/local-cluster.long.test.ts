@@ -67,7 +67,7 @@ await debian.powerOn();
 await waitForShell(debian);
 await runIn(debian, 'mount --mkdir -t tmpfs -o size=4G up /mnt && tar -xf ~root/files/up.tar.gz -C /mnt');
 // The nodes take their options from this unit. As on an emulated appliance, they are faster without V8's JIT.
-await runIn(debian, "sed -i 's/--expose-gc/& --jitless/' /mnt/image/build/units/system/trivet.service");
+await runIn(debian, "sed -i 's/--expose-gc/& --jitless/' /mnt/image/builder/units/system/trivet.service");
 
 await t.test('a pod serves its page, and the nodes end with their process', async (t) => {
   await runIn(

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { gzipSync } from 'node:zlib';
 import t from 'tap';
 import { architectureOf } from '../../../image/base/architecture.ts';
-import { findToolchain } from '../../../image/build/binary/static/toolchain.ts';
+import { findToolchain } from '../../../image/builder/binary/static/toolchain.ts';
 import { readStatus, waitForCluster } from '../../../image/local/qemu/lab/observe.ts';
 import { waitUntil } from '../../../image/local/qemu/lab/wait.ts';
 import { configCredential } from '../../../image/local/qemu/machine/config-credential.ts';

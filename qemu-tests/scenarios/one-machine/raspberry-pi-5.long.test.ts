@@ -6,16 +6,16 @@ import { zstdDecompressSync } from 'node:zlib';
 import t from 'tap';
 import { openCache } from '../../../image/base/cache/cache.ts';
 import { decodeDeviceTree } from '../../../image/base/formats/device-tree/device-tree.ts';
-import { PiFirmware } from '../../../image/build/boot/testing/pi-firmware.ts';
+import { PiFirmware } from '../../../image/builder/boot/testing/pi-firmware.ts';
 import {
   compatibleOf,
   devicesFor,
   isBuiltIn,
   modulesFor,
-} from '../../../image/build/boot/testing/tree-drivers.ts';
-import { kernelVersionOf, moduleDirectory } from '../../../image/build/root/modules.ts';
-import { toolsFor } from '../../../image/build/tools/provide-tools.ts';
-import { runTool } from '../../../image/build/tools/tools.ts';
+} from '../../../image/builder/boot/testing/tree-drivers.ts';
+import { kernelVersionOf, moduleDirectory } from '../../../image/builder/root/modules.ts';
+import { toolsFor } from '../../../image/builder/tools/provide-tools.ts';
+import { runTool } from '../../../image/builder/tools/tools.ts';
 import { waitUntil } from '../../../image/local/qemu/lab/wait.ts';
 import { openImageFile } from '../../../image/media/inspect/image-file.ts';
 import { checkTable } from '../../../image/media/verify/table-check.ts';

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Test } from 'tap';
-import { debianPrograms } from '../../../image/build/packages/testing/debian-programs.ts';
+import { debianPrograms } from '../../../image/builder/packages/testing/debian-programs.ts';
 
 /** Returns the words that run a command in the namespace. Needs root. */
 export async function openClosedNetwork(t: Test): Promise<readonly string[]> {

@@ -6,8 +6,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Test } from 'tap';
-import { debianFiles } from '../../../image/build/packages/testing/debian-programs.ts';
-import { hostArchitecture } from '../../../image/build/tools/tools.ts';
+import { debianFiles } from '../../../image/builder/packages/testing/debian-programs.ts';
+import { hostArchitecture } from '../../../image/builder/tools/tools.ts';
 import { waitUntil } from '../../../image/local/qemu/lab/wait.ts';
 import { freePorts } from '../../../runtime/testing/free-ports.ts';
 

@@ -4,8 +4,8 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Test } from 'tap';
 import { buildEnvironment, run } from '../../../image/base/process/run.ts';
-import { sha256OfFile } from '../../../image/build/disk/write-disk.ts';
-import { debianFiles, debianPrograms } from '../../../image/build/packages/testing/debian-programs.ts';
+import { sha256OfFile } from '../../../image/builder/disk/write-disk.ts';
+import { debianFiles, debianPrograms } from '../../../image/builder/packages/testing/debian-programs.ts';
 import { hostAddress } from '../../../image/local/qemu/lab/gateway.ts';
 import { until } from '../../../runtime/testing/until.ts';
 

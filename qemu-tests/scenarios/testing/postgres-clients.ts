@@ -3,7 +3,7 @@ import { execFile, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { debianPrograms } from '../../../image/build/packages/testing/debian-programs.ts';
+import { debianPrograms } from '../../../image/builder/packages/testing/debian-programs.ts';
 
 const [loader = '', ...psql] = (await debianPrograms('postgresql-client-17'))(
   'usr/lib/postgresql/17/bin/psql',

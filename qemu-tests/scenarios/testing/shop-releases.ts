@@ -6,7 +6,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { oncePerRun } from '../../../image/base/cache/testing/once-per-run.ts';
-import { makePatch } from '../../../image/build/updates/testing/make-patch.ts';
+import { makePatch } from '../../../image/builder/updates/testing/make-patch.ts';
 import { buildRecipe, readBuildReport } from '../../trivet-command.ts';
 
 const directory = path.resolve(import.meta.dirname, '../../../out/shop');

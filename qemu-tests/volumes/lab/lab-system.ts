@@ -3,13 +3,13 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { openCache } from '../../../image/base/cache/cache.ts';
 import { run } from '../../../image/base/process/run.ts';
-import { findToolchain } from '../../../image/build/binary/static/toolchain.ts';
-import { buildNative } from '../../../image/build/native/build.ts';
-import { debianFiles } from '../../../image/build/packages/testing/debian-programs.ts';
-import { addLibraries } from '../../../image/build/root/libraries.ts';
-import { placeNativePrograms } from '../../../image/build/root/native-programs.ts';
-import { placeCopy, placeLink, placeText } from '../../../image/build/root/place.ts';
-import { hostArchitecture } from '../../../image/build/tools/tools.ts';
+import { findToolchain } from '../../../image/builder/binary/static/toolchain.ts';
+import { buildNative } from '../../../image/builder/native/build.ts';
+import { debianFiles } from '../../../image/builder/packages/testing/debian-programs.ts';
+import { addLibraries } from '../../../image/builder/root/libraries.ts';
+import { placeNativePrograms } from '../../../image/builder/root/native-programs.ts';
+import { placeCopy, placeLink, placeText } from '../../../image/builder/root/place.ts';
+import { hostArchitecture } from '../../../image/builder/tools/tools.ts';
 import { provideAgent } from '../../../image/local/up/agent-bundles.ts';
 import { unitEnvironment } from '../../../image/local/up/agent-environment.ts';
 import { agentDirectory } from '../../../image/local/up/cluster-plan.ts';
@@ -51,7 +51,7 @@ export async function placeLabSystem(system: string): Promise<void> {
   await placeText(
     system,
     engineSettings,
-    await readFile(new URL(`../../../image/build/root/files/${engineSettings}`, import.meta.url)),
+    await readFile(new URL(`../../../image/builder/root/files/${engineSettings}`, import.meta.url)),
   );
 
   // The switch needs the real program.

@@ -9,7 +9,7 @@ import type { MessagePort } from 'node:worker_threads';
 import { Worker } from '../../base/host/threads.ts';
 import { isPackaged } from '../../base/version.ts';
 
-/** The entry points of worker threads. Each has its own bundle (`image/build/binary/bundle.ts`). */
+/** The entry points of worker threads. Each has its own bundle (`image/builder/binary/bundle.ts`). */
 const sources = { 'core-thread': './core-thread.ts', 'watchdog-thread': '../watchdog-thread.ts' } as const;
 
 /** The core gets as much room for young objects as the main thread. The others' speed matters less. */

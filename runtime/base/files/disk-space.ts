@@ -11,7 +11,7 @@ export interface DiskSpace {
 }
 
 /**
- * The group that may use the reserved blocks of the data partition (`image/build/units/system/var.mount`).
+ * The group that may use the reserved blocks of the data partition (`image/builder/units/system/var.mount`).
  */
 const reserveGroup = 4_000_000_000;
 /** ext4 reports up to this many blocks as free that it keeps for its own metadata. */

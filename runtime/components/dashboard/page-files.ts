@@ -1,5 +1,5 @@
 /**
- * The files of the page. In the executable, `image/build/binary/bundle.ts` replaces this module by its
+ * The files of the page. In the executable, `image/builder/binary/bundle.ts` replaces this module by its
  * result.
  */
 import path from 'node:path';

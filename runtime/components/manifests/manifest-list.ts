@@ -1,6 +1,6 @@
 /**
  * A list of manifests: all objects from the image, or from one source. The build writes the image's list
- * (image/build/recipe/read-manifests.ts).
+ * (image/builder/recipe/read-manifests.ts).
  */
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from '../../base/host/files.ts';

@@ -10,7 +10,7 @@ import {
   readSpan,
 } from '../../base/ip-address.ts';
 
-/** The helper's table has room for both limits together (`image/build/native/source/helper/floating.c`). */
+/** The helper's table has room for both limits together (`image/builder/native/source/helper/floating.c`). */
 const ofFamily = {
   4: {
     setting: 'addresses',

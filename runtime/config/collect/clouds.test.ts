@@ -11,7 +11,7 @@ import { commonMachine, simulatedClouds } from './testing/simulated-clouds.ts';
  * matches.
  */
 function unitConditions(): readonly (readonly [field: keyof Dmi, pattern: string])[] {
-  const unit = readFileSync(path.resolve('image/build/units/system/trivet-config.service'), 'utf8');
+  const unit = readFileSync(path.resolve('image/builder/units/system/trivet-config.service'), 'utf8');
   return [...unit.matchAll(/^ConditionFirmware=\|smbios-field\((\w+) \$= (\S+)\)$/gm)].map(
     ([, field = '', pattern = '']) => [field as keyof Dmi, pattern],
   );

@@ -87,7 +87,7 @@ t.test('networkFiles and 20-ethernet.network use the packet size (MTU) that DHCP
   const files = filesOf({ interfaces: [{ name: 'eth1', vlans: [{ id: 42 }] }], wifi });
   const written = [...files].filter(([path]) => path.endsWith('.network'));
   const shipped = readFileSync(
-    new URL('../../../image/build/units/network/20-ethernet.network', import.meta.url),
+    new URL('../../../image/builder/units/network/20-ethernet.network', import.meta.url),
     'utf8',
   );
   t.equal(written.length, 3);

@@ -17,7 +17,7 @@ export interface SmallDisk {
 const sectorBytes = 512;
 
 /**
- * Mounts the file system with the same options as on an appliance (`image/build/units/system/var.mount`),
+ * Mounts the file system with the same options as on an appliance (`image/builder/units/system/var.mount`),
  * except that a file system error does not restart this machine. If mounting fails, returns the reason as a
  * sentence for the test's output.
  */
@@ -49,7 +49,7 @@ export function mountSmallDisk(t: Test, mebibytes: number): SmallDisk | { readon
 }
 
 function mountOptions(): string {
-  const unit = path.resolve(import.meta.dirname, '../../../image/build/units/system/var.mount');
+  const unit = path.resolve(import.meta.dirname, '../../../image/builder/units/system/var.mount');
   const [, options = ''] = /^Options=(.*)$/m.exec(readFileSync(unit, 'utf8')) ?? [];
   return options.replace('errors=panic', 'errors=remount-ro');
 }

@@ -1,6 +1,6 @@
 /**
  * The files of the project that `trivet install` needs: the units of the image, and the small programs for
- * containers. `image/build/binary/installer.ts` packs them into the executable that `trivet binary` makes.
+ * containers. `image/builder/binary/installer.ts` packs them into the executable that `trivet binary` makes.
  * The executable of an appliance does not have them.
  */
 import { existsSync, readFileSync } from 'node:fs';

@@ -27,7 +27,7 @@ export interface InstallationPlan {
 
 /**
  * The programs in the engine's archive look for their libraries at short, fixed paths. These links provide
- * the paths (image/build/binary/engine/relocate.ts).
+ * the paths (image/builder/binary/engine/relocate.ts).
  */
 const ownLibraries: readonly PlannedLink[] = [
   { path: `${installPaths.library}/ld`, target: 'engine/ld' },
@@ -79,7 +79,7 @@ export function planFiles(
       })),
     ],
     // One program does several jobs: the name under which it is started selects the job
-    // (image/build/native/README.md).
+    // (image/builder/native/README.md).
     links: [
       command,
       { path: inLibrary('helper'), target: 'native' },

@@ -1,4 +1,4 @@
-/** The parts of a machine that the installer uses. `image/build/installer/init` prepares the paths. */
+/** The parts of a machine that the installer uses. `image/builder/installer/init` prepares the paths. */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';

@@ -1,5 +1,5 @@
 /**
- * The format of the update file, for its writer (`image/build/updates/`) and its reader: a head of fixed
+ * The format of the update file, for its writer (`image/builder/updates/`) and its reader: a head of fixed
  * size, the manifest, then the parts in the manifest's order. The README.md in this folder describes it in
  * words. Pure.
  */

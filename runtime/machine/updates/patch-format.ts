@@ -1,5 +1,5 @@
 /**
- * The format of a patch, for its writer (`image/build/updates/`) and its reader: a head of fixed size, a
+ * The format of a patch, for its writer (`image/builder/updates/`) and its reader: a head of fixed size, a
  * description, the beginning of the full update (its head and its signed manifest), then the stored pieces.
  * The README.md in this folder describes it in words. Pure.
  *

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import t, { type Test } from 'tap';
-import { debianPrograms } from '../../../image/build/packages/testing/debian-programs.ts';
+import { debianPrograms } from '../../../image/builder/packages/testing/debian-programs.ts';
 import { problemOf } from '../../base/problems/problem.ts';
 import { type Alert, alertOf } from '../../components/alerts/alert.ts';
 import { webhookMessage } from '../../components/alerts/messages.ts';

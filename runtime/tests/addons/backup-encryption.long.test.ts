@@ -4,7 +4,7 @@ import { hash, randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import t from 'tap';
-import { debianFiles } from '../../../image/build/packages/testing/debian-programs.ts';
+import { debianFiles } from '../../../image/builder/packages/testing/debian-programs.ts';
 import { identitiesOf, recipientsOf } from '../../cli/backup/file-keys.ts';
 import { Input } from '../../cli/words/command.ts';
 import { decrypting, encrypting } from '../../cluster/backup/age/payload.ts';

@@ -7,7 +7,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
 import { parse } from 'yaml';
-import { debianFiles, debianPrograms } from '../../../image/build/packages/testing/debian-programs.ts';
+import { debianFiles, debianPrograms } from '../../../image/builder/packages/testing/debian-programs.ts';
 import { readCode } from '../../../image/dev/manual/read-code.ts';
 import { startMinio, withMinio } from '../../../image/fleet/sites/testing/minio.ts';
 import { bucketKey } from '../../../image/fleet/testing/seaweed.ts';

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
-import { debianPrograms } from '../../../image/build/packages/testing/debian-programs.ts';
+import { debianPrograms } from '../../../image/builder/packages/testing/debian-programs.ts';
 import { agentDirectory } from '../../../image/local/up/cluster-plan.ts';
 import { backupSite } from '../../../image/local/up/testing/backup-site.ts';
 import { busyboxImage, withNodes, writeOlderKubeconfig } from '../../../image/local/up/testing/up-cluster.ts';

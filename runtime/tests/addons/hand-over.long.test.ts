@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import t from 'tap';
-import { debianPrograms } from '../../../image/build/packages/testing/debian-programs.ts';
+import { debianPrograms } from '../../../image/builder/packages/testing/debian-programs.ts';
 import type { UpReport } from '../../../image/cli/up.ts';
 import {
   busyboxImage,

@@ -4,7 +4,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
-import { linkJobs } from '../../../image/build/native/testing/programs.ts';
+import { linkJobs } from '../../../image/builder/native/testing/programs.ts';
 import { realClock } from '../../base/clock.ts';
 import { encodeEntry } from '../../base/formats/tar/entry.ts';
 import { ownArchitecture } from '../../components/images/manifest.ts';

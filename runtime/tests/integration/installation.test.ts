@@ -12,7 +12,7 @@ import path from 'node:path';
 import t, { type Test } from 'tap';
 import { parse } from 'yaml';
 import { checkout } from '../../../image/base/checkout.ts';
-import { installerTexts } from '../../../image/build/binary/installer.ts';
+import { installerTexts } from '../../../image/builder/binary/installer.ts';
 import { readTunnelName, tunnelKeyFile } from '../../base/files/tunnel-files.ts';
 import { openNodeKey } from '../../base/files/tunnel-key.ts';
 import { addonUnits, installedAddonUnits } from '../../components/needs.ts';

@@ -6,8 +6,8 @@ import { chmodSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
 import { type ArchitectureName, architectureOf } from '../../../image/base/architecture.ts';
-import { sharedExecutable } from '../../../image/build/binary/testing/shared-executable.ts';
-import { hostArchitecture } from '../../../image/build/tools/tools.ts';
+import { sharedExecutable } from '../../../image/builder/binary/testing/shared-executable.ts';
+import { hostArchitecture } from '../../../image/builder/tools/tools.ts';
 import { until } from '../../testing/until.ts';
 import { makeNodes, type TestNode } from './testing/test-cluster.ts';
 

@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Test } from 'tap';
-import { debianPrograms } from '../../../image/build/packages/testing/debian-programs.ts';
+import { debianPrograms } from '../../../image/builder/packages/testing/debian-programs.ts';
 import { openDesk } from '../../../image/fleet/sites/testing/desk.ts';
 import { addresses } from '../../../image/local/up/cluster-plan.ts';
 import type { LocalNode } from '../../../image/local/up/local-node.ts';

@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { addImage, tarOf, writeIndex } from '../../../image/build/containers/testing/write-layout.ts';
+import { addImage, tarOf, writeIndex } from '../../../image/builder/containers/testing/write-layout.ts';
 import type { LocalNode, ProgramName } from '../../../image/local/up/local-node.ts';
 import { untilWhole } from '../../admin/testing/cluster-waits.ts';
 import { statusOf } from '../../admin/testing/test-cluster.ts';

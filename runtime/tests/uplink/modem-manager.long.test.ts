@@ -1,7 +1,7 @@
 /** Runs Debian's ModemManager and mmcli on the image's private bus, with a simulated serial modem. */
 import t from 'tap';
-import { cannotChangeOwners } from '../../../image/build/native/testing/namespaces.ts';
-import { hostArchitecture } from '../../../image/build/tools/tools.ts';
+import { cannotChangeOwners } from '../../../image/builder/native/testing/namespaces.ts';
+import { hostArchitecture } from '../../../image/builder/tools/tools.ts';
 import { Modem } from '../../machine/uplink/modem.ts';
 import { openDebianMachine, rootFiles } from './testing/debian-machine.ts';
 

@@ -1,6 +1,6 @@
 /** Runs the second uplink with Debian's systemd-networkd, between a pod and a namespace for the world. */
 import t from 'tap';
-import { cannotChangeOwners } from '../../../image/build/native/testing/namespaces.ts';
+import { cannotChangeOwners } from '../../../image/builder/native/testing/namespaces.ts';
 import { readSettings, settingsFiles } from '../../config/machine/read-settings.ts';
 import { uplinkNetworkFile, uplinkNetworkName } from '../../config/machine/uplink-files.ts';
 import { statusFile, uplinkProblems } from '../../machine/uplink/uplink-status.ts';

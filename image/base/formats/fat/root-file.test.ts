@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
-import { runForeign, sparseFile } from '../../../build/disk/testing/small-disk.ts';
+import { runForeign, sparseFile } from '../../../builder/disk/testing/small-disk.ts';
 import { planRootFile } from './root-file.ts';
 
 t.test('planRootFile adds and replaces files that mtools reads and fsck.fat accepts', async (t) => {

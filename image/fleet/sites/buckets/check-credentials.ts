@@ -5,7 +5,7 @@ import path from 'node:path';
 import { count } from '../../../../runtime/components/dashboard/page/format.ts';
 import { parseSiteKey, type SiteKey } from '../../../../runtime/components/fleet/format/site-key.ts';
 import { BuildError } from '../../../base/build-error.ts';
-import { readInput } from '../../../build/recipe/read-input.ts';
+import { readInput } from '../../../builder/recipe/read-input.ts';
 import { firstOf } from '../../status/summary-lines.ts';
 import { type Fleet, openBucket } from '../fleet-directory.ts';
 import { inGroups } from '../in-groups.ts';

@@ -20,7 +20,7 @@ import { trialStateIn } from '../../../../runtime/components/manifests/trial/sto
 import { trialRef } from '../../../../runtime/components/manifests/trial/verdicts.ts';
 import { resources } from '../../../../runtime/kubernetes/client/object-ref.ts';
 import { until } from '../../../../runtime/testing/until.ts';
-import { addImage, writeIndex } from '../../../build/containers/testing/write-layout.ts';
+import { addImage, writeIndex } from '../../../builder/containers/testing/write-layout.ts';
 import { readFleet } from '../fleet-directory.ts';
 import { publishConfiguration } from '../publish-configuration.ts';
 import { makeOneSite } from '../testing/one-site.ts';

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { servePuts } from '../../../../runtime/components/bucket/testing/put-server.ts';
 import { partBytes } from '../../../../runtime/components/fleet/format/images.ts';
-import { addImage, writeIndex } from '../../../build/containers/testing/write-layout.ts';
+import { addImage, writeIndex } from '../../../builder/containers/testing/write-layout.ts';
 import { openTeam } from '../keys/testing/test-team.ts';
 import { addImages } from './add-images.ts';
 

@@ -20,8 +20,8 @@ import { canonicalName } from '../../../../runtime/components/images/store/recor
 import { isReference, parseReference } from '../../../../runtime/kubernetes/node/registries/reference.ts';
 import { BuildError } from '../../../base/build-error.ts';
 import { openCache } from '../../../base/cache/cache.ts';
-import { blobFile } from '../../../build/registry/blob-store.ts';
-import { Repository } from '../../../build/registry/repository.ts';
+import { blobFile } from '../../../builder/registry/blob-store.ts';
+import { Repository } from '../../../builder/registry/repository.ts';
 
 export const knownPlatforms: readonly string[] = ['linux/amd64', 'linux/arm64'];
 

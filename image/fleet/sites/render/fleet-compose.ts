@@ -1,8 +1,8 @@
 /** Renders the field `compose` of a fleet's `application.yaml`. It adds neither images nor addons. */
 import type { ParsedManifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
-import type { ComposeSite } from '../../../build/application/compose/convert/conversion.ts';
-import { type ImageSupply, renderCompose } from '../../../build/application/compose/render-compose.ts';
-import type { RecipeCompose } from '../../../build/recipe/compose-schema.ts';
+import type { ComposeSite } from '../../../builder/application/compose/convert/conversion.ts';
+import { type ImageSupply, renderCompose } from '../../../builder/application/compose/render-compose.ts';
+import type { RecipeCompose } from '../../../builder/recipe/compose-schema.ts';
 
 export interface FleetCompose {
   readonly compose: RecipeCompose;

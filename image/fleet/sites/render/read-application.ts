@@ -5,8 +5,8 @@ import { readDocument } from '../../../../runtime/components/manifests/parse/rea
 import { recipeSecretsSchema } from '../../../../runtime/config/secrets-schema.ts';
 import { listAt, objectAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { BuildError } from '../../../base/build-error.ts';
-import { chartsSchema, kustomizeSchema, sourceOf } from '../../../build/recipe/charts-schema.ts';
-import { composeSchema } from '../../../build/recipe/compose-schema.ts';
+import { chartsSchema, kustomizeSchema, sourceOf } from '../../../builder/recipe/charts-schema.ts';
+import { composeSchema } from '../../../builder/recipe/compose-schema.ts';
 import type { OpenDataKey } from '../sops/age-keys.ts';
 import { type FleetFile, readFleetFile, valuesIn } from './read-file.ts';
 import { isMap, mergeValues, type Scope, substitute, type Values } from './substitute.ts';

@@ -5,7 +5,7 @@ import {
   splitDocuments,
 } from '../../../../runtime/components/manifests/parse/split-documents.ts';
 import { BuildError } from '../../../base/build-error.ts';
-import { readInput } from '../../../build/recipe/read-input.ts';
+import { readInput } from '../../../builder/recipe/read-input.ts';
 import type { OpenDataKey } from '../sops/age-keys.ts';
 import { decryptSops } from '../sops/decrypt-sops.ts';
 import { isMap, mergeValues, type Values } from './substitute.ts';

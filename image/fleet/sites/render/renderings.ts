@@ -12,13 +12,13 @@ import { titleOf } from '../../../../runtime/components/manifests/parse/referenc
 import { objectAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { BuildError } from '../../../base/build-error.ts';
 import { openCache } from '../../../base/cache/cache.ts';
-import { isDefinition, kindsWith } from '../../../build/application/api-kinds.ts';
-import { type ApplicationContext, atPlace } from '../../../build/application/context.ts';
-import { inNamespace } from '../../../build/application/render/chart-objects.ts';
-import type { Kustomize } from '../../../build/application/render/kustomize.ts';
-import { findNeighbours } from '../../../build/application/render/lookup-copies.ts';
-import type { Release, RenderedChart } from '../../../build/application/render/render-chart.ts';
-import { outputReader } from '../../../build/application/render/run-renderer.ts';
+import { isDefinition, kindsWith } from '../../../builder/application/api-kinds.ts';
+import { type ApplicationContext, atPlace } from '../../../builder/application/context.ts';
+import { inNamespace } from '../../../builder/application/render/chart-objects.ts';
+import type { Kustomize } from '../../../builder/application/render/kustomize.ts';
+import { findNeighbours } from '../../../builder/application/render/lookup-copies.ts';
+import type { Release, RenderedChart } from '../../../builder/application/render/render-chart.ts';
+import { outputReader } from '../../../builder/application/render/run-renderer.ts';
 import { operatorKind } from '../sops/decrypt-sops.ts';
 import type { FleetCompose, renderForFleet } from './fleet-compose.ts';
 import { Spool } from './spool.ts';
@@ -74,7 +74,7 @@ export class Renderings implements Disposable {
     const kindsOf = (all: Rendering) => kindsWith(all.map(({ object }) => object));
     const key = keyOf([chart, secrets, servedRelease(), earlier.length > 0 && kindsOf(earlier), neighbours]);
     const manifests = await this.#once(key, async () => {
-      const { renderChart } = await import('../../../build/application/render/render-chart.ts');
+      const { renderChart } = await import('../../../builder/application/render/render-chart.ts');
       const source = JSON.stringify([chart.repository, chart.chart, chart.version]);
       const asHelm = () => ({ value: chart.values, lineOf: () => 1 });
       // Later renderings take the chart from the cache, so all sites get the same one, with one download.
@@ -100,7 +100,7 @@ export class Renderings implements Disposable {
     return this.#once(keyOf(folder), () =>
       atPlace(place, this.#context, async (context) => {
         this.#kustomize ??= await (
-          await import('../../../build/application/render/kustomize.ts')
+          await import('../../../builder/application/render/kustomize.ts')
         ).openKustomize(context);
         const manifests = outputReader(place)(await this.#kustomize.build(folder));
         if (manifests.length === 0)

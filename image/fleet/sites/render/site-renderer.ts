@@ -20,12 +20,12 @@ import { newestEdition } from '../../../../runtime/config/release-schema.ts';
 import { YamlFaultsError } from '../../../../runtime/config/yaml-faults.ts';
 import { booleanAt, stringAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { BuildError } from '../../../base/build-error.ts';
-import { siteOf } from '../../../build/application/compose/needed-addons.ts';
-import type { Site } from '../../../build/application/consistency/application.ts';
-import { checkApplication } from '../../../build/application/consistency/check-application.ts';
-import type { DryApi } from '../../../build/application/dry-api.ts';
-import { withRecipeSecrets } from '../../../build/application/recipe-secrets.ts';
-import { missingNamespaces } from '../../../build/application/render/chart-objects.ts';
+import { siteOf } from '../../../builder/application/compose/needed-addons.ts';
+import type { Site } from '../../../builder/application/consistency/application.ts';
+import { checkApplication } from '../../../builder/application/consistency/check-application.ts';
+import type { DryApi } from '../../../builder/application/dry-api.ts';
+import { withRecipeSecrets } from '../../../builder/application/recipe-secrets.ts';
+import { missingNamespaces } from '../../../builder/application/render/chart-objects.ts';
 import type { Fleet, SiteEntry } from '../fleet-directory.ts';
 import { openImageChoice } from '../images/image-list.ts';
 import { type Content, foldersOf, mergeSettings, planConfiguration } from '../plan-configuration.ts';
@@ -188,7 +188,7 @@ export class SiteRenderer implements Disposable {
     checkApplication(forms, describeSite(facts), reports);
     if (fresh.size === 0) return;
     const context = { ...reports, api: await this.#api() };
-    await (await import('../../../build/application/check-manifests.ts')).checkManifests(forms, context);
+    await (await import('../../../builder/application/check-manifests.ts')).checkManifests(forms, context);
   }
 
   /** The API's code is large, so only fleets with objects load it. */
@@ -196,7 +196,7 @@ export class SiteRenderer implements Disposable {
     if (!this.#apis.has(servedRelease()))
       this.#apis.set(
         servedRelease(),
-        await (await import('../../../build/application/check-manifests.ts')).openApi(this.#context),
+        await (await import('../../../builder/application/check-manifests.ts')).openApi(this.#context),
       );
     return this.#apis.get(servedRelease()) ?? null;
   }

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { BuildError } from '../../../base/build-error.ts';
-import { readInput } from '../../../build/recipe/read-input.ts';
+import { readInput } from '../../../builder/recipe/read-input.ts';
 
 /** One copy of a file's data key, as SOPS stores it. */
 export interface AgeEntry {

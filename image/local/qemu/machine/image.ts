@@ -14,8 +14,8 @@ import { sectorSize } from '../../../../runtime/base/formats/gpt/layout.ts';
 import { extensionOf, extraFormats } from '../../../../runtime/base/formats/names.ts';
 import { isInstaller } from '../../../../runtime/machine/installer/medium.ts';
 import { type ArchitectureName, architectureNames, architectureOf } from '../../../base/architecture.ts';
-import { isForPiFirmware } from '../../../build/boot/volume-label.ts';
-import { type BootChain, targetNames, targetOf } from '../../../build/targets.ts';
+import { isForPiFirmware } from '../../../builder/boot/volume-label.ts';
+import { type BootChain, targetNames, targetOf } from '../../../builder/targets.ts';
 import { MachineError } from './machine-error.ts';
 
 export interface BootImage {

@@ -11,7 +11,7 @@ import type { Duplex, Readable } from 'node:stream';
 import { connectAdmin } from '../../../../runtime/admin/client.ts';
 import type { AdminArguments, AdminMethod, AdminResult } from '../../../../runtime/admin/methods.ts';
 import { openCache } from '../../../base/cache/cache.ts';
-import { provideEmulatedUBoot } from '../../../build/tools/emulated-board.ts';
+import { provideEmulatedUBoot } from '../../../builder/tools/emulated-board.ts';
 import { acceleratorFor, detectAccelerator } from './accelerator.ts';
 import { AdminRelay } from './admin-relay.ts';
 import { type Board, boardOf } from './board.ts';

@@ -13,7 +13,7 @@ import {
 } from '../../../../runtime/machine/updates/kernel-image.ts';
 import { verityIn } from '../../../../runtime/machine/updates/other-slot/find-root.ts';
 import { run } from '../../../base/process/run.ts';
-import { imagesDirectory } from '../../../build/containers/make-images.ts';
+import { imagesDirectory } from '../../../builder/containers/make-images.ts';
 import { carryImages } from '../carry-images.ts';
 import { pathsOf } from '../cluster-plan.ts';
 import { type OrderedEntry, orderEntries } from './choose-entry.ts';

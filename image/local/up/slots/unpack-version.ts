@@ -7,7 +7,7 @@ import { devicePaths, type ImageFacts } from '../../../../runtime/machine/update
 import { SlotBlocks } from '../../../../runtime/machine/updates/repair/slot-blocks.ts';
 import { cached, openCache } from '../../../base/cache/cache.ts';
 import { run } from '../../../base/process/run.ts';
-import { placeText } from '../../../build/root/place.ts';
+import { placeText } from '../../../builder/root/place.ts';
 import { agentDirectory, type ClusterPlan } from '../cluster-plan.ts';
 import { placeTree } from '../node-programs.ts';
 import { type NodeContent, placeNodeSystem } from '../node-system.ts';

@@ -19,8 +19,8 @@ import { blobOf, mediaTypes, ownArchitecture } from '../../../../runtime/compone
 import { hexOf } from '../../../../runtime/components/images/store/blob-store.ts';
 import { until } from '../../../../runtime/testing/until.ts';
 import { checkout } from '../../../base/checkout.ts';
-import { tarOf, writeIndex } from '../../../build/containers/testing/write-layout.ts';
-import { debianPrograms } from '../../../build/packages/testing/debian-programs.ts';
+import { tarOf, writeIndex } from '../../../builder/containers/testing/write-layout.ts';
+import { debianPrograms } from '../../../builder/packages/testing/debian-programs.ts';
 import { addresses } from '../cluster-plan.ts';
 import { bundledTrivet, operatorWords } from './local-commands.ts';
 import { upCluster } from './up-cluster.ts';

@@ -4,7 +4,7 @@ import net from 'node:net';
 import { pipeline } from 'node:stream';
 import type { Test } from 'tap';
 import { type PrivateHost, runScript } from '../../../../runtime/base/private-host/private-host.ts';
-import { debianPrograms } from '../../../build/packages/testing/debian-programs.ts';
+import { debianPrograms } from '../../../builder/packages/testing/debian-programs.ts';
 
 type Accept = (socket: net.Socket) => void;
 

@@ -1,4 +1,4 @@
-/** The lasting connection for the helper's operation `floatAddresses` (image/build/native/README.md). */
+/** The lasting connection for the helper's operation `floatAddresses` (image/builder/native/README.md). */
 import type { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { connect } from '../../../base/host/sockets.ts';

@@ -109,7 +109,7 @@ function usesPodNetwork({ spec, status }: Pod): boolean {
 }
 
 /**
- * The name that the network plugin gives to the link (`link_names_of` in `image/build/native/source/cni`).
+ * The name that the network plugin gives to the link (`link_names_of` in `image/builder/native/source/cni`).
  */
 export function linkOf(sandboxId: string): string {
   let hash = 0xcbf29ce484222325n;

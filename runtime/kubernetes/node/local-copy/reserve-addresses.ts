@@ -1,7 +1,7 @@
 /**
  * Lets pods keep their addresses across a restart of the machine. Without a quorum, other nodes learn no new
  * addresses, and would send a Service's connections to whichever pod has the old one.
- * The network plugin reads these entries (`image/build/native/source/cni/addresses.h`).
+ * The network plugin reads these entries (`image/builder/native/source/cni/addresses.h`).
  */
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { isIP } from 'node:net';

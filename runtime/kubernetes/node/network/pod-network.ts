@@ -1,4 +1,4 @@
-/** Writes the configuration of the pod network for the network plugin (`image/build/native/`). */
+/** Writes the configuration of the pod network for the network plugin (`image/builder/native/`). */
 
 import { existsSync, mkdirSync } from 'node:fs';
 import path from 'node:path';

@@ -57,7 +57,7 @@ export async function waitAtShim(
 }
 
 /**
- * Returns the exit code that was saved before containerd started (`image/build/native/source/exits/`), or
+ * Returns the exit code that was saved before containerd started (`image/builder/native/source/exits/`), or
  * null.
  */
 export function savedExitCode({ state }: ShimPaths, id: string): number | null {

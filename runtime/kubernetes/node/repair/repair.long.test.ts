@@ -12,7 +12,7 @@ import { EngineGuard } from './engine-guard.ts';
 
 const script = path.resolve(
   import.meta.dirname,
-  '../../../../image/build/root/files/usr/lib/trivet/run-engine',
+  '../../../../image/builder/root/files/usr/lib/trivet/run-engine',
 );
 const empty = (file: string): void => truncateSync(file);
 const zeros = (file: string): void => writeFileSync(file, Buffer.alloc(8192), { flag: 'r+' });

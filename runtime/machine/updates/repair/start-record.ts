@@ -1,4 +1,4 @@
-/** The sector in which the initrd counts the starts of a slot (`image/build/root/initrd/damaged-slot`). */
+/** The sector in which the initrd counts the starts of a slot (`image/builder/root/initrd/damaged-slot`). */
 
 import { closeSync, fsyncSync, openSync, writeSync } from 'node:fs';
 import type { VeritySlot } from '../../../base/helper.ts';

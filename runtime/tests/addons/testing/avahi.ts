@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { Test } from 'tap';
-import { debianPrograms } from '../../../../image/build/packages/testing/debian-programs.ts';
+import { debianPrograms } from '../../../../image/builder/packages/testing/debian-programs.ts';
 import type { PrivateHost } from '../../../base/private-host/private-host.ts';
 
 /** Returns a function that resolves a name as `libnss-mdns` does. */

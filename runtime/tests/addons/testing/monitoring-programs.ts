@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { Test } from 'tap';
 import { openCache } from '../../../../image/base/cache/cache.ts';
-import { hostArchitecture } from '../../../../image/build/tools/tools.ts';
+import { hostArchitecture } from '../../../../image/builder/tools/tools.ts';
 import { provideAddonImages } from '../../../../image/local/up/node-programs.ts';
 import { addonImageName } from '../../../base/addon-images.ts';
 import type { AskCopy } from '../../../components/monitoring/history/ask-copy.ts';

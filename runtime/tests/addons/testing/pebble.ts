@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { Test } from 'tap';
 import { run } from '../../../../image/base/process/run.ts';
-import { debianPrograms } from '../../../../image/build/packages/testing/debian-programs.ts';
+import { debianPrograms } from '../../../../image/builder/packages/testing/debian-programs.ts';
 import { freePorts } from '../../../testing/free-ports.ts';
 import { until } from '../../../testing/until.ts';
 

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { Test } from 'tap';
-import { debianPrograms } from '../../../../image/build/packages/testing/debian-programs.ts';
+import { debianPrograms } from '../../../../image/builder/packages/testing/debian-programs.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { startLab } from '../../../kubernetes/network/testing/lab.ts';
 import type { Machine } from '../../../kubernetes/network/testing/machines.ts';

@@ -3,12 +3,12 @@ import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Test } from 'tap';
 import { checkout } from '../../../../image/base/checkout.ts';
-import { Namespaces } from '../../../../image/build/native/testing/namespaces.ts';
-import { debianTree } from '../../../../image/build/packages/testing/debian-tree.ts';
-import { hostArchitecture, loaderCommand } from '../../../../image/build/tools/tools.ts';
+import { Namespaces } from '../../../../image/builder/native/testing/namespaces.ts';
+import { debianTree } from '../../../../image/builder/packages/testing/debian-tree.ts';
+import { hostArchitecture, loaderCommand } from '../../../../image/builder/tools/tools.ts';
 import { waitUntil } from '../../../../image/local/qemu/lab/wait.ts';
 
-export const rootFiles = path.join(checkout, 'image/build/root/files');
+export const rootFiles = path.join(checkout, 'image/builder/root/files');
 const packages = ['systemd', 'iproute2', 'nftables', 'conntrack', 'busybox', 'modemmanager'];
 const programs = `lib/systemd/systemd-networkd bin/ip sbin/nft sbin/conntrack bin/busybox bin/dbus-daemon
   bin/dbus-send bin/mmcli sbin/ModemManager`.split(/\s+/);

@@ -5,7 +5,7 @@
 
 import { encodeTable } from '../../../../../runtime/base/formats/gpt/gpt.ts';
 import { architectureOf } from '../../../../base/architecture.ts';
-import { targetOf } from '../../../../build/targets.ts';
+import { targetOf } from '../../../../builder/targets.ts';
 
 const guid = '00112233-4455-8677-8899-aabbccddeeff';
 

@@ -4,7 +4,7 @@ import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { checkout } from '../../../../base/checkout.ts';
-import { debianPrograms } from '../../../../build/packages/testing/debian-programs.ts';
+import { debianPrograms } from '../../../../builder/packages/testing/debian-programs.ts';
 
 const run = promisify(execFile);
 

@@ -57,7 +57,7 @@ ${imageTimeouts()}
 
 /** Returns the table `timeouts` of the image's configuration, so that tests use the limits of a device. */
 function imageTimeouts(): string {
-  const file = '../../../../../image/build/root/files/usr/lib/trivet/containerd.toml';
+  const file = '../../../../../image/builder/root/files/usr/lib/trivet/containerd.toml';
   const text = readFileSync(path.resolve(import.meta.dirname, file), 'utf8');
   return /^\[timeouts\]\n(?: .*\n)*/m.exec(text)?.[0] ?? '';
 }
