@@ -321,7 +321,7 @@ export const machineCommands: readonly Command[] = [
     name: 'support-bundle',
     group: 'diagnosis',
     takes: '[file]',
-    summary: 'Collect status, configuration and logs of a machine in one archive, without secrets',
+    summary: 'Collect status, configuration and logs of a machine in one archive, without keys and Secrets',
     options: [['--force', 'Replace FILE if it exists'], ...nodeOptions],
     examples: ['trivet support-bundle --server 192.0.2.11'],
     place: 'node',
