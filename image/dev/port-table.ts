@@ -9,7 +9,7 @@ const systemRows = [
   ['UDP 51820', 'other machines', 'traffic between pods (WireGuard)'],
   ['UDP 5353', 'the same link', 'discovery by multicast DNS'],
   ['UDP 68, 546', 'the DHCP server', "the machine's IPv4 and IPv6 addresses, unless they are fixed"],
-  ['TCP and UDP 30000 to 32767', 'visitors', 'the node ports of your Services'],
+  ['TCP and UDP 30000 to 32767', 'clients', 'the node ports of your Services'],
 ];
 
 /** Ports with the same users and purpose share a row. */

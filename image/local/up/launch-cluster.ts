@@ -13,6 +13,8 @@ import { listBorrowed } from './agent-environment.ts';
 import { checkMachine } from './check-machine.ts';
 import { pathsOf } from './cluster-plan.ts';
 import { readRecord, writeRecord } from './cluster-record.ts';
+import { provideLocalSecret } from './local-secret.ts';
+import { stateDirectory } from '../../../runtime/cli/clusters/running-clusters.ts';
 import { type ClusterOptions, prepareCluster } from './prepare-cluster.ts';
 import { endCluster, lockClusters, removeCluster } from './remove-cluster.ts';
 import type { ReadyCluster, SupervisorAnswer, SupervisorRequest } from './supervisor.ts';
@@ -42,7 +44,8 @@ export async function launchCluster({
   // Start the supervisor first, so that it loads its code during the preparation.
   const { supervisor, answered } = await claimName(options, kubeconfig);
   onStep('Preparing the agent.');
-  const { plan, skipped } = await prepareCluster({ ...options, onStep }).catch(async (error: unknown) => {
+  const prepare = async () => prepareCluster({ ...options, secret: await readSecret(), onStep });
+  const { plan, skipped } = await prepare().catch(async (error: unknown) => {
     await endCluster(directory);
     rmSync(directory, { recursive: true });
     throw error;
@@ -101,4 +104,9 @@ async function claimName(
     throw error;
   }
   return { supervisor, answered };
+}
+
+async function readSecret(): Promise<string> {
+  await using _lock = await lockClusters();
+  return provideLocalSecret(stateDirectory());
 }

@@ -1,11 +1,11 @@
 /** Plans a local cluster, and fills its directory with everything that the nodes need. Starts nothing. */
-import { randomBytes } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { parse } from 'yaml';
 import { provideOperatorKey } from '../../../runtime/cluster/operator/operator-key.ts';
 import { openCache } from '../../base/cache/cache.ts';
 import { agentDirectory, type ClusterPlan, pathsOf } from './cluster-plan.ts';
+import { newSecret } from './local-secret.ts';
 import { placeTree } from './node-programs.ts';
 import { placeNodeSystem } from './node-system.ts';
 import { readLocalRecipe } from './read-local-recipe.ts';
@@ -14,6 +14,8 @@ import { skippedFields } from './skipped-settings.ts';
 export interface ClusterOptions
   extends Omit<ClusterPlan, 'recipeName' | 'settings' | 'secret' | 'operatorKey'> {
   readonly recipeFile: string | null;
+  /** Default: a new one. */
+  readonly secret?: string;
   /** Called with a description of each step, before it begins. */
   readonly onStep?: (text: string) => void;
 }
@@ -52,7 +54,7 @@ export async function prepareCluster(
       ...options,
       recipeName: recipeFile === null ? null : image.name,
       settings,
-      secret: randomBytes(16).toString('hex'),
+      secret: options.secret ?? newSecret(),
       operatorKey: provideOperatorKey(paths.keys).publicKey,
     },
     skipped: [

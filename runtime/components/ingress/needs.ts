@@ -3,7 +3,7 @@ import type { AddonNeeds } from '../../config/addons/needs.ts';
 import { standardPorts } from '../ingress-api/serving-nodes.ts';
 
 const visitors = {
-  from: 'visitors',
+  from: 'clients',
   purpose: '[the ingress](ingress.md)',
   isForVisitors: true,
   isInFirewallAdvice: true,
