@@ -155,7 +155,7 @@ export class ReplicatedCore implements StoreCore {
     const isSpare = (): boolean => replica.machine.applied().index === 0;
     this.#snapshots = new SnapshotReaders(
       () => (isSpare() ? copyAtLeader(this.#leader, network) : replica.copyState()),
-      clock,
+      { clock, random },
     );
     const { live, snapshots } = { live: this.#live, snapshots: this.#snapshots };
     this.#service = new StoreService({ local, live, snapshots, hurry: (id) => replica.hurry(id) });

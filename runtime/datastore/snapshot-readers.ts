@@ -2,7 +2,7 @@
  * Copies of the state that clients read piece by piece, for backups. A copy takes up disk space, so it is
  * closed automatically if its reader stops reading.
  */
-import type { Cancel, StoreClock } from './clock.ts';
+import type { Cancel, StoreClock, StoreDependencies } from './clock.ts';
 import type { CopyFacts, StateCopy } from './state-storage.ts';
 import { StoreError } from './store.ts';
 import type { OpenedSnapshot } from './store-core.ts';
@@ -12,6 +12,8 @@ const pieceBytes = 64 * 1024;
 const maxCopies = 2;
 /** A copy is closed if its reader has not asked for a piece for this long. */
 const patienceMilliseconds = 60_000;
+/** Whoever knows a copy's id can read and close the copy, so ids are random numbers below this limit. */
+const idLimit = 2 ** 48;
 
 /** A copy on this node or on another one. */
 export interface ReadableCopy extends Pick<StateCopy, 'read' | 'close'> {
@@ -26,13 +28,14 @@ interface Reading {
 export class SnapshotReaders {
   readonly #make: () => Promise<ReadableCopy>;
   readonly #clock: StoreClock;
+  readonly #random: () => number;
   readonly #copies = new Map<number, Reading>();
   #making = 0;
-  #lastId = 0;
 
-  constructor(make: () => Promise<ReadableCopy>, clock: StoreClock) {
+  constructor(make: () => Promise<ReadableCopy>, { clock, random }: StoreDependencies) {
     this.#make = make;
     this.#clock = clock;
+    this.#random = random;
   }
 
   async open(): Promise<OpenedSnapshot> {
@@ -44,8 +47,7 @@ export class SnapshotReaders {
     this.#making += 1;
     try {
       const copy = await this.#make();
-      this.#lastId += 1;
-      const id = this.#lastId;
+      const id = Math.floor(this.#random() * idLimit);
       this.#copies.set(id, { copy, cancelTimeout: this.#startTimeout(id) });
       const { sizeBytes, index, digest, revision } = copy.facts;
       return { id, sizeBytes, index, digest, revision };
