@@ -10,6 +10,7 @@ import {
   codeOf,
   contentOf,
 } from '../../../../runtime/components/bucket/bucket.ts';
+import { replaceFile } from '../../../../runtime/components/bucket/replace-file.ts';
 import { maxFileBytes, pathOf } from '../../../../runtime/components/fleet/format/layout.ts';
 import type { SiteKey } from '../../../../runtime/components/fleet/format/site-key.ts';
 
@@ -52,7 +53,10 @@ function probesOf(site: string): readonly Probe[] {
 }
 
 /** @param own the same bucket with the operator's credential */
-export async function tryCredential(key: SiteKey, own: Bucket): Promise<Verdict> {
+export async function tryCredential(
+  key: Pick<SiteKey, 'name' | 'bucket' | 'credential'>,
+  own: Bucket,
+): Promise<Verdict> {
   const bucket = new Bucket(key.bucket, key.credential);
   const verdict = { site: key.name, failure: null, lacking: [] as string[], excess: [] as string[] };
   const may = async (request: Omit<BucketRequest, 'maxBytes'>) =>
@@ -89,15 +93,31 @@ export async function tryOwnCredential(own: Bucket): Promise<void> {
 
 /** Amazon refuses to read a missing file as it refuses a missing right, so the file must exist. */
 async function withFile(own: Bucket, path: string, use: (content: Buffer) => Promise<void>): Promise<void> {
-  const found = await own.get(path, maxBytes);
-  if (found !== null && !found.equals(placeholder)) return await use(found);
-  await own.put(path, placeholder);
+  const content = await fillIfMissing(own, path);
+  if (!content.equals(placeholder)) return await use(content);
   try {
     await use(placeholder);
   } finally {
-    if ((await own.get(path, maxBytes))?.equals(placeholder))
-      contentOf(await own.send({ method: 'DELETE', path, maxBytes }));
+    await removePlaceholder(own, path);
   }
+}
+
+/** Returns the file's content. Requests are written without the fleet's lock, so the write is conditional. */
+async function fillIfMissing(own: Bucket, path: string): Promise<Buffer> {
+  const read = () => own.send({ method: 'GET', path, maxBytes });
+  const found = await read();
+  if (found.status !== 404) return contentOf(found);
+  return (await replaceFile(own, path, placeholder, found)) ? placeholder : contentOf(await read());
+}
+
+async function removePlaceholder(own: Bucket, path: string): Promise<void> {
+  const found = await own.send({ method: 'GET', path, maxBytes });
+  if (found.status === 404 || !contentOf(found).equals(placeholder)) return;
+  const headers = { 'if-match': found.headers.etag ?? '*' };
+  const { status } = await own.send({ method: 'DELETE', path, headers, maxBytes });
+  // If the file is unchanged after a refusal, the server may not support the condition.
+  if (status >= 300 && (await own.get(path, maxBytes))?.equals(placeholder))
+    contentOf(await own.send({ method: 'DELETE', path, maxBytes }));
 }
 
 /** Throws if the answer says nothing about the right. */

@@ -14,7 +14,7 @@ export async function servePuts(t: Pick<Test, 'teardown'>) {
     requests: [] as string[],
     /** Returns a status with which to refuse a request. */
     refuse: (_method: string, _path: string): number | null => null,
-    /** The handling of a PUT with If-Match or If-None-Match. `unquoted` is that of Ceph. */
+    /** The handling of a PUT or DELETE with If-Match or If-None-Match. `unquoted` is that of Ceph. */
     conditions: 'obeyed' as 'obeyed' | 'ignored' | 'refused' | 'unquoted',
     errorBody: Buffer.alloc(0),
     /** Whether it lists and deletes files, as S3 does. */
@@ -38,7 +38,6 @@ export async function servePuts(t: Pick<Test, 'teardown'>) {
     const isSkewed = Math.abs(Number(headers['x-amz-date']?.slice(0, 4)) - now.getUTCFullYear()) > 1;
     const refusal = isSkewed ? 403 : state.refuse(method, path);
     if (refusal !== null || body === null) return answer(refusal ?? 400, state.errorBody);
-    if (state.isListing && method === 'DELETE') return answer(state.files.delete(path) ? 204 : 404);
     if (state.isListing && url.includes('list-type'))
       return answer(200, listing([...state.files.keys()], url));
     if (method === 'GET') return answer(file ? (headers['if-none-match'] === etag ? 304 : 200) : 404, file);
@@ -46,6 +45,7 @@ export async function servePuts(t: Pick<Test, 'teardown'>) {
     if (state.conditions === 'refused' && (same || absent)) return answer(501);
     const wanted = state.conditions === 'unquoted' ? etag.slice(1, -1) : etag;
     if (state.conditions !== 'ignored' && ((same && same !== wanted) || (absent && file))) return answer(412);
+    if (state.isListing && method === 'DELETE') return answer(state.files.delete(path) ? 204 : 404);
     state.files.set(path, body);
     answer(201);
   });
