@@ -1,6 +1,7 @@
 /** Decides the state of a site from its report. Pure. */
 import { compareVersions } from '../../../runtime/base/version-order.ts';
 import { duration } from '../../../runtime/components/dashboard/page/format.ts';
+import { originOf } from '../../../runtime/components/fleet/format/orders.ts';
 import type { Report } from '../../../runtime/components/fleet/format/report.ts';
 import type { Labels } from '../../../runtime/config/addons/fleet.ts';
 import { maxSkewMilliseconds, type Reading } from '../reports/read-reports.ts';
@@ -102,10 +103,25 @@ function warningReasons(report: Report, published: number | null): readonly stri
   const { configuration, hasQuorum } = report;
   const isBehind =
     hasQuorum && published !== null && !(configuration?.isApplied && configuration.revision >= published);
+  const trial = configuration?.revision === published ? describeTrial(trialOf(report)) : null;
   return [
     ...titlesOf(report, 'warning'),
-    ...(isBehind ? [`Revision ${published} of the configuration is not applied yet.`] : []),
+    ...(isBehind ? [`Revision ${published} of the configuration is ${trial ?? 'not applied yet'}.`] : []),
   ];
+}
+
+/** The outcome of a release's trial, or ''. The default is the release of the site's configuration. */
+export function trialOf(
+  { configuration, releases }: Report,
+  wanted = originOf(configuration?.release ?? configuration?.revision ?? 0),
+): string {
+  return releases?.find(({ origin }) => origin === wanted)?.outcome ?? '';
+}
+
+/** Names the outcomes in which a release has its objects, but has not passed. Returns null for the others. */
+export function describeTrial(outcome: string): string | null {
+  if (outcome === 'trial') return 'on trial';
+  return outcome === 'stopped' ? 'in use after a failed trial' : null;
 }
 
 function titlesOf({ problems }: Report, wanted: 'critical' | 'warning'): readonly string[] {

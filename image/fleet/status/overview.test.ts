@@ -3,7 +3,7 @@ import type { Report } from '../../../runtime/components/fleet/format/report.ts'
 import { healthyReport, makeSite } from '../../../runtime/components/fleet/testing/reports.ts';
 import type { SiteEntry } from '../sites/fleet-directory.ts';
 import { summarizeFleet } from './fleet-status.ts';
-import { formatFleet } from './status-text.ts';
+import { formatFleet, formatSite } from './status-text.ts';
 
 const { entry } = makeSite('any');
 const silent = { time: Date.now() - 86_400_000 };
@@ -70,6 +70,21 @@ t.test('the summary says which sites run which release', async (t) => {
     summarizeFleet(readings, { runs: ['till:2'] }).sites.map(({ name }) => name),
     ['shop-4', 'shop-5'],
   );
+});
+
+t.test('formatSite calls a revision on trial neither applied nor not applied', async (t) => {
+  const origin = 'fleet revision 8';
+  const show = (outcome: string): string => {
+    const fields = {
+      manifests: [{ name: 'fleet', origin, isApplied: true }],
+      releases: [{ origin, outcome }],
+      configuration: { revision: 8, isApplied: outcome === 'passed' },
+    };
+    return formatSite(summarizeFleet(readingsOf([1, fields, { published: { revision: 8 } }])).sites[0]!);
+  };
+  t.match(show('trial'), /configuration is on trial.*fleet: on trial.*revision 8, on trial/s);
+  for (const outcome of ['trial', 'stopped']) t.notMatch(show(outcome), /applied/);
+  t.match(show('passed'), /fleet: applied.*revision 8, applied/s);
 });
 
 t.test('unconfirmed keys are a warning, and advice about keys is not', async (t) => {

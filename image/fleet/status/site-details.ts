@@ -2,7 +2,7 @@
 import { bytes, duration } from '../../../runtime/components/dashboard/page/format.ts';
 import type { Report } from '../../../runtime/components/fleet/format/report.ts';
 import { formatLabels } from '../../../runtime/config/addons/fleet.ts';
-import type { SiteStatus } from './assess-site.ts';
+import { describeTrial, type SiteStatus, trialOf } from './assess-site.ts';
 
 type Detail = readonly [term: string, lines: readonly string[]];
 
@@ -32,7 +32,8 @@ export function formatTime(time: number | string): string {
 function reportDetails(report: Report, ageSeconds: number): readonly Detail[] {
   const { updates, backup, configuration, request } = report;
   const availability = report.isHighlyAvailable ? 'highly available' : 'not highly available';
-  const applied = (isApplied: boolean): string => (isApplied ? 'applied' : 'not applied');
+  const applied = (isApplied: boolean, origin?: string): string =>
+    describeTrial(trialOf(report, origin)) ?? (isApplied ? 'applied' : 'not applied');
   return [
     ['Reported', [`${duration(ageSeconds)} ago by ${report.reporter}, at ${formatTime(report.time)}`]],
     [
@@ -51,7 +52,9 @@ function reportDetails(report: Report, ageSeconds: number): readonly Detail[] {
     ['Addons', [list(...report.addons.map(({ name, state }) => `${name} (${state})`))]],
     [
       'Manifests',
-      report.manifests.map(({ name, origin, isApplied }) => `${name}: ${list(applied(isApplied), origin)}`),
+      report.manifests.map(
+        ({ name, origin, isApplied }) => `${name}: ${list(applied(isApplied, origin), origin)}`,
+      ),
     ],
     [
       'Configuration',

@@ -1,8 +1,6 @@
 /** Turns reports into the facts by which the rollout of a revision decides. Pure. */
-import { originOf } from '../../../../runtime/components/fleet/format/orders.ts';
-import type { Report } from '../../../../runtime/components/fleet/format/report.ts';
 import type { Readings } from '../../reports/read-reports.ts';
-import { assessSite } from '../../status/assess-site.ts';
+import { assessSite, trialOf } from '../../status/assess-site.ts';
 import type { Outcome, WaveObservation, WaveSite } from '../../waves/count-waves.ts';
 import { healthOf } from '../../waves/observe-sites.ts';
 import type { Comparison } from '../publish/compare-site.ts';
@@ -46,9 +44,4 @@ export function observeRevision(
     ];
   });
   return { sites, nowMilliseconds, unreadCount: readings.filter(({ kind }) => kind === 'unread').length };
-}
-
-function trialOf({ configuration, releases }: Report): string {
-  const wanted = originOf(configuration?.release ?? configuration?.revision ?? 0);
-  return releases?.find(({ origin }) => origin === wanted)?.outcome ?? '';
 }
