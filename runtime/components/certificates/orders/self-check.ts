@@ -12,14 +12,14 @@ export interface SelfCheckContext extends Pick<IssuerContext, 'client' | 'clock'
   readonly listIngresses: () => Promise<readonly Address[]>;
 }
 
-/** A node that gives another answer this often, once a second, postpones the order. */
+/** The order waits this many rounds, one a second, for a node that gives another answer. */
 const maxRounds = 30;
 /** A silent node is skipped after these rounds, because a firewall may close port 80 between the nodes. */
 const maxSilentRounds = 8;
 const limitMilliseconds = 3_000;
 const maxBytes = 1_024;
 
-/** Rejects with `AcmeError` if a node keeps giving another answer. */
+/** Rejects with `AcmeError` if more nodes keep giving another answer than give the right one. */
 export async function publishAnswers(
   context: SelfCheckContext,
   host: string,
@@ -31,7 +31,7 @@ export async function publishAnswers(
   const [token, expected] = Object.entries(answers)[0] ?? [];
   const url = new URL(`http://${host}/.well-known/acme-challenge/${token}`);
   const waiting = new Set(await context.listIngresses());
-  const hasNodes = waiting.size > 0;
+  const nodeCount = waiting.size;
   const wrong = new Set<Address>();
   const check = async (address: Address): Promise<void> => {
     const body = await readBody(await send(url, { address, signal, limitMilliseconds }), maxBytes);
@@ -42,12 +42,14 @@ export async function publishAnswers(
     await pause(clock, 1_000, signal);
     signal.throwIfAborted();
     await Promise.allSettled([...waiting].map(check));
-    const late = [...waiting].find((address) => wrong.has(address));
-    if ((hasNodes && waiting.size === 0) || (!late && round >= maxSilentRounds)) return;
-    if (late && round >= maxRounds)
-      throw new AcmeError(
-        'notServed',
-        `The ingress at ${late.host} does not serve the answer for the ACME server yet, so the order waits. If this lasts, see trivet addons.`,
-      );
+    const late = [...waiting].filter((address) => wrong.has(address));
+    if ((nodeCount > 0 && waiting.size === 0) || (late.length === 0 && round >= maxSilentRounds)) return;
+    if (round < maxRounds) continue;
+    // One faulty node must not let the certificates expire, and the server may never ask that node.
+    if (nodeCount - waiting.size >= late.length) return;
+    throw new AcmeError(
+      'notServed',
+      `The ingress at ${late[0]?.host} does not serve the answer for the ACME server yet, so the order waits. If this lasts, see trivet addons.`,
+    );
   }
 }
