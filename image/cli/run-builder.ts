@@ -33,12 +33,7 @@ First steps, in a folder with or without a Compose file:
   trivet recipe new shop    Write the recipe shop.yaml
   sudo trivet up shop.yaml  Run it on this computer
   trivet build shop.yaml    Build the system image for real machines`;
-setHelp(cli, introduction, [
-  ...localClusterCommands,
-  ...builderCommands,
-  ...deviceCommands,
-  completion,
-]);
+setHelp(cli, introduction, [...localClusterCommands, ...builderCommands, ...deviceCommands, completion]);
 
 async function main(): Promise<void> {
   const argv = withUsualWords(process.argv);

@@ -48,7 +48,11 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
     file: 'runtime/tests/benchmarks/fleet.ts',
     job: 'build',
   },
-  http2: { measures: 'our HTTP/2 beside that of Node.js', file: 'runtime/tests/benchmarks/http2/main.ts', job: 'build' },
+  http2: {
+    measures: 'our HTTP/2 beside that of Node.js',
+    file: 'runtime/tests/benchmarks/http2/main.ts',
+    job: 'build',
+  },
   image: { measures: 'sizes and times of images', file: 'qemu-tests/bench/main.ts', job: 'machines' },
   memory: {
     measures: 'the memory of a virtual machine with addons',

@@ -9,8 +9,7 @@ const lookMilliseconds = 5_000;
 
 export async function compareCommand(input: Input): Promise<void> {
   const [, namespace, claim] = /^([a-z0-9-]+)\/([a-z0-9.-]+)$/.exec(input.args[1] ?? '') ?? [];
-  if (!namespace || !claim)
-    throw usageError('Name the PVC as NAMESPACE/PVC, as "trivet volumes" shows it.');
+  if (!namespace || !claim) throw usageError('Name the PVC as NAMESPACE/PVC, as "trivet volumes" shows it.');
   const ask = (begin: boolean) => askAgent(agentOf(input), 'volumes.compare', { namespace, claim, begin });
   let answer = await ask(true);
   for (let shown = ''; answer.percent !== null; answer = await ask(false)) {

@@ -29,8 +29,7 @@ export async function volumesCommand(input: Input): Promise<void> {
 
 async function accept(input: Input, key: string): Promise<void> {
   const [, namespace, claim] = /^([a-z0-9-]+)\/([a-z0-9.-]+)$/.exec(key) ?? [];
-  if (!namespace || !claim)
-    throw usageError('Name the PVC as NAMESPACE/PVC, as "trivet volumes" shows it.');
+  if (!namespace || !claim) throw usageError('Name the PVC as NAMESPACE/PVC, as "trivet volumes" shows it.');
   const node = input.text('node');
   if (!node)
     throw usageError('Name the copy with --node NAME. "trivet volumes" shows the nodes that have one.');

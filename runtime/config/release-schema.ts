@@ -43,9 +43,7 @@ export const releaseSchema = z
     snapshotFirst: z
       .boolean()
       .optional()
-      .describe(
-        '`true`: the release’s PVCs get snapshots first, for `trivet update rollback --with-data`.',
-      ),
+      .describe('`true`: the release’s PVCs get snapshots first, for `trivet update rollback --with-data`.'),
     undoData: z
       .boolean()
       .optional()

@@ -20,7 +20,9 @@ const options = JSON.stringify(`log_path=${reports}/report:detect_leaks=0`);
 const defaults = path.join(folder, 'defaults.c');
 writeFileSync(
   defaults,
-  ['asan', 'ubsan'].map((name) => `const char *__${name}_default_options(void) { return ${options}; }\n`).join(''),
+  ['asan', 'ubsan']
+    .map((name) => `const char *__${name}_default_options(void) { return ${options}; }\n`)
+    .join(''),
 );
 
 // Without -no-pie, older versions of AddressSanitizer crash on kernels with strong address randomization.

@@ -192,7 +192,7 @@ async function addGrub(tools: Package[], host: Architecture, options: InputOptio
 }
 
 async function takeFrom(file: string, options: InputOptions): Promise<InputLock> {
-  const { plan, cache, offline } = options;
+  const { plan } = options;
   const lock = await readLock(file);
   const image = { name: plan.name, version: plan.version, architecture: plan.architecture.name };
   checkLockAgainst(lock, { image, npm: await readNpmInputs(checkout, plan.architecture) }, file);

@@ -8,13 +8,13 @@ import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync } from
 import path from 'node:path';
 import { messageOf } from '../../../runtime/base/message-of.ts';
 import { isRunning } from '../../../runtime/base/process-identity.ts';
+import { stateDirectory } from '../../../runtime/cli/clusters/running-clusters.ts';
 import { BuildError } from '../../base/build-error.ts';
 import { listBorrowed } from './agent-environment.ts';
 import { checkMachine } from './check-machine.ts';
 import { pathsOf } from './cluster-plan.ts';
 import { readRecord, writeRecord } from './cluster-record.ts';
 import { provideLocalSecret } from './local-secret.ts';
-import { stateDirectory } from '../../../runtime/cli/clusters/running-clusters.ts';
 import { type ClusterOptions, prepareCluster } from './prepare-cluster.ts';
 import { endCluster, lockClusters, removeCluster } from './remove-cluster.ts';
 import type { ReadyCluster, SupervisorAnswer, SupervisorRequest } from './supervisor.ts';

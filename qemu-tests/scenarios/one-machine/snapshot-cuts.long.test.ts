@@ -105,11 +105,7 @@ async function interruptReturn(t: Test, lostTable: string): Promise<void> {
   const { trial, good } = await wait('the state is known', readState);
   const { snapshots } = trial?.release ?? good;
   const { volumeName } = (await wait('the PVC is known', readClaim)).spec;
-  await cutWhen(
-    t,
-    'the PVC is held',
-    async () => (await readClaim()).metadata.annotations['trivet/restore'],
-  );
+  await cutWhen(t, 'the PVC is held', async () => (await readClaim()).metadata.annotations['trivet/restore']);
   await cutWhen(t, 'the PVC is switched', async () => (await readClaim()).spec.volumeName !== volumeName);
   await cutWhen(t, 'the old release is applied', async () => (await readState())?.dataReturn === undefined);
   await wait('the undo has ended', async () => ((await readState())?.trial === null ? true : null));

@@ -19,7 +19,9 @@ export class ApiAdministration {
   answer(call: AdminCall): Promise<unknown> | null {
     const owners = components.filter(({ methods }) => methods?.some((method) => method === call.method));
     const owner = owners.find(({ isEnabled }) => isEnabled?.(this.#node.config())) ?? owners[0];
-    const early = owner?.earlyMethods?.some((method) => method === call.method) ? this.#node.components() : null;
+    const early = owner?.earlyMethods?.some((method) => method === call.method)
+      ? this.#node.components()
+      : null;
     if (owner !== undefined) return (early ?? this.#started().components).runner.answer(owner.name, call);
     return dispatch(
       {

@@ -1,8 +1,12 @@
 /** The socket of the Kubernetes API. It keeps trying to open while another program has the port. */
 import { clearTimeout, monotonicNow, setTimeout } from '../../base/host/time.ts';
 import type { Log } from '../../base/logging/log.ts';
-import { type LiveConfig } from '../../config/live-config.ts';
-import type { Listener, ListenerOptions, ServerCertificate } from '../../kubernetes/apiserver/http/listener.ts';
+import type { LiveConfig } from '../../config/live-config.ts';
+import type {
+  Listener,
+  ListenerOptions,
+  ServerCertificate,
+} from '../../kubernetes/apiserver/http/listener.ts';
 
 const tryAgainMilliseconds = 5_000;
 /** Closed connections are logged at most once in this interval. */

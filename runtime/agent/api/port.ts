@@ -5,7 +5,7 @@
 
 import { isIP } from 'node:net';
 import type { ClusterStatus } from '../../admin/protocol.ts';
-import { type AdminCall } from '../../admin/server.ts';
+import type { AdminCall } from '../../admin/server.ts';
 import { os } from '../../base/host/system.ts';
 import { clearInterval, monotonicNow, setInterval } from '../../base/host/time.ts';
 import { type Release, servedRelease, serveRelease } from '../../base/kubernetes-release.ts';
@@ -16,7 +16,6 @@ import { within } from '../../base/within.ts';
 import { apiServiceAddress } from '../../cluster/certificates/api-names.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import type { ClusterRanges } from '../../cluster/network/ranges-record.ts';
-import { components } from '../../components/list.ts';
 import { type FollowedMembers, followMembers } from '../../components/nodes/members.ts';
 import type { ConfigInForce } from '../../config/cluster-settings.ts';
 import { type LiveConfig, liveConfig } from '../../config/live-config.ts';
@@ -28,7 +27,6 @@ import type { Credentials } from '../../peers/trust.ts';
 import { ApiAdministration } from './api-administration.ts';
 import { ApiListener } from './api-listener.ts';
 import { ApiProblems } from './api-problems.ts';
-import type { ServingNode } from './serving-node.ts';
 import { AuditSyslog } from './audit/audit-syslog.ts';
 import { ApiCertificate } from './certificate.ts';
 import { MetricsPort } from './metrics-port.ts';
@@ -37,6 +35,7 @@ import { endingServing } from './release/ending-serving.ts';
 import { followRelease } from './release/follow-release.ts';
 import { findRevoked, type TrustState } from './revocations.ts';
 import type { ApiCluster, ApiService } from './service.ts';
+import type { ServingNode } from './serving-node.ts';
 
 /**
  * While this node cannot serve, it disconnects its clients at this interval, so that they connect to another

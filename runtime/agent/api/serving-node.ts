@@ -1,6 +1,5 @@
 /** The current parts of a node that serves the Kubernetes API. */
-import { components } from '../../components/list.ts';
-import { type LiveConfig } from '../../config/live-config.ts';
+import type { LiveConfig } from '../../config/live-config.ts';
 import type { NodeComponents } from './node-components.ts';
 import type { ApiService } from './service.ts';
 

@@ -118,10 +118,7 @@ export const accessCommands: readonly Command[] = [
         needs: ['--user'],
       }),
       withRule(
-        [
-          '--revoke <name>',
-          'Refuse the kubeconfig of this user, or with this ID, and end its connections',
-        ],
+        ['--revoke <name>', 'Refuse the kubeconfig of this user, or with this ID, and end its connections'],
         { excludes: ['--user'] },
       ),
       withRule(['--list', 'Show the users with their roles, and the kubeconfigs of operators'], {

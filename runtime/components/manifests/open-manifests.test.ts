@@ -33,7 +33,9 @@ t.test('the manifests and sources of the highest version apply, whichever machin
   await old.isQuiet();
   // The API refuses a name with a capital letter.
   await openMachine('n4', { version: '3', maps: ['v3X'] });
-  await old.warns(/^The release of kitchen 3 was rolled back.* ConfigMap default\/v3X is not applied.*lowercase/);
+  await old.warns(
+    /^The release of kitchen 3 was rolled back.* ConfigMap default\/v3X is not applied.*lowercase/,
+  );
 });
 
 t.test('the cluster follows a private branch, and a failure changes nothing', async (t) => {

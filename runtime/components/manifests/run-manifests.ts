@@ -178,10 +178,7 @@ class ReleaseFollower {
     if (id === applied.id) return;
     const { objects } = await this.#store.load(id, offer);
     await labelDroppedClaims(this.#options.client, applied.list.objects, objects).catch((error: unknown) =>
-      this.#context.log.warn(
-        { error: messageOf(error) },
-        'the PVCs that a release drops were not labelled',
-      ),
+      this.#context.log.warn({ error: messageOf(error) }, 'the PVCs that a release drops were not labelled'),
     );
   }
 

@@ -62,10 +62,7 @@ function explain({ kind, namespace, name, pods, cause, claim }: PointFacts): rea
         `With the addon storage: trivet volumes move ${namespace}/${claim} --to-class replicated`,
       ];
     case 'oneCopy':
-      return [
-        `its PVC ${claim} has no second current copy`,
-        'See what the other copy needs: trivet volumes',
-      ];
+      return [`its PVC ${claim} has no second current copy`, 'See what the other copy needs: trivet volumes'];
     case 'driverDisk':
       return [
         `the disk of its PVC ${claim} waits for that machine`,

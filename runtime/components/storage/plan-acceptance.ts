@@ -35,9 +35,7 @@ export function planAcceptance(choice: Choice): PlannedAcceptance {
   const copy = requireOnlineCopy(choice);
   if (copy.problem !== '') throw refusal(`The copy on ${node} is unusable: ${copy.problem}.`);
   if (copy.state !== 'outdated')
-    throw refusal(
-      `${node} has reported no complete copy. If that stays so, restore the PVC from a backup.`,
-    );
+    throw refusal(`${node} has reported no complete copy. If that stays so, restore the PVC from a backup.`);
   const others = record.copies.flatMap((one) => (one.node === node ? [] : one.node)).join(' and ');
   const isDamaged = heldDamageOf(record) !== null;
   return {

@@ -2,13 +2,13 @@
 import { ImageCollector } from './images/collect-images.ts';
 import { dropKept } from './logs/kept-logs.ts';
 import { rotateLogs } from './logs/rotate-logs.ts';
+import type { PodParts } from './pod-parts.ts';
 import { removeFinishedContainers } from './pressure/finished-containers.ts';
 import { guardNode } from './pressure/guard-node.ts';
 import { readNodeState } from './pressure/node-state.ts';
 import type { UseReports } from './pressure/resource-use.ts';
-import { relieveDisks } from './volumes/empty-trash.ts';
 import type { RunPodsOptions } from './run-pods-options.ts';
-import type { PodParts } from './pod-parts.ts';
+import { relieveDisks } from './volumes/empty-trash.ts';
 
 export interface KeptRoom {
   readonly use: UseReports;

@@ -26,6 +26,7 @@ import { MemoryCeilings } from './pressure/memory-ceilings.ts';
 import { PodEnds } from './pressure/pod-ends.ts';
 import { Probes } from './probes/run-probes.ts';
 import { PodSizes } from './resize/pod-sizes.ts';
+import type { RunPodsOptions } from './run-pods-options.ts';
 import { PodRecords } from './stats/pod-records.ts';
 import { openWorkMeters } from './stats/work-meters.ts';
 import { PodNotices } from './status/pod-notices.ts';
@@ -33,7 +34,6 @@ import { StatusWriter } from './status/status-writer.ts';
 import { VolumeSources } from './volumes/follow-sources.ts';
 import { ImageVolumes } from './volumes/image-volumes.ts';
 import { PodVolumes } from './volumes/pod-volumes.ts';
-import type { RunPodsOptions } from './run-pods-options.ts';
 
 /**
  * The number of containers that start at the same time. A higher number would only make each start slower.

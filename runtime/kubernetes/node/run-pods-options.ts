@@ -9,7 +9,7 @@ import type { Informer } from '../client/machinery/informer.ts';
 import type { CsiGate } from './csi/gate.ts';
 import type { GrantDevices } from './devices/device-grant.ts';
 import type { CriClient } from './engine/cri-client.ts';
-import { type PullSupport } from './images/provide-image.ts';
+import type { PullSupport } from './images/provide-image.ts';
 import type { LocalCopy } from './local-copy/local-copy.ts';
 import type { LogLimits } from './logs/plan-rotation.ts';
 import type { PolicyGate } from './network/policy-gate.ts';

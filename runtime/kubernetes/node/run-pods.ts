@@ -15,20 +15,20 @@ import type { Informers } from '../client/machinery/informers.ts';
 import { openWorkQueue } from '../client/machinery/work-queue.ts';
 import { resources } from '../client/object-ref.ts';
 import { CriError } from './engine/cri-error.ts';
+import { keepRoom } from './keep-room.ts';
 import { makeLogDirectory } from './logs/log-directory.ts';
+import { openPodParts, type PodParts } from './pod-parts.ts';
 import { expireTokens } from './pods/expire-tokens.ts';
 import { followEngine } from './pods/follow-engine.ts';
 import { pacer } from './pods/pace.ts';
 import { podsWithFiles } from './pods/remove-leftovers.ts';
 import { stopPods } from './pods/stop-pods.ts';
 import type { UseReports } from './pressure/resource-use.ts';
-import { type StatsSources } from './stats/pod-records.ts';
+import type { RunPodsOptions } from './run-pods-options.ts';
+import type { StatsSources } from './stats/pod-records.ts';
 import { isOutage, maxRetryMilliseconds } from './status/status-writer.ts';
 import { StuckPods } from './status/stuck-pods.ts';
-import type { RunPodsOptions } from './run-pods-options.ts';
-import { keepRoom } from './keep-room.ts';
 import { syncPod } from './sync-pod.ts';
-import { openPodParts, type PodParts } from './pod-parts.ts';
 
 /**
  * The number of pods that the node processes concurrently. It is higher than a node's maximum number of pods,
@@ -98,7 +98,8 @@ function openPodQueue(options: RunPodsOptions, parts: PodParts, stuck: StuckPods
     }
   });
   const pace = pacer();
-  const work = (uid: string): Promise<void> => ready.then(() => syncPod({ options, parts, queue, pace }, uid));
+  const work = (uid: string): Promise<void> =>
+    ready.then(() => syncPod({ options, parts, queue, pace }, uid));
   const queue = openWorkQueue({
     clock,
     workers,

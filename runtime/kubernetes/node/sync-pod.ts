@@ -2,12 +2,12 @@
 import type { openWorkQueue } from '../client/machinery/work-queue.ts';
 import { linkLogs } from './logs/log-links.ts';
 import { planPod } from './plan/plan-pod.ts';
+import type { PodParts } from './pod-parts.ts';
 import { actOnPlan } from './pods/act-on-plan.ts';
 import { observePod } from './pods/observe-pod.ts';
 import type { pacer } from './pods/pace.ts';
 import { removeLeftovers } from './pods/remove-leftovers.ts';
 import type { RunPodsOptions } from './run-pods-options.ts';
-import type { PodParts } from './pod-parts.ts';
 
 export interface SyncContext {
   readonly options: RunPodsOptions;

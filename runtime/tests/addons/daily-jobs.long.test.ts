@@ -1,4 +1,4 @@
-/** Two operators do the nine daily jobs of a fleet with the manual's commands (docs/testing.md#fleets). */
+/** Two operators do the nine daily jobs of a fleet with the manual's commands (docs/fleet.md). */
 import { spawnSync } from 'node:child_process';
 import t, { type Test } from 'tap';
 import { withMinio } from '../../../image/fleet/sites/testing/minio.ts';

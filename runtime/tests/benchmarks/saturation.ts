@@ -36,12 +36,7 @@ export async function measureSaturation(bench: Bench): Promise<Row[]> {
   };
   return [
     only(`elections in ${seconds} s with every main thread saturated`, 'elections', 'lower', elections),
-    only(
-      'main thread running or waiting for a CPU, least busy member',
-      '%',
-      'higher',
-      Math.min(...busy),
-    ),
+    only('main thread running or waiting for a CPU, least busy member', '%', 'higher', Math.min(...busy)),
     only(
       'requests served meanwhile',
       'per s',

@@ -183,7 +183,8 @@ function readFunctions(file: ElfFile, refuse: Refuse): ReadonlyMap<string, numbe
   const defined = findSymbols(file, 'dynamic', wanted).filter((symbol: ElfSymbol) => symbol.isDefined);
   const functions = new Map(defined.map(({ name, value }) => [name, value]));
   for (const name of ['main', 'napi_create_function', 'napi_throw']) {
-    if (!functions.has(name)) refuse(`it exports no ${name}`, 'See image/builder/binary/static/node-facts.ts.');
+    if (!functions.has(name))
+      refuse(`it exports no ${name}`, 'See image/builder/binary/static/node-facts.ts.');
   }
   return functions;
 }

@@ -114,10 +114,7 @@ async function untilReplaced(
   }
   for (; replacementIdOf(await read()) !== ''; await pause(clock, 1_000, signal)) signal.throwIfAborted();
   if (!isRestored(await read(), progress))
-    throw new AdminRefusal(
-      'failed',
-      `The PVC ${keyOf(saved)} still has its old files: repeat the command.`,
-    );
+    throw new AdminRefusal('failed', `The PVC ${keyOf(saved)} still has its old files: repeat the command.`);
 }
 
 /**

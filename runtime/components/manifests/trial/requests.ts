@@ -65,7 +65,10 @@ export async function answerAboutReleases(
   const set = request.withData ? usableSnapshots(chosen.state) : null;
   const obstacle = set && (await (await snapshots()).findObstacle(set));
   if (obstacle)
-    throw new AdminRefusal('invalid', `The release of ${request.origin} is not rolled back, because ${obstacle}.`);
+    throw new AdminRefusal(
+      'invalid',
+      `The release of ${request.origin} is not rolled back, because ${obstacle}.`,
+    );
   await sendRequest(client, chosen.inventory, request).catch(unavailable);
   return { lists: [describe({ ...chosen, request })], origin: request.origin };
 }
@@ -112,7 +115,9 @@ function planRequest(
   const { trial } = state;
   const applied = appliedRelease(state);
   if (trial?.phase === 'undo' || state.dataReturn)
-    throw refuse(`The release of ${(trial?.release ?? applied).origin} is being rolled back: wait two minutes.`);
+    throw refuse(
+      `The release of ${(trial?.release ?? applied).origin} is being rolled back: wait two minutes.`,
+    );
   const failed = state.failures.findLast(({ isOutdated }) => !isOutdated);
   if (action === 'accept' || action === 'retry') {
     const origin = (action === 'accept' ? (trial?.release ?? failed) : failed)?.origin;

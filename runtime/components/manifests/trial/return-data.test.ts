@@ -81,7 +81,9 @@ t.test('a release waits for room, and stops if its snapshot is gone', async (t) 
   await until('the migration has run', () => site.pods.runs.length > 0, 300);
   await site.client.remove({ ...resources.persistentVolumeClaims, namespace: 'default', name: 'copy-1' });
   await site.reaches(2, 'stopped');
-  t.match(await site.problems(), [{ advice: /not rolled back, because the snapshot of default.data is gone/ }]);
+  t.match(await site.problems(), [
+    { advice: /not rolled back, because the snapshot of default.data is gone/ },
+  ]);
   await t.rejects(site.ask(withData), /the snapshot of default.data is gone/);
   t.equal(await site.volume(), 'first');
 });

@@ -202,9 +202,7 @@ export function verdictsOf({ good, trial, failures, dataReturn }: TrialState): r
     verdicts.push({
       origin: trial.release.origin,
       outcome: 'trial',
-      reason: dataReturn
-        ? `${dataReturn.reason} Its PVCs are going back to their snapshots.`
-        : trial.reason,
+      reason: dataReturn ? `${dataReturn.reason} Its PVCs are going back to their snapshots.` : trial.reason,
     });
   return [...new Map(verdicts.map((one) => [one.origin, one])).values()];
 }

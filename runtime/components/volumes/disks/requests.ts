@@ -59,8 +59,7 @@ export async function bringBack(node: DiskNode, params: unknown): Promise<Accept
   const before = 'metadata' in source ? claimTitle(factsOf(source).claim) : source.claim;
   const title = claimTitle(named) || before;
   const [namespace, name] = title.split('/');
-  if (!namespace || !name)
-    throw refusal(`The PVC of ${id} is unknown: name one with --as NAMESPACE/PVC.`);
+  if (!namespace || !name) throw refusal(`The PVC of ${id} is unknown: name one with --as NAMESPACE/PVC.`);
   if ('metadata' in source && isLost(source))
     throw refusal(`No node has the files of ${id}: connect its disk.`);
   const home = await client.find({ ...resources.namespaces, namespace: '', name: namespace });

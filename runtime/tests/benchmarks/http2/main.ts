@@ -35,7 +35,8 @@ const measures: Readonly<Record<string, (server: Server) => Promise<number>>> = 
     await openWatches(server);
     const session = connect(server);
     const run = async () => {
-      for (let count = 0; count < changes; count += 1) await Promise.all([get(session, '/change'), sleep(100)]);
+      for (let count = 0; count < changes; count += 1)
+        await Promise.all([get(session, '/change'), sleep(100)]);
     };
     return (await cpuOf(server, run)) / changes / watches;
   },
@@ -65,7 +66,10 @@ async function stall({ port }: Server): Promise<void> {
     frame(frameTypes.headers, 1, literals(requestFields)),
     ...Array.from({ length: 8 }, () => frame(frameTypes.continuation, 1, filler)),
   ];
-  const socket = net.connect(port, '127.0.0.1').on('error', () => {}).resume();
+  const socket = net
+    .connect(port, '127.0.0.1')
+    .on('error', () => {})
+    .resume();
   await new Promise((sent) => socket.write(Buffer.concat([preface, encodeFrames(frames)]), sent));
 }
 

@@ -15,7 +15,10 @@ const headers = { 'content-type': 'application/json' };
 const watches: { write(bytes: Buffer): unknown }[] = [];
 
 /** `/watch` stays open, and gets one event for each request of `/change`. */
-function answer(path: string | undefined, stream: { write(bytes: Buffer): unknown; end(bytes: Buffer): unknown }) {
+function answer(
+  path: string | undefined,
+  stream: { write(bytes: Buffer): unknown; end(bytes: Buffer): unknown },
+) {
   if (path === '/watch') return void watches.push(stream);
   if (path === '/change') for (const watch of watches) watch.write(object);
   stream.end(object);
@@ -40,10 +43,12 @@ function openOwn(): net.Server {
 function openNode(): net.Server {
   const { maxStreams, maxHeaderBytes, maxHeaderFields } = http2Limits;
   const settings = { maxConcurrentStreams: maxStreams, maxHeaderListSize: maxHeaderBytes };
-  return http2.createServer({ settings, maxHeaderListPairs: maxHeaderFields }).on('stream', (stream, head) => {
-    stream.on('error', () => {}).respond({ ':status': 200, ...headers });
-    answer(head[':path'], stream);
-  });
+  return http2
+    .createServer({ settings, maxHeaderListPairs: maxHeaderFields })
+    .on('stream', (stream, head) => {
+      stream.on('error', () => {}).respond({ ':status': 200, ...headers });
+      answer(head[':path'], stream);
+    });
 }
 
 const server = process.argv[2] === 'trivet' ? openOwn() : openNode();
