@@ -9,7 +9,8 @@ import { type Informers, openInformers } from '../../client/machinery/informers.
 import { type Resource, resources } from '../../client/object-ref.ts';
 import type { FurtherResources } from '../../network/follow.ts';
 import type { NodeClients } from '../node-clients.ts';
-import { podsOfNode, type RunPodsOptions } from '../run-pods-options.ts';
+import { podsOfNode } from '../run-pods.ts';
+import type { RunPodsOptions } from '../run-pods-options.ts';
 import { completeCopy } from './complete-copy.ts';
 import { furtherResources } from './further-resources.ts';
 import type { LocalCopy } from './local-copy.ts';
