@@ -117,10 +117,10 @@ t.test('volumes says how to correct its words', async (t) => {
   await t.rejects(run('remove'), /has no operation "remove"/);
   await t.rejects(run('erase shop/orders'), /Give the ID/);
   await t.rejects(run('erase 12ab', { as: 'a/b' }), /--as, which is only for "volumes bring-back"/);
-  await t.rejects(run('bring-back 12ab', { as: 'orders' }), /--as must be NAMESPACE.CLAIM/);
+  await t.rejects(run('bring-back 12ab', { as: 'orders' }), /--as must be NAMESPACE.PVC/);
   await t.rejects(run('erase-disk /dev/sdb'), /Give the UUID/);
   await t.rejects(run('list', { confirm: 'shop' }), /only for/);
-  await t.rejects(run('accept orders', { node: 'a' }), /NAMESPACE\/CLAIM/);
+  await t.rejects(run('accept orders', { node: 'a' }), /NAMESPACE\/PVC/);
   await t.rejects(run('accept shop/orders'), /--node NAME/);
   await t.rejects(run('accept shop/orders', { node: 'a' }), /No agent answers/, '--node needs no --server');
 });

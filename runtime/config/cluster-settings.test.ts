@@ -35,6 +35,7 @@ t.test('settableFields contains only fields of the configuration', async (t) => 
     'cluster.trashDays',
     'cluster.retireAfterMinutes',
     'cluster.blockedForPods',
+    'cluster.preferDualStack',
     'cluster.enrolment.nodes',
     'cluster.enrolment.hours',
     'cluster.enrolment.serials',
@@ -43,6 +44,7 @@ t.test('settableFields contains only fields of the configuration', async (t) => 
     'node.disks',
     'node.maxPods',
     'node.allowedSysctls',
+    'node.proxyHealthAddress',
   ];
   for (const key of Object.keys(settableFields))
     t.equal(valueAt(key) === undefined, optional.includes(key), key);

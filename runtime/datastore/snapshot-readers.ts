@@ -12,7 +12,7 @@ const pieceBytes = 64 * 1024;
 const maxCopies = 2;
 /** A copy is closed if its reader has not asked for a piece for this long. */
 const patienceMilliseconds = 60_000;
-/** Whoever knows a copy's id can read and close the copy, so ids are random numbers below this limit. */
+/** A copy's id is enough to read and close the copy, so ids are random numbers below this limit. */
 const idLimit = 2 ** 48;
 
 /** A copy on this node or on another one. */

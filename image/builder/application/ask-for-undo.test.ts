@@ -9,7 +9,7 @@ const job = jobOf('migrate', 'example.com/migrate:1');
 async function warningsOf(objects: readonly object[], fields = ''): Promise<string[]> {
   write({ 'm/a.yaml': objects.map((one) => JSON.stringify(one)).join('\n---\n') });
   const { warnings } = await resolve(`manifests: [m]\nstrict: true\n${fields}`, { architecture: null });
-  return warnings.filter((text) => text.includes('undone'));
+  return warnings.filter((text) => text.includes('not rolled back'));
 }
 
 await t.test('a Job that runs for each version needs a choice of "undo"', async (t) => {

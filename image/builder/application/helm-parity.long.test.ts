@@ -94,7 +94,8 @@ function compareHistories(
 }
 
 /**
- * Returns the difference of docs/manifests.md#helm-charts-and-kustomize that explains a line; '' if none does.
+ * Returns the difference of docs/manifests.md#helm-charts-and-kustomize that explains a line; '' if none
+ * does.
  * @param late the objects that the update has yet to delete
  */
 function explain(line: string, { helm }: Sites, late: readonly string[]): string {

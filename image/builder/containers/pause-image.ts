@@ -1,7 +1,7 @@
 /**
  * Makes the content of the built-in image trivet.local/pause:1. Its only program
- * (`image/builder/native/pause/`) runs in each pod as long as the pod exists, and holds the namespaces that the
- * pod's containers share.
+ * (`image/builder/native/pause/`) runs in each pod as long as the pod exists, and holds the namespaces that
+ * the pod's containers share.
  */
 import { readFile } from 'node:fs/promises';
 import { newDirectory } from '../../base/file-tree/file-tree.ts';

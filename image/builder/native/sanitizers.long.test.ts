@@ -15,7 +15,8 @@ mkdirSync(reports);
 // Some jobs give up their capabilities, and must still be able to report.
 chmodSync(reports, 0o777);
 
-// The programs get no environment from their tests. The search for leaks needs ptrace, which containers forbid.
+// The programs get no environment from their tests. The search for leaks needs ptrace, which containers
+// forbid.
 const options = JSON.stringify(`log_path=${reports}/report:detect_leaks=0`);
 const defaults = path.join(folder, 'defaults.c');
 writeFileSync(

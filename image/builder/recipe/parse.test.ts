@@ -50,7 +50,7 @@ const cases: readonly (readonly [what: string, change: (text: string) => string,
   [
     'an unknown field that resembles no other',
     (text) => `${text}  colour: red\n`,
-    'r.yaml, line 7: cluster.colour: there is no such field; known here: name, secret, token, voucher, siteKey, expect, failureDomain, weight, certificateHours, evictAfterSeconds, localCopy, imageSharing, imageMegabitsPerSecond, retireAfterMinutes, trashDays, blockedForPods, address, network, enrolment',
+    'r.yaml, line 7: cluster.colour: there is no such field; known here: name, secret, token, voucher, siteKey, expect, failureDomain, weight, certificateHours, evictAfterSeconds, localCopy, imageSharing, imageMegabitsPerSecond, retireAfterMinutes, trashDays, blockedForPods, address, preferDualStack, network, enrolment',
   ],
   [
     'an unknown field of a list element',

@@ -1,9 +1,9 @@
 /**
  * Builds the base of the root file system: the files that `contents.txt` selects, the libraries that they
- * need, the kernel modules, the packed container engine, and the files in `files/` and `image/builder/units/`.
- * The result is cached. It depends only on the base packages, the kernel modules, the packed engine, whether
- * the data partition is encrypted, the guest agents, the addons' needs, and the files that `digestOfSources`
- * reads.
+ * need, the kernel modules, the packed container engine, and the files in `files/` and
+ * `image/builder/units/`. The result is cached. It depends only on the base packages, the kernel modules, the
+ * packed engine, whether the data partition is encrypted, the guest agents, the addons' needs, and the files
+ * that `digestOfSources` reads.
  */
 
 import { createHash } from 'node:crypto';
@@ -151,8 +151,8 @@ async function placeUnitLinks(tree: string, list: URL): Promise<void> {
 }
 
 /**
- * Returns a digest of the names, contents and modes of all files in image/builder/root and image/builder/units,
- * without tests, and of the addons' units and scripts.
+ * Returns a digest of the names, contents and modes of all files in image/builder/root and
+ * image/builder/units, without tests, and of the addons' units and scripts.
  */
 async function digestOfSources(): Promise<string> {
   const hash = createHash('sha256');

@@ -88,7 +88,7 @@ t.test('the address and the ranges of a deleted Gateway stay its own', async (t)
   const plan = planRoutes(left);
   t.has(plan.entrances, [{ address, sources: ['127.0.9.0/24'] }]);
   const removalsOf = (one: ApiObject) =>
-    planServices({ plan, objects: left, service: null, gatewayServices: [one] } as never).filter(
+    planServices({ plan, objects: left, nodes: [], service: null, gatewayServices: [one] } as never).filter(
       ({ kind }) => kind === 'remove',
     ).length;
   t.same([service, serviceAt(address)].map(removalsOf), [0, 1]);

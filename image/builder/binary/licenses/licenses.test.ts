@@ -122,7 +122,7 @@ t.test('collectNotices lists all packages of the bundles, and refuses one withou
   const libraries = components.filter(({ source }) => source === 'Debian package');
   t.match(
     libraries.map(({ name }) => name),
-    [/^libc6-dev/, /^libgcc-\d+-dev/, /^libstdc\+\+-\d+-dev/],
+    [/^libc6-dev/, /^libgcc-\d+-dev/, /^libjansson-dev/, /^libstdc\+\+-\d+-dev/],
   );
   t.same(
     names.filter((name) => name === 'protobufjs').length,

@@ -90,7 +90,7 @@ t.test('readNodeFacts refuses unknown relocations and imports', async (t) => {
   t.throws(
     () => readWith(nameOffset('__libc_stack_end'), Buffer.from('__libc_stack_new')),
     message(
-      /it has copy relocations for unknown symbols: __libc_stack_new\. See image\/build\/binary\/static\/known-imports/,
+      /it has copy relocations for unknown symbols: __libc_stack_new\. See image\/builder\/binary\/static\/known-imports/,
     ),
   );
   t.throws(

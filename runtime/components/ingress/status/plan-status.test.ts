@@ -75,7 +75,8 @@ t.test('a Gateway’s conditions have the reasons of Gateway API', async (t) => 
   t.has(conditions({ infrastructure: { parametersRef: { name: 'x' } } }), [
     { status: 'False', reason: 'InvalidParameters' },
   ]);
-  t.has(conditions({ addresses: [{ value: '2001:db8::1' }] }), [{ reason: 'UnsupportedAddress' }]);
+  t.has(conditions({ addresses: [{ value: 'fe80::1%eth0' }] }), [{ reason: 'UnsupportedAddress' }]);
+  t.has(conditions({ addresses: [{ value: '2001:db8::1' }] }), [{ reason: 'Accepted' }]);
   const classWith = (mode: string) =>
     withMetadata(gatewayClass, { annotations: { 'trivet/addresses': mode } });
   t.has(conditions({}, classWith('separate')), [{ status: 'True' }, { reason: 'AddressNotAssigned' }]);

@@ -18,8 +18,9 @@ export function withFamilies(next: ServiceSpec, before: ServiceSpec, prefersDual
   if (!hasAddresses(next)) return next;
   const ipFamilyPolicy = next.ipFamilyPolicy ?? before.ipFamilyPolicy ?? 'SingleStack';
   // A change to `SingleStack` is enough to release the second address.
+  const becomesSingle = ipFamilyPolicy === 'SingleStack' && before.ipFamilyPolicy !== 'SingleStack';
   const trimmed = <Item>(list: readonly Item[] = [], old: readonly Item[] = []) =>
-    ipFamilyPolicy === 'SingleStack' && isSameList(list, old) ? list.slice(0, 1) : list;
+    becomesSingle && isSameList(list, old) ? list.slice(0, 1) : list;
   const clusterIPs = trimmed(next.clusterIPs, before.clusterIPs);
   const named = trimmed(next.ipFamilies?.length ? next.ipFamilies : before.ipFamilies, before.ipFamilies);
   const implied = clusterIPs
@@ -30,7 +31,8 @@ export function withFamilies(next: ServiceSpec, before: ServiceSpec, prefersDual
   const isDual =
     ipFamilyPolicy === 'RequireDualStack' ||
     (ipFamilyPolicy === 'PreferDualStack' && prefersDualStack && before.ipFamilyPolicy !== ipFamilyPolicy);
-  const count = Math.max(given.length, isDual ? 2 : 1);
+  // Two addresses of one family are refused for that reason alone.
+  const count = Math.max(given.length, isDual && clusterIPs.length < 2 ? 2 : 1);
   // An address that the client has removed gets no replacement, so that the checks see the removal.
   const isReduced = clusterIPs.length === 1 && before.clusterIPs?.length === 2;
   const all = [...given, ...ipFamilies.filter((family) => !given.includes(family))];
