@@ -5,7 +5,7 @@ import { until } from '../../testing/until.ts';
 import { mapOf, openSourceServer } from './fetch/testing/source-server.ts';
 import { imageInventory, inventoryOf, inventoryRef } from './inventory.ts';
 import { openSite } from './testing/open-site.ts';
-import { trialRef, verdictsIn } from './trial/verdicts.ts';
+import { trialRef } from './trial/verdicts.ts';
 
 t.setTimeout(200_000);
 
@@ -59,8 +59,8 @@ t.test('the cluster follows a private branch, and a failure changes nothing', as
   await has('a=1 b=1');
   const inventory = () => client.find(inventoryRef(inventoryOf('shop')));
   await until('all is applied', async () => /^All 2/.test(stringAt(await inventory(), 'data', 'status')));
-  await until('the verdict is stored', async () =>
-    verdictsIn(await client.find(trialRef(inventoryOf('shop')))).some(({ outcome }) => outcome === 'passed'),
+  await until('the first release has its baseline, which is the last write', async () =>
+    stringAt(await client.find(trialRef(inventoryOf('shop'))), 'data', 'state').includes('"baseline":{'),
   );
   await two.isQuiet();
   const idle = await revision();

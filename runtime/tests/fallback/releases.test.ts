@@ -36,7 +36,8 @@ t.test('each version reads the other’s states, and decides the same', withComm
   for (let step = 0; step < 2_000; step += 1) {
     if (random() < 0.12) version += pick(random, [1, 1, 1, -1]);
     const look = randomLook(random, releaseOf(version));
-    const ofOld = JSON.stringify(planOld(oldSchema.parse(JSON.parse(stored)), look));
+    const decided = JSON.stringify(planOld(oldSchema.parse(JSON.parse(stored)), look));
+    const ofOld = decided.replaceAll(/(?<=is not |being )undone/g, 'rolled back');
     const next = planTrial(stateSchema.parse(JSON.parse(stored)), look);
     // Version 0.4.0 drops the newer fields, and knows only the barrier of the applied release.
     const asRead = stateSchema.parse(oldSchema.parse(JSON.parse(encodeState(next))));
