@@ -10,5 +10,5 @@ for (const [name, patch] of Object.entries(mutations)) {
     env: { ...process.env, TRIVET_MUTATION: JSON.stringify([patch]) },
     encoding: 'utf8',
   });
-  t.match(stdout, /^Seed \d+: /, `${name}: ${stdout.split(': {')[0]}`);
+  t.match(stdout, /^FAILED +Seed \d+: /, `${name}: ${stdout.split(': {')[0]}`);
 }
