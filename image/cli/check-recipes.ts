@@ -114,7 +114,9 @@ function printReport({ recipe, images, warnings, unchecked, memory, update }: Pa
   const lines = images.map((image) => `  ${image.file} (${image.target}, ${image.architecture})\n`);
   lines.push(...describeMemory(memory).map((line) => `${line}\n`));
   if (unchecked.length > 0)
-    lines.push(`Only the build looks up the packages and units in: ${unchecked.join(', ')}\n`);
+    lines.push(
+      `Not checked before the build: whether Debian has the packages and units for ${unchecked.join(', ')}\n`,
+    );
   if (update !== undefined) lines.push(`${describeRemovals(update)}\n`);
   process.stdout.write(`${recipe} is in order; it builds\n${lines.join('')}`);
 }

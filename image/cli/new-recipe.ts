@@ -54,6 +54,6 @@ cluster:
       : error;
   }
   process.stdout.write(
-    `${file} is ready, with a secret of its own${compose ? ` and ${compose}` : ''}. Next: trivet build ${file}\n`,
+    `${file} is ready, with a secret of its own${compose ? ` and ${compose}` : ''}. Next: trivet build ${file}\nTo run it on this computer first: sudo trivet up ${file}\n`,
   );
 }

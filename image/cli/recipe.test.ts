@@ -174,7 +174,7 @@ t.test('trivet recipe check looks for the keys, and says what only the build can
   t.match(builderCommand.with({ cwd }).runSync('recipe check keys.yaml units.yaml'), {
     code: 1,
     err: /keys\.yaml: keys: there is no directory \S+none\. .*trivet keys create/,
-    out: /Only the build looks up the packages and units in: packages, enable\n$/,
+    out: /whether Debian has the packages and units for packages, enable\n$/,
   });
 });
 

@@ -133,7 +133,7 @@ export const imageSchema = z
       .min(1)
       .optional()
       .describe(
-        'The program that containers of this image run, with its arguments. Required with `debian`. The default is that of `from`, or the start script of `node`.',
+        'The program that containers of this image run, with its arguments, like Docker’s ENTRYPOINT. Required with `debian`. The default is that of `from`, or the start script of `node`.',
       ),
     files: z.array(containerFileSchema).optional().describe('Your own files in the image.'),
     folders: z

@@ -98,6 +98,7 @@ function reportSite(input: Input, source: string, facts: object, manifest: Manif
       ...manifestLines(manifest),
       'left out:  the cluster’s settings for enrolment and node.disks, which describe the old machines',
       `The agent starts again and begins a new cluster with the data of ${source}. Blank machines join it as usual; see trivet status.`,
+      'The new cluster has a new CA, so trivet and kubectl refuse it at first: see docs/backup.md#after-a-restore-or-recovery.',
       ...(manifest?.volumes.length ? ['Each pod starts when its volumes are restored.'] : []),
     ]);
 }

@@ -6,7 +6,7 @@ import { AdminRefusal } from '../../../admin/server.ts';
 import { pause } from '../../../base/clock.ts';
 import { randomUUID } from '../../../base/host/random.ts';
 import { keyOf, resources } from '../../../kubernetes/client/object-ref.ts';
-import { perform } from '../../../kubernetes/client/writes.ts';
+import { perform, removalOf } from '../../../kubernetes/client/writes.ts';
 import { replacementIdOf, restoreIdOf } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
 import { claimRefOf, usersOf } from '../claims.ts';
 import { type Caller, replaceVolumes } from '../replace/replace-volumes.ts';
@@ -63,12 +63,21 @@ export async function carryOut(
     await untilReplaced(site, step, progress, call.signal);
   call.emit({ text: 'Restoring the workloads.' });
   await write(1, 2, 3);
+  await restartOutdatedPods(site, progress);
   const written = objects.filter(({ action }) => ['create', 'replace', 'keep'].includes(action));
   for (const { saved } of [...written, ...claims]) await writer.link(saved);
   notes.push(...writer.notes, ...(await fillClaims(site, restore, call)));
   requireNoFailure(writer, 'Everything else is restored');
   await removeProgress(client, progress.namespace);
   return notes;
+}
+
+async function restartOutdatedPods({ client }: BackupContext, progress: Progress): Promise<void> {
+  const { namespace, outdatedPods = [] } = progress;
+  const outdated = new Set(outdatedPods.filter(({ restarts }) => restarts).map(({ uid }) => uid));
+  const { items } = await client.list({ ...resources.pods, namespace });
+  for (const pod of items.filter(({ metadata }) => outdated.has(metadata.uid ?? '')))
+    await perform(client, removalOf(resources.pods, pod));
 }
 
 function requireNoFailure({ failures }: ObjectWriter, state: string): void {

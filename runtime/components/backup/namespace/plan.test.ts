@@ -6,6 +6,7 @@ import { partOfLabel } from '../../manifest-labels.ts';
 import { writerOf } from '../../manifests/testing/releases.ts';
 import { findRival } from './describe-plan.ts';
 import type { Observed } from './observe.ts';
+import { findOutdatedPods } from './outdated-pods.ts';
 import { newClaim, planClaims } from './plan-claims.ts';
 import { planObjects } from './plan-objects.ts';
 import type { Progress } from './progress.ts';
@@ -158,4 +159,27 @@ t.test('a claim that had files never comes back empty without a mark that holds 
     });
   t.strictSame(create('empty').metadata.annotations, { 'meta.helm.sh/release-name': 'shop' });
   t.has(create(null, [objectOf('PersistentVolume', 'saved')]).spec as object, { volumeName: 'saved' });
+});
+
+t.test('pods that have read a replaced password restart, if something replaces them', async (t) => {
+  const secret = (name: string, value: string, metadata = {}) =>
+    objectOf('Secret', name, { data: { value } }, metadata);
+  const saved = [secret('password', 'b2xk'), secret('token', 'b2xk', { labels: { a: 'b' } })];
+  const steps = planObjects(saved, siteWith([secret('password', 'bmV3'), secret('token', 'b2xk')]), true);
+  const podOf = (name: string, source: string, owner?: string, phase = 'Running') => {
+    const spec = { containers: [{ envFrom: [{ secretRef: { name: source } }] }] };
+    const ownerReferences = owner ? [{ kind: owner, name, controller: true }] : [];
+    return objectOf('Pod', name, { spec, status: { phase } }, { ownerReferences });
+  };
+  const pods = [
+    podOf('api', 'password', 'ReplicaSet'),
+    podOf('bare', 'password'),
+    podOf('migration', 'password', 'Job'),
+    podOf('ended', 'password', 'Job', 'Succeeded'),
+    podOf('same-values', 'token', 'ReplicaSet'),
+  ];
+  t.strictSame(
+    findOutdatedPods(steps, pods).map(({ name, restarts }) => `${name} ${restarts}`),
+    ['api true', 'bare false', 'migration false'],
+  );
 });

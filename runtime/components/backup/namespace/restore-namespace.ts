@@ -5,6 +5,7 @@ import type { AdminResult } from '../../../admin/methods.ts';
 import { claimKey, objectName } from '../../../cluster/backup/manifest.ts';
 import { type PlanItem, planRunningReleases, withoutConsent } from '../../../cluster/backup/restore-plan.ts';
 import { isSet } from '../../../kubernetes/api/objects/read-path.ts';
+import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { readAppliedReleases } from '../../manifests/trial/applied-releases.ts';
 import { refusal } from '../claims.ts';
 import type { Caller } from '../replace/replace-volumes.ts';
@@ -16,6 +17,7 @@ import { carryOut, type NamespaceRestore } from './carry-out.ts';
 import { describeClaim, describeObjects, findRival } from './describe-plan.ts';
 import { observeNamespace } from './observe.ts';
 import { fileSchema, openSavedFile, openSavedInRepository, type Saved } from './open-saved.ts';
+import { describeOutdatedPods, findOutdatedPods } from './outdated-pods.ts';
 import { type ClaimStep, planClaims, volumeNameOf } from './plan-claims.ts';
 import { planObjects } from './plan-objects.ts';
 import { type Progress, readProgress } from './progress.ts';
@@ -121,6 +123,8 @@ async function planRestore(
     replaced.push({ target, source, facts, repository: saved.repository });
   }
   const names = replaced.map(({ target }) => target.name);
+  const { items: pods } = await site.client.list({ ...resources.pods, namespace });
+  const outdated = [...(resumed?.outdatedPods ?? []), ...findOutdatedPods(steps.objects, pods)];
   const progress = {
     namespace,
     backup: saved.identity,
@@ -130,6 +134,7 @@ async function planRestore(
       ...replaced.map(({ target }) => ({ claim: target.name, volume: volumeNameOf(target.claim) })),
     ],
     overwritten: resumed?.overwritten ?? [],
+    outdatedPods: [...new Map(outdated.map((pod) => [pod.uid, pod])).values()],
   };
   return { ...steps, saved, observed, progress, replaced };
 }
@@ -149,6 +154,9 @@ async function describe(
     ...(isResumed ? [{ topic: 'note', text: 'this continues an unfinished restore' } as const] : []),
     ...(claims.some(needsFiles) ? releases : releases.map(withoutConsent)),
     ...describeObjects(restore, observed),
+    ...describeOutdatedPods(restore.progress.outdatedPods ?? []).map(
+      (text): PlanItem => ({ topic: 'note', text }),
+    ),
     ...claims.flatMap((step) => describeClaim(step, observed, 'id' in source && source.id !== '')),
     ...replaced.map(
       ({ target }): PlanItem => ({
