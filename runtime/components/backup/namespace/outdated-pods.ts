@@ -1,6 +1,6 @@
 /**
- * Finds the pods that have read a Secret or ConfigMap which the restore replaces. With its old password, such a
- * pod could not use the restored database. Pure.
+ * Finds the pods that have read a Secret or ConfigMap which the restore replaces. With its old password, such
+ * a pod could not use the restored database. Pure.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
