@@ -1,3 +1,5 @@
+import { mock } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import t from 'tap';
 import { jsonAnswer, textAnswer } from '../../kubernetes/apiserver/http/plain-answers.ts';
 import type { NodeCall, Server } from '../component.ts';
@@ -37,4 +39,26 @@ t.test('an unreachable node counts as version 0.1.0 only if its Node names no po
 
 t.test('the right to nodes/proxy is not enough for a call', async (t) => {
   await t.rejects(call(serving(echo, { name: 'alice' })), /only members/);
+});
+
+t.test('a running call outlasts a short time offline, and ends after a longer one', async (t) => {
+  mock.timers.enable({ apis: ['setInterval'] });
+  t.teardown(() => mock.timers.reset());
+  let isOnline = true;
+  let ended = '';
+  const services = {
+    server: { handleAs: () => new Promise<never>(() => {}) },
+    members: { isOnline: () => isOnline },
+  };
+  callNode(services, 'n1', 'echo', {}, new AbortController().signal).catch((error: Error) => {
+    ended = error.message;
+  });
+  const after = async (seconds: number, state: boolean): Promise<string> => {
+    isOnline = state;
+    mock.timers.tick(seconds * 1000);
+    await setImmediate();
+    return ended;
+  };
+  t.same([await after(10, false), await after(5, true), await after(10, false)], ['', '', '']);
+  t.equal(await after(5, false), 'n1 is offline.');
 });

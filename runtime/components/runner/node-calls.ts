@@ -17,6 +17,8 @@ import { kubeletPortOf } from '../../kubernetes/controllers/nodes/node-ports.ts'
 import type { NodeCall, NodeServices } from '../component.ts';
 
 const lookMilliseconds = 5_000;
+/** A busy machine misses some reports. That must not end a long call, such as the backup of a volume. */
+const minOfflineLooks = 3;
 
 export interface Services extends Pick<NodeServices, 'server'> {
   readonly members: Pick<NodeServices['members'], 'isOnline'>;
@@ -33,7 +35,7 @@ export class UnknownCallError extends Error {}
 /** Released versions send this answer too. */
 const unknownCall = 'the component does not run\n';
 
-/** A call has no time limit, but ends when the node goes offline. Rejects with a full sentence. */
+/** A call has no time limit, but ends when the node stays offline. Rejects with a full sentence. */
 export function callNode(...call: Call): Promise<unknown> {
   return send(null, ...call);
 }
@@ -68,7 +70,11 @@ async function send(
   const signal = AbortSignal.any([caller, offline.signal]);
   look();
   signal.throwIfAborted();
-  using _looking = setInterval(look, lookMilliseconds);
+  let offlineLooks = 0;
+  using _looking = setInterval(() => {
+    offlineLooks = members.isOnline(node) ? 0 : offlineLooks + 1;
+    if (offlineLooks >= minOfflineLooks) look();
+  }, lookMilliseconds);
   const headers = { 'content-type': 'application/json' };
   const answer = server.handleAs(
     masterUser,
