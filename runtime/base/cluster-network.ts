@@ -15,8 +15,9 @@ export const tunnelPort = 51_820;
 export const keyAnnotation = 'trivet/wireguard-key';
 /** The names of the network links to a machine's pods. */
 export const podLinkPattern = /^pod[0-9a-f]{11}$/;
-/** The same links as elements of a set for `nft`. `pod*` would also match Podman's bridges. */
-export const podLinkElements = [...'0123456789abcdef'].map((digit) => `"pod${digit}*"`).join(', ');
+
+/** The ends of the link on which the agent probes the paths of pods. Rules take `node` for a pod's link. */
+export const probeLinks = { node: 'pod0probe', pod: 'trivet-probe' } as const;
 
 /** The label of the second uplink's address. `networkInterfaces` shows it in place of the link's name. */
 export const uplinkLabel = 'trivet:uplink';
@@ -41,11 +42,14 @@ export function machineInterfaces<Info extends Pick<NetworkInterfaceInfo, 'addre
 }
 
 /**
- * Whether the cluster has made a link that has an address. A `wg0` with an address is the user's VPN, because
- * the cluster gives its tunnel none.
+ * Whether the cluster has made a link that has an address or a route. A `wg0` with an address is the user's
+ * VPN, because the cluster gives its tunnel none.
  */
 export function isClusterLink(name: string): boolean {
-  return name === tunnelNames.current || podLinkPattern.test(name);
+  return (
+    [tunnelNames.current, ...Object.values(probeLinks)].some((own) => own === name) ||
+    podLinkPattern.test(name)
+  );
 }
 
 /**

@@ -108,6 +108,13 @@ export type HelperRequest =
   | { readonly operation: 'forgetAddress'; readonly address: string }
   /** `input` has the lines for `ip -batch -`, or the rules for `nft -f -`. */
   | { readonly operation: 'ip' | 'nft'; readonly input: string }
+  /** The text has a line `FAMILY NAME HANDLE` for each of Trivet's tables that has rules. */
+  | { readonly operation: 'listTables' }
+  /**
+   * Sends the IPv4 packet in `input` (hexadecimal) as a pod, and waits for a packet to `port`. The text is
+   * `arrived`, `lost`, or `dropped` with a line for the table and one for the chain.
+   */
+  | { readonly operation: 'probePath'; readonly input: string; readonly port: number }
   /** Reserves the blocks of a file, and shows it as a loop device. Repeat it to grow both. */
   | {
       readonly operation: 'attachFile';

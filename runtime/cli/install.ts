@@ -4,20 +4,29 @@
  */
 
 import { existsSync, readFileSync } from 'node:fs';
+import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { askAgent } from '../admin/client.ts';
 import type { ClusterStatus } from '../admin/protocol.ts';
 import { messageOf } from '../base/message-of.ts';
 import { version } from '../base/version.ts';
-import { addonPorts, installedAddonUnits } from '../components/needs.ts';
+import { installedAddonUnits } from '../components/needs.ts';
 import { checkPartialConfig } from '../config/partial.ts';
-import { checkEngine, chooseEngine } from '../machine/install/engine.ts';
+import { sampleRules } from '../kubernetes/network/sample-rules.ts';
+import { checkEngine, chooseEngine, withPrograms } from '../machine/install/engine.ts';
+import type { FirewallMode, FirewallNeeds } from '../machine/install/firewall/entries.ts';
+import { firewallFiles, readNeeds, saveNeeds } from '../machine/install/firewall/firewall-files.ts';
+import { removeFirewallEntries, updateFirewall } from '../machine/install/firewall/update-firewall.ts';
+import type { HostNeeds } from '../machine/install/host-units.ts';
+import type { Machine } from '../machine/install/machine.ts';
 import { readConfigFacts, writeConfig } from '../machine/install/machine-config.ts';
-import { observeMachine } from '../machine/install/observe-machine.ts';
+import { type MachineFacts, observeMachine } from '../machine/install/observe-machine.ts';
 import { readPackedFiles } from '../machine/install/packed-files.ts';
 import { installPaths } from '../machine/install/paths.ts';
 import { planFiles } from '../machine/install/plan-files.ts';
+import { readRecord } from '../machine/install/record.ts';
 import { thisMachine } from '../machine/install/this-machine.ts';
+import { tryKernel } from '../machine/install/try-kernel.ts';
 import { validateMachine } from '../machine/install/validate-machine.ts';
 import { startUnits, writeInstallation } from '../machine/install/write-installation.ts';
 import { ask, canAsk } from './ask-person.ts';
@@ -41,6 +50,8 @@ export interface InstallOptions {
   readonly config: string | undefined;
   /** The archive with the container engine. */
   readonly engine: string | undefined;
+  /** Default: as before, or `all` for a new installation. */
+  readonly firewall: FirewallMode | undefined;
   /** How long to wait until the machine is a member, in seconds. */
   readonly timeout: number;
   /** Never ask. */
@@ -63,25 +74,70 @@ export async function installCommand(given: InstallOptions): Promise<void> {
   refuse(validateMachine(facts, { ports: [], containers: false, hasEngine: true }).refusals);
   const options = await completeOptions(given, existsSync(machine.at(installPaths.config)));
   const config = chooseConfig(options);
-  const settings = readConfigFacts(
-    config ?? readFileSync(machine.at(installPaths.config), 'utf8'),
-    addonPorts,
-  );
+  const settings = readConfigFacts(config ?? readFileSync(machine.at(installPaths.config), 'utf8'));
+  const isUpgrade = existsSync(machine.at(installPaths.record));
+  const isJoining = options.token !== undefined;
   const hasEngine = options.engine !== undefined || existsSync(machine.at(installPaths.engine));
-  const { refusals, withoutContainers, hints } = validateMachine(facts, { ...settings, hasEngine });
+  const { refusals, withoutContainers, hints } = validateMachine(facts, {
+    ...settings,
+    hasEngine,
+    isUpgrade,
+    isJoining,
+  });
   refuse(refusals);
 
   const say = (line: string): void => void process.stderr.write(`${line}\n`);
   const engineArchive = withoutContainers === null ? (options.engine ?? null) : null;
   if (engineArchive !== null) checkEngine(machine, engineArchive);
   const engine = withoutContainers === null ? chooseEngine(hasEngine, facts.programs) : null;
-  const plan = planFiles(packed, engine, config, installedAddonUnits);
+  const host = engine === null ? {} : tryHost(machine, facts, engineArchive);
+  const plan = planFiles(packed, engine, config, installedAddonUnits, host);
   say(`Installing Trivet ${version} in ${installPaths.library}`);
   const executable = process.execPath;
-  const hasChanged = writeInstallation(machine, { plan, version, executable, engineArchive });
+  const { firewall } = options;
+  if (firewall === 'none' && isUpgrade) leaveFirewall(machine, say);
+  const hasChanged = writeInstallation(machine, { plan, version, executable, engineArchive, firewall });
+  const tcpPorts = [...settings.ports, settings.metricsPort].filter((port) => port !== 0);
+  const reachable = openFirewall(machine, { tcpPorts, hasContainers: engine !== null, podRange: null });
   startUnits(machine, plan, hasChanged);
   const status = await becomeMember(options, say);
-  report(status, { withoutContainers, hints, json: options.json });
+  report(status, { withoutContainers, hints: [...hints, ...reachable], json: options.json });
+}
+
+/** Throws `CommandError` if the kernel cannot run pods. */
+function tryHost(machine: Machine, { programs, tunnel }: MachineFacts, archive: string | null): HostNeeds {
+  const { refusals, needsUserspaceTunnel } = withPrograms(machine, { archive, programs }, (found) =>
+    tryKernel(machine, { ...found, rules: sampleRules() }),
+  );
+  refuse(refusals);
+  return {
+    hasNetworkManager: existsSync(machine.at(path.dirname(installPaths.networkManager))),
+    userspaceTunnel: needsUserspaceTunnel ? tunnel.name : undefined,
+  };
+}
+
+/** A broken firewall is a reason for `--firewall none`, so a failure does not stop the installation. */
+function leaveFirewall(machine: Machine, say: (line: string) => void): void {
+  try {
+    removeFirewallEntries(machine);
+  } catch (error) {
+    say(`Earlier entries of Trivet may stay in the firewall: ${messageOf(error)}`);
+  }
+}
+
+/** The agent adds the ports of addons and the range of pods later. An upgrade keeps what it has added. */
+function openFirewall(machine: Machine, own: FirewallNeeds): readonly string[] {
+  const before = readNeeds(machine.at(firewallFiles.needs));
+  const tcpPorts = [...new Set([...own.tcpPorts, ...(before?.tcpPorts ?? [])])];
+  const needs = { ...own, tcpPorts, podRange: own.hasContainers ? (before?.podRange ?? null) : null };
+  saveNeeds(needs, machine.at);
+  try {
+    return updateFirewall(machine, needs, readRecord(machine)?.firewall ?? 'all');
+  } catch (error) {
+    throw new CommandError(
+      `Trivet is installed, but was not started, because the firewall could not be changed: ${messageOf(error)}\nRepair the firewall and repeat the command, or add --firewall none.`,
+    );
+  }
 }
 
 function refuse(refusals: readonly string[]): void {

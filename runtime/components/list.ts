@@ -3,6 +3,7 @@
 import { existsSync } from '../base/host/files.ts';
 import type { AddonName } from '../config/addons/list.ts';
 import { uplinkPrograms } from '../config/machine/uplink-files.ts';
+import { installPaths } from '../machine/install/paths.ts';
 import type { Component } from './component.ts';
 import { isAddonEnabled } from './needs.ts';
 import { hasCopies } from './storage/node/folders.ts';
@@ -99,6 +100,12 @@ export const components: readonly Component[] = [
     load: () => import('./power/start.ts'),
   },
   { name: 'slots', load: () => import('./slots/start.ts') },
+  {
+    name: 'firewall',
+    runsOnWitness: true,
+    isEnabled: () => existsSync(installPaths.record),
+    load: () => import('./firewall/start.ts'),
+  },
   {
     name: 'uplink',
     runsOnWitness: true,

@@ -1,5 +1,6 @@
 /** The commands that make an ordinary Linux machine a node, and remove Trivet again. */
 import type { Command } from '../words/command.ts';
+import { usageError } from '../words/command-error.ts';
 import { withRule } from '../words/option-rules.ts';
 
 export const installCommands: readonly Command[] = [
@@ -8,7 +9,7 @@ export const installCommands: readonly Command[] = [
     group: 'members',
     summary: 'Make this Linux machine a member of a cluster',
     details:
-      'Works as root on a distribution with systemd 247 or later, such as Debian 11, Ubuntu 22.04 and RHEL 9. Programs are written to /usr/local/lib/trivet, units to /etc/systemd/system, and the configuration to /etc/trivet/trivet.yaml. Containers need the packages containerd, crun or runc, nftables and wireguard-tools, or the archive of "trivet binary --engine". Without these, the machine becomes a member without containers. Repeat the command with a newer executable to upgrade. The configuration is kept, unless options are given.',
+      'Works as root on a distribution with systemd 247 or later, such as Debian 12 and 13. It tries the kernel before it changes anything. Programs are written to /usr/local/lib/trivet, units to /etc/systemd/system, and the configuration to /etc/trivet/trivet.yaml. Containers need the packages containerd, crun or runc, nftables and wireguard-tools, or the archive of "trivet binary --engine". Without these, the machine becomes a member without containers. Repeat the command with a newer executable to upgrade. The configuration is kept, unless options are given.',
     options: [
       ['--cluster <name>', 'The name of the cluster'],
       ['--secret <secret>', 'The secret of the cluster; - reads it from standard input'],
@@ -43,6 +44,10 @@ export const installCommands: readonly Command[] = [
         ],
       }),
       ['--engine <file>', 'The archive with the container engine'],
+      [
+        '--firewall <mode>',
+        'What Trivet opens in the firewall: all (its ports, and the paths of pods), pods, or none. Default: all, or as before',
+      ],
       ['--timeout <seconds>', 'How long to wait until the machine is a member', 300],
       ['--yes', 'Do not ask for missing options'],
       ['--json', 'Print the result as JSON'],
@@ -66,11 +71,23 @@ export const installCommands: readonly Command[] = [
         witness: input.flag('witness'),
         config: input.text('config'),
         engine: input.text('engine'),
+        firewall: readFirewallMode(input.text('firewall')),
         timeout: input.count('timeout', 1),
         yes: input.flag('yes'),
         json: input.flag('json'),
       });
     },
+  },
+  {
+    name: 'firewall',
+    group: 'members',
+    summary: 'Update and describe Trivet’s entries in the firewall of this Linux machine',
+    details:
+      'For a machine with "trivet install", which runs it by itself when the node’s needs change. It knows ufw, firewalld and iptables. For other firewalls, it says what to allow.',
+    options: [],
+    examples: ['trivet firewall'],
+    place: 'device',
+    run: async () => (await import('../installation.ts')).firewallCommand(),
   },
   {
     name: 'uninstall',
@@ -104,3 +121,8 @@ export const installCommands: readonly Command[] = [
     },
   },
 ];
+
+function readFirewallMode(text: string | undefined) {
+  if (text === undefined || text === 'all' || text === 'pods' || text === 'none') return text;
+  throw usageError(`--firewall must be all, pods or none, not "${text}".`);
+}

@@ -19,6 +19,7 @@ import { readMaxProcesses } from '../../kubernetes/node/container/process-limits
 import { CopyFiles } from '../../kubernetes/node/local-copy/copy-files.ts';
 import type { NodeOptions, ObservedNode, RunningNode } from '../../kubernetes/node/start-node.ts';
 import { diskWarnings, requestDisks, requestQuotas } from '../../machine/disks/request-disks.ts';
+import { requestFirewallUpdate } from '../../machine/install/firewall/firewall-files.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
 import type { FollowedMembers } from '../nodes/members.ts';
 import { unfitWarnings } from './unfit-nodes.ts';
@@ -88,6 +89,7 @@ function nodeOptionsOf(context: ComponentContext): NodeOptions {
     members,
     ranges,
     onChange: context.reportNode,
+    onBlocked: requestFirewallUpdate,
     observe: () => nodeOf(context.observeNode()),
     registries: () => config().registries,
     blocked: () => blockedOf(config()),

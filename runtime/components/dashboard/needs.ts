@@ -11,7 +11,6 @@ export const needs = {
       setting: 'port',
       from: 'browsers',
       purpose: '[the dashboard](dashboard.md)',
-      isInFirewallAdvice: true,
       forward: { to: 'node', field: 'dashboardPort' },
     },
   ],

@@ -1,12 +1,12 @@
 /** The needs of the addon `ingress` on a machine. */
 import type { AddonNeeds } from '../../config/addons/needs.ts';
+import { installPaths } from '../../machine/install/paths.ts';
 import { standardPorts } from '../ingress-api/serving-nodes.ts';
 
 const visitors = {
   from: 'clients',
   purpose: '[the ingress](ingress.md)',
   isForVisitors: true,
-  isInFirewallAdvice: true,
 };
 
 export const needs = {
@@ -21,11 +21,15 @@ export const needs = {
     {
       name: 'trivet-ingress.service',
       wantedBy: null,
-      // It runs the distribution's HAProxy, but shares no file or socket with its `haproxy.service`.
+      // It runs the engine's HAProxy, or else the distribution's. It shares nothing with `haproxy.service`.
       install: {
         changes: [
           ['/usr/bin/busybox test', '/usr/bin/test'],
           [' -/efi', ''],
+          [
+            'ExecStart=/usr/sbin/haproxy',
+            `Environment=PATH=${installPaths.engine}/bin:/usr/sbin\nExecStart=/usr/bin/env haproxy`,
+          ],
         ],
         // A restart would cut the connections of visitors.
         keepsRunning: true,

@@ -2,12 +2,13 @@
 
 import { pause } from '../../base/clock.ts';
 import { derived } from '../../base/derived.ts';
-import { askHelper } from '../../base/helper.ts';
+import { type AskHelper, askHelper } from '../../base/helper.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { poolEntries } from '../../config/addons/address-pool.ts';
 import { addonSettings } from '../../config/addons/list.ts';
+import { keepTables } from '../../kubernetes/network/kept-tables.ts';
 import type { ComponentContext } from '../component.ts';
-import { noVisitorRules, visitorRules } from './machine-ports.ts';
+import { noVisitorRules, tablesIn, visitorRules } from './machine-ports.ts';
 
 export interface ClosedPorts {
   /** False while ports are open that must be closed. The node must then take no address. */
@@ -17,24 +18,25 @@ export interface ClosedPorts {
 }
 
 const everyMilliseconds = 1_000;
-/** The rules are written again at this interval, because the reload of a firewall may have removed them. */
-const repairMilliseconds = 60_000;
 
-export function closePorts({ config, reservedPorts, clock, signal }: ComponentContext): ClosedPorts {
+export function closePorts({ config, reservedPorts, clock, log, signal }: ComponentContext): ClosedPorts {
   const wanted = derived(
     () => [config()],
     (now) => visitorRules(now, reservedPorts().keys()),
   );
-  const write = (input: string) => askHelper({ operation: 'nft', input }, config().containers.helper);
-  let written = { rules: '', atMilliseconds: 0 };
+  const ask: AskHelper = (request) => askHelper(request, config().containers.helper);
+  let written = { rules: '', isLost: false };
+  const send = keepTables({ ask, clock, log, signal }).keep('visitors', () => {
+    written.isLost = true;
+  });
+  const write = (rules: string) => send(rules, tablesIn(rules));
   let problem = '';
   void (async () => {
     for (; !signal.aborted; await pause(clock, problem ? 5 * everyMilliseconds : everyMilliseconds, signal)) {
       const rules = wanted();
-      const isDue = rules !== noVisitorRules && clock.now() - written.atMilliseconds >= repairMilliseconds;
-      if (rules === written.rules && !isDue) continue;
+      if (rules === written.rules && !written.isLost) continue;
       problem = await write(rules).then(() => '', messageOf);
-      if (problem === '') written = { rules, atMilliseconds: clock.now() };
+      if (problem === '') written = { rules, isLost: false };
     }
   })();
   return {

@@ -32,3 +32,8 @@ export function visitorRules(config: LiveConfig, addonPorts: Iterable<number>): 
   );
   return noVisitorRules + tables.join('');
 }
+
+/** Returns the tables that these rules fill. */
+export function tablesIn(rules: string): readonly string[] {
+  return rules.match(/(?<=^table ).*(?= \{$)/gm) ?? [];
+}

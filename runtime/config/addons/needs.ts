@@ -50,8 +50,6 @@ export interface AddonPort {
    * Services, and closes them with `managementPorts=closed`.
    */
   readonly isForVisitors?: boolean;
-  /** Whether `trivet install` names the port in its advice about the firewall. */
-  readonly isInFirewallAdvice?: boolean;
   /**
    * Makes `trivet up` and `trivet boot` forward a port of the computer to each node, or to the floating
    * address. `field` names that port in their reports.

@@ -8,6 +8,7 @@ import type { FloatingAddresses } from '../../config/addons/address-pool.ts';
 import type { Pod } from '../api/schemas/generated/types/api-core-v1.ts';
 import type { Informer } from '../client/machinery/informer.ts';
 import type { Informers } from '../client/machinery/informers.ts';
+import type { KeptTables } from './kept-tables.ts';
 import type { Members } from './members.ts';
 import type { NodeRange } from './node-network.ts';
 import type { ServiceIndex } from './service-index.ts';
@@ -36,8 +37,11 @@ export interface NetworkContext {
   readonly pods?: Informer<Pod>;
   readonly members: Members;
   readonly ask: AskHelper;
+  readonly tables: KeptTables;
   /** The network interfaces. Default: those of this machine. */
   readonly interfaces?: typeof networkInterfaces;
+  /** Default: the setting of this machine. */
+  readonly hasIPv6?: () => boolean;
   /** The links with these names. Default: those of this machine. */
   readonly links?: (names: string[]) => readonly Link[];
   readonly clock: Clock;

@@ -14,6 +14,7 @@ import { type BackupTransport, followBackupServer } from './dns/backup-server.ts
 import type { DnsSocket } from './dns/dns-server.ts';
 import type { NameServer } from './dns/machine-dns.ts';
 import { runDns } from './dns/run-dns.ts';
+import { type KeptTables, keepTables } from './kept-tables.ts';
 import { ingressSourceOf, type NodeRange, rangesOfNode } from './node-network.ts';
 import { type Machines, type Probe, probeNodes, probePort } from './node-probes.ts';
 import { openServiceIndex, type ServiceIndex } from './service-index.ts';
@@ -22,7 +23,7 @@ import { silence } from './services/service-rules.ts';
 import { runTunnel } from './tunnel/run-tunnel.ts';
 
 export interface NetworkOptions
-  extends Omit<NetworkContext, 'ranges' | 'services'>,
+  extends Omit<NetworkContext, 'ranges' | 'services' | 'tables'>,
     Pick<BlockingOptions, 'blocked'> {
   /** The `spec.podCIDRs` of this node. The first address of each range must already be on `lo`. */
   readonly podRanges: readonly string[];
@@ -48,6 +49,7 @@ export interface SharedNetwork {
   /** The ingress must connect to pods from these addresses, one for each of `ranges`. They are on `lo`. */
   readonly ingressSources: readonly string[];
   readonly services: ServiceIndex;
+  readonly tables: KeptTables;
   /** The addresses of `.local` names for this node's pods. The component `local-names` fills it. */
   readonly siteNames: Map<string, readonly string[]>;
   /** Tells which machines answer. `lostMachines` applies this to endpoints. */
@@ -58,6 +60,8 @@ export interface RunningNetwork extends Pick<Machines, 'isRunning'> {
   readonly shared: SharedNetwork;
   readonly blocking: Blocking;
   readonly problems: () => readonly Problem[];
+  /** Writes the tunnel's settings and routes again. */
+  readonly repairTunnel: () => void;
   /** Makes the other nodes drop the endpoints of this machine, because it shuts down. */
   readonly leave: () => Promise<void>;
 }
@@ -69,8 +73,9 @@ export function runNetwork(options: NetworkOptions): RunningNetwork {
   saveTunnelName(dataDirectory, tunnel);
   const ranges = rangesOfNode(podRanges);
   const members = probeNodes(options, options.probe);
-  const context = { ...options, tunnel, members, ranges, services: openServiceIndex(informers) };
-  runTunnel({ ...context, keyFile: tunnelKeyFile(dataDirectory) });
+  const tables = keepTables(options);
+  const context = { ...options, tunnel, members, ranges, tables, services: openServiceIndex(informers) };
+  const repairTunnel = runTunnel({ ...context, keyFile: tunnelKeyFile(dataDirectory) });
   const blocking = runBlocking(context);
   let isListening = false;
   const { problems } = runServices({
@@ -87,9 +92,10 @@ export function runNetwork(options: NetworkOptions): RunningNetwork {
   runDns({ ...context, ...dns, siteNames, onPorts });
   const ingressSources = podRanges.flatMap((range) => ingressSourceOf(range) ?? []);
   return {
-    shared: { ranges, ingressSources, siteNames, services: context.services, machines: members },
+    shared: { ranges, ingressSources, siteNames, tables, services: context.services, machines: members },
     blocking,
     problems,
+    repairTunnel,
     isRunning: members.isRunning,
     leave: async () => {
       await ask({ operation: 'nft', input: ranges.map((range) => silence(range, probePort)).join('') });

@@ -24,6 +24,7 @@ import type { CountedResources } from '../controllers/nodes/node-object.ts';
 import { conntrackProblems } from '../network/conntrack-problems.ts';
 import { inheritedSockets } from '../network/dns/inherited-sockets.ts';
 import type { Members } from '../network/members.ts';
+import { probePaths } from '../network/paths/probe-paths.ts';
 import { Policies } from '../network/policies/run-policies.ts';
 import { type NetworkOptions, runNetwork } from '../network/run-network.ts';
 import type { LocalPods } from './connections/local-pods.ts';
@@ -78,6 +79,8 @@ export interface NodeOptions {
   readonly observe: () => ObservedNode | null;
   /** Called when the status of the Node should be reported again. */
   readonly onChange: () => void;
+  /** Called at intervals while something blocks the traffic of pods. */
+  readonly onBlocked?: () => void;
   /** Tells which members of the cluster are online. Default: all. */
   readonly members?: Members;
   /** The cluster's ranges of addresses. */
@@ -242,6 +245,7 @@ export function startNode(options: NodeOptions): RunningNode {
           ...kept.warnings().map((text) => problemOf('LocalCopyFault', thisNode, text)),
           ...(pods?.problems() ?? []),
           ...(state.connected?.network.problems() ?? []),
+          ...(state.connected?.probes.problems() ?? []),
           ...conntrackProblems(readKernelFile),
           ...listedProblems('PodsNotIsolated', thisNode, state.connected?.network.blocking.warnings() ?? []),
           ...listedProblems('PodsNotIsolated', thisNode, state.connected?.policies.warnings() ?? []),
@@ -437,7 +441,12 @@ async function connect(
   });
   state.network.resolve(shared);
   const dnsAddress = addressIn(services, serviceNumbers.dns);
-  return { own, api, volumes, master, ask, objects, network, policies, dnsAddress };
+  const repair = (): void => {
+    network.repairTunnel();
+    options.onBlocked?.();
+  };
+  const probes = probePaths({ ...shared, members, dnsAddress, repair, clock, log, signal });
+  return { own, api, volumes, master, ask, objects, network, policies, probes, dnsAddress };
 }
 
 /** A node without a replica learns its own name and addresses only from the leader. */

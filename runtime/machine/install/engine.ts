@@ -2,13 +2,14 @@
  * Chooses the container engine of an installation: the archive that `trivet binary --engine` writes, or the
  * programs of the distribution.
  */
-import { mkdirSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempDisposableSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { InstallError } from './install-error.ts';
 import type { Machine } from './machine.ts';
 import type { MachineFacts } from './observe-machine.ts';
 import type { Engine } from './own-units.ts';
 import { installPaths } from './paths.ts';
+import type { TrialInputs } from './try-kernel.ts';
 
 /** The file that describes the archive: `{ architecture }`, such as `x64` or `arm64`. */
 const description = 'engine.json';
@@ -53,6 +54,44 @@ export function unpackEngine(machine: Machine, archive: string): void {
   } finally {
     rmSync(unfinished, { recursive: true, force: true });
   }
+}
+
+/**
+ * Calls `work` with the command lines of the programs that the node will use, before anything is installed.
+ * @param archive null for the installed engine, or the programs of the distribution
+ */
+export function withPrograms<Result>(
+  machine: Machine,
+  { archive, programs }: { readonly archive: string | null; readonly programs: MachineFacts['programs'] },
+  work: (found: Omit<TrialInputs, 'rules'>) => Result,
+): Result {
+  // /tmp and /var may forbid programs.
+  using unpacked = archive === null ? null : mkdtempDisposableSync(machine.at('/usr/local/.trivet-trial-'));
+  if (archive !== null && unpacked !== null) {
+    const words = [
+      '--extract',
+      '--file',
+      path.resolve(archive),
+      '--directory',
+      unpacked.path,
+      'bin',
+      'lib',
+      'ld',
+    ];
+    const { status, output } = machine.run('tar', words);
+    if (status !== 0) throw new InstallError(`${archive} cannot be unpacked: ${output.trim()}`);
+  }
+  const engine = unpacked?.path ?? machine.at(installPaths.engine);
+  const own = (name: string) =>
+    existsSync(`${engine}/bin/${name}`)
+      ? [`${engine}/ld`, '--library-path', `${engine}/lib`, `${engine}/bin/${name}`]
+      : null;
+  // The helper chooses in the same order.
+  return work({
+    ip: own('ip') ?? ['ip'],
+    nft: (programs.nft === null ? own('nft') : null) ?? ['nft'],
+    hasUserspaceTunnel: own('wireguard-go') !== null,
+  });
 }
 
 /**

@@ -5,6 +5,7 @@
  */
 import {
   existsSync,
+  globSync,
   readdirSync,
   readFileSync,
   realpathSync,
@@ -13,9 +14,10 @@ import {
   writeFileSync,
 } from 'node:fs';
 import path from 'node:path';
-import { ipv6Ranges, podLinkPattern } from '../../base/cluster-network.ts';
+import { ipv6Ranges, podLinkPattern, probeLinks } from '../../base/cluster-network.ts';
 import type { Machine } from './machine.ts';
 import { observeTunnel } from './observe-tunnel.ts';
+import { deleteOwnTables } from './own-tables.ts';
 import { engineUnit } from './own-units.ts';
 import { installPaths } from './paths.ts';
 import type { InstallationRecord } from './record.ts';
@@ -23,7 +25,6 @@ import type { InstallationRecord } from './record.ts';
 const groups = '/sys/fs/cgroup';
 /** The control groups of the pods and of containerd's shims. Shims continue to run when containerd stops. */
 const ownGroups = [`${groups}/kubepods`, `${groups}/system.slice/${engineUnit}`];
-const tables = ['ip trivet-services', 'ip6 trivet-services', 'inet trivet-blocked', 'inet trivet-policies'];
 /** The address of the cluster's DNS server on every node. */
 const dnsAddress = '169.254.0.53';
 /**
@@ -34,10 +35,10 @@ const rounds = 20;
 const pauseMilliseconds = 100;
 
 /**
- * Removes the leftovers, and returns the problems as sentences. Does nothing on a node without containers,
- * because such a node changes nothing in the kernel.
+ * Removes the leftovers, and returns the problems as sentences. A node without containers leaves only tables.
  */
 export function removeLeftovers(machine: Machine, record: InstallationRecord): readonly string[] {
+  deleteOwnTables(machine);
   if (!record.units.includes(engineUnit)) return [];
   const problems = ownGroups.flatMap((group) => endProcesses(machine, group));
   removeNetworkNamespaces(machine);
@@ -48,8 +49,14 @@ export function removeLeftovers(machine: Machine, record: InstallationRecord): r
   for (const group of ownGroups) removeGroup(machine.at(group));
   removeNetwork(machine);
   for (const [name, value] of Object.entries(record.kernelSettings))
-    writeSetting(machine.at(`/proc/sys/${name}`), value);
+    if (!(needsForwarding(machine) && /forward|accept_ra/.test(name)))
+      writeSetting(machine.at(`/proc/sys/${name}`), value);
   return problems;
+}
+
+/** Other container engines and hypervisors may have come after Trivet. Their networks use bridges. */
+function needsForwarding(machine: Machine): boolean {
+  return globSync('*/bridge', { cwd: machine.at('/sys/class/net') }).length > 0;
 }
 
 function endProcesses(machine: Machine, group: string): readonly string[] {
@@ -137,11 +144,10 @@ export function ownMounts(machine: Machine): readonly string[] {
 }
 
 function removeNetwork(machine: Machine): void {
-  for (const table of tables) machine.run('nft', ['delete', 'table', ...table.split(' ')]);
   const links = machine.run('ip', ['-oneline', 'link', 'show']).output;
   const names = [...links.matchAll(/^\d+: ([^:@]+)/gm)].map(([, name = '']) => name);
-  for (const name of [...observeTunnel(machine).own, ...names.filter((link) => podLinkPattern.test(link))])
-    machine.run('ip', ['link', 'delete', name]);
+  const ofPods = names.filter((link) => podLinkPattern.test(link) || link === probeLinks.node);
+  for (const name of [...observeTunnel(machine).own, ...ofPods]) machine.run('ip', ['link', 'delete', name]);
   // The kernel removes the IPv4 routes to Services together with the node's address.
   machine.run('ip', ['address', 'delete', `${dnsAddress}/32`, 'dev', 'lo']);
   for (const { pods, node } of readRanges(machine)) {

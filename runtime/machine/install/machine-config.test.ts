@@ -31,14 +31,8 @@ t.test('writeConfig refuses a secret that is too short', async (t) => {
 });
 
 t.test('readConfigFacts knows the ports and whether containers are wanted', async (t) => {
-  const port = { addon: 'dashboard', setting: 'port', from: '', purpose: '' };
-  const ports = [
-    { ...port, number: 8443, isInFirewallAdvice: true },
-    { ...port, number: 5000 },
-  ];
-  t.same(readConfigFacts('addons: { dashboard: { port: 9443 } }', ports).addonPorts, [9443]);
-  t.same(readConfigFacts('# nothing\n', ports), {
-    addonPorts: [8443],
+  t.same(readConfigFacts('cluster: { network: { pods: 10.9.0.0/16 } }').ranges, { pods: '10.9.0.0/16' });
+  t.same(readConfigFacts('# nothing\n'), {
     ports: [7443, 6443],
     metricsPort: 10_250,
     containers: true,
@@ -46,10 +40,9 @@ t.test('readConfigFacts knows the ports and whether containers are wanted', asyn
   });
   const text =
     'cluster: { name: a }\nnode: { containers: off }\napi: { enabled: false }\npeers: { port: 7000 }\n';
-  t.same(readConfigFacts(text, ports), {
+  t.same(readConfigFacts(text), {
     ports: [7000],
     metricsPort: 0,
-    addonPorts: [],
     containers: false,
     hasCluster: true,
   });

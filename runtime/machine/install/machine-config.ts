@@ -1,8 +1,8 @@
 /** Writes the configuration of an installed machine from the options of `trivet install`. Pure. */
 
 import { parse, stringify } from 'yaml';
-import { type AddonPort, portNumberOf } from '../../config/addons/needs.ts';
 import { checkPartialConfig } from '../../config/partial.ts';
+import type { WantedRanges } from '../../config/ranges-schema.ts';
 
 export interface ConfigOptions {
   readonly cluster: string | undefined;
@@ -49,8 +49,7 @@ interface ConfigFacts {
   readonly ports: readonly number[];
   /** 0 for none. The node also works if another program has this port. */
   readonly metricsPort: number;
-  /** They count even if their addon is off, because the cluster can enable it at any time. */
-  readonly addonPorts: readonly number[];
+  readonly ranges?: WantedRanges;
   readonly containers: boolean;
   readonly isWitness?: boolean;
   /** Whether the configuration names a cluster. */
@@ -58,23 +57,18 @@ interface ConfigFacts {
 }
 
 /** Reads the settings that matter for the installation from a valid configuration. */
-export function readConfigFacts(
-  text: string,
-  addonPorts: readonly (AddonPort & { readonly addon: string })[],
-): ConfigFacts {
+export function readConfigFacts(text: string): ConfigFacts {
   const config = (parse(text) ?? {}) as {
-    readonly cluster?: unknown;
+    readonly cluster?: { readonly network?: WantedRanges };
     readonly peers?: { readonly port?: number };
     readonly api?: { readonly port?: number; readonly metricsPort?: number; readonly enabled?: boolean };
     readonly node?: { readonly containers?: string; readonly witness?: boolean };
-    readonly addons?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
   };
   const api = config.api?.enabled === false ? [] : [config.api?.port ?? 6443];
-  const advised = api.length === 0 ? [] : addonPorts.filter((port) => port.isInFirewallAdvice);
   return {
     ports: [config.peers?.port ?? 7443, ...api].filter((port) => port !== 0),
     metricsPort: api.length === 0 ? 0 : (config.api?.metricsPort ?? 10_250),
-    addonPorts: advised.map((port) => portNumberOf(port, config.addons?.[port.addon])),
+    ...(config.cluster?.network && { ranges: config.cluster.network }),
     containers: config.node?.containers !== 'off' && !config.node?.witness,
     ...(config.node?.witness && { isWitness: true }),
     hasCluster: config.cluster !== undefined,

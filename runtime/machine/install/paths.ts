@@ -17,6 +17,7 @@ export const installPaths = {
   ownConfig: '/etc/trivet/config.yaml',
   /** The machine's configuration, like `trivet.yaml` on the boot partition of an appliance. */
   config: '/etc/trivet/trivet.yaml',
+  networkManager: '/etc/NetworkManager/conf.d/trivet.conf',
   units: '/etc/systemd/system',
   data: '/var/lib/trivet',
   kubelet: '/var/lib/trivet/kubelet',

@@ -1,6 +1,8 @@
 /** Lists all files of an installation with their contents. Pure. */
 
+import { probeLinks, tunnelNames } from '../../base/cluster-network.ts';
 import type { AddonUnit } from '../../config/addons/needs.ts';
+import { type HostNeeds, hostUnits } from './host-units.ts';
 import { type Engine, type OwnUnit, ownAddonUnit, ownUnit } from './own-units.ts';
 import { type PackedFiles, packedFile, type UnitName, unitNames } from './packed-files.ts';
 import { engineSocket, installPaths } from './paths.ts';
@@ -34,6 +36,13 @@ const ownLibraries: readonly PlannedLink[] = [
   { path: `${installPaths.library}/lib`, target: 'engine/lib' },
 ];
 
+/** Without this, NetworkManager may remove the addresses and routes of these links. */
+const unmanagedLinks = `# Written by "trivet install".
+[device-trivet]
+match-device=interface-name:pod???????????,${[...Object.values(probeLinks), tunnelNames.current].map((name) => `interface-name:${name}`).join(',')}
+managed=0
+`;
+
 const withoutContainers: readonly UnitName[] = ['trivet.service', 'trivet-emulation.service'];
 
 /**
@@ -45,11 +54,12 @@ export function planFiles(
   engine: Engine | null,
   config: string | null,
   addonUnits: readonly AddonUnit[],
+  host: HostNeeds = {},
 ): InstallationPlan {
   const text = (name: string): string => Buffer.from(packedFile(packed, name)).toString('utf8');
   const names = engine === null ? withoutContainers : unitNames;
   const ofAddons = engine === null ? [] : addonUnits.map((unit) => ownAddonUnit(unit, text(unit.name)));
-  const units = [...names.map((name) => ownUnit(name, text(name), engine)), ...ofAddons];
+  const units = [...names.map((name) => ownUnit(name, text(name), engine)), ...ofAddons, ...hostUnits(host)];
   const files: PlannedFile[] = [
     { path: installPaths.ownConfig, content: ownConfig(engine !== null), mode: 0o600 },
     ...(config === null ? [] : [{ path: installPaths.config, content: config, mode: 0o600 }]),
@@ -63,6 +73,9 @@ export function planFiles(
     units,
     files: [
       ...files,
+      ...(host.hasNetworkManager
+        ? [{ path: installPaths.networkManager, content: unmanagedLinks, mode: 0o644 }]
+        : []),
       { path: inLibrary('native'), content: packedFile(packed, 'native'), mode: 0o755 },
       {
         path: inLibrary('containerd.toml'),

@@ -5,6 +5,7 @@
 import { readFileSync } from 'node:fs';
 import * as z from 'zod';
 import { writeFileDurably } from '../../base/files/durable.ts';
+import { firewallModes } from './firewall/entries.ts';
 import type { Machine } from './machine.ts';
 import { installPaths } from './paths.ts';
 
@@ -18,6 +19,8 @@ const recordSchema = z.object({
   units: z.array(z.string()),
   /** Settings of the kernel that containers change, with their values before the installation. */
   kernelSettings: z.record(z.string(), z.string()),
+  /** Missing before version 0.5.0. */
+  firewall: z.enum(firewallModes).optional(),
 });
 
 export type InstallationRecord = z.infer<typeof recordSchema>;

@@ -4,7 +4,9 @@
  */
 
 import { existsSync, readdirSync, readlinkSync, rmdirSync, rmSync } from 'node:fs';
+import { messageOf } from '../../base/message-of.ts';
 import type { AddonUnit } from '../../config/addons/needs.ts';
+import { removeFirewallEntries } from './firewall/update-firewall.ts';
 import { ownMounts, removeLeftovers } from './leftovers.ts';
 import type { Machine } from './machine.ts';
 import { engineUnit } from './own-units.ts';
@@ -30,14 +32,13 @@ export function removeInstallation(
     ...record.units.filter((unit) => isEnabled(unit, addonUnits)),
   ]);
   machine.run('systemctl', ['stop', ...record.units]);
-  const problems = [...removeLeftovers(machine, record)];
+  const problems = [...closeFirewall(machine, record), ...removeLeftovers(machine, record)];
+  // The repetition needs the program.
+  if (problems.length > 0) return problems;
   // Deleting would go on inside of a mount, and erase the files of a NAS or of another disk.
   const [mounted] = deleteData || record.units.includes(engineUnit) ? ownMounts(machine) : [];
   if (mounted !== undefined)
-    return [
-      ...problems,
-      `${mounted} is still mounted, so no files were deleted. Unmount it, or restart the machine.`,
-    ];
+    return [`${mounted} is still mounted, so no files were deleted. Unmount it, or restart the machine.`];
   const data = deleteData ? [installPaths.data, installPaths.podLogs, ...logLinks(machine)] : [];
   // Another program may have replaced the link by a directory of its own.
   const isForeign = isTaken(machine, { path: installPaths.kubeletLink, target: installPaths.kubelet });
@@ -51,6 +52,16 @@ export function removeInstallation(
   // Without this command, systemd would still list units that have failed.
   machine.run('systemctl', ['reset-failed', ...record.units]);
   return problems;
+}
+
+function closeFirewall(machine: Machine, { firewall = 'none' }: InstallationRecord): readonly string[] {
+  if (firewall === 'none') return [];
+  try {
+    removeFirewallEntries(machine);
+    return [];
+  } catch (error) {
+    return [`Trivet's entries are still in the firewall: ${messageOf(error)}`];
+  }
 }
 
 /**

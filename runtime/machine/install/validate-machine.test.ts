@@ -86,12 +86,27 @@ t.test('a machine without an engine or with little memory becomes a node without
   t.match(validateMachine(small, { ...requested, hasEngine: true }).withoutContainers, /256 MB of memory/);
 });
 
-t.test('an active firewall leads to a hint with the commands', async (t) => {
-  const machine = fakeMachine(t);
-  machine.write('/etc/ufw/ufw.conf', 'ENABLED=yes\n');
-  t.match(validateMachine(observeMachine(machine), { ...requested, addonPorts: [8443] }).hints, [
-    /ufw allow 7443\/tcp; ufw allow 6443\/tcp;.* 8443\/tcp/,
-  ]);
+t.test('a host on which pods would fail or do harm is refused, with the remedy', async (t) => {
+  const options = { ...requested, hasEngine: true };
+  const pi = fakeMachine(t);
+  pi.write('/sys/fs/cgroup/cgroup.controllers', 'cpuset cpu io pids\n');
+  t.match(validateMachine(observeMachine(pi), options).refusals, [/controllers memory.*cgroup_disable/]);
+  pi.write('/proc/device-tree/model', 'Raspberry Pi 4 Model B');
+  t.match(validateMachine(observeMachine(pi), options).refusals, [/cgroup_enable=memory .*cmdline\.txt/]);
+
+  const withFirewalld = fakeMachine(t, { answers: { 'systemctl is-active': { status: 0 } } });
+  t.match(validateMachine(observeMachine(withFirewalld), options).refusals, [/install the package nftables/]);
+});
+
+t.test('a network of the host in the range of pods is refused, unless a cluster can avoid it', async (t) => {
+  const hotspot = observeMachine(fakeMachine(t, { networks: ['10.42.0.0/24'] }));
+  const check = (more: Partial<MachineOptions>) =>
+    validateMachine(hotspot, { ...requested, hasEngine: true, ...more });
+  t.match(check({}), { refusals: { length: 0 }, hints: [/10\.42\.0\.0\/24.*chooses another range/] });
+  t.match(check({ isJoining: true }).refusals, [/would lose it.*cluster\.network\.pods/]);
+  t.match(check({ ranges: { pods: '10.40.0.0/14' } }).refusals, [/10\.40\.0\.0\/14/]);
+  t.same(check({ isJoining: true, ranges: { pods: '10.43.0.0/16' } }).refusals, []);
+  t.same(check({ isJoining: true, isUpgrade: true }).refusals, []);
 });
 
 t.test('a node with containers is refused if somebody else has the port or name of its tunnel', async (t) => {

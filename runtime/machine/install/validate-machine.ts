@@ -1,8 +1,11 @@
 /** Decides whether a machine can become a node, and whether it can run containers. Pure. */
 
-import { tunnelPort } from '../../base/cluster-network.ts';
+import { tunnelPort, usualRanges } from '../../base/cluster-network.ts';
 import { minDiskMegabytes, minMemoryMegabytes } from '../../base/container-needs.ts';
-import type { Listener, MachineFacts, ProgramName } from './observe-machine.ts';
+import { findOverlap } from '../../cluster/network/choose-ranges.ts';
+import type { WantedRanges } from '../../config/ranges-schema.ts';
+import type { Listener } from './listeners.ts';
+import type { MachineFacts, ProgramName } from './observe-machine.ts';
 
 export interface MachineVerdict {
   /** Why nothing can be installed: what is wrong, and what to do. Empty if the machine can become a node. */
@@ -18,7 +21,11 @@ export interface MachineOptions {
   readonly ports: readonly number[];
   /** Default: none. */
   readonly metricsPort?: number;
-  readonly addonPorts?: readonly number[];
+  /** The ranges that the configuration names. */
+  readonly ranges?: WantedRanges | undefined;
+  /** Whether the cluster is known to exist. */
+  readonly isJoining?: boolean;
+  readonly isUpgrade?: boolean;
   /** Whether the configuration allows containers. */
   readonly containers: boolean;
   readonly isWitness?: boolean;
@@ -29,20 +36,25 @@ export interface MachineOptions {
 /** The first systemd version that knows all security options of our units. */
 const minSystemdVersion = 247;
 const architectures = ['x64', 'arm64'];
+const neededControllers = ['cpu', 'memory', 'pids'];
 const megabyte = 1_000_000;
 
 export function validateMachine(facts: MachineFacts, options: MachineOptions): MachineVerdict {
   const refusals = refuse(facts, options.ports);
   const withoutContainers = whyNoContainers(facts, options);
-  const { ports, metricsPort = 0, addonPorts = [] } = options;
-  const open = [...ports, metricsPort, ...addonPorts].filter((port) => port !== 0);
-  const hints = [...adviseFirewall(facts, open, withoutContainers === null)];
-  if (facts.listeners.some(({ port }) => port === metricsPort))
-    hints.push(
-      `TCP port ${metricsPort} is in use, so Prometheus cannot read this node: stop the program that listens there, or choose another port with --config (api.metricsPort).`,
-    );
-  const needsTunnel = refusals.length === 0 && withoutContainers === null;
-  return { refusals: needsTunnel ? refuseTunnel(facts) : refusals, withoutContainers, hints };
+  const { metricsPort = 0 } = options;
+  const hints = facts.listeners.some(({ port }) => port === metricsPort)
+    ? [
+        `TCP port ${metricsPort} is in use, so Prometheus cannot read this node: stop the program that listens there, or choose another port with --config (api.metricsPort).`,
+      ]
+    : [];
+  if (refusals.length > 0 || withoutContainers !== null) return { refusals, withoutContainers, hints };
+  const ofRanges = options.isUpgrade ? { refusals: [], hints: [] } : checkRanges(facts, options);
+  return {
+    refusals: [...refuseTunnel(facts), ...refuseContainers(facts), ...ofRanges.refusals],
+    withoutContainers,
+    hints: [...hints, ...ofRanges.hints],
+  };
 }
 
 function refuseTunnel({ tunnel }: MachineFacts): readonly string[] {
@@ -85,7 +97,7 @@ function refuseSystemd(version: number | null): readonly string[] {
     ];
   if (version >= minSystemdVersion) return [];
   return [
-    `This machine has systemd ${version}, but Trivet needs version ${minSystemdVersion} or later: update the distribution (Debian 11, Ubuntu 22.04, RHEL 9 or later).`,
+    `This machine has systemd ${version}, but Trivet needs version ${minSystemdVersion} or later: update the distribution (Debian 12, Ubuntu 24.04, RHEL 9 or later).`,
   ];
 }
 
@@ -116,7 +128,7 @@ function whyNoContainers(
   const disk = Math.floor(facts.diskBytes / megabyte);
   if (disk < minDiskMegabytes)
     return `the file system of /var/lib has ${disk} MB, and containers need ${minDiskMegabytes} MB`;
-  if (!facts.hasUnifiedGroups)
+  if (facts.controllers === null)
     return 'the machine uses version 1 of control groups: start it with the kernel option systemd.unified_cgroup_hierarchy=1';
   const missing = neededPrograms.filter((names) => names.every((name) => facts.programs[name] === null));
   if (hasEngine || missing.length === 0) return null;
@@ -124,35 +136,52 @@ function whyNoContainers(
   return `these programs are missing: ${names}. Install them with the distribution's packages (Debian: apt install containerd crun nftables wireguard-tools), or get the engine's archive: run "trivet binary --engine" on the computer with Trivet's builder. Then repeat the command, with --engine FILE for the archive`;
 }
 
-/**
- * Returns a hint with the commands that open the active firewall for the node's ports and the traffic of its
- * pods.
- */
-function adviseFirewall(
-  { firewall, tunnel }: MachineFacts,
-  ports: readonly number[],
-  hasContainers: boolean,
-): readonly string[] {
-  if (firewall === null) return [];
-  const open = [
-    ...ports.map((port) => `${port}/tcp`),
-    '5353/udp',
-    ...(hasContainers ? [`${tunnelPort}/udp`] : []),
-  ];
-  const commands =
-    firewall === 'ufw'
-      ? [
-          ...open.map((port) => `ufw allow ${port}`),
-          ...(hasContainers ? ['ufw default allow routed', `ufw allow in on ${tunnel.name}`] : []),
-        ]
-      : [
-          `firewall-cmd --permanent ${open.map((port) => `--add-port=${port}`).join(' ')}`,
-          ...(hasContainers
-            ? [`firewall-cmd --permanent --zone=trusted --add-interface=${tunnel.name}`]
-            : []),
-          'firewall-cmd --reload',
-        ];
+function refuseContainers({
+  controllers,
+  isRaspberryPi,
+  hasFirewalld,
+  programs,
+}: MachineFacts): readonly string[] {
+  const missing = neededControllers.filter((name) => !controllers?.includes(name));
+  const remedy =
+    isRaspberryPi && missing.includes('memory')
+      ? 'Add cgroup_enable=memory to the one line of /boot/firmware/cmdline.txt, and restart the machine.'
+      : 'Remove cgroup_disable from the kernel’s command line, or use a kernel that has them.';
   return [
-    `The firewall ${firewall} is active. Open the ports of the node, if this has not been done: ${commands.join('; ')}`,
+    ...(missing.length === 0
+      ? []
+      : [`Pods need the cgroup controllers ${missing.join(', ')}, which are switched off. ${remedy}`]),
+    ...(hasFirewalld && programs.nft === null
+      ? [
+          'firewalld runs, but the program nft is missing. Trivet must use the same version as firewalld: install the package nftables.',
+        ]
+      : []),
   ];
+}
+
+/** A new cluster avoids the networks of its machines, but the ranges of an existing one never change. */
+function checkRanges({ networks }: MachineFacts, { ranges = {}, isJoining }: MachineOptions) {
+  const pods = ranges.pods ?? usualRanges.pods;
+  const found = findOverlap(pods, [{ name: '', networks }]);
+  if (found === null) return { refusals: [], hints: [] };
+  const conflict = `This machine uses the network ${found.network}, and would lose it to pods with addresses of ${pods}.`;
+  const remedy = 'Give the network other addresses (NetworkManager’s hotspots: ipv4.addresses).';
+  if (ranges.pods !== undefined)
+    return {
+      refusals: [`${conflict} ${remedy} For a new cluster, you can also change cluster.network.pods.`],
+      hints: [],
+    };
+  if (isJoining)
+    return {
+      refusals: [
+        `${conflict} ${remedy} If the cluster has another range for its pods, name it with --config (cluster.network.pods).`,
+      ],
+      hints: [],
+    };
+  return {
+    refusals: [],
+    hints: [
+      `${conflict} A new cluster chooses another range. In an existing one, "trivet status" reports a conflict.`,
+    ],
+  };
 }

@@ -3,6 +3,7 @@ import {
   chmodSync,
   copyFileSync,
   existsSync,
+  globSync,
   lstatSync,
   mkdirSync,
   readFileSync,
@@ -12,11 +13,13 @@ import {
   symlinkSync,
 } from 'node:fs';
 import path from 'node:path';
+import { isClusterLink } from '../../base/cluster-network.ts';
 import { writeFileDurably } from '../../base/files/durable.ts';
 import { readTunnelName, saveTunnelName } from '../../base/files/tunnel-files.ts';
 import { unpackEngine } from './engine.ts';
-import { InstallError } from './install-error.ts';
-import type { Machine } from './machine.ts';
+import type { FirewallMode } from './firewall/entries.ts';
+import { firewallUnit } from './host-units.ts';
+import { type Machine, requireSuccess } from './machine.ts';
 import { observeTunnel } from './observe-tunnel.ts';
 import { installPaths } from './paths.ts';
 import type { InstallationPlan, PlannedFile, PlannedLink } from './plan-files.ts';
@@ -29,6 +32,8 @@ export interface Installation {
   readonly version: string;
   /** A checked archive with the container engine. Null leaves the engine as it is. */
   readonly engineArchive: string | null;
+  /** Default: that of the existing installation. */
+  readonly firewall?: FirewallMode | undefined;
 }
 
 /** Returns whether something was changed. */
@@ -56,6 +61,8 @@ export function writeInstallation(machine: Machine, installation: Installation):
     ]),
     units: plan.units.map((unit) => unit.name),
     kernelSettings: { ...readKernelSettings(machine, plan), ...before?.kernelSettings },
+    // The user of an earlier version has opened the ports by hand, perhaps only for some clients.
+    firewall: installation.firewall ?? (before === null ? 'all' : (before.firewall ?? 'pods')),
   };
   makeDirectory(machine, installPaths.library);
   writeRecord(machine, { ...record, files: unique([...record.files, ...ownBefore]) });
@@ -69,6 +76,7 @@ export function writeInstallation(machine: Machine, installation: Installation):
     ...links.map((link) => writeLink(machine, link)),
   ];
   allowPrograms(machine);
+  if (files.includes(installPaths.networkManager)) machine.run('nmcli', ['general', 'reload', 'conf']);
   const outdated = ownBefore.filter((file) => !record.files.includes(file));
   for (const file of outdated) rmSync(machine.at(file), { recursive: true, force: true });
   writeRecord(machine, record);
@@ -108,7 +116,8 @@ export function startUnits(machine: Machine, { units }: InstallationPlan, hasCha
   const own = units.filter((unit) => unit.wantedBy !== null).map((unit) => unit.name);
   control(machine, ['daemon-reload']);
   control(machine, ['enable', '--quiet', ...own]);
-  const others = own.filter((name) => name !== 'trivet.service');
+  // `trivet install` has just done the work of the firewall's service.
+  const others = own.filter((name) => !['trivet.service', firewallUnit].includes(name));
   // A socket unit gets new addresses only when it starts, and it cannot start while its service runs.
   if (hasChanged && others.includes('trivet-dns.socket'))
     control(machine, ['stop', 'trivet-dns.socket', 'trivet.service']);
@@ -123,8 +132,7 @@ export function startUnits(machine: Machine, { units }: InstallationPlan, hasCha
 }
 
 function control(machine: Machine, words: readonly string[]): void {
-  const { status, output } = machine.run('systemctl', words);
-  if (status !== 0) throw new InstallError(`systemctl ${words.join(' ')} failed: ${output.trim()}`);
+  requireSuccess(machine, 'systemctl', words);
 }
 
 /**
@@ -140,7 +148,13 @@ const kernelSettings = [
 function readKernelSettings(machine: Machine, { files }: InstallationPlan): Readonly<Record<string, string>> {
   const listed = String(files.find((file) => file.path.endsWith('/containers.sysctl'))?.content ?? '');
   const names = (listed.match(/^[\w.]+(?= =)/gm) ?? []).map((name) => name.replaceAll('.', '/'));
-  const present = [...kernelSettings, ...names].filter((name) => existsSync(machine.at(`/proc/sys/${name}`)));
+  // The network plugin raises `accept_ra`, so that the machine keeps its routers.
+  const ofLinks = globSync('net/ipv6/conf/*/accept_ra', { cwd: machine.at('/proc/sys') }).filter(
+    (name) => !isClusterLink(name.split('/')[3] ?? ''),
+  );
+  const present = [...kernelSettings, ...names, ...ofLinks].filter((name) =>
+    existsSync(machine.at(`/proc/sys/${name}`)),
+  );
   return Object.fromEntries(
     present.map((name) => [name, readFileSync(machine.at(`/proc/sys/${name}`), 'utf8').trim()]),
   );

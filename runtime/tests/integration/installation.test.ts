@@ -123,7 +123,7 @@ t.test('an upgrade removes files that the new installation does not have', async
 
 t.test('the units start programs of the installation, and need nothing that only an image has', async (t) => {
   const { units, files } = planFiles(packed, engine, null, installedAddonUnits);
-  t.equal(units.length, 9);
+  t.equal(units.length, 11);
   for (const { name, text } of units) {
     const settings = text.replace(/^#.*$/gm, '');
     t.notMatch(settings, /busybox|\/efi|\/usr\/lib\/trivet|\/usr\/bin\/trivet|console/, name);
@@ -157,7 +157,8 @@ t.test('an interrupted installation can be removed', async (t) => {
 });
 
 t.test('a removal deletes the addresses and tables of the node, and restores settings', async (t) => {
-  const machine = fakeMachine(t);
+  const tables = 'table inet filter\ntable ip trivet-services\ntable inet trivet-policies\n';
+  const machine = fakeMachine(t, { answers: { 'nft list tables': { output: tables } } });
   machine.write('/proc/sys/net/ipv4/ip_forward', '0\n');
   install(t, machine, null);
   writeFileSync(machine.at('/proc/sys/net/ipv4/ip_forward'), '1\n');
@@ -188,7 +189,7 @@ t.test('a removal deletes the addresses and tables of the node, and restores set
     'umount --lazy --no-canonicalize --internal-only /run/trivet/containerd/a',
   ])
     t.ok(machine.commands.includes(command), command);
-  t.notOk(machine.commands.some((command) => command.includes('/mnt')));
+  t.notOk(machine.commands.some((command) => /\/mnt|inet filter/.test(command)));
 });
 
 t.test('a removal restores the settings that only an upgrade has changed, and lowers no limit', async (t) => {
@@ -271,4 +272,25 @@ t.test('only the path unit of the ingress is enabled, and an upgrade leaves HAPr
     machine.commands.filter((line) => line.includes(unit)).map((line) => line.split(' ')[1]);
   t.strictSame(verbsFor('trivet-ingress.path'), ['enable', 'start', 'disable', 'stop', 'reset-failed']);
   t.strictSame(verbsFor('trivet-ingress.service'), ['stop', 'reset-failed']);
+});
+
+t.test('a removal leaves forwarding on for the bridge of a later container engine', async (t) => {
+  const machine = fakeMachine(t);
+  const setting = '/proc/sys/net/ipv4/ip_forward';
+  machine.write(setting, '0');
+  install(t, machine, null);
+  machine.write(setting, '1');
+  machine.write('/sys/class/net/docker0/bridge/stp_state', '0');
+  remove(machine, true);
+  t.ok(machine.list().includes(`${setting}: 1`));
+});
+
+t.test('an upgrade from 0.4.0 opens no ports, because its user has chosen who reaches them', async (t) => {
+  const machine = fakeMachine(t);
+  install(t, machine, null);
+  const { firewall, ...earlier } = readRecord(machine)!;
+  t.equal(firewall, 'all');
+  machine.write(installPaths.record, JSON.stringify(earlier));
+  for (const _ of [1, 2]) install(t, machine, null);
+  t.equal(readRecord(machine)?.firewall, 'pods');
 });

@@ -25,7 +25,7 @@ export interface EngineArchiveOptions {
   readonly output: string;
 }
 
-const packages = ['containerd', 'crun', 'nftables', 'iproute2', 'wireguard-tools'];
+const packages = ['containerd', 'crun', 'nftables', 'iproute2', 'wireguard-tools', 'wireguard-go', 'haproxy'];
 const programs = [
   'usr/bin/containerd',
   'usr/bin/containerd-shim-runc-v2',
@@ -33,6 +33,8 @@ const programs = [
   'usr/sbin/nft',
   'usr/bin/ip',
   'usr/bin/wg',
+  'usr/bin/wireguard-go',
+  'usr/sbin/haproxy',
 ];
 /**
  * Node's names of the architectures. `trivet install` compares the name in the archive with `process.arch`.

@@ -68,6 +68,21 @@ export const machineCodes = {
   ConntrackTableFilling: {
     help: 'The kernel is near its limit of [tracked connections](nodes.md#tracked-connections), where it drops new ones.',
   },
+  PodNetworkBlocked: {
+    severity: 'critical',
+    delaySeconds: 30,
+    followsOffline: true,
+    help: 'Pods cannot reach DNS, each other or another node. The message names the cause, usually [a firewall](linux-hosts.md#firewalls).',
+  },
+  ServiceRulesRefused: {
+    severity: 'critical',
+    delaySeconds: 60,
+    help: 'The kernel or `nft` refuses the rules for Services. See [what a host needs](linux-hosts.md#what-a-host-needs).',
+  },
+  FirewallNotUpdated: {
+    command: 'trivet firewall',
+    help: "Trivet could not change [its entries in the host's firewall](linux-hosts.md#firewalls). The message has the cause.",
+  },
   PodStuck: { help: 'A node keeps failing to start or stop a pod. `kubectl describe pod` has the events.' },
   CsiFailing: {
     help: "A node cannot report a CSI driver, or renew, grow or release its volume. See the log of the driver's pod.",

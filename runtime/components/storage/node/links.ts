@@ -9,6 +9,7 @@ import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import type { VolumeRecord } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
+import type { WriteRules } from '../../../kubernetes/network/kept-tables.ts';
 import type { NodeNetwork } from '../../../kubernetes/node/network/node-network.ts';
 import { firstAddress } from '../../../kubernetes/node/network/ranges.ts';
 import { peerOf } from '../arbiter.ts';
@@ -17,10 +18,13 @@ import type { Link } from './drbd.ts';
 
 export const keyRef = { ...resources.secrets, namespace: 'kube-system', name: 'trivet-storage' };
 
+const table = 'ip trivet-storage';
+
 export class Links {
   readonly #network: NodeNetwork;
   readonly #client: ApiClient;
   readonly #clusterId: string;
+  readonly #writeRules: WriteRules;
   #key: string | null = null;
   #rules = '';
 
@@ -28,6 +32,9 @@ export class Links {
     this.#network = network;
     this.#client = client;
     this.#clusterId = clusterId;
+    this.#writeRules = network.tables.keep(table, () => {
+      this.#rules = '';
+    });
   }
 
   get isReady(): boolean {
@@ -72,7 +79,7 @@ export class Links {
       .flatMap(({ metadata }) => this.#addressOf(metadata.name ?? '') ?? []);
     const rules = own === null ? '' : filterRules(own, nodes.sort());
     if (rules === this.#rules) return;
-    await this.#network.ask({ operation: 'nft', input: rules });
+    await this.#writeRules(rules, own === null ? [] : [table]);
     this.#rules = rules;
   }
 
@@ -88,9 +95,9 @@ export class Links {
 
 export function filterRules(own: string, nodes: readonly string[]): string {
   const ports = `${firstPort}-${firstPort + maxVolumes - 1}`;
-  return `table ip trivet-storage
-delete table ip trivet-storage
-table ip trivet-storage {
+  return `table ${table}
+delete table ${table}
+table ${table} {
   chain input {
     type filter hook input priority filter;
     ip daddr ${own} tcp dport ${ports} tcp flags & (syn | ack) == syn ip saddr != { ${nodes.join(', ')} } drop

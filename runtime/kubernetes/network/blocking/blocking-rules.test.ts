@@ -18,6 +18,8 @@ t.test('a pod cannot become the IPv6 router of its node', { skip: whyNoMachines(
   ]);
   const node = machines[0]!;
   await node.startPod('a');
+  // The network plugin sets this to 0, but the links of earlier versions have 1.
+  await node.run('for file in /proc/sys/net/ipv6/conf/pod*/accept_ra; do echo 1 >$file; done');
   const advertiseFrom = async (address: string): Promise<void> => {
     await node.run(`ip -n a -6 address flush dev eth0 && ip -n a address add ${address}/64 dev eth0 nodad`);
     t.same(await once(await node.runInPod('a', runPerl, [advertise]), 'exit'), [0, null]);

@@ -2,13 +2,13 @@
  * The rules that keep pods from the destinations in `cluster.blockedForPods`, as text for `nft`. They run
  * after the translation of Services, so a Service is no way around them. Pure.
  */
-import { podLinkElements } from '../../../base/cluster-network.ts';
 import type { Destination } from '../../../config/blocked-destinations.ts';
 import { byFamily, normalRange } from '../addresses.ts';
+import { fromPod } from '../link-matches.ts';
 import { dnsListener, dnsPort, toIngressMark } from '../node-network.ts';
 
 /** The table serves both families, because a pod without an IPv6 address still has a link-local one. */
-const table = 'inet trivet-blocked';
+export const table = 'inet trivet-blocked';
 
 /** A kernel that forwards no IPv6 would accept a pod as its router (CVE-2020-10749), whatever the setting. */
 const baseTable = `table ${table}
@@ -16,7 +16,7 @@ delete table ${table}
 table ${table} {
   chain routers {
     type filter hook input priority -98;
-    icmpv6 type { nd-router-advert, nd-redirect } iifname { ${podLinkElements} } drop
+    icmpv6 type { nd-router-advert, nd-redirect } ${fromPod} drop
   }
 }
 `;
@@ -52,17 +52,17 @@ export function blockingRules(
     icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } return
 ${rules(destinations.filter(({ port }) => port !== null))}
     meta l4proto { tcp, udp } th dport 53 return
-    ct status dnat meta l4proto udp ct original proto-dst 53 udp dport ${dnsPort} return
+    ct status dnat udp dport ${dnsPort} ct original proto-dst 53 return
 ${rules(destinations.filter(({ port }) => port === null))}
   }
   chain to-ingress {
     type filter hook prerouting priority -105;
-    iifname { ${podLinkElements} } ct mark ${toIngressMark} jump from-pod
+    ${fromPod} ct mark ${toIngressMark} jump from-pod
   }
   chain incoming {
     type filter hook prerouting priority -98;
     ct mark ${toIngressMark} return
-    iifname { ${podLinkElements} } jump from-pod
+    ${fromPod} jump from-pod
   }
 }
 `;

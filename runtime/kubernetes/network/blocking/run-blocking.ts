@@ -8,7 +8,7 @@ import { listAt, stringAt, stringsAt } from '../../api/objects/read-path.ts';
 import { resources } from '../../client/object-ref.ts';
 import type { NetworkContext } from '../context.ts';
 import { rangesOfNode } from '../node-network.ts';
-import { blockingRules } from './blocking-rules.ts';
+import { blockingRules, table } from './blocking-rules.ts';
 
 export interface BlockingOptions extends NetworkContext {
   /** The setting in force. Null if the cluster has none. */
@@ -23,14 +23,15 @@ export interface Blocking {
 }
 
 const everyMilliseconds = 2_000;
-/** The rules are written again at this interval, because the reload of a firewall may have removed them. */
-const repairMilliseconds = 60_000;
 const advice = `Pods can reach the peer port and a cloud's metadata service, which may hold the enrolment secret. To block both: trivet config set cluster.blockedForPods "[metadata, peers]". To keep them open, set "[]".`;
 
-export function runBlocking({ blocked, informers, ask, clock, log, signal }: BlockingOptions): Blocking {
+export function runBlocking({ blocked, informers, tables, clock, log, signal }: BlockingOptions): Blocking {
   const nodes = informers.of(resources.nodes);
   const first = Promise.withResolvers<void>();
-  let written = { key: '', atMilliseconds: 0 };
+  let written = '';
+  const send = tables.keep(table, () => {
+    written = '';
+  });
   let problem = '';
   let addresses: readonly string[] | null = null;
   nodes.listen(() => {
@@ -40,10 +41,10 @@ export function runBlocking({ blocked, informers, ask, clock, log, signal }: Blo
     const destinations = blocked() ?? [];
     addresses ??= nodes.lister.all().flatMap(addressesOf).sort();
     const key = JSON.stringify([destinations, addresses]);
-    const isDue = clock.now() - written.atMilliseconds >= repairMilliseconds;
-    if (isDue || key !== written.key) {
-      await ask({ operation: 'nft', input: blockingRules(destinations, addresses) });
-      written = { key, atMilliseconds: clock.now() };
+    if (key !== written) {
+      written = '';
+      await send(blockingRules(destinations, addresses), [table]);
+      written = key;
     }
     problem = '';
   };

@@ -18,7 +18,7 @@ import { type DnsSocket, serveDns } from './dns-server.ts';
 import { followNameServers, type NameServer } from './machine-dns.ts';
 import { openUpstream } from './upstream.ts';
 
-export interface DnsOptions extends NetworkContext, Pick<ClusterNames, 'siteNames'> {
+export interface DnsOptions extends Omit<NetworkContext, 'tables'>, Pick<ClusterNames, 'siteNames'> {
   /** If the list is empty, the server opens its sockets itself. */
   readonly sockets: readonly DnsSocket[];
   /** The name servers for names outside of the cluster. Default: those of this machine. */

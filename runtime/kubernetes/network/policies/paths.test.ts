@@ -47,7 +47,7 @@ t.test('policies hold on every path to and from a pod', { skip: whyNoMachines() 
   });
   await client.create(resources.endpointSlices, slice);
 
-  const table = new PolicyTable(first.ask);
+  const table = new PolicyTable(first.writeRules);
   const apply = (rules: Pick<NetworkPolicySpec, 'ingress' | 'egress'>) => {
     const spec = {
       podSelector: { matchLabels: { app: 'db' } },
@@ -108,9 +108,8 @@ t.test('policies hold on every path to and from a pod', { skip: whyNoMachines() 
   });
   t.equal(await openPaths(), 'probe hairpin far nearIngress farIngress toDns');
 
-  t.ok(await table.isIntact());
   await first.run('nft delete table inet trivet-policies');
-  t.notOk(await table.isIntact());
+  table.forget();
   const site = { ipBlock: { cidr: '192.168.77.0/24' } };
   await apply({ ingress: [{ from: [site, only({ app: 'near' })] }], egress: [{ to: [site] }] });
   t.equal(await openPaths(), 'probe hairpin near nearByNodePort visitor toNode toOutside');

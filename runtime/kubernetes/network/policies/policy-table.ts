@@ -1,14 +1,15 @@
 /** Writes plans to the kernel's table, and remembers its content. Await each call before the next one. */
-import { type AskHelper, HelperError } from '../../../base/helper.ts';
+import { HelperError } from '../../../base/helper.ts';
+import type { WriteRules } from '../kept-tables.ts';
 import { changesText, deletion, type Ruleset, table } from './ruleset.ts';
 
 export class PolicyTable {
-  readonly #ask: AskHelper;
+  readonly #send: WriteRules;
   /** Null if the content is unknown. */
   #written: Ruleset | null = null;
 
-  constructor(ask: AskHelper) {
-    this.#ask = ask;
+  constructor(send: WriteRules) {
+    this.#send = send;
   }
 
   get hasRules(): boolean {
@@ -20,19 +21,17 @@ export class PolicyTable {
     const input = changesText(this.#written, next);
     if (input === '') return;
     this.#written = null;
-    await this.#ask({ operation: 'nft', input }).catch((error: unknown) => {
+    const tables = next.chains.size === 0 ? [] : [table];
+    await this.#send(input, tables).catch((error: unknown) => {
       if (!(error instanceof HelperError) || error.code !== 'EIO') throw error;
       // Another program or version has changed the table.
-      return this.#ask({ operation: 'nft', input: deletion + changesText(null, next) });
+      return this.#send(deletion + changesText(null, next), tables);
     });
     this.#written = next;
   }
 
-  /** The reload of a firewall may remove all tables. The next `write` then restores this one. */
-  async isIntact(): Promise<boolean> {
-    await this.#ask({ operation: 'nft', input: `list map ${table} ingress\n` }).catch(() => {
-      this.#written = null;
-    });
-    return this.#written !== null;
+  /** Makes the next `write` write everything. */
+  forget(): void {
+    this.#written = null;
   }
 }

@@ -40,6 +40,10 @@ function startNode(t: Test, client: ApiClient, saved?: LocalCopy['records']) {
     state.listed.add(of.resource);
     return quorum.isLost ? new Promise(() => {}) : client.list(of, options);
   };
+  const note = async (text: string): Promise<void> => {
+    if (state.isBroken) throw new Error('nft is missing');
+    state.asked.push(text);
+  };
   const informers = openInformers({ ...context, client, random: Math.random });
   const policies = new Policies({
     ...context,
@@ -51,12 +55,8 @@ function startNode(t: Test, client: ApiClient, saved?: LocalCopy['records']) {
     informers,
     pods: informers.of(resources.pods, { fieldSelector: 'spec.nodeName=node-1' }),
     listSandboxes: async () => [db, free],
-    ask: async (request) => {
-      if (state.isBroken) throw new Error('nft is missing');
-      const text = 'input' in request ? request.input : Object.values(request).join(' ');
-      if (!text.startsWith('list')) state.asked.push(text);
-      return {};
-    },
+    ask: (request) => note(Object.values(request).join(' ')).then(() => ({})),
+    tables: { keep: () => note },
   });
   return { policies, copy, state };
 }

@@ -13,14 +13,16 @@ import { isolates, planPolicies } from './plan-policies.ts';
 import { PolicyTable } from './policy-table.ts';
 import { noRules } from './ruleset.ts';
 
-export interface PoliciesOptions extends ObserverOptions, Pick<NetworkContext, 'ask' | 'clock' | 'log'> {
+export interface PoliciesOptions
+  extends ObserverOptions,
+    Pick<NetworkContext, 'ask' | 'tables' | 'clock' | 'log'> {
   /** A client that may list NetworkPolicies. */
   readonly api: Pick<ApiClient, 'list'>;
   readonly quorum: { readonly isLost: boolean };
 }
 
-/** The kernel's table is checked at this interval, and a failed write is repeated at least as often. */
-const repairMilliseconds = 10_000;
+/** A failed write is repeated at least this often. */
+const retryMilliseconds = 10_000;
 /** Changes are collected for this long, so that a rollout does not cause a plan for each pod. */
 const collectMilliseconds = 50;
 /** A new pod waits this long for its rules. Then its start fails, and is tried again later. */
@@ -39,15 +41,20 @@ export class Policies {
 
   /** Runs until the signal aborts. The rules then stay in the kernel. */
   constructor(options: PoliciesOptions) {
-    const { ask, clock, log, signal } = options;
+    const { tables, clock, log, signal } = options;
     this.#options = options;
-    this.#table = new PolicyTable(ask);
+    this.#table = new PolicyTable(
+      tables.keep('policies', () => {
+        this.#table.forget();
+        this.#queue.add('write');
+      }),
+    );
     this.#queue = openWorkQueue({
       clock,
       signal,
       workers: 1,
-      maxRetryMilliseconds: repairMilliseconds,
-      work: (key) => this.#work(key),
+      maxRetryMilliseconds: retryMilliseconds,
+      work: () => this.#work(),
       onFailure: (_key, error) => {
         if (this.#problem === '')
           log.warn({ error: messageOf(error) }, 'the rules for NetworkPolicies could not be written');
@@ -116,15 +123,12 @@ export class Policies {
     for (const address of addresses) await this.#options.ask({ operation: 'forgetAddress', address });
   }
 
-  async #work(key: string): Promise<void> {
-    if (key === 'write' || (this.#table.hasRules && !(await this.#table.isIntact()))) {
-      const waiting = this.#waiting.splice(0);
-      const links = this.#write();
-      for (const resolve of waiting) resolve(links);
-      await links;
-      this.#problem = '';
-    }
-    if (this.#table.hasRules) this.#queue.addAfter('check', repairMilliseconds);
+  async #work(): Promise<void> {
+    const waiting = this.#waiting.splice(0);
+    const links = this.#write();
+    for (const resolve of waiting) resolve(links);
+    await links;
+    this.#problem = '';
   }
 
   async #write(): Promise<readonly string[]> {

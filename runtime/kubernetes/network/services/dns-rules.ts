@@ -6,7 +6,7 @@
  * DNAT. Also, two questions that a client sends at once cannot disturb each other. If the agent's heartbeats
  * stop, questions over UDP go to the server of another node (`dns/backup-server.ts`).
  */
-import { podLinkElements } from '../../../base/cluster-network.ts';
+import { forOutside } from '../link-matches.ts';
 import { dnsPort, heartbeatPort } from '../node-network.ts';
 import type { Target } from './choose-endpoints.ts';
 import type { Elements } from './service-elements.ts';
@@ -34,7 +34,7 @@ export function dnsRules(
   const question = `udp dport 53 ip daddr @dns-with-backup ip daddr != @dns-alive return
     ${replace('d', asked, server)}`;
   const incoming = `    iifname != "lo" ip daddr ${listener} drop
-    ip daddr ${service} iifname != { "lo", ${podLinkElements}, "${tunnel}" } drop
+    ${forOutside(tunnel, `ip daddr ${service} drop`)}
     ${question}
     ip saddr ${service} meta l4proto { tcp, udp } th sport 53 notrack`;
   // A refusal would make a resolver give up at once. Without an answer, it asks again.

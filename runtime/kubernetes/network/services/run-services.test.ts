@@ -248,6 +248,19 @@ t.test('Services work between simulated machines', { skip: whyNoMachines() }, as
     t.equal((await answers(() => first.get(address))).length, 1);
   });
 
+  await t.test('session affinity also works over IPv6', async (t) => {
+    const spec = { sessionAffinity: 'ClientIP', ipFamilies: ['IPv6'] };
+    const address = (await createService(client, 'sticky6', spec)).address.replace(/.*(?=:80$)/, '[$&]');
+    const pods = [await first.startPod('six1'), await first.startPod('six2')];
+    await putEndpoints(
+      client,
+      'sticky6',
+      pods.map(([, address = '']) => ({ address, node: 1 })),
+    );
+    await until('the server answers', async () => /^six/.test(await first.get(address, 'a')), 10);
+    t.match(await answers(() => first.get(address, 'a')), { length: 1, 0: /^six/ });
+  });
+
   await t.test('an endpoint that is terminating answers only if no endpoint is ready', async (t) => {
     const { address } = await createService(client, 'ending', {});
     const ending = { ready: false, serving: true, terminating: true };

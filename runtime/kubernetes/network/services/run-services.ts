@@ -6,7 +6,7 @@
 import { networkInterfaces } from 'node:os';
 import type { TunnelName } from '../../../base/cluster-network.ts';
 import { messageOf } from '../../../base/message-of.ts';
-import { type Problem, problemOf } from '../../../base/problems/problem.ts';
+import { type Problem, problemIf, problemOf, thisNode } from '../../../base/problems/problem.ts';
 import { repeat } from '../../../base/repeat.ts';
 import type { FloatingAddresses } from '../../../config/addons/address-pool.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
@@ -36,6 +36,7 @@ import {
 } from './node-elements.ts';
 import { proxyMetrics } from './proxy-metrics.ts';
 import { isForwarded, isOfGateway, whyTooLarge } from './service-elements.ts';
+import { table as tableName } from './service-rules.ts';
 import { openServiceTable } from './service-table.ts';
 import { nodePortAddresses } from './udp-routes.ts';
 
@@ -59,7 +60,8 @@ export interface ServicesOptions extends NetworkContext {
 export function runServices(options: ServicesOptions): { readonly problems: () => readonly Problem[] } {
   const { informers, services, pods, members, clock, log, signal, ask } = options;
   const nodes = informers.of(resources.nodes);
-  const tables = options.ranges.map((range) => openTable(options, range));
+  const tables = options.ranges.map((range) => openTable(options, range, () => queue.add(rules)));
+  let failure = '';
   const changed = new Set<string>();
   /** When each Service with outdated rules has changed. */
   const changedAt = new Map<string, number>();
@@ -126,11 +128,8 @@ export function runServices(options: ServicesOptions): { readonly problems: () =
           isTaken: (address, port) => owners.ownerOf(address, port)?.key !== key,
         });
     }
-    for (const table of tables) {
-      await table.write(async (input) => {
-        await ask({ operation: 'nft', input });
-      });
-    }
+    for (const table of tables) await table.write(table.send);
+    failure = '';
     writtenAtMilliseconds = clock.now();
     proxyMetrics.syncs.of().observe((writtenAtMilliseconds - began) / 1000);
     proxyMetrics.lastSync.of().observe(clock.wallNow() / 1000);
@@ -153,6 +152,7 @@ export function runServices(options: ServicesOptions): { readonly problems: () =
     signal,
     onFailure: (_key, error, retryInMs) => {
       proxyMetrics.failures.of().add();
+      if (!hasRules()) failure = messageOf(error).replace(/\n.*/s, '');
       const fields = { error: messageOf(error), retryInMs: Math.round(retryInMs) };
       log.warn(fields, 'the rules for Services could not be written; trying again');
     },
@@ -171,10 +171,16 @@ export function runServices(options: ServicesOptions): { readonly problems: () =
   });
   void repeat({ clock, signal, everyMilliseconds: interfacesMilliseconds }, () => queue.add(rules));
   return {
-    problems: () =>
-      [...owners.losses]
+    problems: () => [
+      ...[...owners.losses]
         .slice(0, maxProblems)
         .map(([key, text]) => problemOf('ServiceAddressTaken', `Service ${key}`, text)),
+      ...problemIf(
+        'ServiceRulesRefused',
+        thisNode,
+        failure && `This node cannot write its rules for Services. The reason: ${failure}`,
+      ),
+    ],
   };
 }
 
@@ -199,14 +205,21 @@ function tellConflict({ tell }: ServicesOptions, about: Pod | Service, message: 
 }
 
 function openTable(
-  { serviceRanges, tunnel, managementPorts = [] }: ServicesOptions,
+  { serviceRanges, tunnel, managementPorts = [], tables }: ServicesOptions,
   { family, nodeAddress }: NodeRange,
+  wake: () => void,
 ) {
   const own = serviceRanges.filter((range) => normalRange(range)?.family === family);
   const [service] = dnsAddressesOf(own);
   // The DNS server listens only on an IPv4 address.
   const dns = service === undefined || family !== 'ip' ? null : { service, listener: dnsListener };
-  return { family, dns, ...openServiceTable({ family, nodeAddress, dns, tunnel, managementPorts }) };
+  const table = openServiceTable({ family, nodeAddress, dns, tunnel, managementPorts });
+  const name = `${family} ${tableName}`;
+  const write = tables.keep(name, () => {
+    table.forget();
+    wake();
+  });
+  return { family, dns, ...table, send: (input: string) => write(input, [name]) };
 }
 
 interface View extends Required<Omit<Viewpoint, 'isTaken'>> {

@@ -7,8 +7,9 @@
  * rule reads it. The mark is 0 again before other rules see the packet.
  */
 
-import { ipv6Ranges, podLinkElements, tunnelPort } from '../../../base/cluster-network.ts';
+import { ipv6Ranges, tunnelPort } from '../../../base/cluster-network.ts';
 import type { Family } from '../addresses.ts';
+import { forOutside, fromPod, toPod } from '../link-matches.ts';
 import { toIngressMark } from '../node-network.ts';
 import { type DnsAddresses, dnsRules } from './dns-rules.ts';
 import { firstOutsidePosition, maxSinglePositions, sharedPositions } from './service-elements.ts';
@@ -26,6 +27,9 @@ export interface ServiceFacts {
 }
 
 export const table = 'trivet-services';
+
+/** Matches packets that have ports. `nft` needs it to translate a port, and 1.0.6 also to look one up. */
+const ported = 'meta l4proto { tcp, udp, sctp }';
 
 /** The sets and maps that the agent fills. */
 const sets = [
@@ -87,21 +91,31 @@ export function silence(
 
 /** Returns a chain that remembers each client's endpoint for the given number of seconds. */
 export function rememberingChain(family: Family, seconds: number): string {
-  const client = `ct original ${family} saddr . ct original ${family} daddr`;
+  const addresses = `ct original ${family} saddr . ct original ${family} daddr`;
+  const client = clientKey(family, `${addresses} . meta l4proto . ct original proto-dst`);
   return `table ${family} ${table} {
   chain remember-${seconds} {
     meta mark set ${family} daddr . meta l4proto . th dport map @remembered-places
-    update @clients { ${client} . meta l4proto . ct original proto-dst timeout ${seconds}s : meta mark }
+    ${ported} update @clients { ${client} timeout ${seconds}s : meta mark }
     meta mark set 0
   }
 }
 `;
 }
 
+/**
+ * Returns the key of the map `clients`. nft 1.0.6 cannot update a map whose keys have more than 16 bytes, so
+ * IPv6 uses a hash. Two clients with the same hash only share a place.
+ */
+function clientKey(family: Family, fields: string): string {
+  return family === 'ip' ? fields : `jhash ${fields} mod 4294967295 seed 1`;
+}
+
 function declarations(family: Family): string {
   const address = family === 'ip' ? 'ipv4_addr' : 'ipv6_addr';
   const service = `${address} . inet_proto . inet_service`;
   const nodePort = 'inet_proto . inet_service';
+  const client = family === 'ip' ? `${address} . ${service}` : 'mark';
   return `table ${family} ${table} {
   set pod-ranges { type ${address}; flags interval; }
   set service-ranges { type ${address}; flags interval; }
@@ -119,7 +133,7 @@ function declarations(family: Family): string {
   map node-endpoints { type ${nodePort} . mark : ${address} . inet_service; }
   map node-affinities { type ${nodePort} : verdict; }
   map remembered-places { type ${service} : mark; }
-  map clients { type ${address} . ${service} : mark; flags dynamic, timeout; size 262144; }
+  map clients { type ${client} : mark; flags dynamic, timeout; size 262144; }
   set refused { type ${service}; }
   set node-refused { type ${nodePort}; }
   set restricted { type ${service}; }
@@ -133,7 +147,7 @@ function declarations(family: Family): string {
   chain untracked-out { type route hook output priority raw; }
   chain sources { type filter hook prerouting priority -110; }
   chain incoming { type nat hook prerouting priority dstnat; }
-  chain outgoing { type nat hook output priority dstnat; }
+  chain outgoing { type nat hook output priority -100; }
   chain incoming-done { type filter hook prerouting priority -99; }
   chain outgoing-done { type filter hook output priority -99; }
   chain leaving { type nat hook postrouting priority srcnat; }
@@ -143,11 +157,21 @@ function declarations(family: Family): string {
 function rules(facts: ServiceFacts): string {
   const { family, nodeAddress, tunnel, managementPorts = [] } = facts;
   const service = `${family} daddr . meta l4proto . th dport`;
+  const client = clientKey(family, `${family} saddr . ${service}`);
+  // A hash can be looked up only as a mark. The marks of other programs must stay as they are.
+  const recall =
+    family === 'ip'
+      ? `meta mark set ${client} map @clients jump translate`
+      : `meta mark 0 meta mark set ${client} jump recall`;
+  const recallChain = `  chain recall {
+    meta mark set meta mark map @clients jump translate
+    meta mark set 0
+  }`;
+  // In a set of ranges, nft 1.0.6 cannot look up `meta l4proto`.
+  const source = `${family} daddr . ct protocol . th dport . ${family} saddr`;
   const loopback = family === 'ip' ? '127.0.0.0/8' : '::1';
   const isNodePort = `fib daddr type local ${family} daddr != ${loopback}`;
   const isOutside = `${family} saddr != @pod-ranges`;
-  // Matches packets that have ports. `nft` requires this condition for the translation of a port.
-  const ported = 'meta l4proto { tcp, udp, sctp }';
   const spareOwnPorts = [
     ...managementPorts.map((port) => `tcp dport ${port} fib daddr type local return`),
     // Only the tunnel's own packets are spared, so that a VPN in a pod can serve others on the same port.
@@ -160,11 +184,12 @@ function rules(facts: ServiceFacts): string {
     ${ported} dnat ${family} to meta l4proto . th dport . meta mark map @node-endpoints
   }
 ${positions().join('\n')}
+${family === 'ip' ? '' : recallChain}
   chain incoming {
     ct mark ${toIngressMark} dnat to ${family} daddr map @ingress-nodes
     ${spareOwnPorts}
 ${dns.translated}
-    meta mark set ${family} saddr . ${service} map @clients jump translate
+    ${recall}
     ${isOutside} ${service} vmap @services-outside
     ${service} vmap @services
     ${isNodePort} ${isOutside} meta l4proto . th dport vmap @node-services-outside
@@ -174,22 +199,22 @@ ${dns.translated}
   chain outgoing {
     ${spareOwnPorts}
 ${dns.translated}
-    meta mark set ${family} saddr . ${service} map @clients jump translate
+    ${recall}
     ${service} vmap @services
     ${isNodePort} meta l4proto . th dport vmap @node-services
     dnat to ${family} daddr map @other-ports
   }
   chain sources {
     ${family === 'ip6' ? `ip6 daddr ${ipv6Ranges.gatewayAliases} drop` : ''}
-    iifname != { "lo", ${podLinkElements}, "${tunnel}" } ${family} saddr @pod-ranges drop
+    ${forOutside(tunnel, `${family} saddr @pod-ranges drop`)}
     ${spareOwnPorts}
-    ct state new ${service} @restricted ${service} . ${family} saddr != @allowed-sources drop
-    ct state new ${service} @ingress-ports iifname { ${podLinkElements} } fib daddr type != local ct mark set ${toIngressMark}
+    ct state new ${service} @restricted ${source} != @allowed-sources drop
+    ct state new ${service} @ingress-ports ${fromPod} fib daddr type != local ct mark set ${toIngressMark}
   }
   chain translated {
     meta mark set 0
-    ct original ${family} daddr . meta l4proto . ct original proto-dst vmap @affinities
-    meta l4proto . ct original proto-dst vmap @node-affinities
+    ${ported} ct original ${family} daddr . meta l4proto . ct original proto-dst vmap @affinities
+    ${ported} meta l4proto . ct original proto-dst vmap @node-affinities
   }
   chain refuse {
     meta l4proto tcp reject with tcp reset
@@ -215,12 +240,13 @@ ${dns.translated}
   chain leaving {
     ct status dnat ${family} saddr . ${family} daddr @local-pairs snat to ${nodeAddress}
     oifname "${tunnel}" ${isOutside} snat to ${nodeAddress}
-    oifname { "lo", ${podLinkElements}, "${tunnel}" } return
+    oifname { "lo", "${tunnel}" } return
+    ${toPod} return
     ct status dnat ${isOutside} goto own-address
     ${family} saddr @pod-ranges ${family} daddr != @pod-ranges goto own-address
   }
   chain untracked-in {
-    iifname { ${podLinkElements} } fib saddr . iif oif missing drop
+    ${fromPod} fib saddr . iif oif missing drop
 ${dns.incoming}
   }
   chain untracked-out {

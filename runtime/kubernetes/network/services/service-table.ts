@@ -31,6 +31,8 @@ export interface ServiceTable {
     nodeAddresses: readonly string[],
     forget: (input: string) => Promise<void>,
   ) => Promise<void>;
+  /** Makes the next `write` write everything. */
+  readonly forget: () => void;
   /** Brings the kernel up to date. After a failure, the next call writes everything. */
   readonly write: (run: (text: string) => Promise<void>) => Promise<void>;
 }
@@ -68,15 +70,20 @@ export function openServiceTable(facts: ServiceFacts): ServiceTable {
       if (input !== '') await forget(input);
       cleaned = frontends;
     },
+    forget: () => {
+      isWritten = false;
+    },
     write: async (run) => {
       const isFirst = !isWritten;
-      isWritten = false;
-      if (isFirst) await writeAll(run);
-      else {
+      isWritten = true;
+      try {
+        if (isFirst) return await writeAll(run);
         const text = changesText(family, elements.takeChanges(), chains);
         if (text !== '') await run(text);
+      } catch (error) {
+        isWritten = false;
+        throw error;
       }
-      isWritten = true;
     },
   };
 }

@@ -105,7 +105,7 @@ t.test('the addresses of the ingress', { skip: whyNoMachines() }, async (t) => {
   });
 
   await t.test('network policies see that address too', async (t) => {
-    const table = new PolicyTable(first.ask);
+    const table = new PolicyTable(first.writeRules);
     const allow = async (cidr: string) => {
       const spec = { podSelector: {}, policyTypes: ['Egress'], egress: [{ to: [{ ipBlock: { cidr } }] }] };
       await table.write(

@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import type { Test } from 'tap';
 import { realClock } from '../../../base/clock.ts';
-import { usualRanges } from '../../../base/cluster-network.ts';
+import { ipv6Ranges, usualRanges } from '../../../base/cluster-network.ts';
 import { tunnelKeyFile } from '../../../base/files/tunnel-files.ts';
 import { createLog } from '../../../base/logging/log.ts';
 import { readDestinations } from '../../../config/blocked-destinations.ts';
@@ -45,6 +45,10 @@ export interface LabOptions extends Pick<NetworkOptions, 'floating'> {
   readonly dnsPortOf?: (number: number) => number;
   /** Whether the nodes' writes to the API never end, as without a quorum. */
   readonly isReadOnly?: boolean;
+  /** Replaces the helper's `nft` by this program of the test's host. */
+  readonly nft?: string;
+  /** Runs on each machine before its network starts. */
+  readonly prepareMachine?: (machine: Machine) => Promise<unknown>;
   /** Creates objects before the nodes start. */
   readonly prepare?: (client: ApiClient) => Promise<unknown>;
 }
@@ -105,11 +109,12 @@ export async function startLab(t: Test, options: LabOptions = {}): Promise<Lab> 
       log,
       signal: ending.signal,
     });
+    await options.prepareMachine?.(machine);
     const dnsPorts = Promise.withResolvers<readonly number[]>();
     networks[index] = runNetwork({
       nodeName: name,
       podRanges,
-      serviceRanges: [usualRanges.services],
+      serviceRanges: [usualRanges.services, ipv6Ranges.services],
       floating: options.floating,
       managementPorts: [6443, 7443],
       sharesServiceRange: () => isShared,
@@ -121,7 +126,11 @@ export async function startLab(t: Test, options: LabOptions = {}): Promise<Lab> 
         isOnline: (other) => !lost.includes(other),
         listen: (listener) => void listeners.push(listener),
       },
-      ask: machine.ask,
+      ask: (request) =>
+        options.nft && request.operation === 'nft'
+          ? machine.runInNetwork(options.nft, ['-f', '-'], request.input).then(() => ({}))
+          : machine.ask(request),
+      hasIPv6: () => machine.hasIPv6,
       // This process is outside of the machines' network, so it cannot probe them. Nodes that have never
       // answered a probe count as online.
       probe: async () => false,

@@ -4,12 +4,13 @@
  * Nothing remains after the test.
  */
 
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { type NetworkInterfaceInfo, tmpdir } from 'node:os';
 import path from 'node:path';
+import { promisify } from 'node:util';
 import { type AskHelper, askHelper } from '../../../base/helper.ts';
 import {
   canStartPrivateHosts,
@@ -59,6 +60,7 @@ export class Machine {
    * network namespace.
    */
   readonly pid: number;
+  hasIPv6 = true;
   readonly #host: PrivateHost;
   readonly #programs: ChildProcess[] = [];
   readonly #pods: MachineOptions['pods'];
@@ -91,6 +93,10 @@ export class Machine {
     return runScript(this.#host, script);
   }
 
+  readonly writeRules = async (input: string): Promise<void> => {
+    await this.ask({ operation: 'nft', input });
+  };
+
   provideTunnel(name: string): Promise<void> {
     return provideTunnel(this.#host, name);
   }
@@ -98,6 +104,24 @@ export class Machine {
   /** Starts a program of the test's host in the machine's network. The caller must end it. */
   spawnInNetwork(program: string, words: readonly string[]): ChildProcess {
     return this.#host.spawnInNetwork(program, words);
+  }
+
+  /** Like `spawnInNetwork`, but returns the output. Rejects if the program fails. */
+  async runInNetwork(program: string, words: readonly string[], input = ''): Promise<string> {
+    const running = promisify(execFile)(enterProgram, [
+      '--target',
+      String(this.pid),
+      '--net',
+      program,
+      ...words,
+    ]);
+    running.child.stdin?.on('error', () => {}).end(input);
+    return (await running).stdout;
+  }
+
+  async disableIPv6(): Promise<void> {
+    await this.run('echo 1 >/proc/sys/net/ipv6/conf/all/disable_ipv6');
+    this.hasIPv6 = false;
   }
 
   /**

@@ -21,6 +21,8 @@ export interface ObservedTunnel {
   readonly tunnel: TunnelName;
   readonly key: NodeKey;
   readonly ranges: readonly NodeRange[];
+  /** False while IPv6 is switched off on this machine. Default: true. */
+  readonly hasIPv6?: boolean;
   readonly serviceRanges: readonly string[];
   /** The same as `serviceRanges`, or only the single addresses of Services (`service-networks.ts`). */
   readonly serviceNetworks: readonly string[];
@@ -41,7 +43,9 @@ export interface TunnelPlan {
  * so connections fail at once. If a new node gets the same range, its route replaces the old route.
  */
 export function planTunnel(observed: ObservedTunnel): TunnelPlan {
-  const { nodeName, tunnel, key, ranges, serviceRanges, serviceNetworks, nodes } = observed;
+  const { nodeName, tunnel, key, serviceRanges, serviceNetworks, nodes, hasIPv6 = true } = observed;
+  const isUsable = ({ family }: Pick<Range, 'family'>): boolean => hasIPv6 || family === 'ip';
+  const ranges = observed.ranges.filter(isUsable);
   const others = nodes.filter((node) => keyOf(node) !== nodeName);
   const inside = rangesIn([...nodes.flatMap(podRangesOf), ...serviceNetworks]);
   const peers = others
@@ -52,14 +56,16 @@ export function planTunnel(observed: ObservedTunnel): TunnelPlan {
     `link set ${tunnel} mtu ${mtuOf(observed, others, inside)} up`,
     // With this route, connections to a pod that does not exist fail at once. Otherwise, they would leave
     // through the default route.
-    ...rangesIn(own).map((range) => `route replace unreachable ${textOf(range)} metric 4096`),
+    ...rangesIn(own)
+      .filter(isUsable)
+      .map((range) => `route replace unreachable ${textOf(range)} metric 4096`),
     // The DNS server answers at the same address on every node.
     `address replace ${dnsListener} dev lo scope host`,
     // If another network uses the Service range too, delete the routes to the whole range and to deleted
     // Services: machines outside of the cluster may have these addresses.
-    ...rangesIn(serviceRanges.filter((range) => !serviceNetworks.includes(range))).map(
-      (range) => `route flush root ${textOf(range)} dev lo`,
-    ),
+    ...rangesIn(serviceRanges.filter((range) => !serviceNetworks.includes(range)))
+      .filter(isUsable)
+      .map((range) => `route flush root ${textOf(range)} dev lo`),
     ...ranges.flatMap(({ family, nodeAddress }) => {
       const through = (range: Range, link: string): readonly string[] =>
         range.family === family ? [`route replace ${textOf(range)} dev ${link} src ${nodeAddress}`] : [];

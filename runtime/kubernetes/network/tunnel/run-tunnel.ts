@@ -6,6 +6,7 @@ import { networkInterfaces } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
 import { keyAnnotation, machineInterfaces, type TunnelName } from '../../../base/cluster-network.ts';
 import { openNodeKey } from '../../../base/files/tunnel-key.ts';
+import { hasIPv6 } from '../../../base/has-ipv6.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { repeat } from '../../../base/repeat.ts';
 import { stringAt } from '../../api/objects/read-path.ts';
@@ -31,7 +32,8 @@ const addressesMilliseconds = 5_000;
 const repairMilliseconds = 60_000;
 const peers = 'peers';
 
-export function runTunnel(options: TunnelOptions): void {
+/** Returns a function that writes everything again. */
+export function runTunnel(options: TunnelOptions): () => void {
   const { tunnel, informers, services, ask, clock, log, signal } = options;
   const nodes = informers.of(resources.nodes);
   const key = openNodeKey(options.keyFile);
@@ -48,6 +50,7 @@ export function runTunnel(options: TunnelOptions): void {
     await Promise.all([nodes.synced, services.synced]);
     const interfaces = (options.interfaces ?? networkInterfaces)();
     const seen = {
+      hasIPv6: (options.hasIPv6 ?? hasIPv6)(),
       serviceNetworks: serviceNetworks(options),
       ownAddresses: ownAddresses(interfaces),
       links: (options.links ?? readLinks)(Object.keys(interfaces)),
@@ -76,6 +79,10 @@ export function runTunnel(options: TunnelOptions): void {
   });
   nodes.listen(() => queue.add(peers));
   void repeat({ clock, signal, everyMilliseconds: addressesMilliseconds }, () => queue.add(peers));
+  return () => {
+    written = { ...written, settings: '' };
+    queue.add(peers);
+  };
 }
 
 /** Has a queue of its own, because writes fail or hang without a quorum, and the tunnel must not wait. */

@@ -4,6 +4,7 @@ import { existsSync, mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { ipv6Ranges } from '../../../base/cluster-network.ts';
 import { readTextIfPresent, writeFileDurably } from '../../../base/files/durable.ts';
+import { hasIPv6 } from '../../../base/has-ipv6.ts';
 import type { AskHelper } from '../../../base/helper.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { resources } from '../../client/object-ref.ts';
@@ -21,7 +22,7 @@ export function hasPodNetwork(directory: string): boolean {
 
 /**
  * Rejects if the cluster's leader has not yet assigned a pod address range to this node.
- * @returns the ranges, one for each IP family
+ * @returns the ranges, one for each IP family that this machine has
  */
 export async function preparePodNetwork(
   api: ApiClient,
@@ -30,7 +31,8 @@ export async function preparePodNetwork(
   ask: AskHelper,
 ): Promise<readonly string[]> {
   const node = await api.get({ ...resources.nodes, namespace: '', name: nodeName });
-  const ranges = (node.spec?.podCIDRs ?? []).map((pods) => ({ pods, node: firstAddress(pods) }));
+  const usable = (node.spec?.podCIDRs ?? []).filter((pods) => !pods.includes(':') || hasIPv6());
+  const ranges = usable.map((pods) => ({ pods, node: firstAddress(pods) }));
   if (ranges.length === 0) throw new Error('this node has no addresses for its pods yet');
   const lines = ranges.map(({ node: address }) => `address replace ${address} dev lo`);
   // With this scope, the kernel does not choose the ingress's address for other programs' connections.

@@ -1,4 +1,5 @@
 /** Reads the counters of network links. */
+import { isClusterLink, tunnelNames } from '../../../base/cluster-network.ts';
 import { linkOf } from '../../network/policies/peers.ts';
 import { rowsOf, type SystemFiles } from './system-files.ts';
 
@@ -32,7 +33,7 @@ export function readLinks({ read }: SystemFiles): Links {
     transmit: trafficOf(counts.slice(8)),
   }));
   return {
-    ofMachine: all.filter(({ name }) => !/^pod[0-9a-f]{11}$/.test(name)),
+    ofMachine: all.filter(({ name }) => name === tunnelNames.current || !isClusterLink(name)),
     // The agent cannot enter a pod's network. But the pod receives what the node's end of its link transmits.
     ofPod: (sandboxId) => {
       const peer = linkOf(sandboxId);

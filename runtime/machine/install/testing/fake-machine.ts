@@ -25,6 +25,7 @@ export interface FakeMachine extends Machine {
 export interface FakeOptions {
   readonly isRoot?: boolean;
   readonly memoryBytes?: number;
+  readonly networks?: readonly string[];
   /** The answers of programs, by the start of the command line. Default: success without output. */
   readonly answers?: Readonly<Record<string, Partial<ProgramResult>>>;
 }
@@ -50,15 +51,21 @@ export function fakeMachine(t: Test, options: FakeOptions = {}): FakeMachine {
     }
     return { status: 0, output: '', ...answer };
   };
-  const { isRoot = true, memoryBytes = 2e9 } = options;
-  const machine = machineAt(root, { run, isRoot, memoryBytes, architecture: 'x64' });
+  const { isRoot = true, memoryBytes = 2e9, networks = [] } = options;
+  const machine = machineAt(root, {
+    run,
+    networks: () => networks,
+    isRoot,
+    memoryBytes,
+    architecture: 'x64',
+  });
   const write = (file: string, text: string): void => {
     mkdirSync(path.dirname(machine.at(file)), { recursive: true });
     writeFileSync(machine.at(file), text);
   };
-  for (const directory of ['run/systemd/system', 'etc/systemd/system', 'var/lib', 'usr/bin'])
+  for (const directory of ['run/systemd/system', 'etc/systemd/system', 'var/lib', 'usr/bin', 'usr/local'])
     mkdirSync(path.join(root, directory), { recursive: true });
-  write('/sys/fs/cgroup/cgroup.controllers', 'cpu memory\n');
+  write('/sys/fs/cgroup/cgroup.controllers', 'cpu memory pids\n');
   write(mountList, '');
   return { ...machine, commands, write, list: () => listBelow(root, '/') };
 }

@@ -2,6 +2,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <sched.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -11,26 +12,7 @@
 #include "link.h"
 #include "netlink.h"
 #include "plugin.h"
-
-/*
- * Switches on forwarding in the node's kernel. Writes the sysctl only if forwarding is off, because a write
- * affects every interface.
- */
-static bool allow_forwarding(int family, struct problem *problem) {
-  const char *path =
-      family == AF_INET ? "/proc/sys/net/ipv4/ip_forward" : "/proc/sys/net/ipv6/conf/all/forwarding";
-  char value = '0';
-  int file = open(path, O_RDONLY | O_CLOEXEC);
-  bool is_allowed = file >= 0 && read(file, &value, 1) == 1 && value != '0';
-  if (file >= 0) close(file);
-  if (is_allowed) return true;
-  file = open(path, O_WRONLY | O_CLOEXEC);
-  is_allowed = file >= 0 && write(file, "1", 1) == 1;
-  int error = errno;
-  if (file >= 0) close(file);
-  return is_allowed ||
-         fail(problem, CNI_INPUT_OUTPUT, "%s must be 1, and cannot be written: %s", path, strerror(error));
-}
+#include "sysctls.h"
 
 static bool is_connected(const char *owner, void *node) {
   return find_interface(*(int *)node, link_names_of(owner).node_interface).index != 0;
@@ -79,9 +61,11 @@ static bool add(const struct call *call, struct problem *problem) {
   struct network network;
   int node, pod;
   if (!read_network(call->configuration, &network, problem)) return false;
+  drop_disabled_range(&network);
   for (int index = 0; index < network.range_count; index += 1) {
     if (!allow_forwarding(network.ranges[index].family, problem)) return false;
   }
+  const int own_namespace = open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC);
   if (!open_sockets(call, &node, &pod, problem)) return false;
   /*
    * Hold the lock until the link exists. This lets other processes safely treat an address without a link as
@@ -98,6 +82,7 @@ static bool add(const struct call *call, struct problem *problem) {
     release_addresses(addresses, call->owner, &ignored);
     return false;
   }
+  if (setns(own_namespace, CLONE_NEWNET) == 0) ignore_routers(link_names_of(call->owner).node_interface);
   write_addresses(call, &network, number);
   return true;
 }
@@ -105,8 +90,9 @@ static bool add(const struct call *call, struct problem *problem) {
 static bool check(const struct call *call, struct problem *problem) {
   struct network network;
   int node, pod;
-  if (!read_network(call->configuration, &network, problem) || !open_sockets(call, &node, &pod, problem))
-    return false;
+  if (!read_network(call->configuration, &network, problem)) return false;
+  drop_disabled_range(&network);
+  if (!open_sockets(call, &node, &pod, problem)) return false;
   int addresses = lock_addresses(problem);
   if (addresses < 0) return false;
   unsigned number = find_number(addresses, &network, call->owner);

@@ -43,6 +43,8 @@ static const struct operation operations[] = {
     {"freezeCgroups", freeze_cgroups, {{"input", TEXT}, {"seconds", ID}}},
     {"ip", run_ip, {{"input", TEXT}}},
     {"nft", run_nft, {{"input", TEXT}}},
+    {"listTables", list_tables},
+    {"probePath", probe_path, {{"input", TEXT}, {"port", PORT}}},
     {"wg", run_wg, {{"interface", TEXT}, {"input", TEXT}}},
     {"attachFile", attach_file, {{"path", PATH}, {"sizeBytes", SIZE}, {"loop", ID}}},
     {"detachFile", detach_file, {{"loop", ID}}},

@@ -46,6 +46,8 @@ bool remove_cgroup(json_t *request, struct problem *problem);
 bool freeze_cgroups(json_t *request, struct problem *problem);
 bool run_ip(json_t *request, struct problem *problem);
 bool run_nft(json_t *request, struct problem *problem);
+bool list_tables(json_t *request, struct problem *problem);
+bool probe_path(json_t *request, struct problem *problem);
 bool run_wg(json_t *request, struct problem *problem);
 bool attach_file(json_t *request, struct problem *problem);
 bool detach_file(json_t *request, struct problem *problem);

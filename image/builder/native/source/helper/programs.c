@@ -110,7 +110,7 @@ static bool check_ip_lines(const char *text, struct problem *problem) {
 
 bool run_ip(json_t *request, struct problem *problem) {
   static char *const arguments[] = {"ip", "-batch", "-", NULL};
-  static const struct program ip = {"ip", {"/usr/bin/ip", "/usr/sbin/ip", INSTALLED "ip"}, arguments};
+  static const struct program ip = {"ip", {INSTALLED "ip", "/usr/bin/ip", "/usr/sbin/ip"}, arguments};
   const char *text = string_field(request, "input");
   return check_ip_lines(text, problem) && run_program(&ip, text, problem);
 }
@@ -122,7 +122,7 @@ bool run_wg(json_t *request, struct problem *problem) {
   if (!is_legacy && strcmp(name, "trivet0") != 0)
     return fail(problem, EINVAL, "wg: \"interface\" must be trivet0 or wg0");
   char *const arguments[] = {"wg", "syncconf", is_legacy ? "wg0" : "trivet0", "/dev/stdin", NULL};
-  const struct program wg = {"wg", {"/usr/bin/wg", "/usr/sbin/wg", INSTALLED "wg"}, arguments};
+  const struct program wg = {"wg", {INSTALLED "wg", "/usr/bin/wg", "/usr/sbin/wg"}, arguments};
   return run_program(&wg, string_field(request, "input"), problem);
 }
 
@@ -141,6 +141,7 @@ static bool check_nft_text(const char *text, struct problem *problem) {
 
 bool run_nft(json_t *request, struct problem *problem) {
   static char *const arguments[] = {"nft", "-f", "-", NULL};
+  /* The host's own `nft` comes first: versions before 1.1.2 crash on the sets that later ones create. */
   static const struct program nft = {"nft", {"/usr/sbin/nft", "/usr/bin/nft", INSTALLED "nft"}, arguments};
   const char *text = string_field(request, "input");
   return check_nft_text(text, problem) && run_program(&nft, text, problem);

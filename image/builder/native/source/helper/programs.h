@@ -4,10 +4,7 @@
 
 struct program {
   const char *name;
-  /*
-   * The first two paths are both needed, because Debian has moved some programs to another directory.
-   * `trivet install` uses the third.
-   */
+  /* The first path that exists is used. */
   const char *paths[3];
   char *const *arguments;
   /* A program for disks has no time limit, and also gets CAP_SYS_ADMIN. */

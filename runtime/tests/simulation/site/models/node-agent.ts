@@ -48,6 +48,8 @@ export function startNode({ server, clock, log }: NodeOptions) {
   });
   return {
     network: Promise.resolve({
+      // The models have no firewall.
+      tables: { keep: () => async () => {} },
       nodeName: name,
       informers,
       ask,

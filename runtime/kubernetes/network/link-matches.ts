@@ -1,0 +1,19 @@
+/**
+ * Conditions for `nft` on the link of a packet. They use no sets with wildcards, because nft 1.0.6 lists
+ * those in a form that it cannot load again. Pure.
+ */
+
+/** Podman's bridges begin like the links of pods. */
+const [pods, podman] = ['"pod*"', '"podm*"'];
+
+export const fromPod = `iifname ${pods} iifname != ${podman}`;
+export const toPod = `oifname ${pods} oifname != ${podman}`;
+
+/**
+ * Returns rules with this ending for all packets that come from no pod, and not from this node or the tunnel.
+ */
+export function forOutside(tunnel: string, ending: string): string {
+  return [`iifname != ${pods} iifname != { "lo", "${tunnel}" }`, `iifname ${podman}`]
+    .map((match) => `${match} ${ending}`)
+    .join('\n    ');
+}
