@@ -51,7 +51,7 @@ export function recipeNames(): readonly string[] {
   return globSync('recipes/*.yaml')
     .sort()
     .map((file) => path.basename(file, '.yaml'))
-    .filter((name) => name !== 'raspberry-pi-5');
+    .filter((name) => name !== 'raspberry-pi-5' && name !== 'linux');
 }
 
 /** Runs the command. If it throws, prints one message and sets the exit code. */

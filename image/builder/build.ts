@@ -6,6 +6,7 @@
 import path from 'node:path';
 import { type ExtraFormat, extraFormats } from '../../runtime/base/formats/names.ts';
 import { type ArchitectureName, architectureOf } from '../base/architecture.ts';
+import { BuildError } from '../base/build-error.ts';
 import { openCache } from '../base/cache/cache.ts';
 import { sweepCache } from '../base/cache/sweep.ts';
 import { temporaryDirectory } from '../base/cache/temporary.ts';
@@ -18,6 +19,7 @@ import { resolveApplication } from './application/resolve-application.ts';
 import { buildExecutable, type Executable } from './binary/binary.ts';
 import type { Toolchain } from './binary/static/toolchain.ts';
 import { checkFormats } from './disk/plan-formats.ts';
+import { buildPackage, type PackageReport } from './linux-package/build-package.ts';
 import { makeParts } from './make-parts.ts';
 import { exportInputs, importInputs } from './packages/export.ts';
 import { devicePackages, provideInputs } from './packages/inputs.ts';
@@ -71,7 +73,7 @@ const openMachineWarning =
   'data.encrypt protects a disk only outside of its machine: inside the machine, the TPM gives the key to any system that Secure Boot allows. So switch Secure Boot on, and sign with your own keys';
 
 /** Builds the image into `outputDirectory` and replaces the files of an earlier build. */
-export async function buildImage(options: BuildOptions): Promise<BuildReport> {
+export async function buildImage(options: BuildOptions): Promise<BuildReport | PackageReport> {
   const { progress, recipeFile, lockFile, offline } = options;
   const cache = openCache();
   const say = (text: string): void => progress.warn(text);
@@ -105,13 +107,27 @@ export async function buildImage(options: BuildOptions): Promise<BuildReport> {
   }
   const plan = planImage(parsed, builderVersion, options.architecture);
   const chosenFormats = options.formats ?? extraFormats.filter((name) => formats.includes(name));
+  const isPackage = plan.target.name === 'linux';
+  if (isPackage && chosenFormats.length > 0)
+    throw new BuildError(
+      'usage',
+      '--format is for disk images: leave it out. A package is always written as .run, .deb and .rpm.',
+    );
   checkFormats(chosenFormats, plan, parsed.recipe.sizes.disk);
   await sweepCache(cache);
   await using jobs = new SideJobs();
   let compiling: Promise<Executable> | undefined;
   const compile = (toolchain: Toolchain): Promise<Executable> => {
     compiling ??= jobs.add(
-      buildExecutable({ checkout, architecture, version: plan.version, cache, toolchain, offline }),
+      buildExecutable({
+        checkout,
+        architecture,
+        version: plan.version,
+        cache,
+        toolchain,
+        offline,
+        withInstaller: isPackage,
+      }),
     );
     return compiling;
   };
@@ -129,30 +145,19 @@ export async function buildImage(options: BuildOptions): Promise<BuildReport> {
     );
   await using work = await temporaryDirectory(cache, 'building');
   const { directory: workDirectory } = work;
-  const parts = await makeParts(
-    {
-      plan,
-      recipeDirectory: path.dirname(recipeFile),
-      signer,
-      inputs,
-      cache,
-      progress,
-      workDirectory,
-    },
-    compile(inputs.toolchain),
-  );
-  return await publishImage({
+  const common = { plan, signer, cache, progress, workDirectory, recipeDirectory: path.dirname(recipeFile) };
+  const output = {
+    ...common,
     parsed,
     recipeFile,
-    plan,
-    signer,
     inputs: { ...inputs, lock: { ...inputs.lock, ...pins } },
-    parts,
-    cache,
-    progress,
-    workDirectory,
     outputDirectory: options.outputDirectory,
     isQuick: options.isQuick ?? false,
+  };
+  if (isPackage) return await buildPackage(output, compile(inputs.toolchain));
+  return await publishImage({
+    ...output,
+    parts: await makeParts({ ...common, inputs }, compile(inputs.toolchain)),
     formats: [
       ...chosenFormats,
       // A rebuild for verification has no key to sign an installer.

@@ -13,6 +13,7 @@ import { addonPrograms } from './containers/addon-programs.ts';
 import { fitsSlot } from './disk/partitions.ts';
 import { planImage } from './plan/plan.ts';
 import { readRecipe } from './recipe/parse.ts';
+import type { BuildReport } from './report.ts';
 
 t.setTimeout(7_200_000);
 
@@ -33,14 +34,14 @@ async function build(t: Test, recipeFile: string, architecture: ArchitectureName
   const lines: string[] = [];
   const progress = new Progress((line) => lines.push(line));
   const defaults = { lockFile: null, offline: false, keysDirectory: null, formats: [] };
-  const { files, sizesBytes } = await buildImage({
+  const { files, sizesBytes } = (await buildImage({
     isQuick: true,
     ...defaults,
     recipeFile,
     architecture,
     outputDirectory,
     progress,
-  });
+  })) as BuildReport;
   t.comment(JSON.stringify(sizesBytes));
   const contents = readFileSync(path.join(outputDirectory, files.files), 'utf8');
   for (const program of addonPrograms.flatMap(({ programs }) => programs))

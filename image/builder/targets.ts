@@ -38,7 +38,7 @@ export interface Target {
   defaultSizes(architecture: Architecture): { readonly esp: number; readonly slot: number };
 }
 
-export type TargetName = 'cloud' | 'generic' | 'raspberry-pi' | 'raspberry-pi-5';
+export type TargetName = 'cloud' | 'generic' | 'raspberry-pi' | 'raspberry-pi-5' | 'linux';
 /** With `pi-firmware`, the firmware of a Raspberry Pi 5 starts the kernel without a boot loader. */
 export type BootChain = 'systemd-boot' | 'u-boot' | 'pi-firmware';
 /** `cloud` is Debian's small kernel for virtual machines, `full` has every driver. */
@@ -113,6 +113,21 @@ const table: Readonly<Record<TargetName, Target>> = {
     kernelWords: [],
     // Each slot has its kernel twice: in the kernel image, and unpacked.
     defaultSizes: () => ({ esp: 384, slot: 256 }),
+  },
+  // A package has no kernel and no partitions. Its slots are files, with systemd-boot's counters.
+  linux: {
+    name: 'linux',
+    architectures: ['x86_64', 'arm64'],
+    bootChain: 'systemd-boot',
+    kernelFlavour: 'cloud',
+    components: [],
+    hasWifi: false,
+    hasTpm: false,
+    bootPackages: [],
+    bootPartitionType: efiSystemPartition,
+    consoles: () => [],
+    kernelWords: [],
+    defaultSizes: () => ({ esp: 0, slot: 0 }),
   },
 };
 

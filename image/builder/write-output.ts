@@ -171,7 +171,7 @@ async function writeDocuments(options: PublishOptions, files: Files, sha256: Dig
         ? []
         : await readPackageFacts(options.cache, packagesBeyond(extra, base), inputs.extraTree)),
     ];
-    const inImages = await readImageFacts(options);
+    const inImages = await readImageFacts(options, parts.images);
     const recipeFiles = plan.files.map((file) => file.path);
     const packed = packedPrograms(inputs.packageTree);
     const records = await recordFiles({ tree: parts.tree, packages, recipeFiles, packed });
@@ -188,35 +188,47 @@ async function writeDocuments(options: PublishOptions, files: Files, sha256: Dig
         notices: parts.binary.notices.components,
         sourceDateEpoch: plan.sourceDateEpoch,
       },
-      [...records, ...(await imageRecords(parts))],
+      [...records, ...(await imageRecords(parts.images))],
     );
   });
   await copyFile(parts.kernelFile, at(files.kernel));
   await copyFile(parts.initrdFile, at(files.initrd));
   await writeFile(at(files.cmdline), `${parts.commandLine}\n`);
-  const lock = { ...inputs.lock, node: parts.binary.nodeVersion, kernel: parts.modules.kernelVersion };
-  await writeFile(at(files.lock), `${JSON.stringify(lock, null, 2)}\n`);
-  await writeFile(at(files.recipe), formatResolvedRecipe(options.parsed, plan));
+  await writeSources(options, files, { node: parts.binary.nodeVersion, kernel: parts.modules.kernelVersion });
+}
+
+/** Writes the files with which the build can be repeated. */
+export async function writeSources(
+  { plan, parsed, inputs, outputDirectory }: Omit<PublishOptions, 'parts' | 'formats'>,
+  files: Pick<Files, 'lock' | 'recipe'>,
+  versions: { readonly node: string; readonly kernel: string },
+): Promise<void> {
+  const at = (name: string): string => path.join(outputDirectory, name);
+  await writeFile(at(files.lock), `${JSON.stringify({ ...inputs.lock, ...versions }, null, 2)}\n`);
+  await writeFile(at(files.recipe), formatResolvedRecipe(parsed, plan));
   // An engine does not build the same bytes twice, so the recipe beside the image names its result.
   for (const { build, archive } of plan.images)
     if (build && archive) await copyFile(archive, at(path.basename(archive)));
 }
 
 /** Describes the packages that are used only in container images. */
-async function readImageFacts({ cache, inputs: { lock }, parts }: PublishOptions): Promise<PackageFacts[]> {
+export async function readImageFacts(
+  { cache, inputs: { lock } }: Pick<PublishOptions, 'cache' | 'inputs'>,
+  images: ImageParts['images'],
+): Promise<PackageFacts[]> {
   const known = [...lock.base, ...lock.extra];
   const facts: PackageFacts[] = [];
   for (const { name, packages } of lock.images) {
     const own = packagesBeyond(packages, known);
     // The lock file also names the packages of addons that were left out.
-    if (own.length === 0 || !parts.images.some((image) => image.name === name)) continue;
+    if (own.length === 0 || !images.some((image) => image.name === name)) continue;
     facts.push(...(await readPackageFacts(cache, own, await unpackPackages(cache, packages, 'image-trees'))));
     known.push(...own);
   }
   return facts;
 }
 
-async function imageRecords({ images }: ImageParts): Promise<readonly FileRecord[]> {
+export async function imageRecords(images: ImageParts['images']): Promise<readonly FileRecord[]> {
   const records: FileRecord[] = [];
   for (const [index, { archive, directory }] of archivesOf(images).entries())
     records.push(...(await recordImageFiles(archive, directory, images[index]!.reference)));
@@ -224,22 +236,12 @@ async function imageRecords({ images }: ImageParts): Promise<readonly FileRecord
 }
 
 async function reportOf(options: PublishOptions, files: Files, sha256: Digests): Promise<BuildReport> {
-  const { plan, parts, inputs, recipeFile, progress, formats } = options;
+  const { plan, parts, inputs, progress, formats } = options;
   const sizeOf = async (file: string): Promise<number> => (await stat(file)).size;
   const published = (name: string): Promise<number> => sizeOf(path.join(options.outputDirectory, name));
   return {
-    format: 1,
-    name: plan.name,
-    version: plan.version,
-    architecture: plan.architecture.name,
+    ...(await describeBuild(options)),
     files,
-    keys: options.signer.kind,
-    operators: (options.parsed.recipe.operators ?? []).map(({ name, key }) => {
-      return { name, fingerprint: operatorFingerprint(key) };
-    }),
-    updates: updatesOf(options),
-    recipe: { name: path.basename(recipeFile), sha256: await sha256OfFile(recipeFile) },
-    commit: commitOf(checkout),
     rootHash: parts.root.rootHash,
     sha256,
     sizesBytes: {
@@ -262,7 +264,25 @@ async function reportOf(options: PublishOptions, files: Files, sha256: Digests):
   };
 }
 
-function updatesOf({ plan, signer }: PublishOptions): BuildReport['updates'] {
+/** Returns the fields that the reports of images and of packages share. */
+export async function describeBuild(options: Omit<PublishOptions, 'parts' | 'formats'>) {
+  const { plan, recipeFile } = options;
+  return {
+    format: 1 as const,
+    name: plan.name,
+    version: plan.version,
+    architecture: plan.architecture.name,
+    keys: options.signer.kind,
+    operators: (options.parsed.recipe.operators ?? []).map(({ name, key }) => {
+      return { name, fingerprint: operatorFingerprint(key) };
+    }),
+    updates: updatesOf(options),
+    recipe: { name: path.basename(recipeFile), sha256: await sha256OfFile(recipeFile) },
+    commit: commitOf(checkout),
+  };
+}
+
+function updatesOf({ plan, signer }: Pick<PublishOptions, 'plan' | 'signer'>): BuildReport['updates'] {
   const { source, channel } = plan.updates;
   if (source === null || signer.updateRoot === undefined) return null;
   return { source, channel, root: digestOfRoot(signer.updateRoot) };

@@ -8,6 +8,7 @@ import { BuildError } from '../base/build-error.ts';
 import { openCache } from '../base/cache/cache.ts';
 import { Progress } from '../base/progress.ts';
 import { buildImage } from '../builder/build.ts';
+import { formatPackageReport } from '../builder/linux-package/build-package.ts';
 import { findRecipe } from '../builder/recipe/find-recipe.ts';
 import { readRecipe } from '../builder/recipe/parse.ts';
 import { type BuildReport, formatReport } from '../builder/report.ts';
@@ -65,10 +66,14 @@ export async function buildCommand(words: BuildCommandOptions): Promise<void> {
       isQuick: options.quick,
       progress,
     });
-    process.stdout.write(
-      options.json ? `${JSON.stringify(report, null, 2)}\n` : formatReport(report, directory),
-    );
-    if (!options.json) process.stderr.write(suggestNext(directory, report.files));
+    if (options.json) process.stdout.write(`${JSON.stringify(report, null, 2)}\n`);
+    else if ('slot' in report) {
+      process.stdout.write(formatReport(report, directory));
+      process.stderr.write(suggestNext(directory, report.files));
+    } else {
+      process.stdout.write(formatPackageReport(report, directory));
+      process.stderr.write(`\nOn the machine:  sudo ./${report.files.run} install\n`);
+    }
   }
 }
 

@@ -9,7 +9,7 @@
 #   sh image/dev/prepare.sh demo       like `machines`, and Debian's kubectl to send requests
 #   sh image/dev/prepare.sh tests      like `demo`, and the programs with which tests compare our results, such as
 #                                       Debian's etcd and readelf. Also the tools to run programs for arm64.
-#   sh image/dev/prepare.sh long       like `tests`, and Chromium with a font, debootstrap, faketime and Jansson
+#   sh image/dev/prepare.sh long       like `tests`, and Chromium with a font, debootstrap, mmdebstrap, faketime and Jansson
 #   sh image/dev/prepare.sh datastore  to build images, and Debian's etcd and etcdctl
 #
 # With `x86_64` as a second word, the emulator and firmware for arm64 are left out.
@@ -55,7 +55,7 @@ host_packages() {
 	[ "$machines" = no ] || tools="$tools $machine_tools"
 	[ "$arm" = no ] || tools="$tools qemu-system-aarch64=qemu-system-arm"
 	[ "$tests" = no ] || tools="$tools $test_tools"
-	[ "$job" != long ] || tools="$tools chromium=chromium debootstrap=debootstrap faketime=faketime"
+	[ "$job" != long ] || tools="$tools chromium=chromium debootstrap=debootstrap mmdebstrap=mmdebstrap faketime=faketime"
 	# shellcheck disable=SC2086 # lists of words
 	missing=$(missing_packages $tools)
 	missing=${missing% }

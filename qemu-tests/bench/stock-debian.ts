@@ -8,10 +8,8 @@
 import { spawnSync } from 'node:child_process';
 import { cp, mkdir, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { zstdCompressSync } from 'node:zlib';
 import { architectureOf } from '../../image/base/architecture.ts';
 import { type Cache, openCache } from '../../image/base/cache/cache.ts';
-import { type CpioEntry, encodeCpio } from '../../image/base/formats/cpio/cpio.ts';
 import { buildEsp } from '../../image/builder/boot/esp.ts';
 import { uefiFiles } from '../../image/builder/boot/uefi.ts';
 import { buildUki } from '../../image/builder/boot/uki.ts';
@@ -21,12 +19,7 @@ import { fetchPackages } from '../../image/builder/packages/fetch.ts';
 import { resolvePackages } from '../../image/builder/packages/resolve.ts';
 import { unpackPackages } from '../../image/builder/packages/unpack.ts';
 import { derivedUuid } from '../../image/builder/plan/plan.ts';
-import {
-  type KernelModules,
-  kernelVersionOf,
-  moduleDirectory,
-  selectModules,
-} from '../../image/builder/root/modules.ts';
+import { kernelVersionOf } from '../../image/builder/root/modules.ts';
 import { developmentKeys } from '../../image/builder/signing/development-keys.ts';
 import { signerOf } from '../../image/builder/signing/signer.ts';
 import { targetOf } from '../../image/builder/targets.ts';
@@ -34,6 +27,7 @@ import { runTool, type Tools, toolPackages } from '../../image/builder/tools/too
 import type { BootImage } from '../../image/local/qemu/machine/image.ts';
 import { backupSectors } from '../../runtime/base/formats/gpt/gpt.ts';
 import { sectorSize } from '../../runtime/base/formats/gpt/layout.ts';
+import { makeInitrd } from './stock-initrd.ts';
 
 /**
  * The packages of a cloud's image, and Debian's essential packages. The essential ones must be named, because
@@ -99,8 +93,6 @@ const commandLine =
 /** Large enough for the boot loader and a kernel image. */
 const espBytes = 96 * 1024 ** 2;
 const rootBytes = 1536 * 1024 ** 2;
-/** The modules that are needed to mount an ext4 root. systemd loads the others. */
-const initrdModules = ['virtio_blk', 'crc32c_generic', 'ext4'];
 const stockFile = (name: string): URL => new URL(`stock/${name}`, import.meta.url);
 
 /** Matches the line on the console that the system prints when it is up. */
@@ -131,9 +123,8 @@ export async function makeStockDebian(
   const rootImage = path.join(directory, 'root.ext4');
   await writeFile(rootImage, '');
   makeFileSystem(root, rootImage);
-  const modules = await selectModules(cache, tools, tree, initrdModules);
   const kernel = await readFile(path.join(tree, 'boot', `vmlinuz-${kernelVersion}`));
-  const initrd = zstdCompressSync(await makeInitrd(tree, modules));
+  const initrd = await makeInitrd(tools, tree, '/dev/vda2');
   const direct = {
     kernelFile: path.join(directory, 'kernel'),
     initrdFile: path.join(directory, 'initrd'),
@@ -254,31 +245,6 @@ function makeFileSystem(root: string, output: string): void {
   const words = ['-q', '-t', 'ext4', '-L', 'root', '-d', root, output, `${rootBytes / 1024}k`];
   if (process.getuid?.() === 0) runProgram('mke2fs', words);
   else runProgram('unshare', ['--map-root-user', 'mke2fs', ...words]);
-}
-
-async function makeInitrd(tree: string, modules: KernelModules): Promise<Uint8Array> {
-  const order = [
-    ...new Set(
-      initrdModules.flatMap((name) => {
-        const file = modules.pathOf(name);
-        return file === undefined ? [] : [...(modules.dependencies.get(file) ?? []), file];
-      }),
-    ),
-  ];
-  const directories = ['dev', 'modules', 'sysroot', 'usr', 'usr/bin'];
-  const entries: CpioEntry[] = directories.map((name) => ({ kind: 'directory', name }));
-  entries.push({ kind: 'character', name: 'dev/console', major: 5, minor: 1 });
-  const put = async (name: string, source: string | URL, executable: boolean): Promise<void> =>
-    void entries.push({ kind: 'file', name, executable, data: await readFile(source) });
-  await put('init', stockFile('init'), true);
-  await put('usr/bin/busybox', path.join(tree, 'usr/bin/busybox'), true);
-  for (const name of ['sh', 'insmod', 'mount', 'switch_root', 'usleep'])
-    entries.push({ kind: 'link', name: `usr/bin/${name}`, target: 'busybox' });
-  const source = moduleDirectory(modules.tree, modules.kernelVersion);
-  for (const file of order) await put(`modules/${path.basename(file)}`, path.join(source, file), false);
-  const list = order.map((file) => `${path.basename(file)}\n`).join('');
-  entries.push({ kind: 'file', name: 'modules/order', executable: false, data: Buffer.from(list) });
-  return encodeCpio(entries, 1);
 }
 
 /** @returns the size of the disk in bytes. */

@@ -30,6 +30,8 @@ const rotatingFiles = {
     'one-machine/local-cluster',
     'disk-formats',
     'installer-arm64',
+    'hosts/arm64',
+    'hosts/other-systems',
     'one-machine/raspberry-pi-5',
   ],
   // The gate opens the stored data of these versions, with their executables as processes.

@@ -13,7 +13,7 @@ import { version } from '../base/version.ts';
 import { installedAddonUnits } from '../components/needs.ts';
 import { checkPartialConfig } from '../config/partial.ts';
 import { sampleRules } from '../kubernetes/network/sample-rules.ts';
-import { checkEngine, chooseEngine, withPrograms } from '../machine/install/engine.ts';
+import { checkEngine, chooseEngine, type EngineSource, withPrograms } from '../machine/install/engine.ts';
 import type { FirewallMode, FirewallNeeds } from '../machine/install/firewall/entries.ts';
 import { firewallFiles, readNeeds, saveNeeds } from '../machine/install/firewall/firewall-files.ts';
 import { removeFirewallEntries, updateFirewall } from '../machine/install/firewall/update-firewall.ts';
@@ -21,6 +21,7 @@ import type { HostNeeds } from '../machine/install/host-units.ts';
 import type { Machine } from '../machine/install/machine.ts';
 import { readConfigFacts, writeConfig } from '../machine/install/machine-config.ts';
 import { type MachineFacts, observeMachine } from '../machine/install/observe-machine.ts';
+import { versionNames } from '../machine/install/package/layout.ts';
 import { readPackedFiles } from '../machine/install/packed-files.ts';
 import { installPaths } from '../machine/install/paths.ts';
 import { planFiles } from '../machine/install/plan-files.ts';
@@ -28,8 +29,9 @@ import { readRecord } from '../machine/install/record.ts';
 import { thisMachine } from '../machine/install/this-machine.ts';
 import { tryKernel } from '../machine/install/try-kernel.ts';
 import { validateMachine } from '../machine/install/validate-machine.ts';
-import { startUnits, writeInstallation } from '../machine/install/write-installation.ts';
+import { startUnits, writeInstallation, writePackageChoices } from '../machine/install/write-installation.ts';
 import { ask, canAsk } from './ask-person.ts';
+import { openPackage } from './install-package.ts';
 import { askToJoin, readParams } from './join.ts';
 import { CommandError, usageError } from './words/command-error.ts';
 
@@ -52,7 +54,7 @@ export interface InstallOptions {
   readonly engine: string | undefined;
   /** Default: as before, or `all` for a new installation. */
   readonly firewall: FirewallMode | undefined;
-  /** How long to wait until the machine is a member, in seconds. */
+  /** How long to wait until the machine is a member, in seconds. 0 does not wait. */
   readonly timeout: number;
   /** Never ask. */
   readonly yes: boolean;
@@ -67,17 +69,25 @@ export async function installCommand(given: InstallOptions): Promise<void> {
   const packed = readPackedFiles();
   if (packed === null)
     throw new CommandError(
-      'This program has no files for an installation. Build the executable with "trivet binary", copy it to the machine, and run it there.',
+      'This program has no files for an installation. Build a package with "trivet build linux", copy it to the machine, and run it there.',
     );
   const facts = observeMachine(machine);
   // Check the machine before the person has to answer questions.
   refuse(validateMachine(facts, { ports: [], containers: false, hasEngine: true }).refusals);
-  const options = await completeOptions(given, existsSync(machine.at(installPaths.config)));
-  const config = chooseConfig(options);
-  const settings = readConfigFacts(config ?? readFileSync(machine.at(installPaths.config), 'utf8'));
+  const say = (line: string): void => void process.stderr.write(`${line}\n`);
+  using opened = await openPackage(machine, say);
+  if (opened !== null && given.engine !== undefined)
+    throw usageError('A package has its own container engine: leave --engine out.');
+  const hasFile = existsSync(machine.at(installPaths.config));
+  const recipeHasCluster = readConfigFacts('', opened?.recipeConfig).hasCluster;
+  const options = await completeOptions(given, { hasFile, recipeHasCluster });
+  const config = chooseConfig(options, hasFile);
+  const text = config ?? readFileSync(machine.at(installPaths.config), 'utf8');
+  const settings = readConfigFacts(text, opened?.recipeConfig);
   const isUpgrade = existsSync(machine.at(installPaths.record));
   const isJoining = options.token !== undefined;
-  const hasEngine = options.engine !== undefined || existsSync(machine.at(installPaths.engine));
+  const hasEngine =
+    opened !== null || options.engine !== undefined || existsSync(machine.at(installPaths.engine));
   const { refusals, withoutContainers, hints } = validateMachine(facts, {
     ...settings,
     hasEngine,
@@ -86,27 +96,50 @@ export async function installCommand(given: InstallOptions): Promise<void> {
   });
   refuse(refusals);
 
-  const say = (line: string): void => void process.stderr.write(`${line}\n`);
-  const engineArchive = withoutContainers === null ? (options.engine ?? null) : null;
-  if (engineArchive !== null) checkEngine(machine, engineArchive);
-  const engine = withoutContainers === null ? chooseEngine(hasEngine, facts.programs) : null;
-  const host = engine === null ? {} : tryHost(machine, facts, engineArchive);
-  const plan = planFiles(packed, engine, config, installedAddonUnits, host);
-  say(`Installing Trivet ${version} in ${installPaths.library}`);
-  const executable = process.execPath;
+  const hasContainers = withoutContainers === null;
+  const archive = hasContainers ? (options.engine ?? null) : null;
+  if (archive !== null) checkEngine(machine, archive);
+  const directory = opened === null ? undefined : path.join(opened.directory, versionNames.engine);
+  const host = hasContainers ? tryHost(machine, facts, { archive, directory }) : {};
+  say(`Installing Trivet in ${installPaths.library}`);
   const { firewall } = options;
   if (firewall === 'none' && isUpgrade) leaveFirewall(machine, say);
-  const hasChanged = writeInstallation(machine, { plan, version, executable, engineArchive, firewall });
+  const write = (): (() => void) => {
+    if (opened !== null) {
+      const choices = { hasContainers, userspaceTunnel: host.userspaceTunnel };
+      const hasNewConfig = writePackageChoices(machine, choices, { config, firewall });
+      return () => opened.start(hasNewConfig);
+    }
+    const engine = hasContainers ? chooseEngine(hasEngine, facts.programs) : null;
+    const plan = planFiles(packed, engine, config, installedAddonUnits, host);
+    const executable = process.execPath;
+    const changed = writeInstallation(machine, {
+      plan,
+      version,
+      executable,
+      engineArchive: archive,
+      firewall,
+    });
+    return () => startUnits(machine, plan, changed);
+  };
+  const start = write();
   const tcpPorts = [...settings.ports, settings.metricsPort].filter((port) => port !== 0);
-  const reachable = openFirewall(machine, { tcpPorts, hasContainers: engine !== null, podRange: null });
-  startUnits(machine, plan, hasChanged);
-  const status = await becomeMember(options, say);
-  report(status, { withoutContainers, hints: [...hints, ...reachable], json: options.json });
+  const reachable = openFirewall(machine, { tcpPorts, hasContainers, podRange: null });
+  start();
+  const findings = { withoutContainers, hints: [...hints, ...reachable], json: options.json };
+  if (options.timeout === 0) return report(null, findings);
+  const deadline = performance.now() + options.timeout * 1000;
+  await opened?.awaitTrial(deadline);
+  report(await becomeMember(options, deadline, say), findings);
 }
 
 /** Throws `CommandError` if the kernel cannot run pods. */
-function tryHost(machine: Machine, { programs, tunnel }: MachineFacts, archive: string | null): HostNeeds {
-  const { refusals, needsUserspaceTunnel } = withPrograms(machine, { archive, programs }, (found) =>
+function tryHost(
+  machine: Machine,
+  { programs, tunnel }: MachineFacts,
+  engine: Omit<EngineSource, 'programs'>,
+): HostNeeds {
+  const { refusals, needsUserspaceTunnel } = withPrograms(machine, { ...engine, programs }, (found) =>
     tryKernel(machine, { ...found, rules: sampleRules() }),
   );
   refuse(refusals);
@@ -145,20 +178,23 @@ function refuse(refusals: readonly string[]): void {
 }
 
 /** Reads secrets from standard input, and asks for missing options. */
-async function completeOptions(options: InstallOptions, isConfigured: boolean): Promise<InstallOptions> {
-  const { config, cluster, secret, token, join, name, operator, expect } = options;
-  const lists = [...join, ...operator];
-  const hasSettings =
-    options.witness || [cluster, secret, token, name, expect, ...lists].some((value) => value !== undefined);
+async function completeOptions(
+  options: InstallOptions,
+  { hasFile, recipeHasCluster }: { readonly hasFile: boolean; readonly recipeHasCluster: boolean },
+): Promise<InstallOptions> {
+  const { config, cluster, secret, token, join } = options;
   if (config !== undefined) return options;
   const known = { ...options, secret: readInput(secret), token: readInput(token) };
   if (known.token !== undefined && cluster === undefined) {
     if (join.length === 0)
       throw usageError('--token also needs --join ADDRESS, with the address of a member, or --cluster NAME.');
+    if (options.timeout === 0)
+      throw usageError('--join with --token must wait for the cluster: raise --timeout.');
     readParams(join, { token: known.token, timeout: options.timeout });
     return known;
   }
-  if (!hasSettings && isConfigured) return options;
+  if (!hasSettings(options) && hasFile) return options;
+  if (recipeHasCluster && cluster === undefined && secret === undefined) return options;
   if (cluster !== undefined && (known.secret ?? known.token) !== undefined) return known;
   if (options.yes || !canAsk())
     throw usageError(
@@ -172,12 +208,27 @@ async function completeOptions(options: InstallOptions, isConfigured: boolean): 
   };
 }
 
+function hasSettings({
+  witness,
+  cluster,
+  secret,
+  token,
+  name,
+  expect,
+  join,
+  operator,
+}: InstallOptions): boolean {
+  return (
+    witness || [cluster, secret, token, name, expect, ...join, ...operator].some((one) => one !== undefined)
+  );
+}
+
 function readInput(text: string | undefined): string | undefined {
   return text === '-' ? readFileSync(0, 'utf8').trim() : text;
 }
 
 /** Returns the new text of `trivet.yaml`; null if the machine keeps its existing file. */
-function chooseConfig(options: InstallOptions): string | null {
+function chooseConfig(options: InstallOptions, hasFile: boolean): string | null {
   const { config, cluster, secret, token, name, join, operator, expect } = options;
   try {
     if (config !== undefined) {
@@ -185,7 +236,7 @@ function chooseConfig(options: InstallOptions): string | null {
       checkPartialConfig(text, config);
       return text;
     }
-    if (cluster === undefined && token === undefined) return null;
+    if (hasFile && !hasSettings(options)) return null;
     const operators = operator.map((key) => (existsSync(key) ? readFileSync(key, 'utf8') : key));
     return writeConfig({
       cluster,
@@ -205,9 +256,12 @@ function chooseConfig(options: InstallOptions): string | null {
 /**
  * Waits until the machine is a member. Throws `CommandError` after the time limit; the agent keeps trying.
  */
-async function becomeMember(options: InstallOptions, say: (line: string) => void): Promise<ClusterStatus> {
+async function becomeMember(
+  options: InstallOptions,
+  deadline: number,
+  say: (line: string) => void,
+): Promise<ClusterStatus> {
   const { cluster, token, join, timeout } = options;
-  const deadline = performance.now() + timeout * 1000;
   let status = await untilStatus(deadline, () => true, say);
   if (token !== undefined && cluster === undefined && status?.self.state !== 'member')
     await askToJoin(join, { agent: socket, token, timeout }, say);
@@ -248,17 +302,18 @@ interface Report {
   readonly json: boolean;
 }
 
-function report(
-  { self, clusterName, clusterId }: ClusterStatus,
-  { withoutContainers, hints, json }: Report,
-): void {
+/** @param status null if the command has not waited */
+function report(status: ClusterStatus | null, { withoutContainers, hints, json }: Report): void {
+  const { self = null, clusterName = null, clusterId = null } = status ?? {};
   if (json) {
     const facts = { node: self, clusterName, clusterId, containers: withoutContainers === null };
     process.stdout.write(`${JSON.stringify({ ...facts, withoutContainers, hints }, null, 2)}\n`);
     return;
   }
   const lines = [
-    `This machine (${self.name}) is a member of ${clusterName} (${clusterId}).`,
+    self === null
+      ? 'Trivet is installed, and is starting.'
+      : `This machine (${self.name}) is a member of ${clusterName} (${clusterId}).`,
     ...(withoutContainers === null ? [] : [`It runs no containers: ${withoutContainers}.`]),
     ...hints,
     `Next: "trivet status" shows the cluster, and "trivet uninstall" removes Trivet. The configuration is in ${installPaths.config}.`,

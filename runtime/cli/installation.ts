@@ -2,4 +2,5 @@
 
 export { firewallCommand } from './firewall.ts';
 export { installCommand } from './install.ts';
+export { slotCommand } from './install-package.ts';
 export { uninstallCommand } from './uninstall.ts';

@@ -30,7 +30,9 @@ export async function offerUpdateCommand(
     const before = await askSystem(remote);
     // Such a machine has no service that reads the update.
     if (before === null)
-      throw new CommandError(`${remote.server ?? remote.node ?? 'The machine'} does not run a Trivet image.`);
+      throw new CommandError(
+        `${remote.server ?? remote.node ?? 'The machine'} does not run a Trivet image or package.`,
+      );
     const session = await openSession(remote);
     const socket = await openRelay(alpn.update, session).catch((error: Error) => {
       throw explain(error, session);

@@ -4,10 +4,12 @@
  */
 
 import { spawnSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type AgentAddress, askAgent as askAgentOnce, connectAdmin } from '../admin/client.ts';
 import type { RolloutAnswer, SystemStatus } from '../admin/protocol.ts';
+import { packageDirectory } from '../base/package-version.ts';
 import { describeVerdict } from '../components/manifests/trial/describe-verdict.ts';
 import { selfContainedComponents } from '../components/needs.ts';
 import { workingAddons } from '../machine/updates/addon-health.ts';
@@ -16,7 +18,12 @@ import { askAgent, askContacts, askContainers } from '../machine/updates/ask-age
 import { updateBootLoader } from '../machine/updates/boot-loader/update-loader.ts';
 import { confirmUpdate } from '../machine/updates/confirm.ts';
 import { contactsToKeep } from '../machine/updates/contacts.ts';
-import { type DevicePaths, readDevice, readImageFacts } from '../machine/updates/device.ts';
+import {
+  type DevicePaths,
+  packageRestartRequest,
+  readDevice,
+  readImageFacts,
+} from '../machine/updates/device.ts';
 import { updatePartitionName } from '../machine/updates/format.ts';
 import { type InstallOutcome, installUpdate } from '../machine/updates/install.ts';
 import { countNetworkDevices, noteBefore, noteOutcome, readBefore } from '../machine/updates/notes.ts';
@@ -61,6 +68,8 @@ interface Order {
 
 /** The agent's usual socket, which the services of a device use. */
 const ownSocket = '/run/trivet/trivet.sock';
+const restartSentence =
+  packageDirectory === null ? 'The machine restarts.' : 'Trivet restarts. The pods continue to run.';
 const secondProbeMilliseconds = 5_000;
 const unknownReleases = 'The releases of the application cannot be read now: see trivet status.';
 
@@ -91,6 +100,9 @@ export async function updateCommand(
       return showStatus(options);
     case 'confirm':
       return confirm(socket);
+    case 'start':
+    case 'activate':
+      return (await import('./installation.ts')).slotCommand(operation, tell);
     case 'boot-loader':
       return updateLoader();
     default:
@@ -135,7 +147,7 @@ async function receive(): Promise<void> {
         await prepareRestart(ownSocket, { version, force, isUnattended: false, tell: tellBoth });
       if (willRestart && !force) await noteContacts();
     }
-    await offered.end(true, willRestart ? 'The machine restarts.' : 'The machine does not restart now.');
+    await offered.end(true, willRestart ? restartSentence : 'The machine does not restart now.');
     if (willRestart) restart(tell);
   } catch (error) {
     await offered.end(false, (error as Error).message);
@@ -228,7 +240,11 @@ function messageOf({ kind, version }: InstallOutcome): string {
 
 /** Restarts the machine in the regular way, so that the agent can hand over its leadership. */
 function restart(say: (sentence: string) => void): void {
-  say('The machine restarts.');
+  say(restartSentence);
+  if (packageDirectory !== null) {
+    writeFileSync(packageRestartRequest, '');
+    return;
+  }
   const run = spawnSync('systemctl', ['reboot'], { encoding: 'utf8' });
   if (run.status !== 0) throw new CommandError(`The machine cannot be restarted: ${run.stderr?.trim()}`);
 }
@@ -238,7 +254,7 @@ async function showStatus({ agent, json }: UpdateOptions): Promise<void> {
   const [releases, cluster] = await Promise.all([readReleases(agent), system && askRollout(agent)]);
   if (system === null && !releases?.length)
     throw new CommandError(
-      `The agent's machine does not run a Trivet image.${releases ? '' : ` ${unknownReleases}`}`,
+      `The agent's machine does not run a Trivet image or package.${releases ? '' : ` ${unknownReleases}`}`,
     );
   const lines = [
     ...(system === null ? [] : formatSystem(system)),

@@ -239,7 +239,7 @@ function plainValue(document: Document, file: string): unknown {
 }
 
 /** Merges maps field by field. Lists and plain values in `over` replace those in `below`. */
-function mergeOver(below: unknown, over: unknown): unknown {
+export function mergeOver(below: unknown, over: unknown): unknown {
   if (!isPlainMap(below) || !isPlainMap(over)) return over;
   const merged = new Map(Object.entries(below));
   for (const [key, value] of Object.entries(over)) merged.set(key, mergeOver(merged.get(key), value));

@@ -3,7 +3,7 @@ import type { ArchitectureName } from '../../base/architecture.ts';
 import type { TargetName } from '../targets.ts';
 
 export function firmwarePackages(target: TargetName, architecture: ArchitectureName): readonly string[] {
-  if (target === 'cloud') return [];
+  if (target === 'cloud' || target === 'linux') return [];
   const forAdapters = ['firmware-realtek', 'firmware-misc-nonfree'];
   if (target !== 'generic') return forAdapters;
   return [

@@ -30,12 +30,25 @@ export function loaderPackages({
   ];
 }
 
+/** The packages from which a machine without an image of Trivet gets its programs. */
+export const enginePackages = [
+  'containerd',
+  'crun',
+  'nftables',
+  'iproute2',
+  'wireguard-tools',
+  'wireguard-go',
+  'haproxy',
+];
+
 export function basePackages(
   architecture: Architecture,
   target: Target,
   flavour: KernelFlavour,
   encryptsData = false,
 ): readonly string[] {
+  // `tar` unpacks container images.
+  if (target.name === 'linux') return [...enginePackages, 'tar'];
   return [
     'base-files',
     'libc6',

@@ -142,6 +142,7 @@ async function resolveBare(
   base: readonly Package[],
   { plan, cache, offline }: InputOptions,
 ): Promise<Package[]> {
+  if (plan.target.name === 'linux') return [];
   const names = [...barePackages, ...loaderPackages(plan), ...guestPackages(plan.guestAgents)].filter(
     (name) => !base.some((item) => item.name === name),
   );
@@ -172,6 +173,7 @@ async function resolveHost(
   const { plan, cache, offline } = options;
   const names = [...toolPackages, ...(plan.installer ? installerNeeds.tools : [])];
   if (plan.overlays.length > 0) names.push(overlayTools);
+  if (plan.target.name === 'linux') names.push('dpkg', 'rpm');
   return {
     tools: await addGrub(
       await resolveRequest(cache, { architecture: host.debian, names }, offline),

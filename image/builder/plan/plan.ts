@@ -159,7 +159,7 @@ export function planImage(
       recipe.kernel.commandLine.trim(),
     ]),
     // Under a BIOS, the TPM would give the key of the data to any system.
-    startsFromBios: architecture.hasBios && encrypt === undefined,
+    startsFromBios: architecture.hasBios && encrypt === undefined && target.name !== 'linux',
     hasShim: recipe.secureBoot === 'shim',
     espBytes: sizes.esp,
     slotBytes: sizes.slot,

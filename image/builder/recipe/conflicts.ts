@@ -7,6 +7,7 @@ import { minDataBytes } from '../disk/data-partition.ts';
 import { targetOf } from '../targets.ts';
 import { deviceConflicts } from './device-conflicts.ts';
 import { moduleSets } from './module-sets.ts';
+import { packageConflicts } from './package-conflicts.ts';
 import { type Recipe, recipeFields } from './schema.ts';
 import { witnessConflicts } from './witness.ts';
 
@@ -28,7 +29,7 @@ function findRecipeConflicts(recipe: Recipe): readonly Conflict[] {
   const { cluster, agent, operators } = recipe;
   const node = { containers: 'auto', witness: recipe.node?.witness } as const;
   return [
-    ...targetConflicts(recipe),
+    ...(recipe.target === 'linux' ? packageConflicts(recipe) : targetConflicts(recipe)),
     ...findConflicts({ ...defaults, cluster, operators, node, ...agent }).map(({ path, message }) => {
       return { path: path[0] === 'cluster' ? path : ['agent', ...path], message };
     }),

@@ -110,7 +110,7 @@ export const recipeFields = z.strictObject({
   target: z
     .enum(targetNames as readonly [TargetName, ...TargetName[]])
     .describe(
-      'The platform on which the image will run. It determines the kernel, the drivers and the boot loader.',
+      'The platform on which the image will run. It determines the kernel, the drivers and the boot loader. `linux` makes a package for an existing Linux system instead.',
     ),
   debian: z
     .strictObject({

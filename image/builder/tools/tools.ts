@@ -15,7 +15,7 @@ export interface Tools {
 }
 
 /**
- * The packages that contain the programs of `ToolName`. GRUB, xorriso, tar and dtc are added where needed.
+ * The packages that contain the programs of `ToolName`. The others, such as GRUB, are added where needed.
  */
 export const toolPackages: readonly string[] = [
   'libc6',
@@ -48,9 +48,11 @@ const programs = {
   'fsck.fat': 'usr/sbin/fsck.fat',
   'grub-mkimage': 'usr/bin/grub-mkimage',
   depmod: 'usr/sbin/depmod',
+  'dpkg-deb': 'usr/bin/dpkg-deb',
   dtc: 'usr/bin/dtc',
   fdtoverlay: 'usr/bin/fdtoverlay',
   fdtput: 'usr/bin/fdtput',
+  rpmbuild: 'usr/bin/rpmbuild',
   sbverify: 'usr/bin/sbverify',
   tar: 'usr/bin/tar',
   xorriso: 'usr/bin/xorriso',
@@ -93,6 +95,8 @@ export function runTool(tools: Tools, name: ToolName, toolArguments: readonly st
         GCONV_PATH: path.join(libraries, 'gconv'),
         OPENSSL_MODULES: path.join(libraries, 'ossl-modules'),
         OPENSSL_CONF: '/dev/null',
+        RPM_CONFIGDIR: path.join(tools.tree, 'usr/lib/rpm'),
+        MAGIC: path.join(tools.tree, 'usr/lib/file/magic.mgc'),
       }),
     },
   );

@@ -33,6 +33,11 @@ export async function openImageFile(file: string, workDirectory: string): Promis
       `${file}: this command reads only .raw and .raw.zst files. Machines check a patch before they install it. To see what it is for: trivet inspect ${file}`,
     );
   }
+  if (/\.(run|deb|rpm)$/.test(file))
+    throw new BuildError(
+      'not-an-image',
+      `${file} is a package for an existing Linux system, not a disk image: see docs/linux-hosts.md.`,
+    );
   if (form !== undefined) {
     throw new BuildError(
       'not-an-image',

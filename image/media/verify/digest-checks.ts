@@ -9,7 +9,9 @@ import { type ImageFile, readOptional } from '../inspect/image-file.ts';
 import { expectedPublicKey, type KeySource } from './expected-keys.ts';
 import { type CheckResult, failed, fetchAgain, passed, runCheck } from './result.ts';
 
-export async function checkDigests(image: ImageFile): Promise<CheckResult> {
+type BuiltFile = Pick<ImageFile, 'file' | 'directory'>;
+
+export async function checkDigests(image: BuiltFile): Promise<CheckResult> {
   const name = 'digests';
   return runCheck(name, async () => {
     const sums = await readOptional(path.join(image.directory, sumsName));
@@ -24,6 +26,7 @@ export async function checkDigests(image: ImageFile): Promise<CheckResult> {
     const own = path.basename(image.file);
     if (!digests.has(own))
       return failed(name, `${sumsName} does not name ${own}`, 'keep the names that the build gave');
+    if (!(await isThere(image.file))) return failed(name, `there is no ${image.file}`, 'check its path');
     const here: string[] = [];
     const wrong: string[] = [];
     for (const [file, digest] of digests) {
@@ -47,7 +50,7 @@ export async function checkDigests(image: ImageFile): Promise<CheckResult> {
   });
 }
 
-export async function checkSumsSignature(image: ImageFile, source: KeySource): Promise<CheckResult> {
+export async function checkSumsSignature(image: BuiltFile, source: KeySource): Promise<CheckResult> {
   const name = 'signature';
   const key = await expectedPublicKey(image, source);
   if (key === null)

@@ -33,7 +33,7 @@ const byDevelopment =
  * @throws BuildError `keys` when a key that the user names cannot be read.
  */
 export async function expectedPublicKey(
-  image: ImageFile,
+  image: Pick<ImageFile, 'directory'>,
   source: KeySource,
 ): Promise<ExpectedKey<string> | null> {
   const named =

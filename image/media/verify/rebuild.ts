@@ -69,6 +69,7 @@ export async function checkRebuild(options: RebuildOptions): Promise<CheckResult
       formats: [],
       isQuick: true,
     });
+    if (!('slot' in report)) return failed(name, `${recipeFile} is the recipe of a package`, fetchAgain);
     const rebuilt = path.join(outputDirectory, report.files.raw);
     const digest = await sha256OfFile(image.rawFile);
     if (report.sha256.raw === digest) {

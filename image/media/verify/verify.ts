@@ -1,5 +1,6 @@
 /** Runs all checks of a finished image that are possible without starting it. */
 import path from 'node:path';
+import { BuildError } from '../../base/build-error.ts';
 import type { Cache } from '../../base/cache/cache.ts';
 import { temporaryDirectory } from '../../base/cache/temporary.ts';
 import type { Progress } from '../../base/progress.ts';
@@ -37,6 +38,16 @@ export async function verifyImage(options: VerifyOptions): Promise<readonly Chec
     for (const result of found) options.onResult(result);
     results.push(...found);
   };
+  if (/\.(run|deb|rpm)$/.test(options.file)) {
+    if (options.rebuild)
+      throw new BuildError(
+        'usage',
+        '--rebuild is for disk images. For a package, build the recipe beside it with --lock, and compare the files.',
+      );
+    const file = { file: options.file, directory: path.dirname(options.file) };
+    add(await checkSumsSignature(file, keys), await checkDigests(file));
+    return results;
+  }
   await using work = await temporaryDirectory(cache, 'verifying');
   const image = await openImageFile(options.file, work.directory);
   add(await checkSumsSignature(image, keys), await checkDigests(image));

@@ -7,6 +7,7 @@ import { cpSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Lab } from '../../../image/local/qemu/lab/lab.ts';
 import { waitUntil } from '../../../image/local/qemu/lab/wait.ts';
+import type { BootImage } from '../../../image/local/qemu/machine/image.ts';
 import type { Machine } from '../../../image/local/qemu/machine/machine.ts';
 import { makeStockDebian } from '../../bench/stock-debian.ts';
 
@@ -17,26 +18,35 @@ const bootLimitSeconds = 1_800;
 const commandLimitMilliseconds = 2_700_000;
 
 /** Adds the machine to the lab and leaves it off. It finds `files` in the directory /root/files. */
-export async function addStockDebian(lab: Lab, files: readonly string[]): Promise<Machine> {
-  const { image } = await makeStockDebian(path.join(lab.directory, 'stock'), async (root) => {
-    const units = path.join(root, 'etc/systemd/system');
-    cpSync(guest('test-shell.py'), path.join(root, 'usr/lib/test-shell.py'));
-    cpSync(guest('inventory.sh'), path.join(root, 'usr/lib/inventory.sh'));
-    cpSync(guest(unit), path.join(units, unit));
-    mkdirSync(path.join(units, 'multi-user.target.wants'), { recursive: true });
-    symlinkSync(`../${unit}`, path.join(units, 'multi-user.target.wants', unit));
-    // Otherwise systemd would start a getty on the console that the test uses.
-    symlinkSync('/dev/null', path.join(units, 'serial-getty@hvc0.service'));
-    // The maintainer scripts of Debian's packages would create this link, but they are not run here.
-    rmSync(path.join(root, 'var/run'), { recursive: true, force: true });
-    symlinkSync('/run', path.join(root, 'var/run'));
-    // Debian's installer writes this file, and containerd copies it into each pod.
-    writeFileSync(path.join(root, 'etc/hosts'), '127.0.0.1 localhost\n127.0.1.1 debian\n');
-  });
-  const disk = path.join(lab.directory, 'files.tar');
+export function addForeignMachine(lab: Lab, image: BootImage, files: readonly string[]): Promise<Machine> {
+  const disk = path.join(lab.directory, `files-${lab.machines.length}.tar`);
   for (const file of files)
     execFileSync('tar', ['--append', '--file', disk, '-C', path.dirname(file), path.basename(file)]);
   return lab.addMachine({ image, extraDiskFiles: [disk] });
+}
+
+/** Like `addForeignMachine`, with a Debian that needs no root to be made. */
+export async function addStockDebian(lab: Lab, files: readonly string[]): Promise<Machine> {
+  const { image } = await makeStockDebian(path.join(lab.directory, 'stock'), async (root) =>
+    addTestShell(root),
+  );
+  return await addForeignMachine(lab, image, files);
+}
+
+export function addTestShell(root: string): void {
+  const units = path.join(root, 'etc/systemd/system');
+  cpSync(guest('test-shell.py'), path.join(root, 'usr/lib/test-shell.py'));
+  cpSync(guest('inventory.sh'), path.join(root, 'usr/lib/inventory.sh'));
+  cpSync(guest(unit), path.join(units, unit));
+  mkdirSync(path.join(units, 'multi-user.target.wants'), { recursive: true });
+  symlinkSync(`../${unit}`, path.join(units, 'multi-user.target.wants', unit));
+  // Otherwise systemd would start a getty on the console that the test uses.
+  symlinkSync('/dev/null', path.join(units, 'serial-getty@hvc0.service'));
+  // The maintainer scripts of Debian's packages create this link, but they may not have run.
+  rmSync(path.join(root, 'var/run'), { recursive: true, force: true });
+  symlinkSync('/run', path.join(root, 'var/run'));
+  // Debian's installer writes this file, and containerd copies it into each pod.
+  writeFileSync(path.join(root, 'etc/hosts'), '127.0.0.1 localhost\n127.0.1.1 debian\n');
 }
 
 /**

@@ -21,7 +21,6 @@ import {
 } from '../../machine/journal/read-journal.ts';
 import { type Saving, saveRegularly } from '../../machine/journal/save-regularly.ts';
 import { presentBoot, SavedLog } from '../../machine/journal/saved-log.ts';
-import { devicePaths } from '../../machine/updates/device.ts';
 
 const units = Object.keys(logUnits) as [LogUnit];
 const logsParams = z.object({
@@ -57,7 +56,9 @@ export interface DeviceLogOptions {
 
 /** Whether the machine runs an appliance image, or has a Trivet installation. */
 export function hasDeviceJournal(): boolean {
-  return fileSlots === null && [devicePaths.imageFacts, installPaths.record].some((file) => existsSync(file));
+  return (
+    fileSlots === null && [installPaths.imageFacts, installPaths.record].some((file) => existsSync(file))
+  );
 }
 
 /** The messages that are kept on the data partition. */
@@ -72,7 +73,7 @@ function openSavedLog({
 /** Saves the device's log from now on. Returns null if this machine is not an appliance. */
 export function keepDeviceLog(options: DeviceLogOptions, log: Log): Saving | null {
   // An appliance has its journal only in memory. Other distributions save their journal themselves.
-  if (!(options.isDevice ?? existsSync(devicePaths.imageFacts))) return null;
+  if (!(options.isDevice ?? existsSync(installPaths.imageFacts))) return null;
   const saved = openSavedLog(options);
   return saveRegularly({
     // Do not log a warning here. Each warning triggers another save, so a persistent error would cause an

@@ -12,6 +12,7 @@ import { realClock } from '../../base/clock.ts';
 import { writeFileDurably } from '../../base/files/durable.ts';
 import { writeFileSync } from '../../base/host/files.ts';
 import { isLocalNode } from '../../base/local-node.ts';
+import { packageTarget } from '../../base/package-version.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { problemIf, reportedBy, sentencesOf } from '../../base/problems/problem.ts';
 import { problemsOfStatus, withoutLogs } from '../../base/problems/sentences.ts';
@@ -32,6 +33,8 @@ const powerParams = z.object({
 
 const developmentKeys =
   'This image has development keys, which everybody has: create your own keys (trivet keys create), build the image again with them, and write it to the machine again.';
+const developmentKeysOfPackage =
+  'This package has development keys, which everybody has: create your own keys (trivet keys create), and build the package again with them. Then run "trivet uninstall --keep-data", and install the new package.';
 
 interface MachineReporter extends Pick<ConfigReporter, 'report'> {
   readonly problems: () => readonly Problem[];
@@ -59,7 +62,7 @@ export class SystemMethods {
     'config.show': () => this.#config.report(),
     'update.status': () => readSystemStatus(this.#paths),
     'update.contacts': async () => {
-      this.#requireImage('A check of the contacts');
+      if (readSystemStatus(this.#paths) === null) this.#requireImage('A check of the contacts');
       const { probeContacts } = await import('../../components/rollout/probe-contacts.ts');
       return await probeContacts(this.#askStatus, realClock);
     },
@@ -75,7 +78,9 @@ export class SystemMethods {
       ...problemIf(
         'DevelopmentKeys',
         'System',
-        system?.keys === 'development' && !isLocalNode && developmentKeys,
+        system?.keys === 'development' &&
+          !isLocalNode &&
+          (system.target === packageTarget ? developmentKeysOfPackage : developmentKeys),
       ),
       ...this.#config.problems(),
     ];
@@ -107,7 +112,8 @@ export class SystemMethods {
   }
 
   #requireImage(what: string, instead = ''): void {
-    if (readSystemStatus(this.#paths) !== null) return;
+    const system = readSystemStatus(this.#paths);
+    if (system !== null && system.target !== packageTarget) return;
     const message = `${what} is possible only on a machine with an image of Trivet.${isLocalNode ? ' Local nodes need: trivet up --slots' : instead}`;
     throw new AdminRefusal('notPossible', message);
   }

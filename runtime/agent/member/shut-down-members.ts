@@ -7,6 +7,7 @@ import type { NodeStatus } from '../../admin/protocol.ts';
 import type { MachineOutcome } from '../../admin/site-shutdown.ts';
 import { writeFileSync } from '../../base/host/files.ts';
 import { hasPowerSwitch } from '../../base/local-node.ts';
+import { packageDirectory } from '../../base/package-version.ts';
 import { type DevicePaths, devicePaths, readImageFactsIfValid } from '../../machine/updates/device.ts';
 import { RpcError } from '../../peers/rpc.ts';
 
@@ -23,7 +24,7 @@ export interface ShutDownOptions {
 /** Answers `cluster.shutDown`. Only files are written: a unit of the machine does the rest. */
 export function shutDownMachine(
   { isMeant }: z.infer<typeof shutDownParams>,
-  canSwitchOff = hasPowerSwitch || readImageFactsIfValid() !== null,
+  canSwitchOff = hasPowerSwitch || (packageDirectory === null && readImageFactsIfValid() !== null),
   paths: Pick<DevicePaths, 'siteShutdown' | 'powerRequests'> = devicePaths,
 ): Pick<MachineOutcome, 'state'> {
   if (!canSwitchOff) return { state: 'unable' };

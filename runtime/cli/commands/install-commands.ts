@@ -9,7 +9,7 @@ export const installCommands: readonly Command[] = [
     group: 'members',
     summary: 'Make this Linux machine a member of a cluster',
     details:
-      'Works as root on a distribution with systemd 247 or later, such as Debian 12 and 13. It tries the kernel before it changes anything. Programs are written to /usr/local/lib/trivet, units to /etc/systemd/system, and the configuration to /etc/trivet/trivet.yaml. Containers need the packages containerd, crun or runc, nftables and wireguard-tools, or the archive of "trivet binary --engine". Without these, the machine becomes a member without containers. Repeat the command with a newer executable to upgrade. The configuration is kept, unless options are given.',
+      'Works as root on a distribution with systemd 247 or later, such as Debian 12 and 13. It tries the kernel before it changes anything. Programs are written to /usr/local/lib/trivet, units to /etc/systemd/system, and the configuration to /etc/trivet/trivet.yaml. A package ("trivet build linux") has all further programs, and gets A/B updates. The bare executable of "trivet binary" needs --engine, or the distribution’s containerd, crun or runc, nftables and wireguard-tools. Repeat the command with a newer package or executable to upgrade. The configuration is kept, unless options are given.',
     options: [
       ['--cluster <name>', 'The name of the cluster'],
       ['--secret <secret>', 'The secret of the cluster; - reads it from standard input'],
@@ -43,12 +43,12 @@ export const installCommands: readonly Command[] = [
           '--witness',
         ],
       }),
-      ['--engine <file>', 'The archive with the container engine'],
+      ['--engine <file>', 'The archive with the container engine, for the bare executable'],
       [
         '--firewall <mode>',
         'What Trivet opens in the firewall: all (its ports, and the paths of pods), pods, or none. Default: all, or as before',
       ],
-      ['--timeout <seconds>', 'How long to wait until the machine is a member', 300],
+      ['--timeout <seconds>', 'How long to wait until the machine is a member; 0 does not wait', 300],
       ['--yes', 'Do not ask for missing options'],
       ['--json', 'Print the result as JSON'],
     ],
@@ -72,7 +72,7 @@ export const installCommands: readonly Command[] = [
         config: input.text('config'),
         engine: input.text('engine'),
         firewall: readFirewallMode(input.text('firewall')),
-        timeout: input.count('timeout', 1),
+        timeout: input.count('timeout', 0),
         yes: input.flag('yes'),
         json: input.flag('json'),
       });
@@ -80,7 +80,7 @@ export const installCommands: readonly Command[] = [
   },
   {
     name: 'firewall',
-    group: 'members',
+    group: 'access',
     summary: 'Update and describe Trivet’s entries in the firewall of this Linux machine',
     details:
       'For a machine with "trivet install", which runs it by itself when the node’s needs change. It knows ufw, firewalld and iptables. For other firewalls, it says what to allow.',

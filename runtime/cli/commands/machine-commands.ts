@@ -154,6 +154,8 @@ export const machineCommands: readonly Command[] = [
     internalOperations: {
       confirm: 'Decide whether a version has passed its trial (runs at every start)',
       'boot-loader': 'Install the boot loader of a version that is good (started by systemd)',
+      start: 'Choose and start a slot of an installed package (started by systemd)',
+      activate: 'Write the units of an installed package’s version (started by "update start")',
       slots: 'Check or repair the slots for the agent (started by systemd)',
       receive: 'Install the update that an operator offers (started by systemd)',
     },

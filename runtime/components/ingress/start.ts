@@ -7,6 +7,7 @@ import { os } from '../../base/host/system.ts';
 import { listedProblems } from '../../base/problems/sentences.ts';
 import { certificateThread } from '../../cluster/certificates/thread.ts';
 import { gauge } from '../../kubernetes/apiserver/metrics/metric-page.ts';
+import { installPaths } from '../../machine/install/paths.ts';
 import { explainTakers, followPortTakers } from '../addons/port-takers.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
 import { standardPorts } from '../ingress-api/serving-nodes.ts';
@@ -22,12 +23,14 @@ export { cleanUp } from './status/clean-up.ts';
 /** Each thread costs memory, and four of them fill the network of a small site. */
 const maxThreads = 4;
 
+const installedProgram = `${installPaths.engine}/bin/haproxy`;
+
 export async function start(context: ComponentContext): Promise<RunningComponent> {
   const { node, problem } = await context.use('containers');
   if (node === null)
     return { details: () => [`This node serves no routes, because it runs no containers: ${problem()}`] };
   const proxy = new Haproxy({
-    program: `/${needs.programs.haproxy[0]}`,
+    program: existsSync(installedProgram) ? installedProgram : `/${needs.programs.haproxy[0]}`,
     selfSigned: () => selfSigned(context),
     directory: path.join(path.dirname(context.config().containers.request), 'ingress'),
     addresses: existsSync('/proc/net/if_inet6') ? ['0.0.0.0', '::'] : ['0.0.0.0'],

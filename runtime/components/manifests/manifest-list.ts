@@ -4,6 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from '../../base/host/files.ts';
+import { packageDirectory } from '../../base/package-version.ts';
 import type { ManifestSource } from '../../config/manifests-schema.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { listAt } from '../../kubernetes/api/objects/read-path.ts';
@@ -24,7 +25,7 @@ export interface ManifestList {
 }
 
 /** The path of the list in the image. */
-export const manifestsFile = '/usr/lib/trivet/manifests.json';
+export const manifestsFile = `${packageDirectory ?? '/usr/lib/trivet'}/manifests.json`;
 
 const hashLength = 16;
 

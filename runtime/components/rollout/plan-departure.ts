@@ -1,5 +1,6 @@
 /** Decides when a machine has been drained: first its pods leave, then its floating addresses. Pure. */
 
+import { packageTarget } from '../../base/package-version.ts';
 import { baselineOf } from '../problems/regressions.ts';
 import type { RolloutObservation } from './observation.ts';
 import { findLoss, type RolloutMachine } from './observation.ts';
@@ -18,8 +19,9 @@ export function planDeparture<One extends Drain, Gone extends Departure>(
   one: One,
   gone: Gone,
 ): { readonly next: One | Gone; readonly details: string } {
-  if (machines.some(({ name, isWitness }) => name === one.node && isWitness))
-    return { next: gone, details: '' };
+  const machine = machines.find(({ name }) => name === one.node);
+  // With a package, only the agent restarts, and the pods continue to run.
+  if (machine?.isWitness || machine?.system?.target === packageTarget) return { next: gone, details: '' };
   if (one.isLeaving) return { next: phaseMilliseconds < addressesMilliseconds ? one : gone, details: '' };
   const details = podsLeft === 0 ? '' : ` Pods that remain: ${podsLeft}. ${refusal ?? ''}`.trimEnd();
   const isOver = !rules.isStrict && phaseMilliseconds >= rules.drainMilliseconds;

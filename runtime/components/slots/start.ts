@@ -10,6 +10,7 @@ import { pause } from '../../base/clock.ts';
 import { existsSync } from '../../base/host/files.ts';
 import { connect } from '../../base/host/sockets.ts';
 import { timeoutSignal } from '../../base/host/time.ts';
+import { packageTarget } from '../../base/package-version.ts';
 import type { SlotAnswer, SlotRequest } from '../../machine/updates/repair/serve-slots.ts';
 import { readSystemStatus } from '../../machine/updates/status.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
@@ -28,7 +29,8 @@ const maxRetryMinutes = 6 * 60;
 export function start(context: ComponentContext): RunningComponent {
   const { config, members, nodeName, signal, log } = context;
   const system = readSystemStatus();
-  if (system === null) return {};
+  // The slots of a package are checked when they are unpacked, and are not read afterwards.
+  if (system === null || system.target === packageTarget) return {};
   const ask = (request: SlotRequest) =>
     askService(path.join(path.dirname(config().admin.socket), 'slots.sock'), request);
   const fromPeer =

@@ -6,16 +6,15 @@ import path from 'node:path';
 import { diskDirectory, diskMark, isDiskMounted, readDiskRecords } from '../../base/files/disk-records.ts';
 import { writeFileDurably } from '../../base/files/durable.ts';
 import { closeSync, existsSync, openSync, rmSync, statfsSync } from '../../base/host/files.ts';
-import { fileSlots } from '../../base/local-node.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { NodeSettings } from '../../config/node-schema.ts';
-import { devicePaths } from '../updates/device.ts';
+import { devicePaths, hasFileSlots } from '../updates/device.ts';
 import { awaitsKey, readUnusedDisks, type UnusedDisk } from './disk-orders.ts';
 import { diskPaths } from './disk-paths.ts';
 
 const minFree = { share: 0.05, bytes: 2 ** 30 };
 /** A node with slots in files describes itself like an image, but has no disks. */
-const imageFacts = fileSlots === null ? devicePaths.imageFacts : '';
+const imageFacts = hasFileSlots ? '' : devicePaths.imageFacts;
 const imagePaths = { ...diskPaths, imageFacts, hasQuotas: devicePaths.hasQuotas };
 
 /** Call this before containerd is requested, whose unit waits for the disks. */

@@ -56,13 +56,19 @@ export function unpackEngine(machine: Machine, archive: string): void {
   }
 }
 
+export interface EngineSource {
+  readonly archive: string | null;
+  readonly directory?: string | undefined;
+  readonly programs: MachineFacts['programs'];
+}
+
 /**
  * Calls `work` with the command lines of the programs that the node will use, before anything is installed.
- * @param archive null for the installed engine, or the programs of the distribution
+ * @param archive null for the engine in `directory`, or else the programs of the distribution
  */
 export function withPrograms<Result>(
   machine: Machine,
-  { archive, programs }: { readonly archive: string | null; readonly programs: MachineFacts['programs'] },
+  { archive, directory = machine.at(installPaths.engine), programs }: EngineSource,
   work: (found: Omit<TrialInputs, 'rules'>) => Result,
 ): Result {
   // /tmp and /var may forbid programs.
@@ -81,7 +87,7 @@ export function withPrograms<Result>(
     const { status, output } = machine.run('tar', words);
     if (status !== 0) throw new InstallError(`${archive} cannot be unpacked: ${output.trim()}`);
   }
-  const engine = unpacked?.path ?? machine.at(installPaths.engine);
+  const engine = unpacked?.path ?? directory;
   const own = (name: string) =>
     existsSync(`${engine}/bin/${name}`)
       ? [`${engine}/ld`, '--library-path', `${engine}/lib`, `${engine}/bin/${name}`]
@@ -99,7 +105,7 @@ export function withPrograms<Result>(
  * preferred to the distribution's programs.
  * @throws InstallError if there is no engine
  */
-export function chooseEngine(hasArchive: boolean, programs: MachineFacts['programs']): Engine {
+export function chooseEngine(hasArchive: boolean, programs: Partial<MachineFacts['programs']> = {}): Engine {
   const own = path.join(installPaths.engine, 'bin');
   if (hasArchive)
     return {
@@ -110,6 +116,6 @@ export function chooseEngine(hasArchive: boolean, programs: MachineFacts['progra
     };
   const { containerd, crun, runc } = programs;
   const runtime = crun ?? runc;
-  if (containerd === null || runtime === null) throw new InstallError('There is no container engine.');
+  if (!containerd || !runtime) throw new InstallError('There is no container engine.');
   return { isOwn: false, containerd, runtime, path: path.dirname(containerd) };
 }

@@ -1,16 +1,18 @@
 /** The units that only an ordinary Linux system needs. Pure. */
 import type { TunnelName } from '../../base/cluster-network.ts';
 import { firewallFiles } from './firewall/firewall-files.ts';
-import type { OwnUnit } from './own-units.ts';
+import { hostUnit, type OwnUnit } from './own-units.ts';
 import { installPaths } from './paths.ts';
 
 export interface HostNeeds {
+  /** Set for a package: the configuration that was made from its recipe. */
+  readonly recipeConfig?: string;
   readonly hasNetworkManager?: boolean;
   /** Set if the kernel has no WireGuard. */
   readonly userspaceTunnel?: TunnelName | undefined;
 }
 
-export const firewallUnit = 'trivet-firewall.service';
+const firewallUnit = 'trivet-firewall.service';
 
 const firewallService = `[Unit]
 Description=Trivet's entries in the firewall
@@ -50,17 +52,8 @@ ProtectSystem=full
 ProtectHome=yes
 `;
   return [
-    unit(firewallUnit, firewallService),
-    unit('trivet-firewall.path', firewallPath),
-    ...(userspaceTunnel === undefined ? [] : [unit('trivet-tunnel.service', tunnel)]),
+    { ...hostUnit(firewallUnit, firewallService), isTask: true },
+    hostUnit('trivet-firewall.path', firewallPath),
+    ...(userspaceTunnel === undefined ? [] : [hostUnit('trivet-tunnel.service', tunnel)]),
   ];
-}
-
-function unit(name: string, text: string): OwnUnit {
-  const wantedBy = 'multi-user.target';
-  return {
-    name,
-    wantedBy,
-    text: `# Written by "trivet install".\n${text}\n[Install]\nWantedBy=${wantedBy}\n`,
-  };
 }

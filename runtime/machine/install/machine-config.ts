@@ -1,6 +1,7 @@
 /** Writes the configuration of an installed machine from the options of `trivet install`. Pure. */
 
 import { parse, stringify } from 'yaml';
+import { mergeOver } from '../../config/checked-yaml.ts';
 import { checkPartialConfig } from '../../config/partial.ts';
 import type { WantedRanges } from '../../config/ranges-schema.ts';
 
@@ -27,8 +28,9 @@ export function writeConfig(options: ConfigOptions): string {
   const { cluster, secret, token, name, addresses, operators, expect, witness } = options;
   const proof = secret === undefined ? { token } : { secret };
   const settings = {
+    // The recipe of a package may name the cluster.
     ...(cluster === undefined
-      ? {}
+      ? expect !== undefined && { cluster: { expect } }
       : { cluster: { name: cluster, ...proof, ...(expect === undefined ? {} : { expect }) } }),
     ...(name === undefined && !witness ? {} : { node: { name, ...(witness && { witness }) } }),
     ...(addresses.length === 0 ? {} : { discovery: { addresses } }),
@@ -56,9 +58,9 @@ interface ConfigFacts {
   readonly hasCluster: boolean;
 }
 
-/** Reads the settings that matter for the installation from a valid configuration. */
-export function readConfigFacts(text: string): ConfigFacts {
-  const config = (parse(text) ?? {}) as {
+/** Reads the settings that matter for the installation from a valid configuration, and that of a recipe. */
+export function readConfigFacts(text: string, recipeConfig = '{}'): ConfigFacts {
+  const config = mergeOver(parse(recipeConfig), parse(text) ?? {}) as {
     readonly cluster?: { readonly network?: WantedRanges };
     readonly peers?: { readonly port?: number };
     readonly api?: { readonly port?: number; readonly metricsPort?: number; readonly enabled?: boolean };

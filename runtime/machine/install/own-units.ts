@@ -29,6 +29,8 @@ export interface OwnUnit {
   readonly wantedBy: 'multi-user.target' | 'sockets.target' | null;
   /** Whether an upgrade leaves the unit running. */
   readonly keepsRunning?: boolean;
+  /** Whether the unit does a job and ends. An installation neither starts nor restarts it. */
+  readonly isTask?: boolean;
 }
 
 type Change = readonly [pattern: string | RegExp, replacement: string];
@@ -108,8 +110,16 @@ function make(
     (now, [pattern, replacement]) => now.replace(pattern, replacement),
     changed,
   );
+  return hostUnit(name, common, wantedBy);
+}
+
+export function hostUnit(
+  name: string,
+  text: string,
+  wantedBy: OwnUnit['wantedBy'] = 'multi-user.target',
+): OwnUnit {
   const install = wantedBy === null ? '' : `\n[Install]\nWantedBy=${wantedBy}\n`;
-  return { name, text: `# Written by "trivet install".\n${common}${install}`, wantedBy };
+  return { name, wantedBy, text: `# Written by "trivet install".\n${text}${install}` };
 }
 
 /**

@@ -12,6 +12,8 @@ export const installPaths = {
   /** The content of the archive with the container engine. */
   engine: '/usr/local/lib/trivet/engine',
   images: '/usr/local/lib/trivet/images',
+  /** Exists only while `trivet install` tries the machine with the programs of a package. */
+  staged: '/usr/local/.trivet-package',
   configDirectory: '/etc/trivet',
   /** Written by `trivet install` only. It has the paths that differ from those of an appliance. */
   ownConfig: '/etc/trivet/config.yaml',

@@ -1,9 +1,13 @@
 /** Lists all files of an installation with their contents. Pure. */
 
+import { parse, stringify } from 'yaml';
 import { probeLinks, tunnelNames } from '../../base/cluster-network.ts';
 import type { AddonUnit } from '../../config/addons/needs.ts';
+import { mergeOver } from '../../config/checked-yaml.ts';
 import { type HostNeeds, hostUnits } from './host-units.ts';
 import { type Engine, type OwnUnit, ownAddonUnit, ownUnit } from './own-units.ts';
+import { libraryNames, versionNames } from './package/layout.ts';
+import { packageUnits } from './package/package-units.ts';
 import { type PackedFiles, packedFile, type UnitName, unitNames } from './packed-files.ts';
 import { engineSocket, installPaths } from './paths.ts';
 
@@ -36,6 +40,11 @@ const ownLibraries: readonly PlannedLink[] = [
   { path: `${installPaths.library}/lib`, target: 'engine/lib' },
 ];
 
+const toCurrentVersion: readonly PlannedLink[] = (['program', 'engine', 'images'] as const).map((name) => ({
+  path: installPaths[name],
+  target: `${libraryNames.current}/${versionNames[name]}`,
+}));
+
 /** Without this, NetworkManager may remove the addresses and routes of these links. */
 const unmanagedLinks = `# Written by "trivet install".
 [device-trivet]
@@ -57,18 +66,21 @@ export function planFiles(
   host: HostNeeds = {},
 ): InstallationPlan {
   const text = (name: string): string => Buffer.from(packedFile(packed, name)).toString('utf8');
+  const isPackage = host.recipeConfig !== undefined;
   const names = engine === null ? withoutContainers : unitNames;
   const ofAddons = engine === null ? [] : addonUnits.map((unit) => ownAddonUnit(unit, text(unit.name)));
-  const units = [...names.map((name) => ownUnit(name, text(name), engine)), ...ofAddons, ...hostUnits(host)];
+  const common = [...names.map((name) => ownUnit(name, text(name), engine)), ...ofAddons, ...hostUnits(host)];
+  const units = isPackage ? [...common, ...packageUnits(common)] : common;
   const files: PlannedFile[] = [
-    { path: installPaths.ownConfig, content: ownConfig(engine !== null), mode: 0o600 },
+    { path: installPaths.ownConfig, content: ownConfig(engine !== null, host.recipeConfig), mode: 0o600 },
     ...(config === null ? [] : [{ path: installPaths.config, content: config, mode: 0o600 }]),
     ...units.map((unit) => ({ path: `${installPaths.units}/${unit.name}`, content: unit.text, mode: 0o644 })),
   ];
   const command = { path: installPaths.command, target: installPaths.program };
-  if (engine === null) return { files, links: [command], units };
+  const programs = [command, ...(isPackage ? toCurrentVersion : [])];
+  if (engine === null) return { files, links: programs, units };
   const inLibrary = (name: string): string => `${installPaths.library}/${name}`;
-  const images = [...packed.keys()].filter((name) => name.startsWith('images/'));
+  const images = [...packed.keys()].filter((name) => !isPackage && name.startsWith('images/'));
   return {
     units,
     files: [
@@ -94,7 +106,7 @@ export function planFiles(
     // One program does several jobs: the name under which it is started selects the job
     // (image/builder/native/README.md).
     links: [
-      command,
+      ...programs,
       { path: inLibrary('helper'), target: 'native' },
       { path: inLibrary('cni/trivet'), target: '../native' },
       { path: inLibrary('cni/loopback'), target: '../native' },
@@ -104,16 +116,13 @@ export function planFiles(
   };
 }
 
-function ownConfig(hasContainers: boolean): string {
+function ownConfig(hasContainers: boolean, recipeConfig = '{}'): string {
+  const { images, kubelet } = installPaths;
   const settings = hasContainers
-    ? [
-        'containers:',
-        `  engine: ${engineSocket}`,
-        `  images: ${installPaths.images}`,
-        `  kubelet: ${installPaths.kubelet}`,
-      ]
-    : ['node:', '  containers: off'];
-  return `# Written by "trivet install", which replaces this file. Your own settings belong in ${installPaths.config}.\n${settings.join('\n')}\n`;
+    ? { containers: { engine: engineSocket, images, kubelet } }
+    : { node: { containers: 'off' } };
+  const text = stringify(mergeOver(parse(recipeConfig), settings), { lineWidth: 0 });
+  return `# Written by "trivet install", which replaces this file. Your own settings belong in ${installPaths.config}.\n${text}`;
 }
 
 /** Changes directories, socket and programs in the image's configuration of containerd. */

@@ -3,7 +3,9 @@
  * that `trivet uninstall` also removes an installation that was interrupted.
  */
 import { readFileSync } from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
+import { tunnelNames } from '../../base/cluster-network.ts';
 import { writeFileDurably } from '../../base/files/durable.ts';
 import { firewallModes } from './firewall/entries.ts';
 import type { Machine } from './machine.ts';
@@ -21,6 +23,15 @@ const recordSchema = z.object({
   kernelSettings: z.record(z.string(), z.string()),
   /** Missing before version 0.5.0. */
   firewall: z.enum(firewallModes).optional(),
+  /** Set for an installation from a package: what `trivet install` has found out for all later versions. */
+  package: z
+    .object({
+      hasContainers: z.boolean(),
+      userspaceTunnel: z.enum(tunnelNames).optional(),
+      /** The directory of the last version whose units were written and started. */
+      activated: z.string().optional(),
+    })
+    .optional(),
 });
 
 export type InstallationRecord = z.infer<typeof recordSchema>;
@@ -43,7 +54,18 @@ export function readRecord(machine: Machine): InstallationRecord | null {
   );
 }
 
+/** Returns null also if the record is damaged. An installation then writes a new one, with the same paths. */
+export function readRecordOrNull(machine: Machine): InstallationRecord | null {
+  try {
+    return readRecord(machine);
+  } catch {
+    return null;
+  }
+}
+
+/** Writes only a changed record, so that a machine with a full disk still starts. */
 export function writeRecord(machine: Machine, record: InstallationRecord): void {
+  if (isDeepStrictEqual(readRecordOrNull(machine), JSON.parse(JSON.stringify(record)))) return;
   writeFileDurably(machine.at(installPaths.record), `${JSON.stringify(record, null, 2)}\n`, 0o644);
 }
 

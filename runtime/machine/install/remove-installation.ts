@@ -10,12 +10,13 @@ import { removeFirewallEntries } from './firewall/update-firewall.ts';
 import { ownMounts, removeLeftovers } from './leftovers.ts';
 import type { Machine } from './machine.ts';
 import { engineUnit } from './own-units.ts';
+import { packageUnits } from './package/package-units.ts';
 import { installPaths } from './paths.ts';
 import type { InstallationRecord } from './record.ts';
 import { isTaken } from './write-installation.ts';
 
 /** Files that the services create while they run. */
-const runtimeFiles = [installPaths.runtime, '/run/trivet-emulation.env'];
+const runtimeFiles = [installPaths.runtime, '/run/trivet-emulation.env', installPaths.staged];
 
 /**
  * @returns a sentence for each thing that could not be removed. If the list is not empty, the user should
@@ -31,7 +32,8 @@ export function removeInstallation(
     '--quiet',
     ...record.units.filter((unit) => isEnabled(unit, addonUnits)),
   ]);
-  machine.run('systemctl', ['stop', ...record.units]);
+  const instances = record.units.map((unit) => unit.replace('@.', '@*.'));
+  machine.run('systemctl', ['stop', ...instances]);
   const problems = [...closeFirewall(machine, record), ...removeLeftovers(machine, record)];
   // The repetition needs the program.
   if (problems.length > 0) return problems;
@@ -50,7 +52,7 @@ export function removeInstallation(
   for (const directory of record.directories.toReversed()) removeIfEmpty(machine, directory);
   machine.run('systemctl', ['daemon-reload']);
   // Without this command, systemd would still list units that have failed.
-  machine.run('systemctl', ['reset-failed', ...record.units]);
+  machine.run('systemctl', ['reset-failed', ...instances]);
   return problems;
 }
 
@@ -70,7 +72,8 @@ function closeFirewall(machine: Machine, { firewall = 'none' }: InstallationReco
  */
 function isEnabled(unit: string, addonUnits: readonly AddonUnit[]): boolean {
   const ofAddons = addonUnits.flatMap(({ name, wantedBy }) => (wantedBy === null ? name : []));
-  return !['trivet-containerd.service', 'trivet-helper.service', ...ofAddons].includes(unit);
+  const ofPackage = packageUnits().flatMap(({ name, wantedBy }) => (wantedBy === null ? name : []));
+  return !['trivet-containerd.service', 'trivet-helper.service', ...ofAddons, ...ofPackage].includes(unit);
 }
 
 function logLinks(machine: Machine): readonly string[] {

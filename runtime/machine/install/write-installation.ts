@@ -6,6 +6,7 @@ import {
   globSync,
   lstatSync,
   mkdirSync,
+  readdirSync,
   readFileSync,
   readlinkSync,
   renameSync,
@@ -18,17 +19,18 @@ import { writeFileDurably } from '../../base/files/durable.ts';
 import { readTunnelName, saveTunnelName } from '../../base/files/tunnel-files.ts';
 import { unpackEngine } from './engine.ts';
 import type { FirewallMode } from './firewall/entries.ts';
-import { firewallUnit } from './host-units.ts';
 import { type Machine, requireSuccess } from './machine.ts';
 import { observeTunnel } from './observe-tunnel.ts';
+import type { OwnUnit } from './own-units.ts';
+import { libraryNames } from './package/layout.ts';
 import { installPaths } from './paths.ts';
 import type { InstallationPlan, PlannedFile, PlannedLink } from './plan-files.ts';
-import { type InstallationRecord, readRecord, writeRecord } from './record.ts';
+import { type InstallationRecord, readRecordOrNull, writeRecord } from './record.ts';
 
 export interface Installation {
   readonly plan: InstallationPlan;
-  /** The running executable, which is copied. */
-  readonly executable: string;
+  /** The running executable, which is copied. Null for a package. */
+  readonly executable: string | null;
   readonly version: string;
   /** A checked archive with the container engine. Null leaves the engine as it is. */
   readonly engineArchive: string | null;
@@ -36,13 +38,17 @@ export interface Installation {
   readonly firewall?: FirewallMode | undefined;
 }
 
-/** Returns whether something was changed. */
-export function writeInstallation(machine: Machine, installation: Installation): boolean {
+/** Returns the paths that were changed. */
+export function writeInstallation(machine: Machine, installation: Installation): readonly string[] {
   const { plan, executable, version, engineArchive } = installation;
   const before = readRecordOrNull(machine);
   const foreign = plan.links.filter((link) => link.isOptional && isTaken(machine, link));
   const links = plan.links.filter((link) => !foreign.includes(link));
-  const ownBefore = (before?.files ?? []).filter((file) => !foreign.some((link) => link.path === file));
+  // A path below a link would lead into the files of a package.
+  const ownBefore = (before?.files ?? []).filter(
+    (file) =>
+      !foreign.some((link) => link.path === file) && !links.some((link) => file.startsWith(`${link.path}/`)),
+  );
   const files = [...plan.files, ...links].map((file) => file.path);
   const hasEngine = engineArchive !== null || existsSync(machine.at(installPaths.engine));
   const all = [
@@ -50,37 +56,75 @@ export function writeInstallation(machine: Machine, installation: Installation):
     installPaths.config,
     ...files,
     ...(hasEngine ? [installPaths.engine] : []),
+    ...(executable === null ? packageFiles : []),
   ];
   const record: InstallationRecord = {
-    format: 1,
+    ...nextRecord(machine, before, all, installation.firewall),
     version,
-    files: unique(all),
-    directories: unique([
-      ...(before?.directories ?? []),
-      ...missingDirectories(machine, [installPaths.record, ...all]),
-    ]),
     units: plan.units.map((unit) => unit.name),
     kernelSettings: { ...readKernelSettings(machine, plan), ...before?.kernelSettings },
-    // The user of an earlier version has opened the ports by hand, perhaps only for some clients.
-    firewall: installation.firewall ?? (before === null ? 'all' : (before.firewall ?? 'pods')),
   };
   makeDirectory(machine, installPaths.library);
   writeRecord(machine, { ...record, files: unique([...record.files, ...ownBefore]) });
   if (engineArchive !== null) unpackEngine(machine, engineArchive);
-  const [data, tunnel] = [machine.at(installPaths.data), observeTunnel(machine).name];
-  if (tunnel !== readTunnelName(data)) saveTunnelName(data, tunnel);
-  const changes = [
-    engineArchive !== null,
-    copyProgram(machine, executable),
-    ...plan.files.map((file) => writeFile(machine, file)),
-    ...links.map((link) => writeLink(machine, link)),
+  if (executable !== null) keepTunnelName(machine);
+  const changed = [
+    ...(engineArchive === null ? [] : [installPaths.engine]),
+    ...(executable !== null && copyProgram(machine, executable) ? [installPaths.program] : []),
+    ...plan.files.filter((file) => writeFile(machine, file)).map((file) => file.path),
+    ...links.filter((link) => writeLink(machine, link)).map((link) => link.path),
   ];
   allowPrograms(machine);
-  if (files.includes(installPaths.networkManager)) machine.run('nmcli', ['general', 'reload', 'conf']);
+  if (changed.includes(installPaths.networkManager)) machine.run('nmcli', ['general', 'reload', 'conf']);
+  const outdatedUnits = (before?.units ?? []).filter((unit) => !record.units.includes(unit));
+  for (const unit of outdatedUnits) machine.run('systemctl', ['disable', '--now', '--no-block', unit]);
   const outdated = ownBefore.filter((file) => !record.files.includes(file));
   for (const file of outdated) rmSync(machine.at(file), { recursive: true, force: true });
   writeRecord(machine, record);
-  return outdated.length > 0 || changes.includes(true);
+  return [...changed, ...outdated];
+}
+
+const packageFiles = Object.values(libraryNames).map((name) => `${installPaths.library}/${name}`);
+
+/**
+ * Writes the parts of a package's installation that belong to no version. `activate` writes the others.
+ * @returns whether the configuration has changed
+ */
+export function writePackageChoices(
+  machine: Machine,
+  choices: NonNullable<InstallationRecord['package']>,
+  { config, firewall }: { readonly config: string | null; readonly firewall: FirewallMode | undefined },
+): boolean {
+  const before = readRecordOrNull(machine);
+  const files = [...(before?.files ?? []), installPaths.config, ...packageFiles];
+  const record = nextRecord(machine, before, files, firewall);
+  makeDirectory(machine, installPaths.library);
+  writeRecord(machine, { ...record, package: { ...before?.package, ...choices } });
+  keepTunnelName(machine);
+  return config !== null && writeFile(machine, { path: installPaths.config, content: config, mode: 0o600 });
+}
+
+function nextRecord(
+  machine: Machine,
+  before: InstallationRecord | null,
+  files: readonly string[],
+  firewall: FirewallMode | undefined,
+): InstallationRecord {
+  return {
+    ...(before ?? { format: 1, version: '', units: [], kernelSettings: {} }),
+    files: unique(files),
+    directories: unique([
+      ...(before?.directories ?? []),
+      ...missingDirectories(machine, [installPaths.record, ...files]),
+    ]),
+    // The user of an earlier version has opened the ports by hand, perhaps only for some clients.
+    firewall: firewall ?? (before === null ? 'all' : (before.firewall ?? 'pods')),
+  };
+}
+
+function keepTunnelName(machine: Machine): void {
+  const [data, tunnel] = [machine.at(installPaths.data), observeTunnel(machine).name];
+  if (tunnel !== readTunnelName(data)) saveTunnelName(data, tunnel);
 }
 
 /** Whether something other than this link is at the link's path. */
@@ -95,41 +139,36 @@ export function isTaken(machine: Machine, link: PlannedLink): boolean {
  * label.
  */
 function allowPrograms(machine: Machine): void {
-  if (existsSync(machine.at('/sys/fs/selinux/enforce')))
-    machine.run('chcon', ['--recursive', '--type=bin_t', installPaths.library]);
+  if (!existsSync(machine.at('/sys/fs/selinux/enforce'))) return;
+  const programs = readdirSync(machine.at(installPaths.library))
+    .filter((name) => name !== libraryNames.slots && name !== libraryNames.store)
+    .map((name) => `${installPaths.library}/${name}`);
+  machine.run('chcon', ['--recursive', '--no-dereference', '--type=bin_t', ...programs]);
 }
 
 /**
- * Returns null if the record is missing or damaged. The installation then writes a new record, with the same
- * paths.
+ * Enables and starts the units. Restarts the agent if something has changed. It waits for no unit to start:
+ * the agent can take minutes, and `trivet-slot.service` must end before most of them.
+ * @throws InstallError
  */
-function readRecordOrNull(machine: Machine): InstallationRecord | null {
-  try {
-    return readRecord(machine);
-  } catch {
-    return null;
-  }
+export function startUnits(machine: Machine, { units }: InstallationPlan, changed: readonly string[]): void {
+  const namesOf = (isChosen: (unit: OwnUnit) => boolean) => units.filter(isChosen).map(({ name }) => name);
+  control(machine, ['daemon-reload']);
+  control(machine, ['enable', '--quiet', ...namesOf(({ wantedBy }) => wantedBy !== null)]);
+  const others = namesOf(({ name, wantedBy, isTask }) => wantedBy !== null && !isTask && name !== agentUnit);
+  // A socket unit gets new addresses only when it starts, and it cannot start while its service runs.
+  if (changed.includes(`${installPaths.units}/${dnsUnit}`) && others.includes(dnsUnit))
+    control(machine, ['stop', dnsUnit, agentUnit]);
+  control(machine, ['start', '--no-block', ...others]);
+  // Restart the container engine and the helper if something has changed. Pods continue to run meanwhile.
+  const started = namesOf(
+    ({ wantedBy, keepsRunning, isTask }) => wantedBy === null && !keepsRunning && !isTask,
+  );
+  if (changed.length > 0 && started.length > 0) control(machine, ['try-restart', '--no-block', ...started]);
+  control(machine, [changed.length > 0 ? 'restart' : 'start', '--no-block', agentUnit]);
 }
 
-/** Enables and starts the units. Restarts the agent if something has changed. Throws `InstallError`. */
-export function startUnits(machine: Machine, { units }: InstallationPlan, hasChanged: boolean): void {
-  const own = units.filter((unit) => unit.wantedBy !== null).map((unit) => unit.name);
-  control(machine, ['daemon-reload']);
-  control(machine, ['enable', '--quiet', ...own]);
-  // `trivet install` has just done the work of the firewall's service.
-  const others = own.filter((name) => !['trivet.service', firewallUnit].includes(name));
-  // A socket unit gets new addresses only when it starts, and it cannot start while its service runs.
-  if (hasChanged && others.includes('trivet-dns.socket'))
-    control(machine, ['stop', 'trivet-dns.socket', 'trivet.service']);
-  control(machine, ['start', ...others]);
-  // Restart the container engine and the helper if something has changed. Pods continue to run meanwhile.
-  const started = units
-    .filter((unit) => unit.wantedBy === null && !unit.keepsRunning)
-    .map((unit) => unit.name);
-  if (hasChanged && started.length > 0) control(machine, ['try-restart', ...started]);
-  // The agent reports when it is ready, which can take minutes on a slow machine. So do not wait here.
-  control(machine, [hasChanged ? 'restart' : 'start', '--no-block', 'trivet.service']);
-}
+const [agentUnit, dnsUnit] = ['trivet.service', 'trivet-dns.socket'];
 
 function control(machine: Machine, words: readonly string[]): void {
   requireSuccess(machine, 'systemctl', words);

@@ -44,7 +44,7 @@ interface Entry {
   readonly triesLeft: number | null;
 }
 
-export function entriesDirectory(device: Device): string {
+export function entriesDirectory(device: Pick<Device, 'paths'>): string {
   return path.join(device.paths.bootPartition, 'EFI', 'Linux');
 }
 

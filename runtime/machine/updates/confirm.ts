@@ -6,6 +6,7 @@
  */
 
 import { readdirSync } from 'node:fs';
+import { packageTarget } from '../../base/package-version.ts';
 import { readBiosStart } from './bios/bios-tries.ts';
 import { markGood, removeCountedCopies } from './boot-partition.ts';
 import { type BootState, readBootState } from './boot-state.ts';
@@ -43,10 +44,11 @@ export async function confirmUpdate(device: Device, options: TrialProbes): Promi
     replaceSlotNote(device.paths, { ...verdict, version });
     // Only the previous version can tell a wrong setting from an outage, so further tries would not help.
     if (verdict.kind === 'noContact') await switchToOtherSlot(device);
+    const subject = device.image.target === packageTarget ? 'Trivet' : 'The machine';
     const rollback =
       isPi5 || verdict.kind === 'noContact'
-        ? 'The machine restarts with the previous version.'
-        : 'The machine restarts; after three failed tries the previous version runs again.';
+        ? `${subject} restarts with the previous version.`
+        : `${subject} restarts; after three failed tries the previous version runs again.`;
     throw new UpdateError('unhealthy', `${verdict.reason} ${rollback}`);
   }
   await markGood(device, slot);

@@ -3,6 +3,7 @@
  * state.
  */
 
+import { packageTarget } from '../../base/package-version.ts';
 import { compareVersions } from '../../base/version-order.ts';
 import type { BootState } from './boot-state.ts';
 import type { ImageFacts } from './device.ts';
@@ -62,7 +63,8 @@ export function decideInstall(manifest: UpdateManifest, observation: InstallObse
       );
     }
   }
-  requireRoom(manifest, observation);
+  if (image.target === packageTarget) requireFreeSpace(manifest, observation);
+  else requireRoom(manifest, observation);
   return { kind: 'install' };
 }
 
@@ -113,6 +115,17 @@ function requireRoom(manifest: UpdateManifest, observation: InstallObservation):
   throw new UpdateError(
     'doesNotFit',
     `The boot partition is full: the kernel image and its files need ${mebibytes(needed)} MiB, but only ${mebibytes(observation.bootPartitionBytes)} MiB are free. Remove files that do not belong there.`,
+  );
+}
+
+/** The slots of a package are files that grow, and each is also unpacked. */
+function requireFreeSpace(manifest: UpdateManifest, observation: InstallObservation): void {
+  const { sizeBytes } = partOf(manifest, 'root');
+  const needed = sizeBytes + Math.max(0, sizeBytes - observation.rootBytes);
+  if (needed <= observation.bootPartitionBytes) return;
+  throw new UpdateError(
+    'doesNotFit',
+    `It needs ${mebibytes(needed)} MiB in /usr/local/lib/trivet, but only ${mebibytes(observation.bootPartitionBytes)} MiB are free. Free some space there.`,
   );
 }
 

@@ -7,6 +7,7 @@ import * as z from 'zod';
 import { readFileSync, writeFileSync } from '../../base/host/files.ts';
 import { spawnSync } from '../../base/host/programs.ts';
 import { fileSlots } from '../../base/local-node.ts';
+import { packageDirectory } from '../../base/package-version.ts';
 import { signedDocumentSchema } from './source/signed-document.ts';
 import { UpdateError } from './update-error.ts';
 
@@ -61,7 +62,10 @@ export interface DevicePaths {
   readonly bootLoaderOutcome: string;
 }
 
-export const devicePaths: DevicePaths = {
+/** Takes the place of a restart on a machine that was installed from a package. */
+export const packageRestartRequest = '/run/trivet/restart';
+
+const appliancePaths: DevicePaths = {
   imageFacts: '/usr/lib/trivet/image.json',
   slot: '/run/trivet-slot',
   kernelCommandLine: '/proc/cmdline',
@@ -78,8 +82,28 @@ export const devicePaths: DevicePaths = {
   lastOutcome: '/run/trivet-update.json',
   bootLoader: '/usr/lib/trivet/boot-loader',
   bootLoaderOutcome: '/run/trivet-boot-loader.json',
-  ...(fileSlots !== null && pathsOfFileSlots(fileSlots)),
 };
+
+export const devicePaths: DevicePaths =
+  packageDirectory === null
+    ? { ...appliancePaths, ...(fileSlots !== null && pathsOfFileSlots(fileSlots)) }
+    : pathsOfPackage(path.join(packageDirectory, '../..'), packageDirectory);
+
+/** Whether files take the place of the partitions: on a local node, or after a package's installation. */
+export const hasFileSlots = fileSlots !== null || packageDirectory !== null;
+
+/** @param version the directory of a version in the installation's directory `library` */
+export function pathsOfPackage(library: string, version = 'current'): DevicePaths {
+  const slots = path.join(library, 'slots');
+  return {
+    ...appliancePaths,
+    ...pathsOfFileSlots(slots),
+    imageFacts: path.resolve(library, version, 'image.json'),
+    notes: path.join(slots, 'notes'),
+    powerRequests: { ...appliancePaths.powerRequests, reboot: packageRestartRequest },
+    lastOutcome: '/run/trivet/update.json',
+  };
+}
 
 /** Slots in files have the names and the content of a machine's partitions. */
 export function pathsOfFileSlots(directory: string) {
@@ -142,7 +166,7 @@ export function readDevice(paths: DevicePaths = devicePaths, actions = realActio
   if (image === null) {
     throw new UpdateError(
       'device',
-      `This machine does not run a Trivet image: ${paths.imageFacts} is missing.`,
+      `This machine does not run a Trivet image or package: ${paths.imageFacts} is missing.`,
     );
   }
   return { image, slot: readSlot(paths), paths, actions };
@@ -173,7 +197,7 @@ export function otherSlot(slot: Slot): Slot {
 
 function realActions(paths: DevicePaths): DeviceActions {
   // The folder is always writable, and the caches belong to the whole computer.
-  if (fileSlots !== null) return { remountBootPartition: () => {}, dropCaches: () => {} };
+  if (hasFileSlots) return { remountBootPartition: () => {}, dropCaches: () => {} };
   return {
     remountBootPartition: (mode) => {
       const run = spawnSync('mount', ['-o', `remount,${mode}`, paths.bootPartition], { encoding: 'utf8' });

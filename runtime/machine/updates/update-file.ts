@@ -18,6 +18,7 @@ import {
   type UpdateManifest,
   type UpdatePart,
 } from './format.ts';
+import { decodeTrailer, type PackageTrailer, trailerBytes } from './package-file.ts';
 import { UpdateError } from './update-error.ts';
 
 const unpack = promisify(zstdDecompress);
@@ -132,13 +133,29 @@ export class UpdateFile {
   }
 }
 
-/** @throws `UpdateError` `notAnUpdate` */
-export async function openSource(file: string): Promise<UpdateSource> {
+/**
+ * Opens an update file, or the update inside a package.
+ * @throws `UpdateError` `notAnUpdate`
+ */
+export async function openSource(file: string): Promise<UpdateSource & { trailer: PackageTrailer | null }> {
   const handle = await open(file).catch((cause: NodeJS.ErrnoException) => {
     const reason = cause.code === 'ENOENT' ? 'there is no such file or device' : cause.message;
     throw new UpdateError('notAnUpdate', `The update ${file} cannot be read: ${reason}.`, { cause });
   });
-  return { read: (offset, length) => readPiece(handle, offset, length), close: () => handle.close() };
+  const trailer = await readTrailer(handle).catch(() => null);
+  const start = trailer?.updateOffset ?? 0;
+  return {
+    trailer,
+    read: (offset, length) => readPiece(handle, start + offset, length),
+    close: () => handle.close(),
+  };
+}
+
+async function readTrailer(handle: FileHandle): Promise<PackageTrailer | null> {
+  const { size } = await handle.stat();
+  return size < trailerBytes
+    ? null
+    : decodeTrailer(await readPiece(handle, size - trailerBytes, trailerBytes));
 }
 
 async function readPiece(handle: FileHandle, offset: number, length: number): Promise<Buffer> {

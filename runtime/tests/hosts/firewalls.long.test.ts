@@ -143,7 +143,7 @@ t.test('firewalld lets pods pass, and keeps all else closed', options, async (t)
   t.equal(describe(), withEntries);
   removeFirewallEntries(host);
   t.equal(describe(), before);
-  t.equal(await site.openPaths(), '');
+  t.equal(await site.openPaths(), 'service nodePort', 'firewalld itself accepts translated connections');
 
   updateFirewall(host, needs, 'all');
   run('firewall-cmd --reload');

@@ -52,6 +52,11 @@ t.test('the host’s nft accepts the rules, and can list, save and load them', o
     site.warnings.some((line) => line.includes('removed rules')),
   );
   await site.untilOpen();
+  const counters = async () =>
+    (await node.run('grep ^Udp: /proc/net/snmp')).split('\n').map((line) => line.split(' '));
+  const [names = [], before = []] = await counters();
+  await until('a probe has arrived', async () => (await counters())[1]?.join() !== before.join());
+  t.equal((await counters())[1]?.[names.indexOf('InCsumErrors')], '0', 'the rules keep the probes intact');
 });
 
 t.test('a node beside other programs', options, async (t) => {

@@ -46,9 +46,9 @@ const engine: Engine = {
 function install(t: Test, machine: FakeMachine, config: string | null, withEngine = true): boolean {
   const executable = path.join(t.testdir({ trivet: 'program' }), 'trivet');
   const plan = planFiles(packed, withEngine ? engine : null, config, installedAddonUnits);
-  const hasChanged = writeInstallation(machine, { plan, executable, version: '1', engineArchive: null });
-  startUnits(machine, plan, hasChanged);
-  return hasChanged;
+  const changed = writeInstallation(machine, { plan, executable, version: '1', engineArchive: null });
+  startUnits(machine, plan, changed);
+  return changed.length > 0;
 }
 
 function remove(machine: FakeMachine, deleteData: boolean): readonly string[] {
@@ -110,7 +110,10 @@ t.test('on a machine with SELinux, the programs get the label that systemd requi
   const machine = fakeMachine(t);
   machine.write('/sys/fs/selinux/enforce', '1');
   install(t, machine, null);
-  t.ok(machine.commands.includes(`chcon --recursive --type=bin_t ${installPaths.library}`));
+  t.match(
+    machine.commands.join('\n'),
+    /^chcon --recursive .*--type=bin_t .*\/trivet\/native .*\/trivet\/trivet$/m,
+  );
 });
 
 t.test('an upgrade removes files that the new installation does not have', async (t) => {

@@ -3,18 +3,20 @@
  * has, from the same Debian packages, with all their libraries, and the container images of the addons.
  */
 
-import { chmod, copyFile, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { chmod, copyFile, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Architecture } from '../../../base/architecture.ts';
 import type { Cache } from '../../../base/cache/cache.ts';
 import { temporaryDirectory } from '../../../base/cache/temporary.ts';
 import { extractAddonImages } from '../../containers/addon-images.ts';
 import { openApt, updateLists } from '../../packages/apt.ts';
+import { enginePackages } from '../../packages/base-packages.ts';
 import { fetchPackages } from '../../packages/fetch.ts';
 import { resolvePackages } from '../../packages/resolve.ts';
 import { unpackPackages } from '../../packages/unpack.ts';
 import { addCopyrights } from '../../root/copyrights.ts';
 import { addLibraries } from '../../root/libraries.ts';
+import { placeDirectory } from '../../root/place.ts';
 import { writeArchive } from '../write-archive.ts';
 import { relocateLoader, relocateProgram } from './relocate.ts';
 
@@ -25,8 +27,7 @@ export interface EngineArchiveOptions {
   readonly output: string;
 }
 
-const packages = ['containerd', 'crun', 'nftables', 'iproute2', 'wireguard-tools', 'wireguard-go', 'haproxy'];
-const programs = [
+const enginePrograms = [
   'usr/bin/containerd',
   'usr/bin/containerd-shim-runc-v2',
   'usr/bin/crun',
@@ -45,12 +46,12 @@ export async function writeEngineArchive(options: EngineArchiveOptions): Promise
   const { architecture, cache, output } = options;
   const apt = await openApt(cache, architecture.debian);
   await updateLists(apt, false);
-  const found = await resolvePackages(apt, cache, packages);
+  const found = await resolvePackages(apt, cache, enginePackages);
   await fetchPackages(cache, found, { offline: false, apt: async () => apt });
   const packageTree = await unpackPackages(cache, found);
   await using work = await temporaryDirectory(cache, 'packaging');
   const tree = work.directory;
-  await fillTree(tree, packageTree, architecture);
+  await placeEngine(tree, packageTree, architecture);
   await addCopyrights(tree, [{ tree: packageTree, packages: found.map(({ name }) => name) }]);
   await extractAddonImages({ cache, architecture }, apt, path.join(tree, 'images'));
   const description = { architecture: nodeNames[architecture.name], packages: versionsOf(found) };
@@ -62,14 +63,20 @@ export async function writeEngineArchive(options: EngineArchiveOptions): Promise
 
 function versionsOf(found: readonly { readonly name: string; readonly version: string }[]): unknown {
   return Object.fromEntries(
-    found.filter(({ name }) => packages.includes(name)).map(({ name, version }) => [name, version]),
+    found.filter(({ name }) => enginePackages.includes(name)).map(({ name, version }) => [name, version]),
   );
 }
 
 /** Creates `bin`, `lib` and `ld`, the dynamic loader. */
-async function fillTree(tree: string, packageTree: string, architecture: Architecture): Promise<void> {
+export async function placeEngine(
+  tree: string,
+  packageTree: string,
+  architecture: Architecture,
+  more: readonly string[] = [],
+): Promise<void> {
+  const programs = [...enginePrograms, ...more];
   const names = programs.map((program) => path.join('bin', path.basename(program)));
-  await mkdir(path.join(tree, 'bin'));
+  await placeDirectory(tree, 'bin');
   for (const [index, program] of programs.entries())
     await copyFile(path.join(packageTree, program), path.join(tree, names[index]!));
   await addLibraries(tree, names, [packageTree], architecture);

@@ -3,28 +3,24 @@
  * recipe's content. Its hash tree is a real one. The kernel image has only the sections that describe it.
  */
 
-import { createReadStream } from 'node:fs';
-import { mkdir, stat, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { localTarget } from '../../../../runtime/base/local-node.ts';
 import type { ImageFacts } from '../../../../runtime/machine/updates/device.ts';
-import { buildTree, hashBlockBytes, hashBlocks } from '../../../../runtime/machine/updates/hash-tree.ts';
-import { inBlocks } from '../../../../runtime/machine/updates/slot-writer.ts';
+import { hashBlockBytes } from '../../../../runtime/machine/updates/hash-tree.ts';
 import { openCache } from '../../../base/cache/cache.ts';
 import { temporaryDirectory } from '../../../base/cache/temporary.ts';
 import { run } from '../../../base/process/run.ts';
 import { developmentKeys } from '../../../builder/signing/development-keys.ts';
 import { signerOf } from '../../../builder/signing/signer.ts';
 import { hostArchitecture } from '../../../builder/tools/tools.ts';
+import { describeRoot, fileSlotSources } from '../../../builder/updates/file-slot.ts';
 import { writeUpdate } from '../../../builder/updates/write-update.ts';
 import type { LocalRecipe } from '../read-local-recipe.ts';
-import { encodeSections } from './encode-sections.ts';
 import { type PackedVersion, packedFiles } from './unpack-version.ts';
 
-const partNames = ['root', 'verity', 'kernel'] as const;
 /** Applies unless the recipe has `update.healthSeconds`, whose default allows for slow cards. */
 const defaultHealthSeconds = 60;
-const salt = Buffer.from('trivet');
 
 /** Writes the update file of the recipe's version into a directory, and returns its path. */
 export async function writeLocalUpdate(recipe: LocalRecipe, directory: string): Promise<string> {
@@ -39,7 +35,7 @@ export async function writeLocalUpdate(recipe: LocalRecipe, directory: string): 
     output,
     workDirectory: work.directory,
     manifest,
-    sources: partNames.map((kind) => ({ kind, file: path.join(work.directory, kind) })),
+    sources: fileSlotSources(work.directory),
     sign: signerOf(await developmentKeys()).signFile,
   });
   return output;
@@ -62,17 +58,7 @@ export async function packVersion(recipe: LocalRecipe, directory: string) {
   await mkdir(directory, { recursive: true });
   const root = path.join(directory, 'root');
   await writeRoot(root, { ...(await recipe.makeContent()), facts, configuration }, recipe.agent);
-  const leaves: Buffer[] = [];
-  for await (const block of inBlocks(createReadStream(root), 256 * hashBlockBytes))
-    leaves.push(hashBlocks(block, salt));
-  const tree = buildTree(Buffer.concat(leaves), salt);
-  const rootHash = hashBlocks(tree.subarray(0, hashBlockBytes), salt).toString('hex');
-  // The tree begins after the block that dm-verity's superblock would have.
-  await writeFile(path.join(directory, 'verity'), [Buffer.alloc(hashBlockBytes), tree]);
-  const verity = `${(await stat(root)).size / hashBlockBytes},${salt.toString('hex')}`;
-  const sections = { '.osrel': osRelease, '.cmdline': `roothash=${rootHash} trivet.verity=${verity}` };
-  await writeFile(path.join(directory, 'kernel'), encodeSections(sections));
-  return { ...identity, rootHash };
+  return { ...identity, rootHash: await describeRoot(directory, osRelease) };
 }
 
 async function writeRoot(file: string, version: PackedVersion, agent: string): Promise<void> {

@@ -6,17 +6,11 @@ import { messageOf } from '../../../../runtime/base/message-of.ts';
 import { earlierImagesOf } from '../../../../runtime/kubernetes/node/engine/root-images.ts';
 import { formatCursor, logFiles, startFile } from '../../../../runtime/machine/journal/read-log-files.ts';
 import { devicePaths, pathsOfFileSlots } from '../../../../runtime/machine/updates/device.ts';
-import {
-  isStartable,
-  readImageVersion,
-  readSection,
-} from '../../../../runtime/machine/updates/kernel-image.ts';
-import { verityIn } from '../../../../runtime/machine/updates/other-slot/find-root.ts';
+import { type FileEntry, listFileEntries } from '../../../../runtime/machine/updates/file-entries.ts';
 import { run } from '../../../base/process/run.ts';
 import { imagesDirectory } from '../../../builder/containers/make-images.ts';
 import { carryImages } from '../carry-images.ts';
 import { pathsOf } from '../cluster-plan.ts';
-import { type OrderedEntry, orderEntries } from './choose-entry.ts';
 import { type UnpackedVersion, unpackVersion } from './unpack-version.ts';
 
 /** The folder in the node's `/var` that a factory reset keeps. */
@@ -74,7 +68,7 @@ export class SlotDisk {
       fs.renameSync(path.join(this.#entries, name), path.join(this.#entries, nextName));
       this.say(`Starting version ${version} from slot ${slot}.`);
       try {
-        return { id, isTrial: triesLeft !== null, ...(await this.#open({ ...entry, name: nextName })) };
+        return { id, isTrial: triesLeft !== null, ...(await this.#open(entry)) };
       } catch (error) {
         this.say(`Slot ${slot} cannot start: ${messageOf(error)}`);
         if (!triesLeft) damaged.add(slot);
@@ -88,7 +82,7 @@ export class SlotDisk {
   }
 
   /** The node's files also have the container images of the other slot, which a machine's helper mounts. */
-  async #open(entry: OrderedEntry): Promise<UnpackedVersion> {
+  async #open(entry: FileEntry): Promise<UnpackedVersion> {
     const version = await this.#unpack(entry);
     const system = path.join(this.#versions, path.basename(this.#disk));
     fs.rmSync(system, { recursive: true, force: true });
@@ -98,13 +92,12 @@ export class SlotDisk {
     const earlier = other && (await this.#unpack(other).catch(() => null));
     if (earlier) carryImages(earlier.system, system, []);
     fs.writeFileSync(this.#paths.slot, entry.slot);
-    fs.writeFileSync(this.#paths.kernelCommandLine, this.#commandLineOf(entry));
+    fs.writeFileSync(this.#paths.kernelCommandLine, entry.commandLine);
     return { ...version, system };
   }
 
-  async #unpack(entry: OrderedEntry): Promise<UnpackedVersion> {
-    const device = { paths: { ...devicePaths, ...this.#paths } };
-    return await unpackVersion(verityIn(device, entry.slot, this.#commandLineOf(entry)), this.#versions);
+  #unpack({ verity }: FileEntry): Promise<UnpackedVersion> {
+    return unpackVersion(verity, this.#versions);
   }
 
   #reset(): void {
@@ -113,17 +106,8 @@ export class SlotDisk {
       if (name !== slotsFolder) fs.rmSync(path.join(this.#disk, name), { recursive: true });
   }
 
-  #list(): OrderedEntry[] {
-    const files = fs.readdirSync(this.#entries).map((name) => path.join(this.#entries, name));
-    return orderEntries(
-      files
-        .filter(isStartable)
-        .map((file) => ({ name: path.basename(file), version: readImageVersion(file) ?? '' })),
-    );
-  }
-
-  #commandLineOf({ name }: OrderedEntry): string {
-    return readSection(path.join(this.#entries, name), '.cmdline') ?? '';
+  #list(): FileEntry[] {
+    return listFileEntries({ ...devicePaths, ...this.#paths });
   }
 
   #at(name: string): string {

@@ -8,7 +8,7 @@ import { existsSync } from '../../../base/host/files.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { earlierImagesOf, listingOf, readRootImages } from '../../../kubernetes/node/engine/root-images.ts';
 import type { SlotState } from '../../../machine/updates/boot-state.ts';
-import { readDevice, readImageFactsIfValid } from '../../../machine/updates/device.ts';
+import { hasFileSlots, readDevice, readImageFactsIfValid } from '../../../machine/updates/device.ts';
 import { findOtherRoot } from '../../../machine/updates/other-slot/find-root.ts';
 import { requireSigned } from '../../../machine/updates/other-slot/require-signed.ts';
 import { digestSchema, parseJson } from '../manifest.ts';
@@ -90,7 +90,7 @@ export class Slots {
 
   async #readOther(): Promise<SlotImages> {
     const folder = earlierImagesOf(this.#site.config().containers.images);
-    if (existsSync(folder) || this.running().version === '') return readFolder(folder);
+    if (hasFileSlots || existsSync(folder) || this.running().version === '') return readFolder(folder);
     const device = readDevice();
     const root = findOtherRoot(device);
     if (root === null) return emptySlot;

@@ -8,11 +8,12 @@ export interface Endpoint {
 
 const protocols = { tcp: 6, udp: 17 } as const;
 
-/** UDP over IPv4 needs no checksum. */
+/** UDP over IPv4 needs no checksum, but the rules of nft 1.0.6 would turn a missing one into a wrong one. */
 export function udpPacket(from: Endpoint, to: Endpoint, payload: Buffer): Buffer {
-  const header = withPorts(8, from, to);
-  header.writeUInt16BE(header.length + payload.length, 4);
-  return ipPacket(from, to, protocols.udp, Buffer.concat([header, payload]));
+  const datagram = Buffer.concat([withPorts(8, from, to), payload]);
+  datagram.writeUInt16BE(datagram.length, 4);
+  datagram.writeUInt16BE(checksumBetween(from, to, protocols.udp, datagram) || 0xffff, 6);
+  return ipPacket(from, to, protocols.udp, datagram);
 }
 
 /** The first packet of a TCP connection. */
@@ -21,8 +22,7 @@ export function synPacket(from: Endpoint, to: Endpoint): Buffer {
   // The header has five words, and the flag SYN.
   segment.writeUInt16BE(0x5002, 12);
   segment.writeUInt16BE(1024, 14);
-  const pseudoHeader = Buffer.concat([addressesOf(from, to), Buffer.of(0, protocols.tcp, 0, segment.length)]);
-  segment.writeUInt16BE(checksumOf(Buffer.concat([pseudoHeader, segment])), 16);
+  segment.writeUInt16BE(checksumBetween(from, to, protocols.tcp, segment), 16);
   return ipPacket(from, to, protocols.tcp, segment);
 }
 
@@ -44,6 +44,11 @@ function ipPacket(from: Endpoint, to: Endpoint, protocol: number, payload: Buffe
 
 function addressesOf(from: Endpoint, to: Endpoint): Buffer {
   return Buffer.concat([writeAddress(from.address), writeAddress(to.address)]);
+}
+
+function checksumBetween(from: Endpoint, to: Endpoint, protocol: number, bytes: Buffer): number {
+  const fields = Buffer.of(0, protocol, bytes.length >> 8, bytes.length & 0xff);
+  return checksumOf(Buffer.concat([addressesOf(from, to), fields, bytes, Buffer.alloc(bytes.length % 2)]));
 }
 
 /** @param bytes an even number of them */

@@ -9,7 +9,7 @@
  */
 import { createHash } from 'node:crypto';
 import path from 'node:path';
-import { readdirSync, readFileSync, statSync } from '../../../base/host/files.ts';
+import { lstatSync, readdirSync, readFileSync, realpathSync, statSync } from '../../../base/host/files.ts';
 import { messageOf } from '../../../base/message-of.ts';
 
 export interface RootImage {
@@ -106,7 +106,8 @@ function readImage(place: string): RootImage & { readonly aliases: readonly stri
     aliases: [fields.aliases ?? []]
       .flat()
       .map((aliases) => textOf({ aliases }, 'aliases', completeName, 'a list of complete names')),
-    directory,
+    // The versions of a package link to a store, whose files outlast them.
+    directory: lstatSync(directory).isSymbolicLink() ? realpathSync(directory) : directory,
     layer: digestOf('diffId'),
     config: readDocument(path.join(place, 'config.json'), digestOf('configDigest')),
     manifest: readDocument(path.join(place, 'manifest.json'), digestOf('digest')),

@@ -4,13 +4,13 @@
  * policy.
  */
 import { rmSync } from 'node:fs';
-import { probeLinks } from '../../../base/cluster-network.ts';
 import { readTextIfPresent } from '../../../base/files/durable.ts';
 import { type Machine, requireSuccess } from '../machine.ts';
 import { type Entries, type Port, podPorts } from './entries.ts';
 
 const ownRule = 'rule priority="7443"';
 const policy = 'trivet';
+const podLinks = 'pod+';
 /** The runtime configuration, and the permanent one. */
 const configurations = [[], ['--permanent']] as const;
 /** The option that adds an item, by the title of its list in `--list-all-zones`. */
@@ -45,7 +45,7 @@ export function removeStoredRules(machine: Machine): void {
   const command: Command = (...words) => requireSuccess(machine, 'firewall-offline-cmd', words);
   if (command('--get-policies').split(/\s+/).includes(policy)) deletePolicy(machine, command, []);
   for (const [name, zone] of readZones(command))
-    updateZone(command, [`--zone=${name}`], zone, { wanted: [], isActivated: false });
+    updateZone(command, [`--zone=${name}`], zone, { wanted: [], hasPodLinks: false });
 }
 
 function deletePolicy(machine: Machine, command: Command, scope: readonly string[]): void {
@@ -59,7 +59,7 @@ function updatePolicy(command: Command, scope: readonly string[], wanted: readon
 }
 
 /** The links of pods are in the default zone. The ports are also opened in the zone of the default route. */
-function updateZones(machine: Machine, command: Command, { ports, podRanges, hasPods }: Entries): void {
+function updateZones(machine: Machine, command: Command, { ports, podRanges }: Entries): void {
   const usual = command('--get-default-zone').trim();
   const routes = readTextIfPresent(machine.at('/proc/net/route')) ?? '';
   const uplinks: readonly string[] = routes.match(/^\S+(?=\t0{8}\t)/gm) ?? [];
@@ -68,28 +68,38 @@ function updateZones(machine: Machine, command: Command, { ports, podRanges, has
     .filter((range) => !range.includes(':'))
     .flatMap((range) => podPorts.map((port) => `${ownRule} ${sourceOf(range)} ${portOf(port)} accept`));
   const running = readZones(command);
-  for (const scope of configurations)
-    for (const [name, zone] of scope.length === 0 ? running : readZones(command, scope)) {
+  for (const scope of configurations) {
+    const zones = scope.length === 0 ? running : readZones(command, scope);
+    const hasUsersZone = [...zones.values()].some(
+      (zone) => zone.interfaces?.includes(podLinks) && !isOwn(zone),
+    );
+    for (const [name, zone] of zones) {
       const hasUplink = running.get(name)?.interfaces?.some((link) => uplinks.includes(link));
       const wanted = name === usual ? [...open, ...ofPods] : hasUplink ? open : [];
       updateZone(command, [...scope, `--zone=${name}`], zone, {
         wanted,
-        isActivated: hasPods && name === usual,
+        hasPodLinks: ofPods.length > 0 && name === usual && !hasUsersZone,
       });
     }
+  }
 }
 
-/** Policies apply only to zones that name an interface. So the default zone gets one without any traffic. */
+/** No policy applies between two interfaces that no zone names. So the default zone names those of pods. */
 function updateZone(
   command: Command,
   place: readonly string[],
-  { rules = [], interfaces = [] }: Zone,
-  { wanted, isActivated }: { readonly wanted: readonly string[]; readonly isActivated: boolean },
+  zone: Zone,
+  { wanted, hasPodLinks }: { readonly wanted: readonly string[]; readonly hasPodLinks: boolean },
 ): void {
-  replaceRules(command, place, rules, wanted);
-  if (isActivated === interfaces.includes(probeLinks.pod)) return;
+  const isNamed = zone.interfaces?.includes(podLinks) ?? false;
   // An interface that moves to another zone may have left this one already, which is only a warning.
-  command(...place, `--${isActivated ? 'change' : 'remove'}-interface=${probeLinks.pod}`);
+  if (isNamed && !hasPodLinks && isOwn(zone)) command(...place, `--remove-interface=${podLinks}`);
+  replaceRules(command, place, zone.rules ?? [], wanted);
+  if (hasPodLinks && !isNamed) command(...place, `--change-interface=${podLinks}`);
+}
+
+function isOwn({ rules = [] }: Zone): boolean {
+  return rules.some((rule) => rule.startsWith(`${ownRule} family=`));
 }
 
 function replaceRules(

@@ -4,7 +4,7 @@ import {
   headerPointerOffset,
   sectionBytes,
   sectorBytes,
-} from '../../../../runtime/machine/updates/kernel-image.ts';
+} from '../../../runtime/machine/updates/kernel-image.ts';
 
 const headerOffset = 64;
 

@@ -1,7 +1,7 @@
 /** Chooses a slot and counts its tries, by the rules of systemd-boot. Pure. */
-import { compareVersions } from '../../../../runtime/base/version-order.ts';
-import { entryPattern, maxTries } from '../../../../runtime/machine/updates/boot-state.ts';
-import type { Slot } from '../../../../runtime/machine/updates/device.ts';
+import { compareVersions } from '../../base/version-order.ts';
+import { entryPattern, maxTries } from './boot-state.ts';
+import type { Slot } from './device.ts';
 
 export interface BootEntry {
   /** The kernel image's name, such as `trivet-b+2-1.efi`. */

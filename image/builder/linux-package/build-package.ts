@@ -1,0 +1,188 @@
+/**
+ * Builds a recipe with the target `linux`: an update, and the package that installs it on an ordinary Linux
+ * system. The package is the executable, followed by the update.
+ */
+import { createReadStream, createWriteStream } from 'node:fs';
+import { appendFile, mkdir, rm, stat, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { encodeTrailer } from '../../../runtime/machine/updates/package-file.ts';
+import { version as builderVersion } from '../../base/checkout.ts';
+import { type Executable, placeBinary } from '../binary/binary.ts';
+import { makeAddonImages } from '../containers/addon-images.ts';
+import { type MadeImage, makeImages } from '../containers/make-images.ts';
+import { listNodePackages } from '../containers/node/list-packages.ts';
+import { sumsName } from '../disk/sums.ts';
+import { sha256OfFile } from '../disk/write-disk.ts';
+import { buildNative } from '../native/build.ts';
+import { packageFile } from '../packages/fetch.ts';
+import { releaseNumber } from '../packages/mirrors/release.ts';
+import { describeImage } from '../plan/image-description.ts';
+import type { BuildReport } from '../report.ts';
+import { readPackageFacts } from '../sbom/package-facts.ts';
+import { billNames, writeBills } from '../sbom/write.ts';
+import { signSums } from '../signing/sign-sums.ts';
+import { describeRoot, fileSlotSources } from '../updates/file-slot.ts';
+import { writeUpdate } from '../updates/write-update.ts';
+import {
+  describeBuild,
+  imageRecords,
+  type PublishOptions,
+  readImageFacts,
+  writeSources,
+} from '../write-output.ts';
+import { writeRootArchive } from './root-archive.ts';
+import { writeDeb, writeRpm } from './wrappers.ts';
+
+type PackageOptions = Omit<PublishOptions, 'parts' | 'formats'>;
+
+const kinds = { run: 'package', deb: 'for apt', rpm: 'for dnf and zypper', update: 'update file' } as const;
+type Kind = keyof typeof kinds;
+
+export interface PackageReport
+  extends Awaited<ReturnType<typeof describeBuild>>,
+    Pick<BuildReport, 'rootHash' | 'stages' | 'seconds'> {
+  readonly files: Readonly<
+    Record<Kind | 'sums' | 'lock' | 'recipe' | 'spdx' | 'cyclonedx' | 'files', string>
+  >;
+  readonly sizesBytes: Readonly<Record<Kind | 'root', number>>;
+}
+
+export async function buildPackage(
+  options: PackageOptions,
+  compiling: Promise<Executable>,
+): Promise<PackageReport> {
+  const { plan, signer, inputs, progress, workDirectory, outputDirectory } = options;
+  const { fileName } = plan;
+  const named = {
+    run: `${fileName}.run`,
+    deb: `${fileName}.deb`,
+    rpm: `${fileName}.rpm`,
+    update: `${fileName}.update`,
+    lock: `${fileName}.lock.json`,
+    recipe: `${fileName}.recipe.yaml`,
+    ...billNames(fileName),
+  };
+  const at = (name: string): string => path.join(outputDirectory, name);
+  const images = await progress.stage('container images', () => makeAllImages(options));
+  const binary = await progress.stage('executable', () => compiling);
+  const root = path.join(workDirectory, 'root');
+  const rootHash = await progress.stage('archive', async () => {
+    const [description, tree] = [describeImage(plan, signer), path.join(workDirectory, 'tree')];
+    await writeRootArchive({ plan, inputs, executable: binary.file, images, description, tree }, root);
+    return await describeRoot(workDirectory, plan.osRelease);
+  });
+
+  // The report and the digests must exist only for a complete build.
+  await mkdir(outputDirectory, { recursive: true });
+  for (const name of ['build.json', sumsName, `${sumsName}.sig`]) await rm(at(name), { force: true });
+  const { name, version, architecture, target } = plan;
+  await progress.stage('update', () =>
+    writeUpdate({
+      ...options,
+      output: at(named.update),
+      manifest: { name, version, architecture: architecture.name, target: target.name, rootHash },
+      sources: fileSlotSources(workDirectory),
+      sign: (bytes) => signer.signFile(bytes),
+    }),
+  );
+  await progress.stage('package', async () => {
+    await joinPackage(binary.file, at(named.update), signer.publicKeyPem, at(named.run));
+    const { recipe } = options.parsed;
+    const wrapped = {
+      ...options,
+      tools: { tree: inputs.toolTree, sourceDateEpoch: plan.sourceDateEpoch },
+      name: recipe.name,
+      version,
+      architecture,
+      hasCluster: recipe.cluster !== undefined,
+      packageFile: at(named.run),
+    };
+    await Promise.all([writeDeb(wrapped, at(named.deb)), writeRpm(wrapped, at(named.rpm))]);
+  });
+  await progress.stage('bills', () => writePackageBills(options, binary, images, at(named.run)));
+  await writeSources(options, named, { node: binary.nodeVersion, kernel: 'none' });
+  await signSums(outputDirectory, Object.values(named), {}, signer);
+
+  const sizeOf = async (kind: Kind) => (await stat(at(named[kind]))).size;
+  const report: PackageReport = {
+    ...(await describeBuild(options)),
+    files: { ...named, sums: sumsName },
+    rootHash,
+    sizesBytes: {
+      root: (await stat(root)).size,
+      run: await sizeOf('run'),
+      deb: await sizeOf('deb'),
+      rpm: await sizeOf('rpm'),
+      update: await sizeOf('update'),
+    },
+    stages: progress.times,
+    seconds: progress.totalSeconds,
+  };
+  await writeFile(at('build.json'), `${JSON.stringify(report, null, 2)}\n`);
+  return report;
+}
+
+async function makeAllImages({ plan, inputs, cache, progress, recipeFile }: PackageOptions) {
+  const { architecture, sourceDateEpoch } = plan;
+  const target = { cache, architecture, sourceDateEpoch };
+  const { pause } = await buildNative({ cache, architecture, toolchain: inputs.toolchain });
+  const own = await makeImages({
+    ...target,
+    images: plan.images,
+    packages: inputs.lock.images,
+    packageFile: (item) => packageFile(cache, item),
+    pause,
+    recipeDirectory: path.dirname(recipeFile),
+    warn: (text) => progress.warn(text),
+  });
+  return [...own, ...(await makeAddonImages(target, inputs.lock.images))];
+}
+
+async function joinPackage(executable: string, update: string, publicKey: string, output: string) {
+  await placeBinary(executable, output);
+  const updateOffset = (await stat(output)).size;
+  await pipeline(createReadStream(update), createWriteStream(output, { flags: 'a' }));
+  await appendFile(output, encodeTrailer({ updateOffset, publicKey }));
+}
+
+async function writePackageBills(
+  options: PackageOptions,
+  { notices }: Executable,
+  images: readonly MadeImage[],
+  file: string,
+): Promise<void> {
+  const { plan, cache, inputs } = options;
+  const ofEngine = await readPackageFacts(cache, inputs.lock.base, inputs.packageTree);
+  const input = {
+    image: plan,
+    sha256: await sha256OfFile(file),
+    release: releaseNumber,
+    packages: [...ofEngine, ...(await readImageFacts(options, images))],
+    integrities: inputs.lock.npm,
+    nodePackages: await listNodePackages(plan.images, cache, path.dirname(options.recipeFile)),
+    builderVersion,
+    notices: notices.components,
+    sourceDateEpoch: plan.sourceDateEpoch,
+  };
+  await writeBills(options.outputDirectory, input, await imageRecords(images));
+}
+
+/** Its last line is the package's path. */
+export function formatPackageReport(
+  { files, sizesBytes, keys, operators }: PackageReport,
+  directory: string,
+) {
+  const row = (kind: Kind): string =>
+    `  ${`${kinds[kind]} (.${kind})`.padEnd(34)} ${(sizesBytes[kind] / 1e6).toFixed(1).padStart(8)} MB`;
+  return [
+    '',
+    ...(Object.keys(kinds) as Kind[]).map(row),
+    '',
+    `  keys       ${keys === 'development' ? 'development keys, which everybody has' : "the operator's"}`,
+    ...operators.map(({ name, fingerprint }) => `  operator   ${name}, ${fingerprint}`),
+    '',
+    `${directory}/${files.run}`,
+    '',
+  ].join('\n');
+}
