@@ -66,7 +66,7 @@ t.test('an installed machine updates itself, and falls back', hostOptions, async
   await patiently(
     'a pod is created',
     () => kubectl(kubeconfig, ['run', 'guest', '--image=trivet.local/pause:1']),
-    /serviceaccount|timeout|unable to handle/,
+    /serviceaccount|namespaces "default" not found|timeout|unable to handle/,
   );
   await kubectl(kubeconfig, ['wait', '--for=condition=Ready', 'pod/guest', '--timeout=900s']);
   const guest = (await run('pgrep -x pause')).trim().split('\n');
