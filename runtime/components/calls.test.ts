@@ -4,6 +4,7 @@ import * as z from 'zod';
 import { leaderCalls } from './backup/addon/calls.ts';
 import { backupCalls } from './backup/calls.ts';
 import { deletedPodCalls } from './deleted-pods/calls.ts';
+import { deviceCalls } from './devices/calls.ts';
 import { pollCalls } from './fleet/requests/calls.ts';
 import { imageCalls } from './images/calls.ts';
 import { sharingCalls } from './images/system/calls.ts';
@@ -18,6 +19,7 @@ type Exchange = readonly [name: string, params: object, result: unknown];
 
 const tables = [
   deletedPodCalls,
+  deviceCalls,
   leaderCalls,
   backupCalls,
   pollCalls,
@@ -176,6 +178,7 @@ const since040: readonly Exchange[] = [
   ['volumes.mayOffer', {}, true],
 ];
 const ofDeletedPods: readonly Exchange[] = [
+  ['devices.list', {}, [{ title: '', files: [], selector: {}, names: [] }]],
   ['deletedPods.list', {}, [{ number: 1, ...names, deletedAt: 0, containers: ['main'] }]],
   [
     'deletedPods.read',

@@ -94,6 +94,13 @@ export const components: readonly Component[] = [
     load: () => import('./deleted-pods/start.ts'),
   },
   {
+    name: 'devices',
+    lease: 'workloads',
+    methods: ['devices.list'],
+    earlyMethods: ['devices.list'],
+    load: () => import('./devices/start.ts'),
+  },
+  {
     name: 'power',
     methods: ['site.shutdown'],
     earlyMethods: ['site.shutdown'],

@@ -60,6 +60,7 @@ export const settableFields: Readonly<Record<string, 'now' | 'nextStart'>> = {
   'scheduler.profiles': 'now',
   'node.addQuotas': 'now',
   'node.syslog': 'now',
+  'node.timeZone': 'now',
   'node.disks': 'nextStart',
   'node.proxyHealthAddress': 'nextStart',
   'node.maxPods': 'nextStart',

@@ -7,6 +7,7 @@ import { isIP } from 'node:net';
 import * as z from 'zod';
 import { disksSchema, sizeWithUnit } from './disks-schema.ts';
 import { nodeSyslogSchema } from './syslog-schema.ts';
+import { isTimeZone } from './updates-schema.ts';
 
 const name = '[A-Za-z0-9]([\\w.-]{0,61}[A-Za-z0-9])?';
 const domainPart = '[a-z0-9]([a-z0-9-]*[a-z0-9])?';
@@ -108,6 +109,14 @@ export const nodeSettingsSchema = z.strictObject({
     .describe(
       'The address of kube-proxy’s health check, on port 10256. Use `::` for a load balancer outside of the machine. Default: 127.0.0.1.',
     ),
+  timeZone: z
+    .string()
+    .refine(
+      (zone) => /^[A-Z][\w+-]*(\/[A-Z][\w+-]*)*$/.test(zone) && isTimeZone(zone),
+      'must be a time zone such as Europe/Berlin',
+    )
+    .optional()
+    .describe('The time zone of containers that set no `TZ`. Update windows and schedules keep their own.'),
   disks: disksSchema.optional().describe('Additional disks, for volumes and container images.'),
   syslog: nodeSyslogSchema.optional().describe('A syslog server that gets the machine’s log.'),
   addQuotas: z

@@ -51,7 +51,7 @@ export const updatesSchema = z.strictObject({
     .describe('How long an updated machine must be healthy before the next one is updated.'),
 });
 
-function isTimeZone(name: string): boolean {
+export function isTimeZone(name: string): boolean {
   try {
     new Intl.DateTimeFormat('en', { timeZone: name });
     return true;

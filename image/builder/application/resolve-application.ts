@@ -11,6 +11,7 @@ import { formsOf } from '../../../runtime/components/manifests/hooks/forms.ts';
 import { unsetKeptFields } from '../../../runtime/components/manifests/kept-fields.ts';
 import { formatList, mergeManifests } from '../../../runtime/components/manifests/parse/list-manifests.ts';
 import type { ParsedManifest } from '../../../runtime/components/manifests/parse/parse-manifests.ts';
+import { deviceObject } from '../../../runtime/config/devices-schema.ts';
 import type { Architecture } from '../../base/architecture.ts';
 import { BuildError } from '../../base/build-error.ts';
 import type { ApplicationLock } from '../packages/lock.ts';
@@ -64,7 +65,15 @@ export async function resolveApplication(
   const faults: string[] = [];
   const fault = strict ? (text: string): void => void faults.push(text) : options.warn;
   const context = { ...options, certificates, registries, fault, directory: path.dirname(file) };
-  const plain = [...composed.manifests, ...(await readManifests(resolved.recipe.manifests, context))];
+  const devices = Object.entries(resolved.recipe.devices ?? {}).map(([name, device]) => ({
+    object: deviceObject(name, device),
+    placeOf: () => `${file}, devices.${name}`,
+  }));
+  const plain = [
+    ...composed.manifests,
+    ...devices,
+    ...(await readManifests(resolved.recipe.manifests, context)),
+  ];
   const rendered = await renderAll(resolved, plain, context);
   const { warn } = options;
   const merged = mergeManifests(withRecipeSecrets(mergeManifests(rendered.manifests, warn), resolved), warn);
@@ -145,11 +154,20 @@ function withManifests({ recipe, written }: ParsedRecipe, found: readonly Parsed
     pullImages: _pull,
     release: _release,
     secrets: _secrets,
+    devices: _devices,
     ...rest
   } = written;
   const manifests = found.length === 0 ? [] : [{ content: formatList(found.map(({ object }) => object)) }];
   return {
-    recipe: { ...recipe, manifests, charts: [], kustomize: [], release: undefined, secrets: undefined },
+    recipe: {
+      ...recipe,
+      manifests,
+      charts: [],
+      kustomize: [],
+      release: undefined,
+      secrets: undefined,
+      devices: undefined,
+    },
     written: { ...rest, ...(found.length > 0 && { manifests }) },
   };
 }

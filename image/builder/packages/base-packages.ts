@@ -9,9 +9,9 @@ import { backports } from './apt.ts';
 
 /**
  * Base packages that are taken without their dependencies, because the image needs only the public
- * authorities, `blkid` and `fstrim`. A recipe that names or needs one of them still gets it whole.
+ * authorities, time zones, `blkid` and `fstrim`. A recipe that names or needs one of them still gets it whole.
  */
-export const barePackages = ['ca-certificates', 'util-linux'];
+export const barePackages = ['ca-certificates', 'tzdata', 'util-linux'];
 
 /** The packages with GRUB and shim. They are taken without their dependencies too. */
 export function loaderPackages({

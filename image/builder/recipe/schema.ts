@@ -6,6 +6,7 @@
 import * as z from 'zod';
 import { extraFormats } from '../../../runtime/base/formats/names.ts';
 import { addonsSchema } from '../../../runtime/config/addons/schema.ts';
+import { devicesSchema } from '../../../runtime/config/devices-schema.ts';
 import { systemDiskSchema } from '../../../runtime/config/disks-schema.ts';
 import { hostNamePattern } from '../../../runtime/config/machine/machine-schema.ts';
 import { networkSchema, timeSchema } from '../../../runtime/config/machine/network-schema.ts';
@@ -140,6 +141,11 @@ export const recipeFields = z.strictObject({
     .default([])
     .describe('Mirrors, CAs and credentials for the registries of container images.'),
   compose: composeSchema,
+  devices: devicesSchema
+    .optional()
+    .describe(
+      'USB sticks, serial lines and other devices by name. A container asks for one as `devices.trivet/NAME`.',
+    ),
   manifests: manifestsSchema,
   charts: chartsSchema,
   kustomize: kustomizeSchema,

@@ -1,6 +1,6 @@
 /** Provides the programs of a local node: containerd and other tools from Debian, and Trivet's C programs. */
 
-import { globSync } from 'node:fs';
+import { globSync, lstatSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { addonNeeds } from '../../../runtime/components/needs.ts';
@@ -43,6 +43,7 @@ const filesOf: Readonly<Record<string, readonly string[]>> = {
   ),
   // Its files become one bundle.
   'ca-certificates': [],
+  tzdata: ['usr/share/zoneinfo/[A-Z]*/**', 'usr/share/zoneinfo/UTC'],
   // For machines whose kernel has no WireGuard
   'wireguard-go': ['usr/bin/wireguard-go'],
   slirp4netns: ['usr/bin/slirp4netns'],
@@ -116,7 +117,8 @@ async function unpack(cache: Cache, output: string): Promise<void> {
     await extractDeb(packageFile(cache, item), work.directory);
   const files = Object.values(filesOf)
     .flat()
-    .flatMap((name) => (name.includes('*') ? globSync(name, { cwd: work.directory }) : [name]));
+    .flatMap((name) => (name.includes('*') ? globSync(name, { cwd: work.directory }) : [name]))
+    .filter((name) => !lstatSync(path.join(work.directory, name)).isDirectory());
   for (const name of files) await placeCopy(output, name, path.join(work.directory, name));
   await placePublicAuthorities(output, work.directory);
   await addLibraries(output, files, [work.directory], hostArchitecture);

@@ -38,6 +38,7 @@ const reading: Rules = {
   'backups.show': always,
   'backups.status': always,
   'certificates.ca': always,
+  'devices.list': always,
   'images.list': always,
   'volumes.list': always,
   'volumes.stored': always,

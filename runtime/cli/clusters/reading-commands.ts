@@ -22,6 +22,7 @@ export const readingCommands: Readonly<Record<string, (input: Input) => boolean>
   logs: always,
   services: always,
   'check-hardware': always,
+  devices: always,
   'support-bundle': always,
   nodes: only('', 'list'),
   operators: only('', 'list', 'key'),

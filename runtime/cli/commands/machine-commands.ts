@@ -134,6 +134,15 @@ export const machineCommands: readonly Command[] = [
     },
   },
   {
+    name: 'devices',
+    group: 'diagnosis',
+    summary: 'List the devices of all machines, each with its line for a recipe',
+    options: [json, ...nodeOptions],
+    examples: ['trivet devices --server 192.0.2.11'],
+    place: 'node',
+    run: async (input) => (await import('../devices.ts')).devicesCommand(agentOf(input), input.flag('json')),
+  },
+  {
     name: 'update',
     group: 'updates',
     takes: '<operation> [file]',

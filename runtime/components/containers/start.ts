@@ -92,6 +92,7 @@ function nodeOptionsOf(context: ComponentContext): NodeOptions {
     onBlocked: requestFirewallUpdate,
     observe: () => nodeOf(context.observeNode()),
     registries: () => config().registries,
+    timeZone: () => config().node.timeZone,
     blocked: () => blockedOf(config()),
     floating: () => floatingAddresses(config()),
     proxyHealthAddress: config().node.proxyHealthAddress ?? '127.0.0.1',

@@ -5,6 +5,7 @@ import type { Resource } from '../client/object-ref.ts';
 
 export interface FollowOptions<Type> {
   readonly fieldSelector?: string;
+  readonly labelSelector?: string;
   /**
    * Returns the fields that the caller needs. The others then cost no memory, and their changes are not
    * written to disk. Kind, name, namespace, UID and resource version always stay.

@@ -133,6 +133,7 @@ function openObserver(options: RunPodsOptions, shared: SharedParts) {
     directories,
     admission: new PodAdmission({ api, nodeName, pods: allPods, allowedSysctls, earlier, tell: duties.tell }),
     runs: new RunRecords(directories),
+    namedDevices: options.namedDevices,
     probes: new Probes({ ...duties, freezer, onResult: (report) => records.countProbe(report) }),
     problems: new StartProblems(clock.now),
     hostAddresses: () => options.node().hostAddresses,

@@ -8,6 +8,7 @@ import type { ApiClient } from '../client/api-client.ts';
 import type { Informer } from '../client/machinery/informer.ts';
 import type { CsiGate } from './csi/gate.ts';
 import type { GrantDevices } from './devices/device-grant.ts';
+import type { NamedDevices } from './devices/named/named-devices.ts';
 import type { CriClient } from './engine/cri-client.ts';
 import type { PullSupport } from './images/provide-image.ts';
 import type { LocalCopy } from './local-copy/local-copy.ts';
@@ -52,6 +53,7 @@ export interface RunPodsOptions {
   readonly pulls?: PullSupport;
   readonly policyGate?: PolicyGate;
   readonly grantDevices?: GrantDevices;
+  readonly namedDevices?: NamedDevices;
   /** The sysctls that pods may set besides the safe ones: names, or prefixes such as `net.core.*`. */
   readonly allowedSysctls?: readonly string[];
   /** Default: depends on the size of the disk. */

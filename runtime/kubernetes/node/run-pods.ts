@@ -9,6 +9,7 @@ import { messageOf } from '../../base/message-of.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { problemOf, thisNode } from '../../base/problems/problem.ts';
 import { listedProblems } from '../../base/problems/sentences.ts';
+import { devicesOfPod } from '../api/named-devices.ts';
 import type { Pod } from '../api/schemas/generated/types/api-core-v1.ts';
 import type { Informer } from '../client/machinery/informer.ts';
 import type { Informers } from '../client/machinery/informers.ts';
@@ -121,6 +122,14 @@ function openPodQueue(options: RunPodsOptions, parts: PodParts, stuck: StuckPods
     if (next === null) ends.hurry(uid);
     if (next?.metadata.deletionTimestamp !== undefined || next === null) images.cancel(uid);
     queue.add(uid);
+  });
+  options.namedDevices?.listen(() => {
+    for (const { metadata, spec } of pods.lister.all()) {
+      if (devicesOfPod(spec).length === 0) continue;
+      // A container that waits for its device need not wait for the end of its back-off.
+      parts.observer.problems.forget(metadata.uid ?? '');
+      queue.add(metadata.uid ?? '');
+    }
   });
   const queueAll = (): void => {
     for (const uid of [...podsWithFiles(directories), ...(options.csi?.pods() ?? [])]) queue.add(uid);

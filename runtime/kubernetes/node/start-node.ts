@@ -17,9 +17,11 @@ import type { Problem } from '../../base/problems/problem.ts';
 import { problemOf, thisNode } from '../../base/problems/problem.ts';
 import { listedProblems } from '../../base/problems/sentences.ts';
 import { within } from '../../base/within.ts';
+import { type DeviceDefinition, deviceLabel, deviceNamespace } from '../../config/devices-schema.ts';
 import type { Registry } from '../../config/registries-schema.ts';
 import type { Pod } from '../api/schemas/generated/types/api-core-v1.ts';
 import type { ApiServer } from '../apiserver/http/api-server.ts';
+import { resources } from '../client/object-ref.ts';
 import type { CountedResources } from '../controllers/nodes/node-object.ts';
 import { conntrackProblems } from '../network/conntrack-problems.ts';
 import { inheritedSockets } from '../network/dns/inherited-sockets.ts';
@@ -29,8 +31,11 @@ import { Policies } from '../network/policies/run-policies.ts';
 import { type NetworkOptions, runNetwork } from '../network/run-network.ts';
 import type { LocalPods } from './connections/local-pods.ts';
 import type { Machine } from './container/resources.ts';
+import { zoneFileOf } from './container/time-zone.ts';
 import { CsiGate } from './csi/gate.ts';
 import { makeKubeletDirectories } from './devices/kubelet-directories.ts';
+import { machineDevices } from './devices/named/machine-devices.ts';
+import { NamedDevices } from './devices/named/named-devices.ts';
 import { NodeDevices } from './devices/node-devices.ts';
 import { type CriClient, openCriClient } from './engine/cri-client.ts';
 import { followEngineHealth } from './engine-health.ts';
@@ -87,6 +92,7 @@ export interface NodeOptions {
   readonly ranges: () => NodeRanges;
   /** The setting in force. */
   readonly registries: () => readonly Registry[];
+  readonly timeZone?: () => string | undefined;
   readonly blocked: NetworkOptions['blocked'];
   readonly floating?: NetworkOptions['floating'];
   readonly proxyHealthAddress?: string;
@@ -128,6 +134,7 @@ export interface RunningNode {
   /** Whether another machine still runs its pods, although its agent may be offline. */
   readonly isRunning: (nodeName: string) => boolean;
   readonly devices: () => CountedResources;
+  readonly deviceDefinitions: () => ReadonlyMap<string, DeviceDefinition>;
   /** Null until the pods run. */
   readonly use: () => RunningPods['use'] | null;
   readonly stats: () => RunningPods['stats'] | null;
@@ -247,6 +254,7 @@ export function startNode(options: NodeOptions): RunningNode {
           ...(state.connected?.network.problems() ?? []),
           ...(state.connected?.probes.problems() ?? []),
           ...conntrackProblems(readKernelFile),
+          ...timeZoneProblems(options.timeZone?.()),
           ...listedProblems('PodsNotIsolated', thisNode, state.connected?.network.blocking.warnings() ?? []),
           ...listedProblems('PodsNotIsolated', thisNode, state.connected?.policies.warnings() ?? []),
         ];
@@ -255,6 +263,7 @@ export function startNode(options: NodeOptions): RunningNode {
     isRunning: (name) =>
       state.connected?.network.isRunning(name) ?? clock.now() - beganMilliseconds < firstProbeMilliseconds,
     devices: () => state.devices?.counts() ?? {},
+    deviceDefinitions: () => state.connected?.named.definitions() ?? new Map(),
     use: () => pods?.use ?? null,
     stats: () => pods?.stats ?? null,
     freezer: state.freezer,
@@ -287,6 +296,12 @@ export function startNode(options: NodeOptions): RunningNode {
   };
 }
 
+function timeZoneProblems(zone: string | undefined): readonly Problem[] {
+  if (zone === undefined || zoneFileOf(zone) !== null) return [];
+  const text = `node.timeZone has no effect, because this machine lacks /usr/share/zoneinfo/${zone}. Use the zone’s current name, or install the package tzdata.`;
+  return [problemOf('SettingNotInForce', thisNode, text)];
+}
+
 async function start(
   options: NodeOptions,
   engine: CriClient,
@@ -302,7 +317,7 @@ async function start(
   const { runtimeName, runtimeVersion } = await engine.version({});
   makeKubeletDirectories(paths.kubelet);
   state.connected ??= await connect(options, engine, state, signal);
-  const { own, api, volumes, master, ask, objects, network, policies, dnsAddress } = state.connected;
+  const { own, api, volumes, master, ask, objects, network, policies, named, dnsAddress } = state.connected;
   await network.blocking.written;
   keepLocalVolumes({ volumes, api, nodeName: own.name, podsDirectory: paths.pods, ask, clock, log, signal });
   const directories = { pods: paths.pods, logs: paths.logs, kubelet: paths.kubelet };
@@ -326,6 +341,7 @@ async function start(
     bootId: own.bootId,
     pods: () => objects.forPods.pods.lister.all() as unknown as readonly Pod[],
     onChange: options.onChange,
+    named,
     log,
     signal,
   });
@@ -348,6 +364,7 @@ async function start(
     csi,
     policyGate: policyGate(policies),
     grantDevices: state.devices.grant,
+    namedDevices: named,
     allowedSysctls: options.allowedSysctls,
     tokenKeyIds: options.tokenKeyIds,
     pulls: {
@@ -361,7 +378,7 @@ async function start(
       if (clock.now() - observed.atMilliseconds > maxObservationMilliseconds)
         observed = { node: observe() ?? own, atMilliseconds: clock.now() };
       const { addresses, allocatable } = observed.node;
-      return { hostAddresses: addresses, allocatable, machine, dnsAddress };
+      return { hostAddresses: addresses, allocatable, machine, dnsAddress, timeZone: options.timeZone?.() };
     },
     clock,
     log,
@@ -446,7 +463,17 @@ async function connect(
     options.onBlocked?.();
   };
   const probes = probePaths({ ...shared, members, dnsAddress, repair, clock, log, signal });
-  return { own, api, volumes, master, ask, objects, network, policies, probes, dnsAddress };
+  const selection = { fieldSelector: `metadata.namespace=${deviceNamespace}`, labelSelector: deviceLabel };
+  const named = new NamedDevices({
+    definitions: objects.forNetwork.follow('devices', resources.configMaps, selection, signal),
+    machine: machineDevices(),
+    specFile: path.join(path.dirname(paths.network), 'cdi/devices.json'),
+    clock,
+    log,
+    signal,
+  });
+  named.listen(options.onChange);
+  return { own, api, volumes, master, ask, objects, network, policies, probes, named, dnsAddress };
 }
 
 /** A node without a replica learns its own name and addresses only from the leader. */

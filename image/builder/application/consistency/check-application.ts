@@ -7,6 +7,7 @@ import type { ParsedManifest } from '../../../../runtime/components/manifests/pa
 import { checkAnnotationNames } from './annotation-names.ts';
 import { Application, type Finding, type Site } from './application.ts';
 import { checkClasses } from './classes.ts';
+import { checkDevices } from './devices.ts';
 import { checkHostPaths } from './host-paths.ts';
 import { checkHostPorts } from './host-ports.ts';
 import { checkPodReferences } from './pod-references.ts';
@@ -20,6 +21,7 @@ const checks = [
   checkClasses,
   checkHostPaths,
   checkHostPorts,
+  checkDevices,
   checkAnnotationNames,
 ];
 

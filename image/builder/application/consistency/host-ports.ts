@@ -40,7 +40,7 @@ export function checkHostPorts({ pods, site: { expectedNodes } }: Application): 
 }
 
 /** Kubernetes rounds `maxUnavailable` down, and makes it 1 if `maxSurge` is 0 too. */
-function startsNewPodFirst(deployment: object): boolean {
+export function startsNewPodFirst(deployment: object): boolean {
   if (stringAt(deployment, 'spec', 'strategy', 'type') === 'Recreate') return false;
   const { maxUnavailable = '25%', maxSurge = '25%' } = objectAt(
     deployment,

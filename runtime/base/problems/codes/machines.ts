@@ -34,6 +34,20 @@ export const machineCodes = {
     command: 'trivet logs system',
     help: 'The [second uplink](site-networks.md#a-second-uplink) could not take over. The message has the cause.',
   },
+  DeviceMissing: {
+    delaySeconds: 30,
+    followsOffline: true,
+    command: 'trivet devices',
+    help: 'No running machine has a [device](devices.md) that has a name. Plug it in, or correct its definition.',
+  },
+  DeviceElsewhere: {
+    delaySeconds: 60,
+    command: 'trivet devices',
+    help: 'A pod cannot [follow its device](devices.md#unplugging-and-moving) to another machine. Plug the device back, or move the pod’s volume.',
+  },
+  DeviceInvalid: {
+    help: 'The ConfigMap of a [device](devices.md#without-a-recipe) has a mistake. Correct it as the message says.',
+  },
   LogNotForwarded: {
     help: 'The log or the audit log does not reach its syslog server. Check the address and the certificates.',
   },

@@ -13,6 +13,7 @@ import { denyServiceExternalIPs } from './deny-external-ips.ts';
 import { deviceAdminAccess } from './device-access.ts';
 import { celConditions } from './expressions/evaluate-condition.ts';
 import { limitRanger } from './limit-ranger.ts';
+import { namedDeviceAccess } from './named-devices.ts';
 import { namespaceLifecycle } from './namespace-lifecycle.ts';
 import { nodeAudiences } from './node-audiences.ts';
 import { nodeRestriction } from './node-restriction.ts';
@@ -112,6 +113,7 @@ function pluginsOf(options: AdmissionOptions): readonly Plugin[] {
     ...(since(34) ? [deviceAdminAccess(reads)] : []),
     ...(since(35) ? [podTopologyLabels(reads)] : []),
     ...(since(36) ? [refuseInfeasibleResize(reads)] : []),
+    namedDeviceAccess(options.findParams),
     warnOfUnusedObjects(reads, options.hasLoadBalancer),
     ...more,
   ];

@@ -2,6 +2,7 @@
  * Decides whether another node could run the replacement of a pod. Free resources and other pods do not
  * count, because the replacement may preempt them. Pure.
  */
+import { devicesOfNode, devicesOfPod } from '../../api/named-devices.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { objectAt, stringAt } from '../../api/objects/read-path.ts';
 import type { PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
@@ -32,6 +33,7 @@ export function canMove(pod: ApiObject, { nodes, volumeOf, ownerOf }: ObservedPl
   return nodes.some((node) => {
     const { name = '', labels = {} } = node.metadata;
     const isAllowed = name !== spec.nodeName && fitOf(replacement, node) === 'run';
-    return isAllowed && volumes.every((volume) => reaches({ name, labels }, volume));
+    const hasDevices = devicesOfPod(replacement).every((device) => devicesOfNode(node).get(device));
+    return isAllowed && hasDevices && volumes.every((volume) => reaches({ name, labels }, volume));
   });
 }

@@ -1,19 +1,24 @@
 /** The connection to one device plugin, with its latest list of devices. */
+import { deviceResourcePrefix } from '../../../config/devices-schema.ts';
 import { GrpcSocket } from '../engine/grpc-socket.ts';
 import type { DeviceGrant } from './device-grant.ts';
 import { apiVersion, methods, type PluginMessage } from './plugin-api.ts';
 import type { Registration } from './registration-server.ts';
 
-export interface DevicePlugin {
+/** The devices of one resource. */
+export interface DeviceSupply {
   readonly needsPreStart: boolean;
   /** Whether each device is healthy, by its ID. */
   readonly devices: () => ReadonlyMap<string, boolean>;
-  /** Follows the list of devices. Settles when the plugin is gone or closed. */
-  readonly follow: (onChange: () => void) => Promise<void>;
   /** Returns the devices that the plugin prefers; none if it has no preference. */
   readonly prefer: (choice: PluginMessage<'Choice'>) => Promise<readonly string[]>;
   readonly allocate: (ids: readonly string[]) => Promise<DeviceGrant>;
   readonly preStart: (ids: readonly string[]) => Promise<void>;
+}
+
+export interface DevicePlugin extends DeviceSupply {
+  /** Follows the list of devices. Settles when the plugin is gone or closed. */
+  readonly follow: (onChange: () => void) => Promise<void>;
   readonly close: () => void;
 }
 
@@ -30,6 +35,8 @@ export async function connectPlugin({ resource, socket, versions }: Registration
     throw new Error(
       'the resource name must be DOMAIN/NAME outside of kubernetes.io, such as example.com/gpu',
     );
+  if (resource.startsWith(deviceResourcePrefix))
+    throw new Error(`${deviceResourcePrefix} is for the devices of the recipe: choose another domain`);
   const connection = new GrpcSocket(socket, `the device plugin for ${resource}`);
   try {
     if (!(await connection.isConnected(connectMilliseconds)))

@@ -7,6 +7,8 @@ import { isDeepStrictEqual } from 'node:util';
 import { writeFileDurably } from '../../../base/files/durable.ts';
 import type { Log } from '../../../base/logging/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
+import { deviceResourcePrefix } from '../../../config/devices-schema.ts';
+import { devicesOfContainer } from '../../api/named-devices.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { CountedResources } from '../../controllers/nodes/node-object.ts';
 import { milliOf } from '../container/resources.ts';
@@ -16,6 +18,7 @@ import { StartError } from '../pods/start-error.ts';
 import { type Assignment, type Checkpoint, readCheckpoint } from './checkpoint.ts';
 import type { DeviceGrant, GrantDevices } from './device-grant.ts';
 import { connectPlugin, type DevicePlugin } from './device-plugin.ts';
+import type { NamedDevices } from './named/named-devices.ts';
 import { type DeviceRequest, pickDevices, planDevices } from './plan-devices.ts';
 import { type Registration, serveRegistration } from './registration-server.ts';
 import { type RegisterPlugin, watchRegistry } from './watch-registry.ts';
@@ -30,6 +33,7 @@ export interface NodeDevicesOptions {
   readonly onChange: () => void;
   /** CSI drivers register in the same directory. */
   readonly registerDriver?: RegisterPlugin;
+  readonly named?: NamedDevices;
   readonly log: Log;
   readonly signal: AbortSignal;
 }
@@ -68,12 +72,13 @@ export class NodeDevices {
       const health = [...(this.#plugins.get(resource)?.devices().values() ?? [])];
       return [resource, { capacity: health.length, allocatable: health.filter(Boolean).length }];
     });
-    return Object.fromEntries(entries);
+    return { ...Object.fromEntries(entries), ...this.#options.named?.counts() };
   }
 
   readonly grant: GrantDevices = async (pod, { name, resources }) => {
     const grants: DeviceGrant[] = [];
-    for (const resource of this.#checkpoint.resources) {
+    const named = devicesOfContainer({ resources }).map((device) => deviceResourcePrefix + device);
+    for (const resource of [...this.#checkpoint.resources, ...named]) {
       const size = milliOf(resources?.limits?.[resource]) / 1000;
       if (size === 0) continue;
       const startLimit = this.#startLimit.get(resource) ?? new Semaphore(1);
@@ -119,7 +124,12 @@ export class NodeDevices {
     const assignments = this.#inUse().filter((one) => one.resource === resource);
     const before = assignments.find((one) => one.uid === uid && one.container === container);
     const valid = before?.bootId === bootId ? before : null;
-    const plugin = this.#plugins.get(resource);
+    const plugin = resource.startsWith(deviceResourcePrefix)
+      ? this.#options.named?.supplyOf(
+          resource.slice(deviceResourcePrefix.length),
+          request.pod.metadata?.namespace ?? '',
+        )
+      : this.#plugins.get(resource);
     if (plugin === undefined) {
       if (valid !== null && !valid.needsPreStart) return valid.grant;
       throw new Error('its device plugin does not run on this node');

@@ -4,6 +4,8 @@ import type { ObservedPod } from './observed.ts';
 import type { EndAction } from './plan-end.ts';
 
 const defaultSeconds = 30;
+/** The next device that is plugged in may get the same numbers, which this container could still open. */
+const maxSecondsWithoutDevice = 5;
 
 export function graceSecondsOf(
   { pod: { metadata, spec }, probes, end }: ObservedPod,
@@ -16,5 +18,6 @@ export function graceSecondsOf(
   const { livenessProbe, startupProbe } = container ?? {};
   const probe = probes.get(containerId)?.started === false ? startupProbe : livenessProbe;
   const ofProbe = cause === 'probeFailed' ? probe?.terminationGracePeriodSeconds : undefined;
-  return Number(ofDeletion ?? ofProbe ?? spec?.terminationGracePeriodSeconds ?? defaultSeconds);
+  const seconds = Number(ofDeletion ?? ofProbe ?? spec?.terminationGracePeriodSeconds ?? defaultSeconds);
+  return cause === 'deviceLost' ? Math.min(seconds, maxSecondsWithoutDevice) : seconds;
 }

@@ -49,6 +49,10 @@ export interface ObservedContainer {
   readonly isSuperseded?: boolean;
   /** The `fixedAmounts` with which the container was created. */
   readonly fixedAmounts?: string | undefined;
+  /** The devices with names that it was given, as `NamedDevices` has described them. Absent without any. */
+  readonly devices?: ReadonlyMap<string, string>;
+  /** Whether one of these was unplugged, or may no longer be used. */
+  readonly hasLostDevice?: boolean;
 }
 
 /** The results of a container's probes. A container without a probe counts as started, alive and ready. */

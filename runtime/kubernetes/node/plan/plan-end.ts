@@ -13,7 +13,14 @@ export type EndAction =
       readonly kind: 'endContainer';
       readonly containerId: string;
       readonly name: string;
-      readonly cause: 'podEnds' | 'probeFailed' | 'hookFailed' | 'imageChanged' | 'resized' | 'allRestart';
+      readonly cause:
+        | 'podEnds'
+        | 'probeFailed'
+        | 'hookFailed'
+        | 'imageChanged'
+        | 'resized'
+        | 'allRestart'
+        | 'deviceLost';
       /** Whether the container starts again, whatever its exit code. */
       readonly mustRestart: boolean;
     }

@@ -189,8 +189,9 @@ function planStart(seen: ObservedPod, container: Container, sandboxId: string): 
 }
 
 /**
- * Ends a container if its liveness probe or its `postStart` hook has failed, or if its image was changed in
- * the pod. A new image starts under every restart policy, but does not interrupt an init container.
+ * Ends a container if its liveness probe or its `postStart` hook has failed, if its image was changed in the
+ * pod, or if its device is gone. A new image starts under every restart policy, but does not interrupt an
+ * init container.
  */
 function planRunning(seen: ObservedPod, container: Container, run: ObservedContainer): PodPlan {
   const { image = '' } = container;
@@ -203,12 +204,14 @@ function planRunning(seen: ObservedPod, container: Container, run: ObservedConta
           ? 'imageChanged'
           : isResized(seen, container, run)
             ? 'resized'
-            : null;
+            : run.hasLostDevice
+              ? 'deviceLost'
+              : null;
   if (cause === null) return nothing;
   const mustRestart =
     cause === 'imageChanged' ||
     cause === 'resized' ||
-    (cause === 'probeFailed' && restartPolicyOf(seen.pod, run.name) !== 'Never');
+    ((cause === 'probeFailed' || cause === 'deviceLost') && restartPolicyOf(seen.pod, run.name) !== 'Never');
   return {
     actions: [{ kind: 'endContainer', containerId: run.id, name: run.name, cause, mustRestart }],
     againInMilliseconds: null,

@@ -59,5 +59,6 @@ export interface PodActorParts {
     readonly machine: Machine;
     /** The address of the cluster's DNS server. */
     readonly dnsAddress: string;
+    readonly timeZone?: string | undefined;
   };
 }

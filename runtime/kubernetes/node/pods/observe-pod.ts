@@ -5,6 +5,7 @@
 import { existsSync } from 'node:fs';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { PodAdmission } from '../admission/pod-admission.ts';
+import type { NamedDevices } from '../devices/named/named-devices.ts';
 import type { StartHooks } from '../hooks/start-hooks.ts';
 import { addressOf, allContainersOf, type ObservedPod } from '../plan/observed.ts';
 import type { PodEnds } from '../pressure/pod-ends.ts';
@@ -39,6 +40,7 @@ export interface PodObserverParts {
   readonly sources: VolumeSources;
   readonly tokens: PodTokens;
   readonly podEnds: PodEnds;
+  readonly namedDevices: NamedDevices | undefined;
   readonly hostAddresses: () => readonly string[];
 }
 
@@ -58,6 +60,12 @@ export async function observePod(parts: PodObserverParts, uid: string): Promise<
     const isSuperseded = hasRules && existsSync(paths.supersededMark(run.name, run.restarts));
     const one = isSuperseded ? { ...run, isSuperseded } : run;
     const container = declared.find(({ name }) => name === one.name);
+    if (
+      one.state === 'running' &&
+      one.devices &&
+      parts.namedDevices?.isLost(one.devices, pod.metadata?.namespace ?? '')
+    )
+      return { ...one, hasLostDevice: true };
     if (one.state !== 'exited') return one;
     const mustRestart = isSuperseded || existsSync(paths.restartMark(one.name, one.restarts));
     return { ...one, mustRestart, message: terminationMessage(one, container, paths) };

@@ -148,6 +148,7 @@ function endContainer(parts: PodActorParts, seen: ObservedPod, action: EndContai
     hookFailed: `Container ${name} failed its postStart hook`,
     resized: `Container ${name} resize requires restart`,
     allRestart: `Container ${name} ends because of the rule RestartAllContainers`,
+    deviceLost: `Container ${name} has lost its device`,
     imageChanged: `Container ${name} definition changed`,
   };
   parts.ends.end({

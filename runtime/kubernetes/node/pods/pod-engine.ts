@@ -1,5 +1,7 @@
 /** Observes the sandboxes and containers of pods in the container engine. */
+
 import os from 'node:os';
+import { deviceResourcePrefix } from '../../../config/devices-schema.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { CriClient } from '../engine/cri-client.ts';
 import { CriError } from '../engine/cri-error.ts';
@@ -141,6 +143,9 @@ function containerOf(
     !hasFailed && isAbandonedStart(status.message)
       ? 'created'
       : (['created', 'running', 'exited'] as const)[status.state];
+  const devices = Object.entries(status.annotations)
+    .filter(([key]) => key.startsWith(deviceResourcePrefix))
+    .map(([key, ids]) => [key.slice(deviceResourcePrefix.length), ids] as const);
   const millisecondsOf = (nanoseconds: number): number => Math.floor(nanoseconds / nanosecondsPerMillisecond);
   return {
     id: status.id,
@@ -160,5 +165,6 @@ function containerOf(
     imageId: status.imageRef,
     fixedAmounts: status.annotations[fixedAmountsAnnotation],
     wantedImage: status.annotations[wantedImageAnnotation] ?? '',
+    ...(devices.length > 0 && { devices: new Map(devices) }),
   };
 }

@@ -8,6 +8,7 @@ import { ApiError } from '../../api/status.ts';
 import { ConfigError } from '../container/config-error.ts';
 import { readFileKey } from '../container/env-file.ts';
 import { environmentOf } from '../container/environment.ts';
+import { withTimeZone } from '../container/time-zone.ts';
 import { withDevices } from '../devices/device-grant.ts';
 import { CriError } from '../engine/cri-error.ts';
 import type { CriDraft } from '../engine/cri-messages.ts';
@@ -56,7 +57,7 @@ export async function startContainer(
   const launch = async (): Promise<void> => {
     try {
       const config = await configure(parts, start, context, image).catch(toStartError);
-      await run(parts, start, withDevices(config, grants));
+      await run(parts, start, withDevices(withTimeZone(config, parts.node().timeZone), grants));
     } finally {
       await releaseMounts(context);
     }

@@ -2,6 +2,7 @@
 import { listAt, objectAt } from '../../../../../runtime/kubernetes/api/objects/read-path.ts';
 import type { ComposeService } from '../load/model.ts';
 import { type Conversion, unlessEmpty } from './conversion.ts';
+import { addDevices } from './devices.ts';
 import { literal, objectName, shortHash } from './names.ts';
 import { reportIgnored } from './other-keys.ts';
 import type { Member, PodGroup } from './pod-groups.ts';
@@ -32,7 +33,6 @@ export function containerOf(member: Member, group: PodGroup, volumes: PodVolumes
   const preStop =
     hookOf(conversion, member, 'pre_stop') ?? (signal && { exec: { command: stopWith(signal) } });
   const lifecycle = { postStart: hookOf(conversion, member, 'post_start'), preStop };
-  checkDevices(conversion, member);
   return {
     name: objectName(key),
     image: service.image,
@@ -43,7 +43,7 @@ export function containerOf(member: Member, group: PodGroup, volumes: PodVolumes
     ports: conversion.site.publishing === 'none' ? unlessEmpty(hostPorts(member, group)) : undefined,
     readinessProbe: readiness?.probe,
     lifecycle: lifecycle.postStart || lifecycle.preStop ? lifecycle : undefined,
-    resources: resourcesOf(service),
+    resources: resourcesOf(service, addDevices(conversion, member)),
     securityContext: { runAsUser, runAsGroup, ...securityOf(conversion, member) },
     stdin: service.stdin_open || undefined,
     tty: service.tty || undefined,
@@ -127,7 +127,7 @@ function securityOf(conversion: Conversion, { at, service }: Member): object {
 }
 
 /** Without a request, Kubernetes would reserve the whole limit. */
-function resourcesOf(service: ComposeService): object | undefined {
+function resourcesOf(service: ComposeService, devices: object): object | undefined {
   const { limits = {}, reservations = {} } = service.deploy?.resources ?? {};
   const cpu = (cores?: number) => (cores ? `${Math.ceil(cores * 1000)}m` : undefined);
   const memory = (bytes?: number) => (bytes && bytes > 0 ? `${Math.ceil(bytes / 2 ** 20)}Mi` : undefined);
@@ -136,7 +136,8 @@ function resourcesOf(service: ComposeService): object | undefined {
     cpu: cpu(reservations.cpus) ?? (most.cpu && '0'),
     memory: memory(reservations.memory ?? service.mem_reservation) ?? (most.memory && '0'),
   };
-  return requests.cpu || requests.memory ? { limits: most, requests } : undefined;
+  if (requests.cpu || requests.memory) return { limits: { ...most, ...devices }, requests };
+  return unlessEmpty(devices) && { limits: devices };
 }
 
 function hostPorts(member: Member, group: PodGroup): readonly object[] {
@@ -179,14 +180,4 @@ function hookOf(
   );
   const { command } = objectAt(first);
   return { exec: { command: typeof command === 'string' ? ['/bin/sh', '-c', command] : command } };
-}
-
-/** A privileged container has all devices of its machine under their own names. */
-function checkDevices(conversion: Conversion, { at, service }: Member): void {
-  for (const [index, { source, target }] of (service.devices ?? []).entries())
-    if (!service.privileged || source !== target)
-      conversion.refuse(
-        [...at, 'devices', index],
-        `single devices cannot be passed on. Set "privileged: true", and let the program open ${source} itself.`,
-      );
 }

@@ -63,7 +63,9 @@ function mustNotOverlap(group: PodGroup, inputs: PodInputs): boolean {
     publishedPorts(member, group).some((port) => !isLoopback(port));
   return (
     group.hasHostNetwork ||
-    group.members.some((member) => member.service.privileged || hasHostPort(member)) ||
+    group.members.some(
+      (member) => member.service.privileged || member.service.devices?.length || hasHostPort(member),
+    ) ||
     mountsOf(group, inputs).some(
       ({ source }) => source.kind === 'claim' || (source.kind === 'volume' && !('emptyDir' in source.volume)),
     )

@@ -17,7 +17,7 @@ const others: readonly (readonly [RegExp, HostPath])[] = [
   ],
   [
     /^\/(etc\/(localtime|timezone)$|usr\/share\/zoneinfo)/,
-    { kind: 'leftOut', text: 'is left out. The machines run in UTC: set the variable TZ instead.' },
+    { kind: 'leftOut', text: 'is left out. Set node.timeZone in the recipe, or the variable TZ.' },
   ],
   [
     /^(\/var)?\/run\/dbus(\/|$)/,

@@ -28,7 +28,7 @@ const withoutEffect: Readonly<Record<string, string>> = {
   mac_address: 'A pod is not on the machine’s network. Use "network_mode: host" for that.',
   external_links: 'Reach other workloads by the name of their Service.',
   domainname: 'Write the whole name into a network’s "aliases".',
-  device_cgroup_rules: 'Only "privileged: true" opens devices.',
+  device_cgroup_rules: 'List each device under "devices".',
   [`blkio_config cpu_count cpu_percent cpu_period cpu_quota cpu_rt_period cpu_rt_runtime cpu_shares cpuset
     mem_swappiness memswap_limit oom_kill_disable oom_score_adj pids_limit storage_opt`]:
     'Use "cpus", "mem_limit" and "mem_reservation".',

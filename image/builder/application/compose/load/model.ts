@@ -82,7 +82,11 @@ export type ComposeService = Extensible<{
   readonly tmpfs?: readonly string[];
   readonly secrets?: readonly ComposeFileUse[];
   readonly configs?: readonly ComposeFileUse[];
-  readonly devices?: readonly Extensible<{ readonly source: string; readonly target: string }>[];
+  readonly devices?: readonly Extensible<{
+    readonly source: string;
+    readonly target: string;
+    readonly permissions?: string;
+  }>[];
   /** Includes implied dependencies. A dependency that is not `required` may name an inactive service. */
   readonly depends_on?: Readonly<
     Record<string, Extensible<{ readonly condition: string; readonly required: boolean }>>
