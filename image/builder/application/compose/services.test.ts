@@ -1,5 +1,6 @@
 /** The objects of services, their names and ports. The API's own checks accept each result. */
 import t from 'tap';
+import { devicesOfContainer } from '../../../../runtime/kubernetes/api/named-devices.ts';
 import { listAt, stringsAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { expandAll } from '../../../../runtime/kubernetes/node/container/expansion.ts';
 import { openCompose } from './testing/open-compose.ts';
@@ -139,7 +140,7 @@ t.test('each key that cannot work is named with its line, and each without effec
   a_b:
     image: a:1
     volumes: [/var/run/docker.sock:/s, ./missing.conf:/c]
-    devices: [/dev/ttyUSB0]
+    devices: [/dev/sda]
     x-trivet: { htps: true }
     runtime: nvidia
   a-b: { image: a:1 }
@@ -197,4 +198,22 @@ t.test('changed variables leave those of the previous version alone', async (t) 
   const secretOf = async (value: number) =>
     (await render(`services: { a: { image: a:1, environment: { V: ${value} } } }`)).find('Secret').metadata;
   t.notSame(await secretOf(1), await secretOf(2));
+});
+
+t.test('a device gets a name that only its service asks for, without privileges', async (t) => {
+  const { find, pod, warnings } = await openCompose(t).render(`
+services:
+  zigbee: { image: a:1, devices: ["/dev/serial/by-id/usb-stick:/dev/ttyUSB0:r"] }
+`);
+  t.strictSame(warnings, []);
+  const [container] = listAt(pod('zigbee'), 'containers');
+  const [name] = devicesOfContainer(container);
+  t.strictSame(find(`ConfigMap trivet-device-${name}`).data, {
+    path: '/dev/serial/by-id/usb-stick',
+    as: '/dev/ttyUSB0',
+    namespaces: 'default',
+    readOnly: 'true',
+  });
+  t.notMatch(JSON.stringify(container), /privileged/);
+  t.has(find('Deployment zigbee'), { spec: { strategy: { type: 'Recreate' } } });
 });

@@ -51,6 +51,13 @@ const claim = (name: string) =>
 const role = (resource: string) =>
   object('Role', 'r', `rules: [{ resources: [${resource}], verbs: [patch] }]`);
 const hostPort = { container: 'ports: [{ containerPort: 53, hostPort: 53 }]' };
+const withMeter = { container: 'resources: { limits: { devices.trivet/meter: 1 } }' };
+const meter = (data: string) =>
+  object(
+    'ConfigMap',
+    'trivet-device-meter, namespace: kube-system, labels: { trivet/device: "true" }',
+    `data: { ${data} }`,
+  );
 const port80 = service('ports: [{ name: http, port: 80 }]');
 
 function check(text: string, site: Partial<Site> = {}): string {
@@ -107,6 +114,10 @@ t.test('checkApplication names the line and the correction', async (t) => {
     [mounting('hostPath: { path: /var/run/docker.sock }'), /^warning .* containerd/],
     [web(hostPort), /^fault .* port 53 .* Recreate/],
     [web({ ...hostPort, spec: 'replicas: 3' }), /^warning .* Recreate/, { expectedNodes: 3 }],
+    [web(withMeter), /^warning .* "devices" has no meter/],
+    [web(withMeter) + meter('serial: a, namespaces: b'), /^fault .* default may not use the device meter/],
+    [web(withMeter) + meter('serial: a'), /^fault .* holds the device meter.* Recreate/],
+    [meter('usb: stick'), /^fault .* usb: must be VENDOR:PRODUCT/],
     [web({ pod: 'hostNetwork: true' }), /^warning .* host network/],
     [object('Secret', 'a, annotations: { trivet/kepp: data }'), /^fault .* did you mean trivet\/keep\?/],
     [object('Secret', 'a, annotations: { trivet.io/keep: data }'), /^warning .* trivet\/keep\?/],
@@ -148,6 +159,8 @@ t.test('checkApplication is silent about objects that work, or that something el
     ),
     [mounting('hostPath: { path: /shop }'), { files: ['/shop/menu'] }],
     [web(hostPort), { expectedNodes: 3 }],
+    [web({ ...withMeter, spec: 'strategy: { type: Recreate }' }) + meter('serial: a')],
+    [web(withMeter) + meter('path: /dev/dri, shares: "2"')],
     ...['type: Recreate', 'rollingUpdate: { maxUnavailable: 1 }', 'rollingUpdate: { maxSurge: 0 }'].map(
       (strategy) => [web({ ...hostPort, spec: `strategy: { ${strategy} }` })] as const,
     ),

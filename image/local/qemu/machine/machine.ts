@@ -273,6 +273,15 @@ export class Machine {
     await control.execute('device_add', { driver: 'virtio-blk-pci', drive, bus: hotPlugBus });
   }
 
+  /** Plugs in a device, which is described by its properties in QEMU. */
+  async plug(device: { readonly driver: string; readonly id: string }): Promise<void> {
+    await this.#running?.control.execute('device_add', device);
+  }
+
+  async unplug(id: string): Promise<void> {
+    await this.#running?.control.execute('device_del', { id });
+  }
+
   /** Plugs in or pulls a network cable. The first card's `netdev` is `net`. */
   async setLink(netdev: string, isUp: boolean): Promise<void> {
     await this.#running?.control.execute('set_link', { name: netdev, up: isUp });

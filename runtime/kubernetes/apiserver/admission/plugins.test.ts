@@ -1,10 +1,13 @@
 import t from 'tap';
+import { deviceObject } from '../../../config/devices-schema.ts';
 import { certificateApproval, certificateSigning, certificateSubjectRestriction } from './certificates.ts';
 import { defaultIngressClass, defaultStorageClass } from './default-classes.ts';
 import { limitRanger } from './limit-ranger.ts';
+import { namedDeviceAccess } from './named-devices.ts';
 import { namespaceLifecycle } from './namespace-lifecycle.ts';
 import { nodeRestriction } from './node-restriction.ts';
 import type { Asked, Plugin } from './plugin.ts';
+import type { FindParams } from './policies/params.ts';
 import { priority } from './priority.ts';
 import { runtimeClass } from './runtime-class.ts';
 import { serviceAccount } from './service-account.ts';
@@ -466,4 +469,12 @@ t.test('certificate plugins check approval, signing and subjects', async (t) => 
     await said(certificateSubjectRestriction, request('system:masters')),
     /with system:masters group is not allowed/,
   );
+});
+
+t.test('namedDeviceAccess refuses a pod that asks for a device of other namespaces', async (t) => {
+  const objects = [deviceObject('stick', { serial: 'A', namespaces: ['d'] })];
+  const plugin = namedDeviceAccess((async () => ({ objects })) as unknown as FindParams);
+  const user = pod({ containers: [container({ resources: { limits: { 'devices.trivet/stick': '1' } } })] });
+  t.equal(await said(plugin, ask('pods', user)), '');
+  t.match(await said(plugin, ask('pods', user, { namespace: 'e' })), /e may not use the device stick: add/);
 });

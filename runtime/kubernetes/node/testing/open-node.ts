@@ -68,12 +68,14 @@ const limitSeconds = 20;
 export interface TestNodeOptions extends Partial<RunPodsOptions> {
   /** Wraps the API client of the agent. The test itself uses the original client. */
   readonly around?: (api: ApiClient) => ApiClient;
+  /** Returns options that need the API or the engine. They outlast a restart of the agent. */
+  readonly withParts?: (node: Pick<TestNode, 'api' | 'engine'>) => Partial<RunPodsOptions>;
 }
 
 /** Starts a node, which ends with the test. */
 export async function openNode(
   t: Test,
-  { around = (api) => api, ...more }: TestNodeOptions = {},
+  { around = (api) => api, withParts, ...more }: TestNodeOptions = {},
 ): Promise<TestNode> {
   const engine = await startEngine();
   const { client: api } = await openCluster(t);
@@ -90,6 +92,7 @@ export async function openNode(
   };
   const { ask } = await startHelper(engine);
   const log = createLog((line) => t.comment(line.trimEnd()), 'info');
+  const parts = withParts?.({ api, engine });
   const run = (): RunningPods => {
     const { signal } = ending;
     const informers = openInformers({ client: api, clock: realClock, random: Math.random, log, signal });
@@ -119,6 +122,7 @@ export async function openNode(
       log,
       signal,
       ...more,
+      ...parts,
     });
   };
   let running = run();

@@ -40,6 +40,8 @@ ${imageTimeouts()}
   stream_server_address = "127.0.0.1"
   # Build machines may forbid containerd to lower the oom_score_adj of a process.
   restrict_oom_score_adj = true
+  enable_cdi = true
+  cdi_spec_dirs = ["${directory}/cdi"]
   [plugins."io.containerd.grpc.v1.cri".registry]
     config_path = "${directory}/registries"
   [plugins."io.containerd.grpc.v1.cri".cni]
