@@ -8,6 +8,7 @@ import { deviceCalls } from './devices/calls.ts';
 import { pollCalls } from './fleet/requests/calls.ts';
 import { imageCalls } from './images/calls.ts';
 import { sharingCalls } from './images/system/calls.ts';
+import { openingCalls } from './remote-access/calls.ts';
 import { rolloutCalls } from './rollout/calls.ts';
 import { CallTable } from './runner/call-table.ts';
 import { peerWith } from './runner/testing/peer.ts';
@@ -30,6 +31,7 @@ const tables = [
   storageCalls,
   diskCalls,
   offerCalls,
+  openingCalls,
 ];
 const rows = tables.flatMap((table) =>
   Object.entries<{ params: z.ZodType; result: z.ZodType | 'stream' }>(table.rows),
@@ -186,7 +188,9 @@ const ofDeletedPods: readonly Exchange[] = [
     [{ container: 'main', restarts: 0, text: '' }],
   ],
 ];
-const exchanges = [...since030, ...since040, ...ofDeletedPods];
+const opening = { serial: 1, operator: 'ada', millisecondsLeft: 0 };
+const ofRemoteAccess: readonly Exchange[] = [['remote-access.compare', opening, opening]];
+const exchanges = [...since030, ...since040, ...ofDeletedPods, ...ofRemoteAccess];
 
 /** Returns the request as the handler gets it, and the answer as the caller gets it. */
 async function exchange([name, params, result]: Exchange) {

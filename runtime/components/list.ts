@@ -187,6 +187,12 @@ export const components: readonly Component[] = [
     ...addon('fleet'),
     load: () => import('./fleet/start.ts'),
   },
+  {
+    ...addon('remote-access'),
+    methods: ['remote-access.status', 'remote-access.open', 'remote-access.close'],
+    earlyMethods: ['remote-access.status', 'remote-access.open', 'remote-access.close'],
+    load: () => import('./remote-access/start.ts'),
+  },
 ];
 
 function addon(name: AddonName): Pick<Component, 'name' | 'isEnabled'> {

@@ -13,6 +13,7 @@ import { needs as ingress } from './ingress/needs.ts';
 import { needs as loadBalancer } from './load-balancer/needs.ts';
 import { needs as monitoring } from './monitoring/needs.ts';
 import { needs as registry } from './registry/needs.ts';
+import { needs as remoteAccess } from './remote-access/needs.ts';
 import { needs as storage } from './storage/needs.ts';
 
 const all = {
@@ -26,6 +27,7 @@ const all = {
   backup,
   registry,
   fleet,
+  'remote-access': remoteAccess,
 };
 const byName: Readonly<Record<AddonName, AddonNeeds>> = all;
 

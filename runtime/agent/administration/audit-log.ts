@@ -37,6 +37,7 @@ const shownParams = [
   'version',
   'ttlSeconds',
   'overlapSeconds',
+  'minutes',
 ] as const;
 /** A longer text is cut, so that the result still fits into a syslog message. */
 const maxParamCharacters = 200;

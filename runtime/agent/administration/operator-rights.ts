@@ -40,6 +40,7 @@ const reading: Rules = {
   'certificates.ca': always,
   'devices.list': always,
   'images.list': always,
+  'remote-access.status': always,
   'volumes.list': always,
   'volumes.stored': always,
   'dashboard.links': ({ user }) => user === undefined,

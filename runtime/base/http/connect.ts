@@ -7,6 +7,7 @@ import { httpRequest } from '../host/http.ts';
 import { connectTls } from '../host/tls.ts';
 import { type Address, dial } from './dial.ts';
 import { HttpError, reasonOf, StatusError } from './http-error.ts';
+import { proxyFor } from './proxy.ts';
 import { type Trust, withTrust } from './trust.ts';
 import { hostOf, loginHeader, portOf } from './url-parts.ts';
 
@@ -36,6 +37,13 @@ export function connect(url: URL, route: Route, signal: AbortSignal): Promise<So
   const handshake = async (context: tls.SecureContext) =>
     startTls(await open(), hostOf(url), context, session, signal);
   return withTrust(trust, handshake, session.ticket && resumingCurves);
+}
+
+/** Opens a connection for another protocol than HTTP, through the proxy that HTTPS would use. */
+export async function connectTcp(address: Address, signal: AbortSignal): Promise<Socket> {
+  const url = new URL(`https://${isIP(address.host) === 6 ? `[${address.host}]` : address.host}:${address.port}`);
+  const proxy = proxyFor(url);
+  return await (proxy === null ? dial(address, signal) : passProxy(proxy, url, signal));
 }
 
 async function startTls(
@@ -81,8 +89,10 @@ async function passProxy(proxy: URL, url: URL, signal: AbortSignal): Promise<Soc
     const headers = { host: path, connection: 'keep-alive', ...loginHeader('proxy-authorization', proxy) };
     const sent = httpRequest({ method: 'CONNECT', path, headers, createConnection: () => socket });
     sent.on('error', () => {}).end();
-    const [response] = (await once(sent, 'connect', { signal })) as [IncomingMessage];
+    const [response, , head] = (await once(sent, 'connect', { signal })) as [IncomingMessage, Socket, Buffer];
     if (response.statusCode !== 200) throw new StatusError(response);
+    // An SSH server speaks first, and its greeting can arrive together with the proxy's answer.
+    if (head.length > 0) socket.unshift(head);
     return socket;
   } catch (error) {
     socket?.destroy();

@@ -10,6 +10,7 @@ import { ingress } from './ingress.ts';
 import { loadBalancer } from './load-balancer.ts';
 import { monitoring } from './monitoring.ts';
 import { registry } from './registry.ts';
+import { remoteAccess } from './remote-access.ts';
 import { storage } from './storage.ts';
 
 const all = {
@@ -23,6 +24,7 @@ const all = {
   backup,
   registry,
   fleet,
+  'remote-access': remoteAccess,
 };
 
 export type AddonName = keyof typeof all;

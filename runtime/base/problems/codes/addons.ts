@@ -83,6 +83,19 @@ export const addonCodes = {
     severity: 'critical',
     help: "Two clusters report with one site's key. Switch one off, or give it a key of its own.",
   },
+  RelayUnreachable: {
+    delaySeconds: 30,
+    command: 'trivet addons',
+    help: 'A machine cannot connect to [the relay](remote-access.md). Check its sshd, and the firewall and proxy of the site.',
+  },
+  RelayUntrusted: {
+    command: 'trivet addons',
+    help: 'The host key of [the relay](remote-access.md) is not in `hostKeys`. Add it only if the relay has a new key.',
+  },
+  RelayRefuses: {
+    command: 'trivet addons',
+    help: "[The relay](remote-access.md) refuses the site's key or listeners. Give it the site's current line.",
+  },
   ListShortened: {
     help: 'A page or report shows only a part of a long list. Use kubectl or `trivet status --json`.',
   },

@@ -1,5 +1,6 @@
 /** Verifies the signatures of `ssh-keygen -Y sign`, which Git uses too (OpenSSH's PROTOCOL.sshsig). Pure. */
 import { createHash, createPublicKey, verify } from 'node:crypto';
+import { withLength } from '../../../base/encoding/ssh-string.ts';
 import { SourceError } from './source-error.ts';
 
 export interface SignedData {
@@ -94,10 +95,4 @@ function fieldsOf(bytes: Buffer): readonly Buffer[] {
     at = end;
   }
   return fields;
-}
-
-function withLength(bytes: Buffer): Buffer {
-  const length = Buffer.alloc(4);
-  length.writeUInt32BE(bytes.length);
-  return Buffer.concat([length, bytes]);
 }

@@ -1,0 +1,35 @@
+/**
+ * The listeners of a site on the relay, and the first byte of a connection to one. Sites, operators and the
+ * relay's configuration all derive the listeners from a name, so nobody allocates ports. Released versions
+ * depend on this derivation. Pure.
+ */
+import { hash } from 'node:crypto';
+import type { Endpoint } from '../../peers/endpoint.ts';
+
+/** Each machine takes one. The others replace those that the relay still holds for lost connections. */
+export const listenersPerSite = 16;
+/** The ports end below 32768, where Linux begins those of outgoing connections. */
+const ports = { first: 10_000, blocks: 1_400 };
+
+/** The first byte chooses the service. `fingerprint` only answers with that of the machine's key. */
+export const serviceBytes = { peers: 'p', api: 'a', dashboard: 'd', fingerprint: 'f' } as const;
+export type Service = keyof typeof serviceBytes;
+
+/** The fleet's owner chooses the names of sites, so a site cannot claim the listeners of another one. */
+export function listenerNameOfSite(site: string): string {
+  return `site/${site}`;
+}
+
+/** Outside of a fleet, clusters from one image have the same name, and differ only in their IDs. */
+export function listenerNameOfCluster(clusterId: string): string {
+  return `cluster/${clusterId}`;
+}
+
+/** They share one loopback address. It is never in 127.0.0.0/16, where the relay's own programs listen. */
+export function listenersOf(listenerName: string): readonly Endpoint[] {
+  const digest = hash('sha256', `trivet-remote-access ${listenerName}`, 'buffer');
+  const part = (index: number, count: number) => digest.readUInt32BE(4 * index) % count;
+  const host = `127.${1 + part(0, 254)}.${part(1, 256)}.${1 + part(2, 254)}`;
+  const first = ports.first + part(3, ports.blocks) * listenersPerSite;
+  return Array.from({ length: listenersPerSite }, (_, index) => ({ host, port: first + index }));
+}
