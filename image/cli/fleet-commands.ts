@@ -6,6 +6,7 @@ import { bucketOperations } from './bucket-operations.ts';
 import { type FleetOperation, mergeOptions, runOperation } from './fleet-operation.ts';
 import { imageOperations } from './image-operations.ts';
 import { keyOperations } from './key-operations.ts';
+import { remoteAccessOperations } from './remote-access-operations.ts';
 import { reportOperations } from './report-operations.ts';
 import { requestOperations } from './request-operations.ts';
 import { siteOperations } from './site-operations.ts';
@@ -14,7 +15,7 @@ const groups: Readonly<Record<string, readonly FleetOperation[]>> = {
   'Set up a fleet': [...siteOperations, ...bucketOperations],
   'Publish applications and settings': [...applyOperations, ...imageOperations],
   'Watch and update sites': reportOperations,
-  'Look into one site': requestOperations,
+  'Look into one site': [...requestOperations, ...remoteAccessOperations],
   'People and keys': keyOperations,
 };
 const operations = Object.values(groups).flat();

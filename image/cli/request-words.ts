@@ -1,4 +1,5 @@
 /** Reads a request from the command line. All functions throw a `BuildError` for wrong usage. */
+import { maxOpenMinutes, usualOpenMinutes } from '../../runtime/admin/remote-access.ts';
 import type { Input } from '../../runtime/cli/words/command.ts';
 import {
   maxStayMinutes,
@@ -9,7 +10,7 @@ import { BuildError } from '../base/build-error.ts';
 import type { WaitOptions } from '../fleet/sites/requests/await-answer.ts';
 import { printableLines } from '../fleet/status/printable.ts';
 
-const siteActions = ['support-bundle', 'restart', 'backup', 'update', 'pin', 'unpin', 'rollback'];
+const siteActions = ['support-bundle', 'restart', 'backup', 'update', 'pin', 'unpin', 'rollback', 'open', 'close'];
 const maxHours = 24 * 90;
 const wrong = (text: string) => new BuildError('usage', text);
 
@@ -21,12 +22,20 @@ export function readSiteRequest(input: Input, [action = '', value]: readonly str
     throw wrong(`The request ${action} needs no --force.`);
   if (action === 'pin') return readOptions(input, action, { version: value ?? '' });
   if (action === 'rollback') return readOptions(input, action, { list: value });
+  if (action === 'open') return readOpenRequest(input, value, 'The minutes');
   if (value === undefined) return readOptions(input, action, {});
   throw wrong(
     action === 'restart'
       ? 'Name a machine with --machine. For a workload, use: trivet fleet restart SITE deploy/NAME'
       : `The request ${action} takes no value: leave out "${value}".`,
   );
+}
+
+/** For remote access. @param field names the minutes in a message */
+export function readOpenRequest(input: Input, text: string | undefined, field: string): WaitOptions {
+  const minutes = text === undefined ? usualOpenMinutes : Number(/^\d+$/.exec(text));
+  if (minutes >= 1 && minutes <= maxOpenMinutes) return readOptions(input, 'open', { minutes });
+  throw wrong(`${field} must be a whole number from 1 to ${maxOpenMinutes}.`);
 }
 
 /** For the requests that name objects, as `KIND/NAME` or as `KIND NAME`. */
@@ -65,7 +74,7 @@ function readOptions(input: Input, action: string, parameters: object): WaitOpti
     force: input.flag('force'),
     replace: input.flag('replace'),
     machine: input.text('machine'),
-    hours: number('hours', 1, maxHours) ?? (action === 'restart-workload' ? 1 : 24),
+    hours: number('hours', 1, maxHours) ?? (['restart-workload', 'open'].includes(action) ? 1 : 24),
     stayMinutes: number('stay', 0, maxStayMinutes) ?? 10,
     timeoutSeconds: number('timeout', 1, maxHours * 3_600),
     pollMilliseconds: 1_000,

@@ -68,7 +68,7 @@ async function request(files: SiteFiles, input: Input, words: Words): Promise<st
   const { request, machine, intervalSeconds } = await sendRequest(files, options);
   const { number, action, expiresAt } = request;
   return printableLines([
-    `Request ${number} asks ${machine} for ${action.startsWith('u') ? 'an' : 'a'} ${action}. It is valid until ${timeOf(expiresAt)}.`,
+    `Request ${number} asks ${machine} for ${/^[ou]/.test(action) ? 'an' : 'a'} ${action}. It is valid until ${timeOf(expiresAt)}.`,
     `The machine looks for it within ${intervalSeconds} seconds. Then run: trivet fleet ${isReading(request) ? 'bundle' : 'requests'} ${files.site.name}`,
   ]);
 }

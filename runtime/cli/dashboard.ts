@@ -24,7 +24,7 @@ const probeMilliseconds = 5_000;
 
 export async function dashboardCommand(agent: AgentAddress, input: Input): Promise<void> {
   if (input.flag('grafana')) return await printDataSource(agent, input);
-  const address = input.text('address');
+  const address = input.text('address') ?? forwardedAddress(input);
   if (address !== undefined && readAddress(address, 1) === null)
     throw usageError(`--address ${address}: it must be HOST or HOST:PORT, with an IPv6 address in brackets.`);
   const links = await askLinks(agent, input);
@@ -41,6 +41,12 @@ export async function dashboardCommand(agent: AgentAddress, input: Input): Promi
   }
   process.stdout.write(formatLinks(links, link, process.stdout.isTTY === true));
   if (problem === null && !input.flag('print')) await openBrowser(`${origin}/#open=${forBrowser}`);
+}
+
+/** `trivet remote-access connect` names the local port of the dashboard of `TRIVET_SERVER`. */
+function forwardedAddress(input: Input): string | undefined {
+  const { TRIVET_SERVER: server, TRIVET_DASHBOARD: address } = process.env;
+  return server && address && remoteOf(input)?.server === server ? address : undefined;
 }
 
 async function printDataSource(agent: AgentAddress, input: Input): Promise<void> {

@@ -72,7 +72,7 @@ async function findSession(options: RemoteOptions): Promise<Session> {
   return node === undefined || node === machine ? session : await findMember(session, node);
 }
 
-async function openOperator(directory: string): Promise<Omit<SessionOptions, 'server'>> {
+export async function openOperator(directory: string): Promise<Omit<SessionOptions, 'server'>> {
   const key = readOperatorKey(directory);
   const { createSelfSigned } = await import('../cluster/certificates/certificates.ts');
   const certificate = await createSelfSigned(key.privateKey, 'operator');

@@ -30,6 +30,7 @@ export const readingCommands: Readonly<Record<string, (input: Input) => boolean>
   vouchers: only('', 'list'),
   ca: only('status'),
   'api-keys': only('status'),
+  'remote-access': only('', 'status', 'key'),
   alerts: only('', 'list'),
   config: only('', 'settings'),
   update: only('status'),

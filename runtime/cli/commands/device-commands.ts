@@ -10,11 +10,13 @@ import { installCommands } from './install-commands.ts';
 import { kubernetesCommands } from './kubernetes-commands.ts';
 import { localCommands } from './local-commands.ts';
 import { machineCommands } from './machine-commands.ts';
+import { remoteAccessCommand } from './remote-access-commands.ts';
 import { volumeCommands } from './volume-commands.ts';
 
 export const deviceCommands: readonly Command[] = [
   ...clusterCommands,
   ...addonCommands,
+  remoteAccessCommand,
   ...machineCommands,
   ...kubernetesCommands,
   ...volumeCommands,

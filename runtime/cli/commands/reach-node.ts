@@ -76,7 +76,9 @@ export function remoteOf(
   const usual = socket === undefined && !cluster?.includes('.') ? environment.TRIVET_SERVER : undefined;
   const server = input.text('server') ?? (usual || undefined);
   const remote = { server, cluster, fingerprint, keys, ...(node !== undefined && { node }) };
-  if (server !== undefined) return remote;
+  // `trivet remote-access connect` sets both variables.
+  if (server !== undefined)
+    return input.text('server') ? remote : { ...remote, keys: keys ?? (environment.TRIVET_KEYS || undefined) };
   if (fingerprint !== undefined) throw usageError('--fingerprint is for one address: add --server ADDRESS.');
   const given = ['cluster', 'keys', 'node'].find((name) => input.text(name) !== undefined);
   if (socket !== undefined || (isNode && cluster === undefined)) {

@@ -8,12 +8,14 @@ export interface KubeconfigParts
   readonly cluster: string;
   /** The default namespace of kubectl. */
   readonly namespace?: string | undefined;
-  /** At least one node. The first one is used by default. */
+  /** At least one node, unless there is `floating`. The first one is used by default. */
   readonly nodes: readonly KubeconfigNode[];
   /** The cluster's floating address. It is used by default, instead of the first node. */
   readonly floating?: KubeconfigNode | null;
   /** PKCS #8 in PEM. */
   readonly privateKey: string;
+  /** Makes the kubeconfig name this file, instead of containing the key. */
+  readonly keyFile?: string;
 }
 
 export interface KubeconfigNode {
@@ -57,7 +59,7 @@ export function formatKubeconfig(parts: KubeconfigParts): string {
           name: user,
           user: {
             'client-certificate-data': base64(certificate),
-            'client-key-data': base64(privateKey),
+            ...(parts.keyFile ? { 'client-key': parts.keyFile } : { 'client-key-data': base64(privateKey) }),
             ...(parts.kubeconfig && {
               extensions: [{ name: 'trivet', extension: { id: parts.kubeconfig.id } }],
             }),

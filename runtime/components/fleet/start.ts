@@ -32,6 +32,7 @@ import { ImageKeeper } from './images/image-keeper.ts';
 import { ConfigurationFollower } from './orders/follow-configuration.ts';
 import { acceptedRef, keyRef, readRecord, recordRef } from './own-objects.ts';
 import { type MachineStatus, observeCluster, observeMachines } from './reports/observe-site.ts';
+import { readRemoteAccess } from './reports/remote-access.ts';
 import { Reporter } from './reports/reporter.ts';
 import { RequestPoller } from './requests/request-poller.ts';
 import { RequestRunner } from './requests/request-runner.ts';
@@ -169,6 +170,7 @@ class FleetNode {
       requests: this.#requests.outcomes,
       unreadRequest: this.#requests.unread,
       protocol,
+      remoteAccess: await readRemoteAccess(this.#context.config()),
     };
   }
 

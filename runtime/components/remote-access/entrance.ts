@@ -1,12 +1,12 @@
 /**
- * Takes the connections that come through the relay, and passes each to the port that its first byte names.
+ * Takes the connections that come through the relay, and passes each to the port that its greeting names.
  * Those ports authenticate their clients with TLS, as they do on the site's network.
  */
 import type { Socket } from 'node:net';
 import { connect } from '../../base/host/sockets.ts';
 import { joinSockets } from '../../base/join-sockets.ts';
 import type { Endpoint } from '../../peers/endpoint.ts';
-import { type Service, serviceBytes } from './listeners.ts';
+import { greetingBytes, greetingOf, type Service, services } from './listeners.ts';
 
 export interface Machine {
   readonly fingerprint: string;
@@ -14,16 +14,18 @@ export interface Machine {
   readonly portOf: (service: Exclude<Service, 'fingerprint'>) => Endpoint | null;
 }
 
-const firstByteMilliseconds = 30_000;
+const greetingMilliseconds = 30_000;
 
 export function enter(socket: Socket, { fingerprint, portOf }: Machine): void {
-  socket.setTimeout(firstByteMilliseconds, () => socket.destroy());
-  socket.once('readable', () => {
-    const byte = String(socket.read(1));
-    const service = (Object.keys(serviceBytes) as Service[]).find((name) => serviceBytes[name] === byte);
-    if (service === 'fingerprint') return void socket.resume().end(fingerprint);
-    const target = service && portOf(service);
-    if (!target) return void socket.destroy();
-    joinSockets(socket.setTimeout(0), connect({ ...target, noDelay: true }));
-  });
+  const read = (): void => {
+    const greeting: Buffer | null = socket.read(greetingBytes);
+    if (greeting === null) return;
+    socket.off('readable', read);
+    const service = services.find((one) => greetingOf(one, fingerprint) === greeting.toString());
+    const target = service && service !== 'fingerprint' && portOf(service);
+    if (target) joinSockets(socket.setTimeout(0), connect({ ...target, noDelay: true }));
+    else if (service === 'fingerprint') socket.resume().end(fingerprint);
+    else socket.destroy();
+  };
+  socket.setTimeout(greetingMilliseconds, () => socket.destroy()).on('readable', read);
 }

@@ -1,5 +1,5 @@
 /**
- * The listeners of a site on the relay, and the first byte of a connection to one. Sites, operators and the
+ * The listeners of a site on the relay, and the greeting of a connection to one. Sites, operators and the
  * relay's configuration all derive the listeners from a name, so nobody allocates ports. Released versions
  * depend on this derivation. Pure.
  */
@@ -11,9 +11,17 @@ export const listenersPerSite = 16;
 /** The ports end below 32768, where Linux begins those of outgoing connections. */
 const ports = { first: 10_000, blocks: 1_400 };
 
-/** The first byte chooses the service. `fingerprint` only answers with that of the machine's key. */
-export const serviceBytes = { peers: 'p', api: 'a', dashboard: 'd', fingerprint: 'f' } as const;
+/** `fingerprint` only answers with that of the machine's key. The others lead to its ports. */
+const serviceBytes = { peers: 'p', api: 'a', dashboard: 'd', fingerprint: 'f' } as const;
 export type Service = keyof typeof serviceBytes;
+export const services = Object.keys(serviceBytes) as readonly Service[];
+export const greetingBytes = 17;
+
+/** The first bytes of a connection. They name the machine, because another may have taken its listener. */
+export function greetingOf(service: Service, fingerprint: string): string {
+  const machine = service === 'fingerprint' ? '' : fingerprint;
+  return (serviceBytes[service] + machine).padEnd(greetingBytes).slice(0, greetingBytes);
+}
 
 /** The fleet's owner chooses the names of sites, so a site cannot claim the listeners of another one. */
 export function listenerNameOfSite(site: string): string {

@@ -100,6 +100,10 @@ const reportSchema = z.object({
   releases: z.array(z.object({ origin: text, outcome: text })).optional(),
   /** Since 0.4.0. */
   keys: keyStateSchema.optional(),
+  /** Missing without the addon `remote-access`, and in version 0.4.0. `fingerprints` are the machines' keys. */
+  remoteAccess: z
+    .object({ publicKey: text, relay: text, isAlwaysOpen: z.boolean(), fingerprints: z.array(text) })
+    .optional(),
   /** Null without the addon `backup`. */
   backup: z.object({ completeAt: timeSchema.nullable() }).nullable(),
   /** The last accepted revision of `trivet fleet apply`; null if there is none. */

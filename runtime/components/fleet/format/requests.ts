@@ -1,5 +1,6 @@
 /** The actions of requests, their parameters, and their answers. Pure. */
 import * as z from 'zod';
+import { maxOpenMinutes } from '../../../admin/remote-access.ts';
 import type { Right } from './roles.ts';
 
 /** Machines report this number. Those of version 0.3.0 report none, and know only `firstActions`. */
@@ -49,17 +50,19 @@ export const parametersSchema = z
     version: z.string().regex(/^[\w.+~^-]{1,64}$/, 'must be a version such as 1.4'),
     /** As in `trivet update rollback`. */
     list: step,
+    minutes: z.int().min(1).max(maxOpenMinutes),
   })
   .partial();
 export type Parameters = z.infer<typeof parametersSchema>;
 
 /** Returns the parameters as an operator types them. */
 export function formatParameters(parameters: Parameters = {}): string {
-  const { kind, name, namespace, allNamespaces, selector, container, version, list } = parameters;
+  const { kind, name, namespace, allNamespaces, selector, container, version, list, minutes } = parameters;
   const words = [
     name ? `${kind}/${name}` : kind,
     version,
     list,
+    minutes && `${minutes} min`,
     namespace && `-n ${namespace}`,
     allNamespaces && '-A',
     selector && `-l ${selector}`,

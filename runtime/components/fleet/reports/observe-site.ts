@@ -30,6 +30,7 @@ import { readLineage } from '../orders/plan-lineage.ts';
 import { openAccepted, readRecord } from '../own-objects.ts';
 import { listImages, reportedProblems, type WatchedWorkloads } from './applications.ts';
 import { latestOutcome, type SiteState } from './plan-report.ts';
+import { joinRemoteAccess } from './remote-access.ts';
 
 type Machine = Report['machines'][number];
 
@@ -42,6 +43,7 @@ export interface MachineStatus extends ClusterStatus {
   readonly protocol?: number;
   readonly requests?: readonly Outcome[];
   readonly unreadRequest?: Report['unreadRequest'];
+  readonly remoteAccess?: Report['remoteAccess'];
 }
 
 /** Needs no quorum. */
@@ -64,6 +66,7 @@ export async function observeMachines(
     hasQuorum: false,
     isHighlyAvailable: own.highAvailability,
     keys: joinKeyStates(withAddon.map(({ keys }) => keys)),
+    remoteAccess: joinRemoteAccess(statuses.map(({ remoteAccess }) => remoteAccess)),
     kubernetes: servedRelease(),
     machines: own.nodes.map(({ id, name, role, online, version, isWitness }) => {
       const status = statuses.find(({ self }) => self.id === id);

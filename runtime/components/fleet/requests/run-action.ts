@@ -2,6 +2,7 @@
 
 import { asOperator } from '../../../admin/as-operator.ts';
 import type { AdminClient } from '../../../admin/client.ts';
+import { usualOpenMinutes } from '../../../admin/remote-access.ts';
 import { collectParts, packBundle } from '../../../admin/support-bundle.ts';
 import { timeoutSignal } from '../../../base/host/time.ts';
 import { messageOf } from '../../../base/message-of.ts';
@@ -73,7 +74,7 @@ async function askApi(services: ActionServices, order: Order, action: ApiAction)
 
 async function askAgent(agent: AdminClient, order: Order): Promise<Result> {
   const { action, force, site } = order;
-  const { version = '', list = 'image' } = order.parameters ?? {};
+  const { version = '', list = 'image', minutes = usualOpenMinutes } = order.parameters ?? {};
   const done = (text: string): Result => ({ state: 'done', text });
   switch (action) {
     case 'support-bundle': {
@@ -116,6 +117,10 @@ async function askAgent(agent: AdminClient, order: Order): Promise<Result> {
       });
       return done(`The site is undoing the release of ${origin}.`);
     }
+    case 'open':
+      return done((await agent.request('remote-access.open', { minutes })).text);
+    case 'close':
+      return done((await agent.request('remote-access.close')).text);
     default:
       throw new Error('The machine’s version lacks this request: update the site.');
   }

@@ -1,0 +1,145 @@
+/**
+ * Gives the operator a shell on their own computer in which kubectl and `trivet` reach one site through the
+ * relay. The relay could show any machine, so nothing is trusted at first use here.
+ */
+import { setMaxListeners } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { KnownClusters } from '../../cluster/operator/known-clusters.ts';
+import { formatKubeconfig } from '../../cluster/operator/kubeconfig.ts';
+import { operatorDirectory } from '../../cluster/operator/operator-key.ts';
+import { openNode, type SessionOptions } from '../../cluster/operator/session.ts';
+import { listenersOf } from '../../components/remote-access/listeners.ts';
+import { askAccess } from '../operator-access.ts';
+import { explain } from '../remote-errors.ts';
+import { openOperator } from '../remote-session.ts';
+import type { Input } from '../words/command.ts';
+import { CommandError, usageError } from '../words/command-error.ts';
+import { openRelayLink } from './relay-link.ts';
+import { runShell } from './run-shell.ts';
+import { type SiteMachine, SiteMachines } from './site-machines.ts';
+
+export interface SiteToReach {
+  /** The name of the cluster on this computer. */
+  readonly cluster: string;
+  readonly listenerName: string;
+  /** The machines' keys, from a signed report. Without them, this computer must know the cluster's CA. */
+  readonly fingerprints: readonly string[];
+  /** Called after the first search, so that it can ask the site to open. */
+  readonly open?: (answers: boolean) => Promise<void>;
+  /** Returns what to do if no machine answers, as sentences. */
+  readonly explainSilence: () => Promise<string> | string;
+}
+
+type Operator = Omit<SessionOptions, 'server'>;
+
+/** A machine tries the relay at least once a minute. */
+const waitMilliseconds = 90_000;
+const local = (port: number): string => `127.0.0.1:${port}`;
+
+export function keysOf(input: Input): string {
+  return input.text('keys') ?? operatorDirectory();
+}
+
+/** Throws a usage error if the relay is not named. */
+export function readVia(input: Input): string {
+  const via = input.text('via') ?? process.env.TRIVET_RELAY ?? '';
+  if (/^[^\s-]\S*$/.test(via)) return via;
+  throw usageError(
+    '--via or TRIVET_RELAY must name your own account on the relay, such as ada@relay.example.net or ssh://ada@relay.example.net:443.',
+  );
+}
+
+/** Ends with the shell or command, and with its exit code. */
+export async function connectSite(site: SiteToReach, input: Input, command: readonly string[]) {
+  const via = readVia(input);
+  const operator = { ...(await openOperator(keysOf(input))), cluster: site.cluster, isRemembered: true };
+  const { say } = operator;
+  const ended = new AbortController();
+  const { signal } = ended;
+  setMaxListeners(0, signal);
+  using stack = new DisposableStack();
+  stack.defer(() => ended.abort());
+  const links = await openRelayLink({ via, listeners: listenersOf(site.listenerName), signal, say });
+  const machines: SiteMachines = new SiteMachines({
+    links,
+    signal,
+    verify: (fingerprint, port) => verify(site, sessionAt({ ...operator, signal }, fingerprint, port)),
+    onChange: (machine, answers) => say(describe(machine, answers ? null : machines.answering)),
+  });
+  stack.defer(() => forgetPorts(operator.directory, site.cluster, machines.all));
+  const first = await findMachine(site, machines);
+  const directory = mkdtempSync(path.join(tmpdir(), 'trivet-connect-'));
+  stack.defer(() => rmSync(directory, { recursive: true, force: true }));
+  const kubeconfig = path.join(directory, 'kubeconfig');
+  const session = sessionAt(operator, first.fingerprint, first.peerPort);
+  writeFileSync(kubeconfig, await makeKubeconfig(session, await machines.openApiPort()), { mode: 0o600 });
+  if (command.length === 0)
+    say(
+      `in this shell, kubectl reaches ${site.cluster}, and trivet and "trivet dashboard" reach its machine ${first.name}. Leave with: exit`,
+    );
+  process.exitCode = await runShell(command, {
+    KUBECONFIG: kubeconfig,
+    TRIVET_SERVER: local(first.peerPort),
+    TRIVET_DASHBOARD: local(first.dashboardPort),
+    TRIVET_KEYS: path.resolve(operator.directory),
+  });
+}
+
+function sessionAt(operator: Operator, fingerprint: string, port: number): SessionOptions {
+  return { ...operator, fingerprint, server: { host: '127.0.0.1', port } };
+}
+
+async function verify({ cluster, fingerprints }: SiteToReach, session: SessionOptions): Promise<string> {
+  if (!fingerprints.includes(session.fingerprint ?? '') && !new KnownClusters(session.directory).find(cluster))
+    throw new CommandError('A machine answers, but the site’s report does not name its key.');
+  const { answerer, close } = await openNode(session).catch((error: Error) => {
+    throw Object.assign(explain(error, session), { cause: error });
+  });
+  close();
+  if (answerer.cluster === null) throw new CommandError(`A machine answers, but is no member of ${cluster}.`);
+  return answerer.name.replace(/\p{Cc}/gu, ' ');
+}
+
+async function findMachine(site: SiteToReach, machines: SiteMachines): Promise<SiteMachine> {
+  await machines.search();
+  await site.open?.(machines.answering.length > 0 || machines.refusal !== null);
+  void machines.watch();
+  for (const limit = performance.now() + waitMilliseconds; performance.now() < limit; await sleep(200)) {
+    const [first] = machines.answering;
+    if (first !== undefined) return first;
+    if ((machines.refusal?.cause as { code?: string } | undefined)?.code === 'unknownOperator') break;
+  }
+  const silence = `No machine of ${site.cluster} answers at the relay.`;
+  throw machines.refusal ?? new CommandError(`${silence} ${await site.explainSilence()}`);
+}
+
+/** @param others null if the machine answers */
+function describe(machine: SiteMachine, others: readonly SiteMachine[] | null): string {
+  const variablesOf = ({ peerPort, dashboardPort }: SiteMachine) =>
+    `TRIVET_SERVER=${local(peerPort)} TRIVET_DASHBOARD=${local(dashboardPort)}`;
+  if (others === null) return `${machine.name} answers: ${variablesOf(machine)}`;
+  const advice = others[0]
+    ? `To use ${others[0].name}: export ${variablesOf(others[0])}`
+    : 'The opening may have ended.';
+  return `${machine.name} does not answer. ${advice}`;
+}
+
+/** It names the file of the operator's key. So it has no secret, and takes no place in the cluster's list. */
+async function makeKubeconfig(session: SessionOptions, port: number): Promise<string> {
+  const { answerer, own } = await askAccess(session);
+  const floating = { name: 'relay', host: '127.0.0.1', port };
+  const keyFile = path.resolve(session.key.file);
+  return formatKubeconfig({ ...own, cluster: answerer.cluster, nodes: [], floating, keyFile });
+}
+
+/** Commands remember each address. One stays if there is no other, because it marks the site as forwarded. */
+function forgetPorts(directory: string, cluster: string, machines: readonly SiteMachine[]): void {
+  const known = new KnownClusters(directory);
+  const before = known.find(cluster);
+  const servers = before?.servers.filter((one) => !machines.some(({ peerPort }) => local(peerPort) === one));
+  if (before === undefined || servers === undefined || servers.length === before.servers.length) return;
+  known.save({ ...before, servers: servers.length > 0 ? servers : before.servers.slice(0, 1) });
+}
