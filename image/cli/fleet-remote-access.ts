@@ -62,13 +62,18 @@ export async function relayKeysCommand(input: Input): Promise<void> {
   const { readings } = await readReports(directory, await readFleet(directory));
   const unread = readings.find((one) => one.kind === 'unread');
   if (unread?.kind === 'unread')
-    throw new BuildError('offline', printable(`The report of ${unread.site.name} cannot be read: try again. ${unread.reason}`));
+    throw new BuildError(
+      'offline',
+      printable(`The report of ${unread.site.name} cannot be read: try again. ${unread.reason}`),
+    );
   const keys = readings.map((one) => ({
     name: one.site.name,
     publicKey: one.kind === 'read' ? one.report.remoteAccess?.publicKey : undefined,
   }));
   const { text, faults } = formatSiteKeys(
-    keys.flatMap(({ name, publicKey }) => (publicKey ? { listenerName: listenerNameOfSite(name), publicKey } : [])),
+    keys.flatMap(({ name, publicKey }) =>
+      publicKey ? { listenerName: listenerNameOfSite(name), publicKey } : [],
+    ),
   );
   const without = keys.filter(({ publicKey }) => !publicKey);
   const lacking = `${without.length} of ${keys.length} sites report no key, such as ${without[0]?.name}. They need the addon remote-access, and a readable report: see trivet fleet status.`;

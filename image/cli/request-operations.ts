@@ -20,7 +20,10 @@ const sending: readonly Option[] = [
 ];
 const namespace: Option = ['-n, --namespace <name>', 'The namespace (default: default)'];
 const ofObjects: readonly Option[] = [...sending, namespace];
-const hours: Option = ['--hours <n>', 'How long the request is valid (default: 24; 1 for a workload or to open)'];
+const hours: Option = [
+  '--hours <n>',
+  'How long the request is valid (default: 24; 1 for a workload or to open)',
+];
 
 export const requestOperations: readonly FleetOperation[] = [
   {
@@ -65,7 +68,8 @@ export const requestOperations: readonly FleetOperation[] = [
   },
   {
     usage: 'request SITE ACTION [VALUE]',
-    summary: 'Ask a site for: support-bundle, restart, backup, update, pin VERSION, unpin, rollback [ORIGIN], open [MINUTES], close',
+    summary:
+      'Ask a site for: support-bundle, restart, backup, update, pin VERSION, unpin, rollback [ORIGIN], open [MINUTES], close',
     options: [
       ...sending.filter((option) => option !== timeout),
       withRule(timeout, { needs: ['--wait'] }),

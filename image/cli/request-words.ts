@@ -10,7 +10,17 @@ import { BuildError } from '../base/build-error.ts';
 import type { WaitOptions } from '../fleet/sites/requests/await-answer.ts';
 import { printableLines } from '../fleet/status/printable.ts';
 
-const siteActions = ['support-bundle', 'restart', 'backup', 'update', 'pin', 'unpin', 'rollback', 'open', 'close'];
+const siteActions = [
+  'support-bundle',
+  'restart',
+  'backup',
+  'update',
+  'pin',
+  'unpin',
+  'rollback',
+  'open',
+  'close',
+];
 const maxHours = 24 * 90;
 const wrong = (text: string) => new BuildError('usage', text);
 

@@ -7,7 +7,10 @@ import { createServer } from './host/sockets.ts';
 const maxConnections = 256;
 
 /** Resolves with the number of a free port. */
-export async function openLoopbackPort(signal: AbortSignal, accept: (socket: Socket) => void): Promise<number> {
+export async function openLoopbackPort(
+  signal: AbortSignal,
+  accept: (socket: Socket) => void,
+): Promise<number> {
   const sockets = new Set<Socket>();
   const server = createServer({ noDelay: true }, (socket) => {
     sockets.add(socket);

@@ -41,7 +41,9 @@ export function connect(url: URL, route: Route, signal: AbortSignal): Promise<So
 
 /** Opens a connection for another protocol than HTTP, through the proxy that HTTPS would use. */
 export async function connectTcp(address: Address, signal: AbortSignal): Promise<Socket> {
-  const url = new URL(`https://${isIP(address.host) === 6 ? `[${address.host}]` : address.host}:${address.port}`);
+  const url = new URL(
+    `https://${isIP(address.host) === 6 ? `[${address.host}]` : address.host}:${address.port}`,
+  );
   const proxy = proxyFor(url);
   return await (proxy === null ? dial(address, signal) : passProxy(proxy, url, signal));
 }

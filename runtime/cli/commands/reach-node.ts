@@ -78,7 +78,9 @@ export function remoteOf(
   const remote = { server, cluster, fingerprint, keys, ...(node !== undefined && { node }) };
   // `trivet remote-access connect` sets both variables.
   if (server !== undefined)
-    return input.text('server') ? remote : { ...remote, keys: keys ?? (environment.TRIVET_KEYS || undefined) };
+    return input.text('server')
+      ? remote
+      : { ...remote, keys: keys ?? (environment.TRIVET_KEYS || undefined) };
   if (fingerprint !== undefined) throw usageError('--fingerprint is for one address: add --server ADDRESS.');
   const given = ['cluster', 'keys', 'node'].find((name) => input.text(name) !== undefined);
   if (socket !== undefined || (isNode && cluster === undefined)) {

@@ -3,7 +3,7 @@
  * relay. The relay could show any machine, so nothing is trusted at first use here.
  */
 import { setMaxListeners } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -72,8 +72,12 @@ export async function connectSite(site: SiteToReach, input: Input, command: read
   stack.defer(() => forgetPorts(operator.directory, site.cluster, machines.all));
   const first = await findMachine(site, machines);
   const directory = mkdtempSync(path.join(tmpdir(), 'trivet-connect-'));
-  stack.defer(() => rmSync(directory, { recursive: true, force: true }));
   const kubeconfig = path.join(directory, 'kubeconfig');
+  stack.defer(() => {
+    rmSync(kubeconfig, { force: true });
+    // The operator may have put other files there.
+    if (readdirSync(directory).length === 0) rmdirSync(directory);
+  });
   const session = sessionAt(operator, first.fingerprint, first.peerPort);
   writeFileSync(kubeconfig, await makeKubeconfig(session, await machines.openApiPort()), { mode: 0o600 });
   if (command.length === 0)
@@ -93,7 +97,10 @@ function sessionAt(operator: Operator, fingerprint: string, port: number): Sessi
 }
 
 async function verify({ cluster, fingerprints }: SiteToReach, session: SessionOptions): Promise<string> {
-  if (!fingerprints.includes(session.fingerprint ?? '') && !new KnownClusters(session.directory).find(cluster))
+  if (
+    !fingerprints.includes(session.fingerprint ?? '') &&
+    !new KnownClusters(session.directory).find(cluster)
+  )
     throw new CommandError('A machine answers, but the site’s report does not name its key.');
   const { answerer, close } = await openNode(session).catch((error: Error) => {
     throw Object.assign(explain(error, session), { cause: error });

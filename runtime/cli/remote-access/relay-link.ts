@@ -56,14 +56,22 @@ async function stayLoggedIn(options: LinkOptions, ports: readonly number[], firs
 
 /** `ended` resolves with the reason. */
 async function logIn({ via, listeners, signal }: LinkOptions, ports: readonly number[], more: string[]) {
-  const forwards = listeners.flatMap((to, index) => ['-L', `127.0.0.1:${ports[index]}:${formatEndpoint(to)}`]);
+  const forwards = listeners.flatMap((to, index) => [
+    '-L',
+    `127.0.0.1:${ports[index]}:${formatEndpoint(to)}`,
+  ]);
   const words = ['-N', '-a', '-x', ...sshOptions, ...more, ...forwards, '--', via];
   const ssh = spawn('ssh', words, { stdio: ['ignore', 'ignore', 'pipe'], signal });
   let [errors, hasEnded] = ['', false];
   ssh.stderr.setEncoding('utf8').on('data', (text: string) => (errors = (errors + text).slice(-2_000)));
   const ended = once(ssh, 'close')
     .then(
-      () => errors.trim().split('\n').at(-1)?.replace(/\p{Cc}/gu, ' ') || 'ssh has ended',
+      () =>
+        errors
+          .trim()
+          .split('\n')
+          .at(-1)
+          ?.replace(/\p{Cc}/gu, ' ') || 'ssh has ended',
       () => 'the program ssh cannot be started. Install OpenSSH’s client.',
     )
     .finally(() => (hasEnded = true));

@@ -21,15 +21,20 @@ export async function remoteAccessCommand(input: Input, agent: () => AgentAddres
     'sshd-config': () => formatServerConfig(readUser(input)),
   };
   if (!Object.hasOwn(operations, operation))
-    throw usageError(`There is no operation "${operation}": use ${Object.keys(operations).join(', ')} or connect.`);
-  if (words.length > 0) throw usageError(`remote-access ${operation} takes no argument: leave out "${words[0]}".`);
+    throw usageError(
+      `There is no operation "${operation}": use ${Object.keys(operations).join(', ')} or connect.`,
+    );
+  if (words.length > 0)
+    throw usageError(`remote-access ${operation} takes no argument: leave out "${words[0]}".`);
   process.stdout.write(await Promise.resolve(operations[operation]!()).catch(explainOld));
 }
 
 function readMinutes(input: Input): number {
   const minutes = input.count('minutes', 1);
   if (minutes <= maxOpenMinutes) return minutes;
-  throw usageError(`--minutes must be at most ${maxOpenMinutes}. For more, use the addon’s setting open=always.`);
+  throw usageError(
+    `--minutes must be at most ${maxOpenMinutes}. For more, use the addon’s setting open=always.`,
+  );
 }
 
 function readUser(input: Input): string {
@@ -47,7 +52,8 @@ function formatKey({ listenerName, publicKey }: RemoteAccessStatus): string {
 }
 
 async function connect(input: Input, [cluster, ...command]: readonly string[]): Promise<void> {
-  if (cluster === undefined) throw usageError('Name a site that "trivet clusters" lists: trivet remote-access connect SITE');
+  if (cluster === undefined)
+    throw usageError('Name a site that "trivet clusters" lists: trivet remote-access connect SITE');
   const { connectSite, keysOf } = await import('./connect-site.ts');
   const known = new KnownClusters(keysOf(input)).find(cluster);
   if (known === undefined)

@@ -50,7 +50,12 @@ export async function connectOnce(attempt: Attempt): Promise<Failure> {
   }
 }
 
-async function runSsh(attempt: Attempt, uplink: Socket, signal: AbortSignal, end: () => void): Promise<Failure> {
+async function runSsh(
+  attempt: Attempt,
+  uplink: Socket,
+  signal: AbortSignal,
+  end: () => void,
+): Promise<Failure> {
   const { clock, files, listener, machine } = attempt;
   let hasStarted = false;
   const uplinkPort = await openLoopbackPort(signal, (ssh) => {

@@ -51,7 +51,7 @@ export class Opening {
     this.#endsAt = this.#clock.now() + millisecondsLeft;
   }
 
-  /** Call it after each change, and every ten seconds. Rejects if the disk fails; the opening then goes on. */
+  /** Call it after each change, and every ten seconds. Rejects if the disk fails. */
   async save(): Promise<void> {
     const { serial, millisecondsLeft: left } = this.now();
     if (serial === 0) return;

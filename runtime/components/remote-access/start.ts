@@ -25,7 +25,8 @@ const callMilliseconds = 5_000;
 /** The request to close may have come through the relay, and its answer must still leave. */
 const farewellMilliseconds = 1_000;
 const openParams = z.object({ minutes: z.int().min(1).max(maxOpenMinutes) });
-const noKey = 'This machine does not have the site’s key for the relay yet. It needs a quorum once to get it.';
+const noKey =
+  'This machine does not have the site’s key for the relay yet. It needs a quorum once to get it.';
 
 export function start(context: ComponentContext): RunningComponent {
   const { clock, log, signal, members, serving } = context;

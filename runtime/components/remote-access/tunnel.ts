@@ -44,7 +44,8 @@ export class Tunnel {
         (error: unknown): Failure => ({ kind: 'notStarted', detail: messageOf(error) }),
       );
       if (signal.aborted) return;
-      if (this.isConnected) log.info({ relay, reason: failure.detail }, 'the connection to the relay has ended');
+      if (this.isConnected)
+        log.info({ relay, reason: failure.detail }, 'the connection to the relay has ended');
       else if (failure.kind === 'listener' && ++refusals <= usualRefusals) continue;
       else this.#keep(failure);
       this.isConnected = false;

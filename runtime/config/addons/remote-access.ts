@@ -18,7 +18,8 @@ export const remoteAccess = {
   settings: {
     relay: {
       default: '',
-      meaning: 'The SSH server, as `HOST` or `HOST:PORT`. Machines reach it through their proxy, if they have one.',
+      meaning:
+        'The SSH server, as `HOST` or `HOST:PORT`. Machines reach it through their proxy, if they have one.',
       validate: (text: string) =>
         text === '' || isRelay(text)
           ? null

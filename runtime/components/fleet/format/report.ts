@@ -100,7 +100,7 @@ const reportSchema = z.object({
   releases: z.array(z.object({ origin: text, outcome: text })).optional(),
   /** Since 0.4.0. */
   keys: keyStateSchema.optional(),
-  /** Missing without the addon `remote-access`, and in version 0.4.0. `fingerprints` are the machines' keys. */
+  /** Only with the addon `remote-access`, since 0.5.0. `fingerprints` are those of the machines' keys. */
   remoteAccess: z
     .object({ publicKey: text, relay: text, isAlwaysOpen: z.boolean(), fingerprints: z.array(text) })
     .optional(),
