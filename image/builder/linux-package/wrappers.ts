@@ -1,4 +1,4 @@
-/** Wraps a package as a deb and an rpm, with Debian's tools. Both only deliver it, and run `trivet install`. */
+/** Wraps a package as a deb and an rpm, with Debian's tools. Both deliver it, and run `trivet install`. */
 import { copyFile } from 'node:fs/promises';
 import path from 'node:path';
 import { installPaths } from '../../../runtime/machine/install/paths.ts';

@@ -9,7 +9,7 @@ import { backports } from './apt.ts';
 
 /**
  * Base packages that are taken without their dependencies, because the image needs only the public
- * authorities, time zones, `blkid` and `fstrim`. A recipe that names or needs one of them still gets it whole.
+ * authorities, time zones, `blkid` and `fstrim`. A recipe that names or needs one still gets it whole.
  */
 export const barePackages = ['ca-certificates', 'tzdata', 'util-linux'];
 

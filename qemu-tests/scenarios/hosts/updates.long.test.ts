@@ -86,14 +86,14 @@ t.test('an installed machine updates itself, and falls back', hostOptions, async
   t.equal(await readAgent(), agent, 'a repeated installation restarts nothing');
 
   await operate('update', 'install', second.update, '--all');
-  t.match(await readVersion(), { version: '2', state: 'good', other: { version: '1', state: 'good' } });
+  t.has(await readVersion(), { version: '2', state: 'good', other: { version: '1', state: 'good' } });
   t.equal(await listPods(), pods, 'the pods have run through the rollout');
 
   await t.rejects(run('./*-3.run install --timeout 900'), {
     message: /Version 3 has failed its trial, so version 2 runs again.*did not become healthy/,
   });
   await untilPage();
-  t.match(await readVersion(), { version: '2', state: 'good', other: { version: '3', state: 'failed' } });
+  t.has(await readVersion(), { version: '2', state: 'good', other: { version: '3', state: 'failed' } });
   t.equal(await listPods(), pods, 'the pods have outlasted the files of version 1');
   t.equal(await run('ls /usr/local/lib/trivet/versions | wc -l'), '2\n');
 
@@ -109,7 +109,7 @@ t.test('an installed machine updates itself, and falls back', hostOptions, async
   await host.machine.powerOn();
   await untilPage('new page');
   await patiently('version 4 is good', async () => ((await readVersion()).state === 'good' ? true : null));
-  t.match(await readVersion(), { version: '4' }, 'a power cut costs only one try');
+  t.has(await readVersion(), { version: '4' }, 'a power cut costs only one try');
 
   await run('trivet uninstall --delete-data');
   t.notMatch(await compareInventory(host.machine), /trivet|cni|containerd|pod/);

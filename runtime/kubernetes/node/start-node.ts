@@ -394,7 +394,7 @@ async function start(
 async function connect(
   options: NodeOptions,
   engine: CriClient,
-  state: Pick<NodeState, 'copy' | 'quorum' | 'network'>,
+  state: Pick<NodeState, 'copy' | 'quorum' | 'network' | 'version'>,
   signal: AbortSignal,
 ) {
   const { server, paths, observe, members = allOnline, ranges, clock, log } = options;
@@ -468,6 +468,7 @@ async function connect(
     definitions: objects.forNetwork.follow('devices', resources.configMaps, selection, signal),
     machine: machineDevices(),
     specFile: path.join(path.dirname(paths.network), 'cdi/devices.json'),
+    engineVersion: () => state.version,
     clock,
     log,
     signal,

@@ -124,12 +124,12 @@ t.test('a version that does not pass gets three tries, and then the previous one
   await offer('2');
   for (let tries = 0; tries < 3; tries += 1) {
     await start();
-    t.match(status(), { version: '2', state: 'trial' });
+    t.has(status(), { version: '2', state: 'trial' });
     t.equal(read('loader/trivet'), '1', 'a version on trial does not choose the slot');
   }
   t.equal(machine.commands.filter((line) => line.endsWith('--no-block trivet-health.service')).length, 3);
   await start();
-  t.match(status(), { version: '1', state: 'good', other: { version: '2', state: 'failed' } });
+  t.has(status(), { version: '1', state: 'good', other: { version: '2', state: 'failed' } });
   t.equal(read('trivet'), '1');
 });
 
@@ -138,7 +138,7 @@ t.test('a version whose executable crashes is rolled back at once, with the reas
   await offer('2');
   state.broken = '2';
   await start();
-  t.match(status(), { version: '1', other: { state: 'failed', failure: { reason: /exit code 139/ } } });
+  t.match(status(), { version: /^1$/, other: { state: 'failed', failure: { reason: /exit code 139/ } } });
   t.equal(machine.commands.at(-1), 'systemctl start --no-block trivet.service');
 });
 
@@ -147,7 +147,7 @@ t.test('a slot that was damaged after its installation does not start', async (t
   await offer('2');
   fs.writeFileSync(machine.at(`${installPaths.library}/slots/root-b`), 'damage', { flag: 'r+' });
   await start();
-  t.match(status(), { version: '1', state: 'good', other: { state: 'failed' } });
+  t.has(status(), { version: '1', state: 'good', other: { state: 'failed' } });
   t.equal(list('versions').length, 1);
 });
 

@@ -1,7 +1,7 @@
 /** The files of a machine that was installed from a package (`../../updates/formats.md`). Pure. */
 import path from 'node:path';
 
-/** The entries of /usr/local/lib/trivet. Every later version must keep them, because an older one starts it. */
+/** The entries of /usr/local/lib/trivet. Later versions must keep them, because an older one starts it. */
 export const libraryNames = {
   /** The two slots, in files. */
   slots: 'slots',

@@ -68,6 +68,7 @@ t.test(
     const ending = new AbortController();
     const common = { clock: realClock, log: createLog(() => {}), signal: ending.signal };
     t.teardown(() => ending.abort());
+    let engineVersion = 'containerd://1.6.20';
     const node = await openNode(t, {
       withParts: ({ api, engine }) => {
         const informers = openInformers({ client: api, random: Math.random, ...common });
@@ -77,6 +78,7 @@ t.test(
           definitions: informers.of(resources.configMaps, part) as NamedDevicesOptions['definitions'],
           machine,
           specFile: path.join(directory, 'cdi/devices.json'),
+          engineVersion: () => engineVersion,
           ...common,
         });
         const pods = informers.of(resources.pods);
@@ -100,6 +102,8 @@ t.test(
     const look = () => node.inMain('user', 'stat -c "%t:%T %a" /dev/stick; head -c 3 /dev/stick | wc -c');
 
     plug('1-1', 'A', 'ttyUSB0', '/dev/zero');
+    await node.untilEvent(/containerd is older than 1.7/);
+    engineVersion = 'containerd://1.7.24';
     await node.untilMain('user', { ready: true, restartCount: 0 });
     t.equal(await look(), '1:5 666\n3');
     await node.create('second', ['sleep', '999'], { main });

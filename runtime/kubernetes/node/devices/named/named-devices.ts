@@ -27,6 +27,8 @@ export interface NamedDevicesOptions {
   readonly machine: MachineDevices;
   /** In a folder that containerd searches for files of the Container Device Interface. */
   readonly specFile: string;
+  /** For example `containerd://1.7.24`. */
+  readonly engineVersion: () => string;
   readonly clock: Clock;
   readonly log: Log;
   readonly signal: AbortSignal;
@@ -87,6 +89,9 @@ export class NamedDevices {
     const obstacle = explainForbidden(name, definition, namespace);
     if (obstacle !== null) throw new Error(obstacle);
     if (units.length === 0) throw new Error('it is not plugged into this machine');
+    // Such a version would start the container without the device.
+    if (/^containerd:\/\/1\.[0-6]\./.test(this.#options.engineVersion()))
+      throw new Error('this machine’s containerd is older than 1.7: install Trivet from a package');
     const shares = Array.from({ length: definition.shares ?? 1 }, (_, share) => share);
     const byShare = new Map(shares.flatMap((share) => units.map((unit) => [`${unit.id}/${share}`, unit])));
     return {
