@@ -1,32 +1,26 @@
 /**
- * `npm run demo`: shows the main purpose of Trivet. It builds the image, boots three machines, and waits
- * until they are a highly available cluster. Then it stores a key and starts an application with kubectl.
- * While visitors use it at one floating address, it cuts the power of the machine that holds the address. It
- * prints what the visitors noticed, and how long each step took.
+ * `npm run demo`: shows the main purpose of Trivet. It builds a recipe with a page, and boots three machines,
+ * which serve that page at one address without any command. While visitors use it, the machine with the
+ * address loses power. The demo prints what the visitors noticed, and how long each step took.
  */
 
+import { readFileSync } from 'node:fs';
 import path from 'node:path';
-import { ClusterWatch } from '../../image/local/qemu/lab/cluster-watch.ts';
 import { findForward } from '../../image/local/qemu/lab/find-forward.ts';
-import type { Forward, Gateway } from '../../image/local/qemu/lab/gateway.ts';
+import type { Gateway } from '../../image/local/qemu/lab/gateway.ts';
 import { Lab } from '../../image/local/qemu/lab/lab.ts';
-import { LiveView } from '../../image/local/qemu/lab/live-view.ts';
+import { readStatus, waitForHa } from '../../image/local/qemu/lab/observe.ts';
 import { waitUntil } from '../../image/local/qemu/lab/wait.ts';
 import { type BootImage, openImage } from '../../image/local/qemu/machine/image.ts';
 import type { Machine } from '../../image/local/qemu/machine/machine.ts';
 import { messageOf } from '../../runtime/base/message-of.ts';
-import type { PageSource } from '../../runtime/testing/page-load.ts';
-import { copyOperatorKey, kubeconfigWords, kubectl } from '../kubectl-command.ts';
+import { copyOperatorKey, kubectl, writeKubeconfig } from '../kubectl-command.ts';
 import { buildRecipe, trivet } from '../trivet-command.ts';
-import { findPages, manifest, measureOutage, type Outage, startLimitSeconds, waitForPage } from './page.ts';
-import { findHolder, openSite, unlessCreated } from './site.ts';
+import { findPages, measureOutage, type Outage, startLimitSeconds, waitForPage } from './page.ts';
+import { Progress } from './progress.ts';
+import { findHolder, findSite } from './site.ts';
 
 const recipe = 'qemu-tests/demo/demo.yaml';
-const formingLimitSeconds = 600;
-const key = 'demo/greeting';
-const value = 'hello from the first machine';
-/** Ask rarely, because each answer takes an emulated machine about a tenth of a second. */
-const statusPauseMilliseconds = 3_000;
 const apiLimitSeconds = 300;
 
 const steps: { readonly what: string; readonly seconds: number }[] = [];
@@ -53,139 +47,65 @@ function untilSuccess(command: () => Promise<string>): Promise<string> {
   );
 }
 
-/** Runs a `trivet` command and prints it as a user would type it. */
-async function show(...words: readonly string[]): Promise<string> {
-  process.stdout.write(
-    `$ npx trivet ${words.map((word) => (/\s/.test(word) ? `'${word}'` : word)).join(' ')}\n`,
-  );
-  const output = await untilSuccess(() => trivet(words));
+/** Prints a command as a user would type it, and then its output. */
+async function show(line: string, command: () => Promise<string>): Promise<string> {
+  process.stdout.write(`$ ${line}\n`);
+  const output = await untilSuccess(command);
   process.stdout.write(output);
   return output;
 }
 
-/** Runs the real kubectl and prints the command as a user would type it. */
-async function showKubectl(kubeconfig: string, ...words: readonly string[]): Promise<string> {
-  process.stdout.write(`$ kubectl ${words.join(' ')}\n`);
-  const output = await untilSuccess(() => kubectl(kubeconfig, words).catch(unlessCreated));
-  process.stdout.write(output);
-  return output;
+function showStatus(machine: Machine): Promise<string> {
+  return show('trivet status', () => trivet(['status', '--socket', machine.adminSocket]));
 }
 
-function expect(condition: boolean, otherwise: string): void {
-  if (!condition) throw new Error(otherwise);
-}
-
-async function formCluster(lab: Lab): Promise<readonly Machine[]> {
-  const machines = await lab.startMachines(3);
-  const view = new LiveView(process.stdout);
-  const watch = new ClusterWatch(machines, (views) => view.show(views), statusPauseMilliseconds);
-  view.show(watch.views);
+async function startSite(lab: Lab, gateway: Gateway) {
+  const progress = new Progress(process.stdout);
   try {
-    const what = 'all three machines report high availability';
-    await waitUntil({ what, limitSeconds: formingLimitSeconds, pauseMilliseconds: 100 }, async () =>
-      watch.views.every(({ status }) => status?.highAvailability) ? true : null,
+    const machines = await lab.startMachines(3);
+    progress.waitFor('the machines boot');
+    await Promise.all(
+      machines.map(async (machine) => {
+        await readStatus(machine, startLimitSeconds);
+        progress.reached(`${machine.name} has booted`);
+      }),
     );
-    view.show(watch.views);
+    progress.waitFor('the machines find each other');
+    await waitForHa(machines, { limitSeconds: startLimitSeconds });
+    progress.reached('the three machines are one highly available cluster');
+    progress.waitFor('Kubernetes, the addons and the page start');
+    const site = await findSite(gateway, machines[0] as Machine);
+    progress.reached(`${site.name} answers: ${await waitForPage([site])}`);
+    return { machines, site };
   } finally {
-    watch.stop();
+    progress.stop();
   }
-  return machines;
-}
-
-/** @returns the path of a kubeconfig with which kubectl on the host reaches the API of this machine. */
-async function writeKubeconfig(lab: Lab, forward: Forward): Promise<string> {
-  const file = path.join(lab.directory, `${forward.address}.kubeconfig`);
-  await show(...kubeconfigWords(forward, file, copyOperatorKey(lab.directory)));
-  return file;
-}
-
-/** Waits until kubectl lists three nodes, and all of them can run containers. */
-async function waitForNodes(kubeconfig: string): Promise<void> {
-  const what = 'kubectl shows three nodes';
-  await waitUntil({ what, limitSeconds: apiLimitSeconds, pauseMilliseconds: 3_000 }, async () => {
-    const names = await kubectl(kubeconfig, ['get', 'nodes', '-o', 'name']).catch(() => '');
-    return names.trim().split('\n').length === 3 ? true : null;
-  });
-  // Wait for all nodes, because otherwise a late node would get no replica.
-  await showKubectl(
-    kubeconfig,
-    'wait',
-    '--for=condition=Ready',
-    'nodes',
-    '--all',
-    `--timeout=${startLimitSeconds}s`,
-  );
-}
-
-async function showNodes(kubeconfig: string): Promise<void> {
-  await showKubectl(kubeconfig, 'get', 'nodes', '-o', 'wide');
-}
-
-/** Starts the application, and returns the address at which visitors reach it. */
-async function startSite(lab: Lab, gateway: Gateway, machine: Machine): Promise<PageSource> {
-  const kubeconfig = await step(
-    `the nodes as kubectl on the host gets them from ${machine.name}`,
-    async () => {
-      const file = await writeKubeconfig(lab, await findForward(gateway, machine));
-      await waitForNodes(file);
-      await showNodes(file);
-      return file;
-    },
-  );
-  await step('a page with three replicas starts', async () => {
-    await showKubectl(kubeconfig, 'apply', '-f', manifest);
-    await showKubectl(kubeconfig, 'rollout', 'status', 'deployment/page', `--timeout=${startLimitSeconds}s`);
-    await showKubectl(kubeconfig, 'get', 'pods', '-o', 'wide');
-  });
-  return await step('the page gets one address with HTTPS', async () => {
-    const site = await openSite(gateway, machine, {
-      trivet: show,
-      kubectl: (...words) => showKubectl(kubeconfig, ...words),
-    });
-    process.stdout.write(`${site.name}: ${await waitForPage([site])}\n`);
-    return site;
-  });
 }
 
 async function run(lab: Lab): Promise<Outage> {
   const gateway = await lab.addGateway(3);
-  const machines = await step('three machines from power-on to high availability', () => formCluster(lab));
+  const { machines, site } = await step('three machines are switched on', () => startSite(lab, gateway));
   const [first, second, third] = machines as [Machine, Machine, Machine];
-  await step('the cluster as the first machine sees it', async () => {
-    const output = await show('status', '--socket', first.adminSocket);
-    expect(output.includes('high-availability: yes'), 'the status does not say high-availability: yes');
+  const file = path.join(lab.directory, 'kubeconfig');
+  const showPods = () => show('kubectl get pods -o wide', () => kubectl(file, ['get', 'pods', '-o', 'wide']));
+  const { pages, holder, survivor } = await step('the cluster, as its operator sees it', async () => {
+    const pages = await findPages(gateway, machines);
+    const name = await findHolder(first, pages);
+    const holder = machines.find((machine) => machine.name === name) as Machine;
+    const survivor = holder === third ? second : third;
+    const [forward, keys] = [await findForward(gateway, survivor), copyOperatorKey(lab.directory)];
+    await untilSuccess(() => writeKubeconfig(forward, file, keys));
+    await untilSuccess(() => kubectl(file, ['rollout', 'status', 'deployment/page']));
+    await showStatus(survivor);
+    await showPods();
+    return { pages, holder, survivor };
   });
-  await step(`a key is written on ${first.name}`, () =>
-    show('kv', 'put', key, value, '--socket', first.adminSocket),
-  );
-  await step(`the key is read on ${second.name}`, async () => {
-    const output = await show('kv', 'get', key, '--socket', second.adminSocket);
-    expect(output.trim() === value, `the key holds "${output.trim()}" and not "${value}"`);
-  });
-  const site = await startSite(lab, gateway, first);
-  const pages = await findPages(gateway, machines);
-  const holderName = await step('the addons run on all machines', () => findHolder(first, pages));
-  await show('addons', '--socket', first.adminSocket);
-  const holder = machines.find(({ name }) => name === holderName) as Machine;
-  const survivor = holder === third ? second : third;
-  const kubeconfig = await writeKubeconfig(lab, await findForward(gateway, survivor));
   const cut = () => holder.cutPower().then(() => `${holder.name} is off`);
   const outage = await step(
     `visitors use the page; ${holder.name}, which holds the address, loses power`,
-    () => measureOutage(kubeconfig, pages, holder.name, cut, [site]),
+    () => measureOutage(file, pages, holder.name, cut, [site]),
   );
-  process.stdout.write(formatOutage(outage));
-  await step(`the key is read on ${survivor.name}`, async () => {
-    const output = await show('kv', 'get', key, '--socket', survivor.adminSocket);
-    expect(output.trim() === value, `the key holds "${output.trim()}" and not "${value}"`);
-  });
-  await step(`the cluster as ${survivor.name} sees it`, async () => {
-    for (const command of ['status', 'addons']) await show(command, '--socket', survivor.adminSocket);
-  });
-  await step('the nodes as kubectl on the host gets them after the failover', async () => {
-    await showNodes(kubeconfig);
-    await showKubectl(kubeconfig, 'get', 'pods', '-o', 'wide');
-  });
+  await step('the cluster after the loss', () => showStatus(survivor).then(showPods));
   return outage;
 }
 
@@ -206,7 +126,7 @@ function formatSteps(): string {
 
 /**
  * Spares an emulated processor the self-tests of the kernel's ciphers, the clearing of its memory, and
- * OpenSSL's SSSE3 code, with which SHA-256 takes twice as long. `trivet.demo` is for demo.yaml.
+ * OpenSSL's SSSE3 code, with which SHA-256 takes twice as long. `trivet.demo` is for emulated.yaml.
  */
 function withQuickKernel({ direct, ...image }: BootImage): BootImage {
   const options =
@@ -215,7 +135,10 @@ function withQuickKernel({ direct, ...image }: BootImage): BootImage {
 }
 
 async function main(): Promise<void> {
-  const image = await step(`the image of ${recipe}`, () => buildRecipe(recipe));
+  const image = await step(`this recipe, ${recipe}, becomes an image`, () => {
+    process.stdout.write(`\n${readFileSync(recipe, 'utf8')}\n$ trivet build ${recipe}\n`);
+    return buildRecipe(recipe);
+  });
   // Firmware and boot loader would only make the emulated start longer.
   const lab = Lab.open({ image: withQuickKernel(openImage(image)), direct: true });
   const interrupt = (): void => void lab.close().then(() => process.exit(130));

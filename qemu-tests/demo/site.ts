@@ -1,4 +1,4 @@
-/** Gives the demo's page one floating address with HTTPS, by the commands that a user would type. */
+/** The one address at which visitors get the demo's page, with HTTPS. */
 import { floatingAddress, type Gateway } from '../../image/local/qemu/lab/gateway.ts';
 import { waitUntil } from '../../image/local/qemu/lab/wait.ts';
 import type { Machine } from '../../image/local/qemu/machine/machine.ts';
@@ -12,7 +12,7 @@ type Run = (...words: readonly string[]) => Promise<string>;
 const host = 'shop.example.net';
 const patience = { limitSeconds: startLimitSeconds, pauseMilliseconds: 2_000 };
 
-/** Returns the address for visitors, who trust only the CA of the site. */
+/** Does by commands what the demo's recipe does. */
 export async function openSite(
   gateway: Gateway,
   machine: Machine,
@@ -23,10 +23,15 @@ export async function openSite(
   await run.trivet('enable', 'ingress', ...node);
   await run.kubectl('create', 'ingress', 'shop', `--rule=${host}/*=page:80,tls`);
   await run.kubectl('apply', '-f', 'qemu-tests/demo/only-ingress.yaml');
+  return findSite(gateway, machine);
+}
+
+/** Returns the address for visitors, who trust only the CA of the site. */
+export async function findSite(gateway: Gateway, machine: Machine): Promise<PageSource> {
   // Each start of the command would take processor time from the machines, so wait with plain requests.
   await waitUntil({ what: 'the site has a CA', ...patience }, () => machine.request('certificates.ca', {}));
   const ca = await waitUntil({ what: 'trivet prints the CA', ...patience }, () =>
-    trivet(['site-ca', ...node]),
+    trivet(['site-ca', '--socket', machine.adminSocket]),
   );
   return { name: `https://${host}`, port: gateway.floating.httpsPort, tls: { servername: host, ca } };
 }

@@ -26,7 +26,7 @@ const requestsPerSecond = 2;
 /** An emulated machine that starts a pod can take seconds to answer. */
 const requestLimitMilliseconds = 10_000;
 
-const image = openImage(await buildRecipe('qemu-tests/demo/demo.yaml', { quiet: true }));
+const image = openImage(await buildRecipe('qemu-tests/demo/page-image.yaml', { quiet: true }));
 const lab = stageLab(t, image, { direct: true });
 const gateway = await lab.addGateway(3);
 const machines = await lab.startMachines(3);

@@ -77,7 +77,8 @@ export async function buildWithPage(
   const own = path.join(directory, 'page');
   mkdirSync(own, { recursive: true });
   cpSync(path.join(demoDirectory, 'page.sh'), path.join(own, 'page.sh'));
-  const demo: object = parse(readFileSync(path.join(demoDirectory, 'demo.yaml'), 'utf8'));
+  const read = (name: string): object => parse(readFileSync(path.join(demoDirectory, name), 'utf8'));
+  const demo = { ...read('emulated.yaml'), ...read('page-image.yaml') };
   const parent = path.relative(own, path.resolve(recipe));
   // The factory's recipe names no cluster.
   const cluster = { name: 'trivet', secret: 'change-me-before-anything-real', expect: 1 };

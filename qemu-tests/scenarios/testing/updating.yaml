@@ -1,5 +1,5 @@
 # The image for updating-site.ts. The lab's router forwards requests to the update source on the host.
-extends: ../../demo/demo.yaml
+extends: ../../demo/page-image.yaml
 # Machines install only updates with the name of their image, and this is the name of the released one.
 name: cloud-x86_64
 update: { source: "http://10.77.0.2/", healthSeconds: 1200 }

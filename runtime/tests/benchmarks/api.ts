@@ -16,6 +16,7 @@ import { type ClientKind, prepareClient } from './api/client-kinds.ts';
 import { compareWith, findPeer, type Peer } from './api/compare.ts';
 import { formatComparison } from './api/comparison-table.ts';
 import { ask, configMapOf, configMapsIn, createNamespace, watchPath } from './api/config-maps.ts';
+import { type DatastoreName, datastores } from './api/datastores.ts';
 import { measureRequests, type RequestFigures } from './api/measure-requests.ts';
 import { measureFanOut, openWatches } from './api/measure-watches.ts';
 import { megabytesOf } from './api/process-use.ts';
@@ -27,7 +28,9 @@ Measures the Kubernetes API of agents on loopback.
 For comparison, also measures a minimal Node.js server that stores nothing.
 
   --against FILE   compares with another executable of Trivet (may be compressed with zstd), in turns
-  --upstream FILE  compares with this kube-apiserver and Debian's etcd, in turns
+  --upstream FILE  compares with this kube-apiserver, in turns
+  --datastore NAME the datastore of --upstream: etcd (default), or k8s-dqlite or kine from the PATH
+  --only PATTERN   compares only the measurements with such a name, for example "rest|create|failover"
   --token          authenticates with the token of a service account, not with a client certificate
   --http1          uses HTTP/1.1, with a connection for each open request or watch
   --quick          short rounds, for a rough impression
@@ -45,6 +48,8 @@ const configMap = (name: string, number = 0): Buffer => configMapOf({ name, numb
 
 interface Options {
   readonly peer: Peer | null;
+  readonly datastore: DatastoreName;
+  readonly only: RegExp;
   readonly client: ClientKind;
   readonly quick: boolean;
   readonly size: number;
@@ -64,6 +69,8 @@ function readOptions(words: readonly string[]): Options | null {
     options: {
       against: { type: 'string' },
       upstream: { type: 'string' },
+      datastore: { type: 'string' },
+      only: { type: 'string' },
       token: { type: 'boolean' },
       http1: { type: 'boolean' },
       quick: { type: 'boolean' },
@@ -82,8 +89,19 @@ function readOptions(words: readonly string[]): Options | null {
     throw new Error('--size: must be a whole number from 1 to 7');
   if (!Number.isInteger(watches) || watches < 1) throw new Error('--watches: must be a whole number from 1');
   const peer = readPeer(values.against, values.upstream);
+  if (values.only !== undefined && peer === null) throw new Error('--only: needs --against or --upstream');
+  const [datastore, only] = [readDatastore(values.datastore, peer, size), new RegExp(values.only ?? '')];
   const client = { hasToken: values.token === true, isHttp1: values.http1 === true };
-  return { peer, client, quick: values.quick === true, size, watches, json: values.json === true };
+  return {
+    peer,
+    datastore,
+    only,
+    client,
+    quick: values.quick === true,
+    size,
+    watches,
+    json: values.json === true,
+  };
 }
 
 function readPeer(against: string | undefined, upstream: string | undefined): Peer | null {
@@ -91,6 +109,16 @@ function readPeer(against: string | undefined, upstream: string | undefined): Pe
     throw new Error('--against and --upstream exclude each other: run the benchmark twice');
   if (against !== undefined) return findPeer('trivet', against);
   return upstream === undefined ? null : findPeer('kube-apiserver', upstream);
+}
+
+function readDatastore(name: string | undefined, peer: Peer | null, size: number): DatastoreName {
+  if (name === undefined) return 'etcd';
+  if (peer?.kind !== 'kube-apiserver') throw new Error('--datastore: needs --upstream');
+  if (!Object.hasOwn(datastores, name))
+    throw new Error(`--datastore: must be one of ${Object.keys(datastores).join(', ')}`);
+  if (name === 'kine' && size > 1)
+    throw new Error('--datastore: kine with SQLite has one node: add --size 1');
+  return name as DatastoreName;
 }
 
 function say(line: string): void {
@@ -240,12 +268,12 @@ function formatRows(rows: readonly Row[]): string {
 }
 
 async function report(options: Options, directory: string): Promise<string> {
-  const { peer, client, size, quick, json } = options;
+  const { peer, json } = options;
   if (peer === null) {
     const rows = await run(options, directory);
     return json ? JSON.stringify(rows, null, 2) : formatRows(rows);
   }
-  const rows = await compareWith(peer, { client, size, quick, directory, say });
+  const rows = await compareWith(peer, { ...options, directory, say });
   return json ? JSON.stringify(rows, null, 2) : formatComparison(rows);
 }
 

@@ -1,6 +1,7 @@
 /** The lines of `trivet addons` about the ingress. Pure. */
 
 import { keyOf } from '../../../kubernetes/client/object-ref.ts';
+import { isFromVersion020, kubeletPortOf } from '../../../kubernetes/controllers/nodes/node-ports.ts';
 import { isMarked, isReady } from '../../ingress-api/serving-nodes.ts';
 import { isRemark } from '../route-problems.ts';
 import { titleOf } from '../routes/route.ts';
@@ -8,6 +9,10 @@ import { addressesOf, type ClusterView, floatingAddresses } from './addresses.ts
 
 /** Further problems are only counted. Each also has an event. */
 const maxProblems = 10;
+
+/** The Node of version 0.1.0 names no port. */
+const knowsAddons = (node: ClusterView['nodes'][number]): boolean =>
+  kubeletPortOf(node) !== 0 && !isFromVersion020(node);
 
 export function describeIngress(view: ClusterView | null): readonly string[] {
   if (view === null) return [];
@@ -18,7 +23,9 @@ export function describeIngress(view: ClusterView | null): readonly string[] {
     requestedAddress,
   } = view;
   const addresses = addressesOf(view);
-  const idle = nodes.filter((node) => isReady(node) && !isMarked(node)).map(keyOf);
+  const idle = nodes.filter((node) => isReady(node) && !isMarked(node));
+  const starting = idle.filter(knowsAddons).map(keyOf);
+  const earlier = idle.filter((node) => !knowsAddons(node)).map(keyOf);
   return [
     addresses.length > 0 && `Ports 80 and 443 of ${addresses.join(', ')}`,
     hasLoadBalancer &&
@@ -27,8 +34,8 @@ export function describeIngress(view: ClusterView | null): readonly string[] {
     !hasLoadBalancer &&
       requestedAddress !== '' &&
       `The address ${requestedAddress} needs "trivet enable load-balancer".`,
-    idle.length > 0 &&
-      `Not served by ${idle.join(', ')}: update a node that runs an earlier version, or see its "trivet status".`,
+    starting.length > 0 && `Starting on ${starting.join(', ')}.`,
+    earlier.length > 0 && `Not served by ${earlier.join(', ')}, with an earlier version: update it.`,
     ...problems
       .toSorted((one, other) => Number(isRemark(one)) - Number(isRemark(other)))
       .slice(0, maxProblems)

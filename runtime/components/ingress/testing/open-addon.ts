@@ -16,7 +16,7 @@ import { runIngress } from '../run-ingress.ts';
 import { openApi, refOf } from './open-api.ts';
 import { openProxy } from './open-proxy.ts';
 
-function nodeOf(name: string, address: string): ApiObject {
+export function nodeOf(name: string, address: string): ApiObject {
   const status = {
     nodeInfo: { bootID: name },
     addresses: [{ type: 'InternalIP', address }],

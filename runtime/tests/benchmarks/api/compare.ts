@@ -9,9 +9,12 @@ import { until } from '../../../testing/until.ts';
 import { median } from '../statistics.ts';
 import { ApiConnection, type ApiTarget } from './api-client.ts';
 import { type ClientKind, prepareClient } from './client-kinds.ts';
-import { asCompared, type ComparedCluster, type Role } from './compared-cluster.ts';
+import { asCompared, type ComparedCluster, type ComparedClusters, type Role } from './compared-cluster.ts';
 import type { ComparedRow, Figures } from './comparison-table.ts';
+import type { DatastoreName } from './datastores.ts';
 import { type Load, loads, prepareLoads } from './loads.ts';
+import { measureFailover } from './measure-failover.ts';
+import { compareAtRest } from './measure-rest.ts';
 import { megabytesOf, processorUseOf } from './process-use.ts';
 import { startAgents } from './start-agents.ts';
 import { startUpstream } from './start-upstream.ts';
@@ -24,6 +27,10 @@ export interface Peer {
 
 export interface CompareOptions {
   readonly size: number;
+  /** For kube-apiserver. */
+  readonly datastore: DatastoreName;
+  /** Selects the measurements by their names. */
+  readonly only: RegExp;
   readonly client: ClientKind;
   readonly quick: boolean;
   /** An empty directory. */
@@ -44,11 +51,11 @@ export function findPeer(kind: Peer['kind'], given: string): Peer {
 }
 
 export async function compareWith({ kind, file }: Peer, options: CompareOptions): Promise<ComparedRow[]> {
-  const { size, directory, say } = options;
+  const { size, datastore, directory, say } = options;
   const started: ComparedCluster[] = [];
   const adopt = async (cluster: ComparedCluster): Promise<ComparedCluster> => {
     started.push(cluster);
-    await prepare(cluster);
+    await untilReady(cluster);
     const settings = await prepareClient(cluster.targets[0] as ApiTarget, options.client);
     return { ...cluster, targetWith: async (role) => ({ ...(await cluster.targetWith(role)), ...settings }) };
   };
@@ -62,20 +69,47 @@ export async function compareWith({ kind, file }: Peer, options: CompareOptions)
     const theirs = await adopt(
       kind === 'trivet'
         ? await agents('other', unpack(file, directory))
-        : await startUpstream({ program: file, size, directory: path.join(directory, 'other'), client, say }),
+        : await startUpstream({
+            program: file,
+            datastore,
+            size,
+            directory: path.join(directory, 'other'),
+            client,
+            say,
+          }),
     );
-    return await compareLoads({ ours, theirs }, options);
+    return await compareAll({ ours, theirs }, options);
   } finally {
     await Promise.all(started.map(({ stop }) => stop()));
   }
 }
 
-type Clusters = Readonly<Record<'ours' | 'theirs', ComparedCluster>>;
+async function compareAll(clusters: ComparedClusters, options: CompareOptions): Promise<ComparedRow[]> {
+  const { only, quick, size, say } = options;
+  const rows: ComparedRow[] = [];
+  if (only.test('rest')) {
+    say('at rest');
+    rows.push(...(await compareAtRest(clusters, quick)));
+  }
+  for (const { targets } of Object.values(clusters)) await connected(targets[0] as ApiTarget, prepareLoads);
+  rows.push(...(await compareLoads(clusters, options)));
+  if (size < 3 || !only.test('failover')) return rows;
+  say('failover');
+  const samples = { ours: [] as Figures[], theirs: [] as Figures[] };
+  for (let round = 0; round < (quick ? 1 : 5); round += 1)
+    for (const side of ['ours', 'theirs'] as const)
+      samples[side].push({ figure: await measureFailover(clusters[side]) });
+  const [ours, theirs] = [
+    { figure: medians(samples.ours).figure },
+    { figure: medians(samples.theirs).figure },
+  ];
+  return [...rows, { name: 'failover: no write after the leader has frozen', unit: 'ms', ours, theirs }];
+}
 
-async function compareLoads(clusters: Clusters, options: CompareOptions): Promise<ComparedRow[]> {
+async function compareLoads(clusters: ComparedClusters, options: CompareOptions): Promise<ComparedRow[]> {
   const rows: ComparedRow[] = [];
   for (const role of options.size < 2 ? (['leader'] as const) : (['leader', 'follower'] as const)) {
-    for (const load of loads) {
+    for (const load of loads.filter(({ name }) => options.only.test(name))) {
       options.say(`${load.name}, through the ${role}`);
       rows.push(await compareLoad(load, role, clusters, options));
     }
@@ -91,16 +125,15 @@ function unpack(program: string, directory: string): string {
   return file;
 }
 
-async function prepare({ targets }: ComparedCluster): Promise<void> {
+async function untilReady({ targets }: ComparedCluster): Promise<void> {
   const isReady = async (api: ApiConnection) => (await api.ask('GET', '/readyz')).code === 200;
   for (const target of targets) await until('the API is ready', () => connected(target, isReady));
-  await connected(targets[0] as ApiTarget, prepareLoads);
 }
 
 async function compareLoad(
   load: Load,
   role: Role,
-  clusters: Clusters,
+  clusters: ComparedClusters,
   { quick }: CompareOptions,
 ): Promise<ComparedRow> {
   const [rounds, milliseconds] = quick ? [3, 750] : [7, 2_000];
@@ -123,9 +156,9 @@ async function measure(
   milliseconds: number,
 ): Promise<Figures> {
   const target = await cluster.targetWith(role);
-  const before = processorUseOf(cluster.pids);
+  const before = processorUseOf(cluster.pids.flat());
   const { figure, requests } = await connected(target, (api) => load.measure({ api, target, milliseconds }));
-  const after = processorUseOf(cluster.pids);
+  const after = processorUseOf(cluster.pids.flat());
   return {
     figure,
     processorMilliseconds: (after.milliseconds - before.milliseconds) / requests,
@@ -155,5 +188,5 @@ function medians(samples: readonly Figures[]): Figures {
 }
 
 function memoryOf({ pids }: ComparedCluster): Figures {
-  return { figure: pids.reduce((sum, pid) => sum + megabytesOf(pid, 'VmRSS'), 0) };
+  return { figure: pids.flat().reduce((sum, pid) => sum + megabytesOf(pid, 'VmRSS'), 0) };
 }

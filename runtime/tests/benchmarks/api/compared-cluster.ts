@@ -9,11 +9,13 @@ export type Role = 'leader' | 'follower';
 export interface ComparedCluster {
   /** The API of each node. */
   readonly targets: readonly ApiTarget[];
-  /** All processes of the cluster. */
-  readonly pids: readonly number[];
+  /** The processes of each node. */
+  readonly pids: readonly (readonly number[])[];
   readonly targetWith: (role: Role) => Promise<ApiTarget>;
   readonly stop: () => Promise<void>;
 }
+
+export type ComparedClusters = Readonly<Record<'ours' | 'theirs', ComparedCluster>>;
 
 export function asCompared({ nodes, target, stop }: StartedAgents): ComparedCluster {
   const find = async (role: Role): Promise<ApiTarget | null> => {
@@ -26,7 +28,7 @@ export function asCompared({ nodes, target, stop }: StartedAgents): ComparedClus
   };
   return {
     targets: nodes.map(({ apiPort }) => ({ ...target, port: apiPort })),
-    pids: nodes.map(({ pid }) => pid ?? 0),
+    pids: nodes.map(({ pid }) => [pid ?? 0]),
     targetWith: (role) => until(`a node is the ${role}`, () => find(role)),
     stop,
   };

@@ -10,7 +10,7 @@ export interface Figures {
 
 export interface ComparedRow {
   readonly name: string;
-  readonly unit: 'a second' | 'ms' | 'MB';
+  readonly unit: 'a second' | 'ms' | 'MB' | 'MB a day' | '% of a core';
   readonly ours: Figures;
   readonly theirs: Figures;
 }
@@ -28,7 +28,8 @@ export function formatComparison(rows: readonly ComparedRow[]): string {
 
 function cellsOf({ name, unit, ours, theirs }: ComparedRow): readonly string[] {
   const factor = unit === 'a second' ? ours.figure / theirs.figure : theirs.figure / ours.figure;
-  const figure = (side: Figures): string => side.figure.toFixed(unit === 'ms' ? 1 : 0);
+  const figure = (side: Figures): string =>
+    side.figure.toFixed(unit === 'ms' || unit === '% of a core' ? 1 : 0);
   const both = (field: keyof Figures, digits: number): string =>
     [ours[field], theirs[field]].flatMap((value) => value?.toFixed(digits) ?? []).join(' / ');
   const use = [both('processorMilliseconds', 2), both('switches', 1)];

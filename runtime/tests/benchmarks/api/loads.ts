@@ -41,6 +41,10 @@ function write(method: 'POST' | 'PUT', collection: string, name: string | null):
   return { method, path: method === 'PUT' ? `${collection}/${name}` : collection, body };
 }
 
+export function createRequest(): Request {
+  return write('POST', created, null);
+}
+
 /** Creates the objects that the loads read and change. */
 export async function prepareLoads(api: ApiConnection): Promise<void> {
   for (const name of ['created', 'changed', 'listed']) await createNamespace(api, name);
@@ -94,8 +98,8 @@ async function watchChanges({ api, target, milliseconds }: Round): Promise<Measu
 }
 
 export const loads: readonly Load[] = [
-  throughput('create', 1, () => write('POST', created, null)),
-  throughput('create', 32, () => write('POST', created, null)),
+  throughput('create', 1, createRequest),
+  throughput('create', 32, createRequest),
   throughput('get', 32, (number) => ({ method: 'GET', path: `${changed}/c${number % changedCount}` })),
   throughput('update', 32, (number) => write('PUT', changed, `c${number % changedCount}`)),
   list('a tenth', 'shard=3'),

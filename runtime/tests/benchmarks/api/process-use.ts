@@ -6,6 +6,12 @@ export function megabytesOf(pid: number, field: 'VmHWM' | 'VmRSS' | 'RssAnon'): 
   return Number(new RegExp(`^${field}:\\s+(\\d+)`, 'm').exec(status)?.[1] ?? 0) / 1024;
 }
 
+/** The bytes that these processes have sent to the disk, without the file system's journal. */
+export function writtenBytesOf(pids: readonly number[]): number {
+  const read = (pid: number) => /^write_bytes: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))?.[1];
+  return pids.reduce((sum, pid) => sum + Number(read(pid)), 0);
+}
+
 export interface ProcessorUse {
   readonly milliseconds: number;
   /** How often a thread was given a processor. */

@@ -1,18 +1,18 @@
-/** Starts Kubernetes' own API server for the comparison: one kube-apiserver and one etcd for each node. */
+/** Starts Kubernetes' own API server for the comparison: a kube-apiserver and a datastore on each node. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { generateKeyPairSync } from 'node:crypto';
-import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { freePorts } from '../../../testing/free-ports.ts';
-import { startEtcdSubject } from '../etcd-subject.ts';
-import { leaderOf, type Member } from '../subject.ts';
 import type { ApiTarget } from './api-client.ts';
 import type { ComparedCluster, Role } from './compared-cluster.ts';
+import { type DatastoreName, datastores, killAll } from './datastores.ts';
 
 export interface UpstreamOptions {
   /** The path of kube-apiserver. */
   readonly program: string;
+  /** Default: etcd. */
+  readonly datastore?: DatastoreName;
   readonly size: number;
   /** A directory that does not exist yet. */
   readonly directory: string;
@@ -25,24 +25,22 @@ export interface UpstreamOptions {
 
 export async function startUpstream(options: UpstreamOptions): Promise<ComparedCluster> {
   const { size, directory, client } = options;
-  const etcd = await startEtcdSubject(directory, size);
+  const store = await datastores[options.datastore ?? 'etcd'](directory, size);
   const ports = await freePorts(size);
   const shared = writeSharedFiles(options);
-  const servers = etcd.members.map((member, i) => startServer(options, member, ports[i] as number, shared));
+  const servers = store.members.map(({ url }, i) => startServer(options, url, ports[i] as number, shared));
   const targets = ports.map((port) => ({ ...client, port }));
   const targetWith = async (role: Role): Promise<ApiTarget> => {
-    const leader = await leaderOf(etcd);
-    return targets[
-      etcd.members.findIndex((member) => (member === leader) === (role === 'leader'))
-    ] as ApiTarget;
+    const leader = await store.findLeader();
+    return targets.find((_, index) => (index === leader) === (role === 'leader')) as ApiTarget;
   };
   return {
     targets,
-    pids: [...etcd.members.map((member) => member.pid() ?? 0), ...servers.map(({ pid }) => pid ?? 0)],
+    pids: store.members.map(({ pid }, index) => [pid, servers[index]?.pid ?? 0]),
     targetWith,
     stop: async () => {
-      await Promise.all(servers.map((server) => (server.kill('SIGKILL') ? once(server, 'exit') : null)));
-      await etcd.close();
+      await killAll(servers);
+      await store.close();
     },
   };
 }
@@ -62,14 +60,14 @@ function writeSharedFiles({ directory, client }: UpstreamOptions): readonly stri
 
 function startServer(
   { program, directory, options = [], say }: UpstreamOptions,
-  { endpoint }: Member,
+  datastoreUrl: string,
   port: number,
   shared: readonly string[],
 ): ChildProcess {
   const words = [
     ...shared,
     ...options,
-    `--etcd-servers=http://${endpoint}`,
+    `--etcd-servers=${datastoreUrl}`,
     `--cert-dir=${path.join(directory, `api-${port}`)}`,
     `--secure-port=${port}`,
     '--bind-address=127.0.0.1',
