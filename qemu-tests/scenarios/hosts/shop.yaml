@@ -5,6 +5,7 @@ version: "1"
 cluster: { name: shop, secret: the secret of these scenarios, expect: 1 }
 addons: [ingress]
 update: { healthSeconds: 180 }
+agent: { updates: { settleMinutes: 0 } }
 images:
   - name: web
     debian: [busybox-static]

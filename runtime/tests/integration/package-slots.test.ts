@@ -80,6 +80,7 @@ async function install(t: Test, fake: FakeMachine = fakeMachine(t)) {
   const paths = {
     ...pathsOfPackage(library),
     powerRequests: { reboot: fake.at('/run/restart'), shutdown: '' },
+    lastOutcome: fake.at('/run/update.json'),
   };
   const read = (name: string): string => fs.readFileSync(path.join(library, name), 'utf8');
   const state = { broken: '' };
@@ -131,6 +132,13 @@ t.test('a version that does not pass gets three tries, and then the previous one
   await start();
   t.has(status(), { version: '1', state: 'good', other: { version: '2', state: 'failed' } });
   t.equal(read('trivet'), '1');
+});
+
+t.test('the status no longer announces a version that has started', async (t) => {
+  const { machine, update } = await install(t);
+  machine.write('/run/update.json', '{}');
+  await update('2');
+  t.notOk(fs.existsSync(machine.at('/run/update.json')));
 });
 
 t.test('a version whose executable crashes is rolled back at once, with the reason', async (t) => {

@@ -90,6 +90,8 @@ async function startEntry({ machine, paths }: StartOptions, entry: FileEntry, is
   if (isRunning) requireSuccess(machine, 'systemctl', ['stop', agentUnit]);
   replaceLink(inLibrary(machine, libraryNames.current), directory);
   noteRunning(paths, entry);
+  // A real restart would empty /run.
+  fs.rmSync(paths.lastOutcome, { force: true });
   const program = path.join(installPaths.library, directory, versionNames.program);
   const { status, output } = machine.run('timeout', [activationSeconds, program, 'update', 'activate']);
   if (status === 0) return;
