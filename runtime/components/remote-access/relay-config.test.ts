@@ -29,8 +29,10 @@ t.test('formatSiteKeys leaves out sites that could add options or take anotherâ€
     siteOf('oslo', 1),
     { ...siteOf('rome', 2), publicKey: `${siteOf('rome', 2).publicKey}\n${siteOf('rome', 3).publicKey}` },
     siteOf('bern\n', 4),
-    ...[siteOf('graz', 5), siteOf('linz', 5)],
-    ...[siteOf('pisa', 6), siteOf('pisa', 7)],
+    siteOf('graz', 5),
+    siteOf('linz', 5),
+    siteOf('pisa', 6),
+    siteOf('pisa', 7),
   ]);
   t.match(text, /^restrict,port-forwarding(,permitlisten="127[\d.]+:\d+"){16} ssh-ed25519 \S+ site\/oslo\n$/);
   t.match(faults, [/rome.*invalid/, /bern.*invalid/, /graz.*linz.*same key/, /pisa.*same listeners/]);

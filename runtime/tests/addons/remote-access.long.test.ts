@@ -81,11 +81,7 @@ await t.test('an operator works with a site behind NAT', { ...withNodes, timeout
   const folder = t.testdir();
   const recipeOf = (version: number): string => {
     const file = `${folder}/shop-${version}.yaml`;
-    const release = 'release: { trialSeconds: 30, stableSeconds: 5 }';
-    writeFileSync(
-      file,
-      `extends: ${busyboxRecipe}\nversion: "${version}"\naddons: [dashboard]\n${release}\n`,
-    );
+    writeFileSync(file, `extends: ${busyboxRecipe}\nversion: "${version}"\naddons: [dashboard]\n`);
     return file;
   };
   const relay = await startRelay(t, sshdConfig);
