@@ -3,6 +3,7 @@ import { connectSite, keysOf, readVia } from '../../runtime/cli/remote-access/co
 import type { Input } from '../../runtime/cli/words/command.ts';
 import { KnownClusters } from '../../runtime/cluster/operator/known-clusters.ts';
 import type { Report } from '../../runtime/components/fleet/format/report.ts';
+import { subject } from '../../runtime/components/remote-access/explain-failure.ts';
 import { listenerNameOfSite } from '../../runtime/components/remote-access/listeners.ts';
 import { formatSiteKeys } from '../../runtime/components/remote-access/relay-config.ts';
 import { BuildError } from '../base/build-error.ts';
@@ -48,7 +49,7 @@ export async function connectCommand(input: Input, [name = '', ...command]: read
 }
 
 function explainSilence({ site, problems, remoteAccess }: Report): string {
-  const problem = problems.find(({ subject }) => subject === 'Addon remote-access');
+  const problem = problems.find((one) => one.subject === subject);
   return printable(
     problem
       ? `The site reports: ${problem.title} ${problem.advice}`

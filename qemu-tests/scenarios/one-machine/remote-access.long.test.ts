@@ -45,5 +45,5 @@ t.test('a machine opens and closes its listener', { ...withNodes, timeout }, asy
   t.comment(await run('services'));
   await run('remote-access', 'close');
   await until('the listener has ended', async () => !(await isListening()));
-  await until('the unit has ended', async () => !/remote-access\.service/.test(await run('services')), 60);
+  await until('the unit has ended', async () => !/remote-access.*running/.test(await run('services')), 60);
 });

@@ -35,7 +35,7 @@ export class Access {
     this.#context = context;
     this.#key = key;
     this.#opening = opening;
-    this.#files = new SshFiles(path.join(path.dirname(context.config().admin.socket), 'remote-access'));
+    this.#files = new SshFiles(path.join(path.dirname(context.config().containers.request), 'remote-access'));
     this.#machine = machineOf(context);
     this.#files.erase();
   }
