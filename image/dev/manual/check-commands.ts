@@ -54,7 +54,8 @@ function checkCall(words: readonly string[], isComplete: boolean): void {
   const usage = findUsage(command, cli.args[0]);
   const options = usage === undefined ? command.options : optionsFor(command, operationName(usage));
   const known = flagsOf([...options, ...(command.internalOptions ?? [])]);
-  for (const flag of flagsIn(words)) assert(known.includes(flag), `it has no option ${flag}`);
+  const own = words.includes('--') ? words.slice(0, words.indexOf('--')) : words;
+  for (const flag of flagsIn(own)) assert(known.includes(flag), `it has no option ${flag}`);
   if (cli.options.help) return;
   if (isComplete) cli.runMatchedCommand();
   checkArgumentCount(usage ?? command.takes ?? '', cli.args, isComplete);

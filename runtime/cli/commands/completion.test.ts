@@ -15,7 +15,15 @@ _trivet; printf '%s\\n' "\${COMPREPLY[@]}"`;
 }
 
 t.test('bash completes commands, operations and options', async (t) => {
-  t.same(complete('re'), ['remove-node', 'reboot', 'reset', 'restore', 'recover', 'recovery-key']);
+  t.same(complete('re'), [
+    'remove-node',
+    'remote-access',
+    'reboot',
+    'reset',
+    'restore',
+    'recover',
+    'recovery-key',
+  ]);
   t.same(complete('token', ''), ['create', 'list', 'revoke']);
   t.same(complete('token', 'create', '--t'), ['--ttl']);
   t.same(complete('backup', ''), [], 'files are completed by bash itself');

@@ -25,8 +25,8 @@ export const remoteAccessCommand: Command = {
     close: 'End that time now',
     key: 'Print the site’s line for the relay’s file /etc/ssh/trivet-sites',
     'sshd-config': 'Print the configuration of the relay’s sshd',
-    'connect SITE [-- COMMAND...]':
-      'Start a shell or a command on this computer, in which kubectl and trivet reach the site',
+    'connect SITE [COMMAND...]':
+      'Start a shell on this computer, or the command after --, in which kubectl and trivet reach the site',
   },
   options: [
     ...onlyFor(['open'], ['--minutes <n>', 'How long access stays open', usualOpenMinutes]),

@@ -126,7 +126,7 @@ t.test('an upgrade removes files that the new installation does not have', async
 
 t.test('the units start programs of the installation, and need nothing that only an image has', async (t) => {
   const { units, files } = planFiles(packed, engine, null, installedAddonUnits);
-  t.equal(units.length, 11);
+  t.equal(units.length, 13);
   for (const { name, text } of units) {
     const settings = text.replace(/^#.*$/gm, '');
     t.notMatch(settings, /busybox|\/efi|\/usr\/lib\/trivet|\/usr\/bin\/trivet|console/, name);
