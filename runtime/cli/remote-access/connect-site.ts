@@ -102,7 +102,8 @@ async function verify({ cluster, fingerprints }: SiteToReach, session: SessionOp
     !new KnownClusters(session.directory).find(cluster)
   )
     throw new CommandError('A machine answers, but the site’s report does not name its key.');
-  const { answerer, close } = await openNode(session).catch((error: Error) => {
+  // The key is verified, so the advice for a first use does not apply.
+  const { answerer, close } = await openNode({ ...session, say: () => {} }).catch((error: Error) => {
     throw Object.assign(explain(error, session), { cause: error });
   });
   close();

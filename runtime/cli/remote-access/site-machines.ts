@@ -27,6 +27,8 @@ export interface MachinesOptions {
 const roundMilliseconds = 4_000;
 /** The relay accepts connections for a lost machine until it notices the loss. They get no answer. */
 const answerMilliseconds = 10_000;
+/** sshd tests a connection only after 15 quiet seconds. Without this rest, it would keep a lost one. */
+const restMilliseconds = 35_000;
 /** The relay logs each look at a free listener. So all listeners are tried only in some rounds. */
 const roundsPerSearch = 8;
 
@@ -39,6 +41,8 @@ export class SiteMachines {
   readonly #links = new Map<string, number>();
   /** The machines that answer. The one that has answered for the longest time comes first. */
   readonly #answering = new Set<SiteMachine>();
+  /** If no machine answers, this one may only be slow. */
+  #lostLast: SiteMachine | undefined;
   readonly #asking = new Set<number>();
 
   constructor(options: MachinesOptions) {
@@ -71,13 +75,16 @@ export class SiteMachines {
   /** Opens a local port that leads to the API of any machine that answers. */
   openApiPort(): Promise<number> {
     return openLoopbackPort(this.#options.signal, (socket) =>
-      this.#pass(socket, 'api', (this.answering[0] ?? this.all[0])?.fingerprint ?? ''),
+      this.#pass(socket, 'api', (this.answering[0] ?? this.#lostLast)?.fingerprint ?? ''),
     );
   }
 
   async #ask(link: number): Promise<void> {
     this.#asking.add(link);
-    const fingerprint = await askFingerprint(link, this.#options.signal);
+    const { signal } = this.#options;
+    const limit = AbortSignal.timeout(answerMilliseconds);
+    const fingerprint = await askFingerprint(link, AbortSignal.any([signal, limit]));
+    const rest = limit.aborted ? restMilliseconds : 0;
     for (const machine of this.#answering)
       if (this.#links.get(machine.fingerprint) === link && machine.fingerprint !== fingerprint)
         this.#set(machine, false);
@@ -87,12 +94,12 @@ export class SiteMachines {
       if (machine === null) this.#links.delete(fingerprint);
       else if (!this.#answering.has(machine)) this.#set(machine, true);
     }
-    this.#asking.delete(link);
+    void pause(realClock, rest, signal).then(() => this.#asking.delete(link));
   }
 
   #set(machine: SiteMachine, answers: boolean): void {
     if (answers) this.#answering.add(machine);
-    else this.#answering.delete(machine);
+    else if (this.#answering.delete(machine)) this.#lostLast = machine;
     if (!this.#options.signal.aborted) this.#options.onChange(machine, answers);
   }
 
@@ -129,8 +136,7 @@ function greet(port: number, greeting: string, signal: AbortSignal): net.Socket 
 
 /** The answer only tells machines apart. It proves nothing. */
 function askFingerprint(link: number, signal: AbortSignal): Promise<string | null> {
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(answerMilliseconds)]);
-  const socket = greet(link, greetingOf('fingerprint', ''), limit).setEncoding('latin1');
+  const socket = greet(link, greetingOf('fingerprint', ''), signal).setEncoding('latin1');
   let answer = '';
   socket.on('data', (text: string) => {
     answer += text;

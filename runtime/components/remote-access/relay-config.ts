@@ -35,7 +35,7 @@ Match User ${user}
 	MaxSessions 0
 	PermitTTY no
 	# The listener of a lost machine is free again after about a minute.
-	ClientAliveInterval 20
+	ClientAliveInterval 15
 	ClientAliveCountMax 3
 `;
 }

@@ -282,5 +282,5 @@ await t.test('an operator works with a site behind NAT', { ...withNodes, timeout
   session.child.stdin?.end();
   t.comment((await session.ended).err);
   t.notOk(existsSync(KUBECONFIG));
-  if (!t.passing()) t.comment(relay.log().slice(-3_000));
+  if (!t.passing()) t.comment(relay.log().replace(/^connect_to .*\s+/gm, ''));
 });
