@@ -88,6 +88,7 @@ t.test('an installed machine updates itself, and falls back', hostOptions, async
   await operate('update', 'install', second.update, '--all');
   t.has(await readVersion(), { version: '2', state: 'good', other: { version: '1', state: 'good' } });
   t.equal(await listPods(), pods, 'the pods have run through the rollout');
+  t.notMatch(await run('journalctl -u trivet'), /cannot copy/, 'the site keeps the images of version 1');
 
   await t.rejects(run('./*-3.run install --timeout 900'), {
     message: /Version 3 has failed its trial, so version 2 runs again.*did not become healthy/,

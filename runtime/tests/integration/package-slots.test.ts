@@ -134,6 +134,11 @@ t.test('a version that does not pass gets three tries, and then the previous one
   t.equal(read('trivet'), '1');
 });
 
+t.test('a stored image has the form that the helper can copy for the site', async (t) => {
+  const { list } = await install(t);
+  t.same(list('store/first'), ['image.json', 'rootfs']);
+});
+
 t.test('the status no longer announces a version that has started', async (t) => {
   const { machine, update } = await install(t);
   machine.write('/run/update.json', '{}');

@@ -80,6 +80,8 @@ async function unpackLayer(version: string, layer: fs.ReadStream, output: string
   const [engine, rootfs] = [path.join(version, versionNames.engine), path.join(output, 'rootfs')];
   fs.mkdirSync(rootfs);
   fs.chmodSync(rootfs, 0o755);
+  // The helper copies only directories with this file, which it does not read.
+  fs.writeFileSync(path.join(output, 'image.json'), '{}');
   const exactly = ['--numeric-owner', '--preserve-permissions', '--xattrs', '--xattrs-include=*'];
   const words = ['--extract', ...exactly, '--ignore-zeros', '--file=-', `--directory=${rootfs}`];
   const tar = spawn(`${engine}/ld`, ['--library-path', `${engine}/lib`, `${engine}/bin/tar`, ...words]);
