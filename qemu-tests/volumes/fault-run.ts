@@ -8,6 +8,8 @@ import { Writers } from './writers.ts';
 export interface RunOptions {
   readonly plan: readonly string[];
   readonly volumes: number;
+  /** Whether the pods ask for a fast failover, instead of waiting for their eviction. */
+  readonly isFast?: boolean;
   readonly random: Random;
   readonly say: (line: string) => void;
 }
@@ -16,9 +18,9 @@ export interface RunOptions {
 const evictAfterSeconds = 15;
 
 /** Rejects at the first violation, or if a volume does not come back. */
-export async function runFaults(lab: Lab, { plan, volumes, random, say }: RunOptions): Promise<void> {
+export async function runFaults(lab: Lab, { plan, volumes, isFast, random, say }: RunOptions): Promise<void> {
   const writers = new Writers(lab, volumes);
-  await writers.start('replicated', evictAfterSeconds);
+  await writers.start('replicated', isFast ? undefined : evictAfterSeconds);
   const done = { cuts: 0, partitions: 0, hangs: 0, moments: 0 };
   const progress = (): string => {
     const histories = writers.names.map((name) => writers.historyOf(name));

@@ -15,6 +15,7 @@ runCommand('faults:volumes', async () => {
     seed: { type: 'string', default: String(randomInt(2 ** 31)) },
     only: { type: 'string' },
     each: { type: 'boolean', default: false },
+    fast: { type: 'boolean', default: false },
     keep: { type: 'boolean', default: false },
   });
   const count = (name: 'cuts' | 'partitions' | 'hangs'): number => readNumber(name, words[name], 0, 1_000);
@@ -24,5 +25,5 @@ runCommand('faults:volumes', async () => {
   const names = chooseFrom('only', words.only, Object.keys(faults));
   const plan = words.each ? names : planFaults(random, counts, [...names]);
   say(`Seed ${words.seed}: ${plan.length} faults on ${volumes} volumes. The machines boot.`);
-  await withStorage(words, (lab) => runFaults(lab, { plan, volumes, random, say }));
+  await withStorage(words, (lab) => runFaults(lab, { plan, volumes, isFast: words.fast, random, say }));
 });

@@ -25,7 +25,7 @@ export class Writers {
   }
 
   /**
-   * @param evictAfterSeconds default: that of the cluster
+   * @param evictAfterSeconds default: that of the cluster, with a fast failover
    * @param before a script that each pod runs first
    */
   async start(storageClass: string, evictAfterSeconds?: number, before?: string): Promise<void> {
@@ -130,6 +130,8 @@ function statefulSet(
   const shell = before === undefined ? [] : ['sh', '-c', `${before}; exec "$@"`, 'sh'];
   const labels = { app: 'writer' };
   const field = (name: string, fieldPath: string) => ({ name, valueFrom: { fieldRef: { fieldPath } } });
+  // As with `edition: 2027`.
+  const annotations = tolerationSeconds === undefined ? { 'trivet/fast-failover': 'true' } : {};
   const taints = tolerationSeconds === undefined ? [] : ['unreachable', 'not-ready'];
   const spec = {
     // Both make the start of a pod cheaper.
@@ -164,7 +166,7 @@ function statefulSet(
       serviceName: 'writer',
       podManagementPolicy: 'Parallel',
       selector: { matchLabels: labels },
-      template: { metadata: { labels }, spec },
+      template: { metadata: { labels, annotations }, spec },
       volumeClaimTemplates: [claimOf('data', '128Mi', storageClass)],
     },
   };

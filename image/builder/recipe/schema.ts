@@ -165,7 +165,7 @@ export const recipeFields = z.strictObject({
     .literal(newestEdition)
     .optional()
     .describe(
-      'Chooses safer defaults for workloads: a PVC gets one writer, and a changed ConfigMap or Secret restarts its pods.',
+      'Chooses safer defaults for workloads: a PVC gets one writer and a fast failover, and a changed ConfigMap or Secret restarts its pods.',
     ),
   strict: z
     .boolean()

@@ -42,7 +42,8 @@ export function withPeerOutdated(record: VolumeRecord, node: string): VolumeReco
 
 export function withWriter(record: VolumeRecord, writer: string | null): VolumeRecord {
   const phase = record.phase === 'blank' ? 'opened' : record.phase;
-  return { ...record, writer, phase, isRecalled: false };
+  const { takeover, ...rest } = record;
+  return { ...(writer === record.writer ? record : rest), writer, phase, isRecalled: false };
 }
 
 /** Takes the volume from an offline writer. The new generation keeps its kernel from connecting again. */

@@ -9,7 +9,7 @@ const wordsOf = (text: string): readonly string[] => text.trim().split(/\s+/);
 /** The names after `trivet/` that users write. Only these are suggested. */
 const ofUsers = wordsOf(`
   address addresses aliases all-ports backup backup-after backup-before backup-container backup-mode backup-on-error
-  backup-timeout device external generate ignore-protections issuer keep monitoring-reader patch prune
+  backup-timeout device external fast-failover generate ignore-protections issuer keep monitoring-reader patch prune
   release-rules renew replace-first restart-on-change run-each-version shared-address shares-claims
   snapshot start-without-quorum values
 `);

@@ -1,6 +1,7 @@
 import t from 'tap';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { Deployment } from '../../../kubernetes/api/schemas/generated/types/api-apps-v1.ts';
+import { asksForFastFailover } from '../../fast-failover.ts';
 import { overlappingWriters } from '../../problems/overlapping-writers.ts';
 import { withAnnotation, withField } from '../edit-object.ts';
 import { listManifests } from '../parse/list-manifests.ts';
@@ -24,6 +25,7 @@ function fetched(...objects: readonly object[]) {
     ...readRules(all),
     strategy: stringAt(deployments[0], 'spec', 'strategy', 'type'),
     checksum: stringAt(deployments[0], 'spec', 'template', 'metadata', 'annotations', 'trivet/checksum'),
+    isFast: asksForFastFailover(deployments[0]?.spec?.template),
     warnings: overlappingWriters({ deployments }).length,
   };
 }
@@ -48,6 +50,17 @@ t.test('the edition gives Recreate only to a single writer without a strategy', 
     t.has(fetched(edition, other), { strategy: '', warnings: 0 });
   t.has(fetched(edition, database({ strategy: { type: 'RollingUpdate' } })), { warnings: 1 });
   t.throws(() => fetched(rulesOf({ edition: 2031 })), /a.json, line 1: edition must be 2027/);
+});
+
+t.test('the edition asks for a fast failover, unless the pod has chosen', async (t) => {
+  const inPod = (path: readonly string[], value: unknown) =>
+    withField(database(), ['spec', 'template', ...path], value);
+  const toleration = { key: 'node.kubernetes.io/unreachable', operator: 'Exists', tolerationSeconds: 20 };
+  t.ok(fetched(edition, database()).isFast);
+  t.notOk(fetched(database()).isFast);
+  t.notOk(fetched(edition, inPod(['spec', 'volumes'], [])).isFast);
+  t.notOk(fetched(edition, inPod(['spec', 'tolerations'], [toleration])).isFast);
+  t.notOk(fetched(edition, inPod(['metadata', 'annotations'], { 'trivet/fast-failover': 'false' })).isFast);
 });
 
 t.test('a changed ConfigMap replaces the pod, which ends first', async (t) => {

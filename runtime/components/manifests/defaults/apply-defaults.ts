@@ -4,7 +4,9 @@
  */
 import { parse, stringify } from 'yaml';
 import { newestEdition } from '../../../config/release-schema.ts';
-import { objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { isSet, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { usedClaims } from '../../claim-use.ts';
+import { fastFailoverAnnotation, tolerationsOfLoss } from '../../fast-failover.ts';
 import { withoutOverlap } from '../claims/without-overlap.ts';
 import { withField } from '../edit-object.ts';
 import { inAllForms } from '../hooks/forms.ts';
@@ -29,7 +31,7 @@ export function applyDefaults(
     object:
       one === rules && isInRules
         ? withField(one.object, ['data', 'rules'], stringify(others))
-        : inAllForms(one.object, withDefaultStrategy),
+        : inAllForms(one.object, (form) => withFastFailover(withDefaultStrategy(form))),
   }));
   return withChecksums(changed, true, reports);
 }
@@ -41,6 +43,18 @@ export function hasEditionInRules(all: readonly ParsedManifest[]): boolean {
 
 function withDefaultStrategy(object: Manifest): Manifest {
   return stringAt(object, 'spec', 'strategy', 'type') === '' ? withoutOverlap(object) : object;
+}
+
+/** A pod's own toleration or annotation says what its author wants. */
+function withFastFailover(object: Manifest): Manifest {
+  const template = objectAt(object, 'spec', 'template');
+  const isWorkload = object.apiVersion === 'apps/v1' && ['Deployment', 'StatefulSet'].includes(object.kind);
+  const hasChosen =
+    isSet(template, 'metadata', 'annotations', fastFailoverAnnotation) ||
+    tolerationsOfLoss(template).length > 0;
+  return isWorkload && !hasChosen && usedClaims(object).length > 0
+    ? withField(object, ['spec', 'template', 'metadata', 'annotations', fastFailoverAnnotation], 'true')
+    : object;
 }
 
 /** `readRules` reports invalid rules. */

@@ -35,3 +35,51 @@ t.test('isFenced keeps a pod with an attached disk that names no file system', a
   t.ok(isFencedWith('ReadWriteMany', attached), 'several nodes may write to this volume');
   t.ok(isFencedWith('ReadWriteOnce', []), 'a share without attachments moves');
 });
+
+t.test('a pod that asks for a fast failover is removed without an eviction', async (t) => {
+  const key = 'node.kubernetes.io/unreachable';
+  const usual = {
+    asks: 'true',
+    tolerationSeconds: 30 as number | undefined,
+    writer: null as string | null,
+    taints: [{ key, effect: 'NoExecute' }],
+    annotations: {},
+    isRestarting: false,
+    others: [{ metadata: { name: 'b' } }],
+  };
+  const isRemoved = (changes: Partial<typeof usual>): boolean => {
+    const { asks, tolerationSeconds, writer, taints, annotations, isRestarting, others } = {
+      ...usual,
+      ...changes,
+    };
+    const metadata = {
+      namespace: 'd',
+      name: 'p',
+      annotations: { 'trivet/fast-failover': asks },
+      ownerReferences: [{ kind: 'StatefulSet', controller: true }],
+    };
+    const tolerations = [{ key, operator: 'Exists', effect: 'NoExecute', tolerationSeconds }];
+    const fast = { metadata, spec: { ...pod.spec, tolerations } } as unknown as ApiObject;
+    const stored = { [replicationAnnotation]: JSON.stringify({ ...record, writer }) };
+    const volume = {
+      metadata: { name: 'replicated', uid: 'replicated', annotations: stored },
+      spec: { claimRef: { namespace: 'd', name: 'replicated' } },
+    };
+    const site = {
+      members: [{ name: 'a', isOnline: false, isRestarting }],
+      nodes: [{ metadata: { name: 'a', annotations }, spec: { taints } }, ...others],
+      pods: [fast],
+      volumes: [volume],
+    };
+    return isFenced(fast, new StorageView(site as never), 'cluster');
+  };
+  t.ok(isRemoved({}));
+  t.notOk(isRemoved({ writer: 'a' }), 'its node is still the writer');
+  t.notOk(isRemoved({ asks: 'false' }));
+  t.notOk(isRemoved({ tolerationSeconds: 31 }), 'a longer toleration holds');
+  t.notOk(isRemoved({ tolerationSeconds: undefined }), 'so does an endless one');
+  t.notOk(isRemoved({ taints: [] }), 'evictions are paused');
+  t.notOk(isRemoved({ annotations: { 'trivet/switched-off': 'boot' } }), 'the site was shut down');
+  t.notOk(isRemoved({ isRestarting: true }), 'the machine answers');
+  t.notOk(isRemoved({ others: [] }), 'no other node could run it');
+});

@@ -2,8 +2,10 @@
 import type { Copy, VolumeRecord } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import { newCopy, peerOf, usableCopies, withNewPeer } from '../arbiter.ts';
 import { chooseMachine, hasRoom, type Machine } from './placement.ts';
+import { type ObservedUsers, planTakeover } from './plan-takeover.ts';
 
-export interface ObservedVolume {
+export interface ObservedVolume
+  extends Partial<Pick<ObservedUsers, 'wantsFastFailover' | 'strandedMilliseconds'>> {
   readonly record: VolumeRecord;
   /** The origin that the record has if it can be trusted. */
   readonly origin: string;
@@ -30,7 +32,9 @@ export function planVolume(seen: ObservedVolume): VolumeRecord | null {
   // A new record names only the cluster, because its object had no UID yet.
   if (record.origin === origin.split('/')[0]) return { ...record, origin };
   if (record.origin !== origin) return null;
-  return planRecall(seen) ?? planCopies(seen) ?? planGrowth(seen);
+  const isWriterOnline = machineOf(seen, record.writer ?? '')?.isOnline === true;
+  const users = { wantsFastFailover: false, strandedMilliseconds: 0, ...seen, isWriterOnline };
+  return planRecall(seen) ?? planTakeover(users) ?? planCopies(seen) ?? planGrowth(seen);
 }
 
 export function machineOf({ machines }: Pick<ObservedVolume, 'machines'>, node: string): Machine | undefined {

@@ -20,7 +20,7 @@ import { repeatTask } from '../repeat-task.ts';
 import { originOf, titleOf, withRecord } from '../volume-object.ts';
 import { healthOf } from './health.ts';
 import { planClaim, requestedBytesOf, volumeNameOf, whyRefused } from './plan-claim.ts';
-import { isFenced, isMisplaced } from './plan-pods.ts';
+import { isFenced, isMisplaced, isStranded, wantsFastFailover } from './plan-pods.ts';
 import { isStalled, type ObservedVolume, planVolume } from './plan-volume.ts';
 import { isReleased, isTerminating, nodeOf, StorageView } from './site.ts';
 import { measureStalled, stalledAnnotation } from './stalled-times.ts';
@@ -143,8 +143,12 @@ export class VolumeKeeper {
     // A newer claim may have the name of a released volume's claim.
     const title = isReleased(volume) ? '' : titleOf(volume);
     const claim = this.#informers.claims.lister.byKey(title);
+    const users = site.usersOf(title).filter((pod) => nodeOf(pod) === record.writer);
+    const areStranded = users.length > 0 && users.every((pod) => isStranded(pod, site));
     return {
       record,
+      wantsFastFailover: users.length > 0 && users.every(wantsFastFailover),
+      strandedMilliseconds: areStranded ? this.#durations.of(`stranded ${volume.metadata.uid}`) : 0,
       origin: originOf(clusterId, volume),
       machines: site.machinesFor(title),
       userNodes: site.usersOf(title).flatMap((pod) => (isTerminating(pod) ? [] : nodeOf(pod))),

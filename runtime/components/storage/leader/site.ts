@@ -55,6 +55,11 @@ export class StorageView {
     return this.#members.some(({ name, isOnline }) => name === node && isOnline);
   }
 
+  /** Whether the machine answers, even if its agent does not. */
+  mayRun(node: string): boolean {
+    return this.#members.some((one) => one.name === node && (one.isOnline || one.isRestarting));
+  }
+
   /** The pods that have not ended. */
   usersOf(claim: string): readonly ApiObject[] {
     return this.#users.get(claim) ?? [];

@@ -45,7 +45,7 @@ export class DeviceHistory {
       hasFailed: this.#hasFailed,
       percent: this.#progress?.percent ?? null,
       aloneMilliseconds: this.#now() - this.#sawWriterAt,
-      frozenMilliseconds: this.#frozenSince === null ? 0 : this.#now() - this.#frozenSince,
+      frozenMilliseconds: this.#frozenSince === null ? null : this.#now() - this.#frozenSince,
     };
   }
 

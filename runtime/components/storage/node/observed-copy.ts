@@ -65,3 +65,19 @@ export type Action =
 export const giveUpMilliseconds = 15_000;
 /** The other copy waits longer, because the two nodes notice a broken link up to six seconds apart. */
 export const deposeMilliseconds = 25_000;
+/** A node misses its quorum up to this much later than the leader misses the node. */
+export const noticeMilliseconds = 6_000;
+/** With a fast failover, a frozen writer kills its pods this long after it has missed the quorum too. */
+const isolatedMilliseconds = 1_000;
+/** Unless one of them has closed the link, the two nodes notice its loss at most three seconds apart. */
+export const takeoverMilliseconds = 5_000;
+
+export function mustGiveUp(
+  record: VolumeRecord | null,
+  frozenMilliseconds: number | null,
+  withoutQuorumMilliseconds: number,
+): boolean {
+  if (frozenMilliseconds === null) return false;
+  const isIsolated = record?.takeover !== undefined && withoutQuorumMilliseconds >= isolatedMilliseconds;
+  return isIsolated || frozenMilliseconds >= giveUpMilliseconds;
+}

@@ -16,7 +16,7 @@ import {
 } from '../arbiter.ts';
 import { damageOf, isIsolated, isRepairing, whyDamaged } from '../damage.ts';
 import { type Device, isComplete, isDetached, isMirrored } from '../device.ts';
-import { deposeMilliseconds, type ObservedCopy, type Step } from './observed-copy.ts';
+import { deposeMilliseconds, type ObservedCopy, type Step, takeoverMilliseconds } from './observed-copy.ts';
 import { planDamage } from './plan-damage.ts';
 
 /** A pod waits this long for the other copy, before it starts with one. */
@@ -139,10 +139,16 @@ function planComparison(seen: ObservedCopy, own: Copy, device: Device): readonly
   ];
 }
 
+/** Unlike a recall, this waits until the link breaks. So a slow agent does not cost a writer its volume. */
+function takesOver({ node, record, aloneMilliseconds }: ObservedCopy): boolean {
+  const isDue = record.takeover === 'due' && !record.isRecalled && record.writer !== node;
+  return isDue && aloneMilliseconds >= takeoverMilliseconds;
+}
+
 function planLink(seen: ObservedCopy, device: Device): readonly Step[] {
   const { node, record } = seen;
   // Without its peer, a recalled writer freezes, and then stops its pods.
-  const isFencing = record.isRecalled && record.writer !== node;
+  const isFencing = (record.isRecalled && record.writer !== node) || takesOver(seen);
   const isWanted =
     peerOf(record, node) !== undefined &&
     !isFencing &&
@@ -161,10 +167,15 @@ export function needsForce({ record, node }: Pick<ObservedCopy, 'record' | 'node
   return isOnlyCurrent(record, node) && !isComplete(device.disk);
 }
 
-function planPeer({ node, record, aloneMilliseconds }: ObservedCopy, device: Device): readonly Step[] {
+function planPeer(seen: ObservedCopy, device: Device): readonly Step[] {
+  const { node, record, aloneMilliseconds } = seen;
   const peer = peerOf(record, node);
   if (record.isRecalled && record.writer !== node && aloneMilliseconds >= deposeMilliseconds)
     return store(withWriterDeposed(record, node), 'the offline writer was deposed');
+  if (takesOver(seen) && device.connection === 'StandAlone')
+    return store(withWriterDeposed(record, node), 'the lost writer was deposed');
+  if (record.takeover === 'wanted' && record.writer === node)
+    return store({ ...record, takeover: 'armed' }, 'this node is ready for a fast failover');
   if (peer === undefined || peer.state === 'new') return [];
   if (peer.id === record.dismissed)
     return peer.state === 'current' && record.writer !== peer.node

@@ -12,7 +12,7 @@ import { type Device, isComplete, isMirrored } from '../device.ts';
 import { originOf } from '../volume-object.ts';
 import { CopyActor, type StorageNode } from './copy-actor.ts';
 import { explainWait } from './explain-wait.ts';
-import { giveUpMilliseconds, type ObservedCopy, type Step } from './observed-copy.ts';
+import { mustGiveUp, noticeMilliseconds, type ObservedCopy, type Step } from './observed-copy.ts';
 import { planCopy } from './plan-copy.ts';
 import { StepFailures } from './step-failures.ts';
 
@@ -34,6 +34,7 @@ export class Replica {
   readonly #holders = new Set<string>();
   /** The value of `ownDetaches` when each holder first got the volume. */
   readonly #detachesAtOpen = new Map<string, number>();
+  #hadQuorumAt: number;
   #wantedSince = 0;
   #wantedUntil = Number.NEGATIVE_INFINITY;
   #work: Promise<void> | null = null;
@@ -46,6 +47,7 @@ export class Replica {
     this.name = name;
     this.actor = new CopyActor(node, name, minor);
     this.#node = node;
+    this.#hadQuorumAt = node.clock.now();
     this.#failures = new StepFailures(node.clock.now);
   }
 
@@ -56,8 +58,14 @@ export class Replica {
 
   /** Called every second, and after each change of the record. */
   look(): void {
+    const { clock, records, hasQuorum } = this.#node;
     this.#readDevice();
-    if (this.actor.history.facts().frozenMilliseconds >= giveUpMilliseconds) void this.#giveUp();
+    // An agent that has stood still was offline too, and has had no chance to miss its quorum.
+    const withoutQuorum = clock.now() - this.#hadQuorumAt - (hasQuorum() ? noticeMilliseconds : 0);
+    if (hasQuorum()) this.#hadQuorumAt = clock.now();
+    const { frozenMilliseconds } = this.actor.history.facts();
+    if (mustGiveUp(recordOf(records.known(this.name)), frozenMilliseconds, withoutQuorum))
+      void this.#giveUp();
     this.#work ??= this.#takeSteps().finally(() => {
       this.#work = null;
     });

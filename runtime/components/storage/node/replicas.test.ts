@@ -16,6 +16,7 @@ function nodeWith(directory: string, known: () => ApiObject | null) {
     signal: new AbortController().signal,
     clock: { now: () => 0 },
     isOnline: () => true,
+    hasQuorum: () => true,
     log: { info: () => {} },
   };
 }

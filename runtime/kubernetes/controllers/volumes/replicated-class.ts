@@ -59,9 +59,14 @@ export interface VolumeRecord {
   readonly phase: 'blank' | 'opened' | 'formatted';
   readonly wantedBytes: number;
   readonly fileSystemBytes: number;
-  /** Versions up to 0.4.0 keep these two fields, and ignore them. */
+  /** Versions up to 0.4.0 keep the following fields, and ignore them. */
   readonly damage?: Damage | undefined;
   readonly comparison?: Comparison | undefined;
+  /**
+   * The stages of a fast failover. `wanted`: the pods ask for it. `armed`: the writer has promised to kill
+   * them as soon as it has neither peer nor quorum. `due`: the writer's node is lost.
+   */
+  readonly takeover?: 'wanted' | 'armed' | 'due' | undefined;
 }
 
 /** A damaged copy, and what happens to it. `components/storage/damage.ts` has the rules. */

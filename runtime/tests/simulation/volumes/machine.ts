@@ -1,7 +1,8 @@
 /** A simulated machine. The product's planner and arbiter decide, and the model of the kernel obeys. */
 import { answerKernel, copyOn, peerOf } from '../../../components/storage/arbiter.ts';
 import {
-  giveUpMilliseconds,
+  mustGiveUp,
+  noticeMilliseconds,
   type ObservedCopy,
   type Step,
 } from '../../../components/storage/node/observed-copy.ts';
@@ -15,6 +16,7 @@ export class Machine {
   isOn = true;
   /** Whether the agent makes no progress. The kernel still does. */
   isHung = false;
+  onlineAt = 0;
   reachesQuorum = true;
   /** When its pod began to want the volume; null if it has no pod. */
   podSince: number | null = null;
@@ -29,6 +31,7 @@ export class Machine {
   #asked: Kernel['question'] = null;
   #sawWriterAt = 0;
   #ranAt = 0;
+  #lastKnown: VolumeRecord | null = null;
   #refusals = 0;
 
   constructor(name: string, store: Datastore) {
@@ -57,7 +60,14 @@ export class Machine {
     const device = this.kernel?.state();
     if (device?.isPeerPrimary || this.#known === null) this.#sawWriterAt = now;
     if (!device?.isFrozen) this.#ranAt = now;
-    if (!this.isHung && now - this.#ranAt >= giveUpMilliseconds) this.#takeDown();
+    this.#lastKnown = this.#known ?? this.#lastKnown;
+    const frozenMilliseconds = device?.isFrozen ? now - this.#ranAt : null;
+    if (
+      !this.isHung &&
+      mustGiveUp(this.#lastKnown, frozenMilliseconds, now - this.onlineAt - noticeMilliseconds)
+    )
+      this.#takeDown();
+    if (this.isOnline) this.onlineAt = now;
   }
 
   readRecord(): void {

@@ -24,6 +24,8 @@ export const mutations: Readonly<Record<string, Patch>> = {
   'a late copy counts as current': node("record.phase === 'blank' ? 'current' : 'partial'", "'current'"),
   'a failed disk stays current': node('seen.hasFailed || (device', '(device'),
   'a writer is deposed at once': node('aloneMilliseconds >= deposeMilliseconds', 'true'),
+  'a fast failover does not wait for the link': node('aloneMilliseconds >= takeoverMilliseconds', 'true'),
+  'an isolated writer keeps its pods': inFile('node/observed-copy')('isIsolated || ', ''),
   'a restored record needs no comparison': node('peer === undefined ? isWhole : isEqual', 'true'),
   'the other copy compares for the writer': node(
     'isMirrored(device) && !device.isPeerPrimary',

@@ -18,7 +18,7 @@ const calmMilliseconds = 300_000;
 
 /** Returns the first violation; null if there was none. */
 export function runSeed(seed: number): string | null {
-  const world = new World(seededRandom(seed));
+  const world = new World(seededRandom(seed), seed % 3 === 0);
   while (world.now < faultyMilliseconds + calmMilliseconds) {
     if (world.now < faultyMilliseconds) world.disturb();
     else if (world.calm()) return null;
@@ -43,8 +43,10 @@ class World {
   #deposed: Machine | undefined;
   #acknowledged = 0;
   #mayRestore: boolean;
+  readonly #isFast: boolean;
 
-  constructor(random: Random) {
+  constructor(random: Random, isFast: boolean) {
+    this.#isFast = isFast;
     this.#random = random;
     this.#faultsPerTick = pick(random, [0.05, 0.2, 0.6]);
     this.#mayRestore = random() < 0.3;
@@ -103,7 +105,8 @@ class World {
     const before = this.#store.record;
     this.#store.deliver(random);
     const { writer, copies, origin } = this.#store.record;
-    if (before.isRecalled && writer === null && copies !== before.copies && origin === before.origin)
+    const isLost = before.isRecalled || before.takeover === 'due';
+    if (isLost && writer === null && copies !== before.copies && origin === before.origin)
       this.#deposed = this.#machines.find(({ name }) => name === before.writer);
     if (!this.#deposed?.isMounted) this.#deposed = undefined;
     else if (!this.#deposed.isHung) return 'a writer was deposed while its pod ran';
@@ -151,13 +154,17 @@ class World {
         ),
       )
       .map(({ id }) => [id, this.#durations.of(String(id))] as const);
+    const writer = this.#machines.find(({ name }) => name === record.writer);
+    const strandedMilliseconds = this.now - (writer?.onlineAt ?? this.now);
     this.#durations.endRound();
     const next = planVolume({
+      wantsFastFailover: this.#isFast,
+      strandedMilliseconds,
       record,
       origin,
       machines,
       userNodes: this.#machines.flatMap(({ name, isOnline, podSince }) =>
-        isOnline && podSince !== null ? name : [],
+        (isOnline || (this.#isFast && strandedMilliseconds < 30_000)) && podSince !== null ? name : [],
       ),
       requestedBytes: 0,
       stalledMilliseconds: ({ id }) => new Map(stalled).get(id) ?? 0,
