@@ -107,11 +107,11 @@ function openInstalled(
 
 async function awaitVersion(wanted: string, deadline: number): Promise<void> {
   for (; performance.now() < deadline; await pause(1_000)) {
-    const system = readSystemStatus(installedPaths);
-    if (system?.state !== 'good') continue;
+    // During a switch, the status can combine one slot's version with the other's state.
+    const system = isSwitching() ? null : readSystemStatus(installedPaths);
+    if (system?.state !== 'good' || isSwitching()) continue;
     if (system.version === wanted) return;
-    // The last try is counted before its version runs.
-    if (system.other?.state === 'failed' && !isSwitching())
+    if (system.other?.state === 'failed')
       throw new CommandError(
         `Version ${wanted} has failed its trial, so version ${system.version} runs again. ${system.other.failure?.reason ?? 'See: journalctl -u trivet-slot'}`,
       );
