@@ -16,7 +16,7 @@ function prepare(program: string, words: readonly string[]): void {
   if (status !== 0) process.exit(status ?? 1);
 }
 
-const rows = Object.entries(benchmarks).map(([name, { measures }]) => `  ${name.padEnd(12)}${measures}`);
+const rows = Object.entries(benchmarks).map(([name, { measures }]) => `  ${name.padEnd(14)}${measures}`);
 const usage = `Usage: npm run bench -- NAME [OPTIONS]\n\n${rows.join('\n')}`;
 const [name = '--help', ...options] = process.argv.slice(2);
 if (Object.hasOwn(benchmarks, name)) run(benchmarks[name]!, options);

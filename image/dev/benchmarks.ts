@@ -43,6 +43,11 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
     file: 'qemu-tests/volumes/bare/bench.ts',
     job: 'datastore',
   },
+  'first-answer': {
+    measures: 'from power-on to the first answer of an application',
+    file: 'qemu-tests/bench/first-answer.ts',
+    job: 'machines',
+  },
   fleet: {
     measures: 'commands for fleets with thousands of sites',
     file: 'runtime/tests/benchmarks/fleet.ts',

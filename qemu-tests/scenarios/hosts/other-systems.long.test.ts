@@ -20,6 +20,8 @@ t.test('Debian 11 is refused for its nft, and works without it', { ...hostOption
 t.test('a package works with SELinux, also after the disk was relabelled', { ...hostOptions }, async (t) => {
   const host = await startHost(t, systems.selinux, [(await buildShop(t, 'x86_64')).run]);
   t.equal(await host.run('getenforce'), 'Enforcing\n');
+  await t.rejects(host.run('./*.run install'), { message: /ended with 1 .*setsebool -P allow_execmem on/ });
+  await host.run('setsebool -P allow_execmem on');
   t.match(await host.run('./*.run install'), /is a member of shop/);
   await host.untilPage();
   await host.run('restorecon -RF /usr/local /etc');

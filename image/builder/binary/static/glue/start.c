@@ -2,6 +2,8 @@
  * The main function of the executable. It does the dynamic loader's work for Node's program, and then calls Node's
  * main(). At this point, the C library is already initialized, as in any static program.
  */
+#include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/auxv.h>
@@ -31,11 +33,26 @@ static void protect(void) {
   if (end > start) mprotect((void *)start, end - start, PROT_READ);
 }
 
+/* V8 would otherwise crash with a stack trace, before any of our code runs. */
+static void require_executable_memory(void) {
+  const char *options = getenv("NODE_OPTIONS");
+  if (options != NULL && strstr(options, "--jitless") != NULL) return;
+  void *page = mmap(NULL, 1, PROT_READ | PROT_WRITE | PROT_EXEC, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  if (page != MAP_FAILED) munmap(page, 1);
+  else if (errno == EACCES || errno == EPERM) {
+    fputs("trivet: This system forbids executable memory, which Trivet needs. With SELinux, allow it for unconfined "
+          "programs: \"setsebool -P allow_execmem on\" on Debian, or \"setsebool -P deny_execmem off\" on Fedora.\n",
+          stderr);
+    exit(1);
+  }
+}
+
 static void finish_node(void) {
   for (void (**function)(void) = node_fini_array_end; function > node_fini_array;) (*--function)();
 }
 
 int main(int argc, char **argv, char **environment) {
+  require_executable_memory();
   fill_slots();
   protect();
   atexit(finish_node);

@@ -1,0 +1,51 @@
+/** `npm run bench -- first-answer`: measures the time from power-on until the application answers. */
+import path from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { Lab } from '../../image/local/qemu/lab/lab.ts';
+import { waitUntil } from '../../image/local/qemu/lab/wait.ts';
+import { openImage } from '../../image/local/qemu/machine/image.ts';
+import { requestPage } from '../../runtime/testing/page-load.ts';
+import { readWords, runCommand } from '../long-command.ts';
+import { buildRecipe, trivet } from '../trivet-command.ts';
+
+const help = `npm run bench -- first-answer [options]
+
+  --checkout DIR   afterwards, measure the image of another version of Trivet, from 0.4.0 on
+  --log            print the machine's log after each start
+`;
+/** By then, the machine has finished its start, and has saved what it needs for the next one. */
+const restMilliseconds = 20_000;
+
+async function measure(checkout: string, withLog: boolean): Promise<void> {
+  const recipe = path.join(import.meta.dirname, 'first-answer.yaml');
+  const image = await buildRecipe(recipe, { checkout, outputDirectory: 'out/first-answer', quiet: true });
+  const lab = Lab.open({ image: openImage(image) });
+  try {
+    const { pagePort: port } = (await lab.addGateway(1)).forwards[0]!;
+    const machine = await lab.addMachine();
+    for (const start of ['first start', 'after a power cut']) {
+      const startedAt = performance.now();
+      await machine.powerOn();
+      const patience = { limitSeconds: 900, pauseMilliseconds: 250, report: () => machine.report() };
+      await waitUntil({ what: 'the page answers', ...patience }, () => requestPage({ port }, 1_000));
+      const seconds = (performance.now() - startedAt) / 1_000;
+      process.stdout.write(`${seconds.toFixed(1).padStart(7)} s  ${start}, ${checkout}\n`);
+      await pause(restMilliseconds);
+      if (withLog) process.stdout.write(await trivet(['logs', '--all', '--socket', machine.adminSocket]));
+      await machine.cutPower();
+    }
+  } finally {
+    await lab.close();
+  }
+}
+
+runCommand('bench first-answer', async () => {
+  const { checkout, ...flags } = readWords(process.argv.slice(2), {
+    checkout: { type: 'string' },
+    log: { type: 'boolean', default: false },
+    help: { type: 'boolean', default: false },
+  });
+  if (flags.help) return void process.stdout.write(help);
+  for (const one of checkout === undefined ? ['.'] : ['.', checkout])
+    await measure(path.resolve(one), flags.log);
+});
