@@ -1,7 +1,7 @@
 /** A pod reads from a USB serial device, which is plugged in again, and moves between two machines. */
 import { createServer } from 'node:net';
 import path from 'node:path';
-import t from 'tap';
+import t, { type Test } from 'tap';
 import { waitForCluster } from '../../image/local/qemu/lab/observe.ts';
 import { copyOperatorKey } from '../kubectl-command.ts';
 import { inspectSite, patiently, reachNode, type SiteNode } from './testing/operated-site.ts';
@@ -41,7 +41,7 @@ const describeReader = (fields: string) =>
 const untilStatus = (what: string, isReached: (status: string) => boolean) =>
   patiently(what, async () => (isReached(await first.trivet('status').catch(String)) ? true : null));
 
-async function untilRead(text: string, node: SiteNode): Promise<void> {
+async function untilRead(t: Test, text: string, node: SiteNode): Promise<void> {
   reading = text;
   await patiently(
     `the pod has read "${text}"`,
@@ -51,36 +51,38 @@ async function untilRead(text: string, node: SiteNode): Promise<void> {
   t.equal(await describeReader('spec.nodeName'), node.name, text);
 }
 
-await untilStatus('the status misses the device', (status) => /meter is not plugged/.test(status));
-await first.machine.plug(stick);
-await untilRead('plugged in', first);
-t.match(await readLog(), /^\+0530$/m, 'the pod has the time zone of the recipe');
-t.match(await second.trivet('devices'), /\/dev\/ttyUSB0 +meter +\{ usb: "0403:6001", serial: "A0017" \}/);
+await t.test('a pod follows its device', { timeout: 3_600_000 }, async (t) => {
+  await untilStatus('the status misses the device', (status) => /meter is not plugged/.test(status));
+  await first.machine.plug(stick);
+  await untilRead(t, 'plugged in', first);
+  t.match(await readLog(), /^\+0530$/m, 'the pod has the time zone of the recipe');
+  t.match(await second.trivet('devices'), /\/dev\/ttyUSB0 +meter +\{ usb: "0403:6001", serial: "A0017" \}/);
 
-await first.kubectl('rollout', 'status', 'daemonset/other', '--timeout=900s');
-const place = [`--field-selector=spec.nodeName=${first.name}`, '--output=name'];
-const other = (await first.kubectl('get', 'pods', '--selector=app=other', ...place)).trim();
-const script = 'ls /dev/meter /dev/ttyUSB0; mknod /dev/own c 188 0 && head -n 1 /dev/own; true';
-t.match(
-  await first.kubectl('exec', other, '--', '/usr/bin/busybox', 'sh', '-c', `exec 2>&1; ${script}`),
-  /meter: No such file.*ttyUSB0: No such file.*own: Operation not permitted/s,
-  'another pod cannot open it, not even as root',
-);
+  await first.kubectl('rollout', 'status', 'daemonset/other', '--timeout=900s');
+  const place = [`--field-selector=spec.nodeName=${first.name}`, '--output=name'];
+  const other = (await first.kubectl('get', 'pods', '--selector=app=other', ...place)).trim();
+  const script = 'ls /dev/meter /dev/ttyUSB0; mknod /dev/own c 188 0 && head -n 1 /dev/own; true';
+  t.match(
+    await first.kubectl('exec', other, '--', '/usr/bin/busybox', 'sh', '-c', `exec 2>&1; ${script}`),
+    /meter: No such file.*ttyUSB0: No such file.*own: Operation not permitted/s,
+    'another pod cannot open it, not even as root',
+  );
 
-const pod = await describeReader('metadata.name');
-await first.machine.unplug(stick.id);
-await untilStatus('the status misses the device', (status) => /meter is not plugged/.test(status));
-await first.machine.plug(stick);
-await untilRead('plugged in again', first);
-t.equal(await describeReader('metadata.name'), pod, 'only its container has restarted');
+  const pod = await describeReader('metadata.name');
+  await first.machine.unplug(stick.id);
+  await untilStatus('the status misses the device', (status) => /meter is not plugged/.test(status));
+  await first.machine.plug(stick);
+  await untilRead(t, 'plugged in again', first);
+  t.equal(await describeReader('metadata.name'), pod, 'only its container has restarted');
 
-await first.machine.unplug(stick.id);
-await second.machine.plug(stick);
-await untilRead('moved', second);
+  await first.machine.unplug(stick.id);
+  await second.machine.plug(stick);
+  await untilRead(t, 'moved', second);
 
-await second.machine.cutPower();
-const { driver, ...properties } = stick;
-const plugged = [driver, ...Object.entries(properties).map((pair) => pair.join('='))].join(',');
-await second.machine.powerOn({ extraArguments: [...hardware, '-device', plugged] });
-await untilRead('after a power cut', second);
-await untilStatus('the status has no word of the device', (status) => !/meter|Error/.test(status));
+  await second.machine.cutPower();
+  const { driver, ...properties } = stick;
+  const plugged = [driver, ...Object.entries(properties).map((pair) => pair.join('='))].join(',');
+  await second.machine.powerOn({ extraArguments: [...hardware, '-device', plugged] });
+  await untilRead(t, 'after a power cut', second);
+  await untilStatus('the status has no word of the device', (status) => !/meter|Error/.test(status));
+});
