@@ -29,6 +29,8 @@ export async function prepareFirstSlot(machine: Machine, update: UpdateFile): Pr
   const staged = machine.at(installPaths.staged);
   const discard = (): void => fs.rmSync(staged, { recursive: true, force: true });
   discard();
+  // Minimal systems have no /usr/local.
+  fs.mkdirSync(path.dirname(staged), { recursive: true, mode: 0o755 });
   requireRoom(path.dirname(staged), 2 * partOf(update.manifest, 'root').sizeBytes);
   try {
     const paths = pathsOfPackage(staged);
