@@ -56,7 +56,7 @@ await t.test(
     t.teardown(() => void held.child.kill());
     await until('oslo listens', async () => (await relay.listening()).includes(taken));
     const asRome = async (words: string) => summarize(await rome!.ssh.run(words));
-    const ownPort = rome!.listeners[0]!.split(':')[1];
+    const ownPort = rome!.listeners[0]!.split(':')[1]!;
     for (const listener of [
       taken,
       free,
