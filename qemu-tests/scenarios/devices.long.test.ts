@@ -46,7 +46,7 @@ async function untilRead(t: Test, text: string, node: SiteNode): Promise<void> {
   await patiently(
     `the pod has read "${text}"`,
     async () => ((await readLog()).includes(text) ? true : null),
-    /waiting to start|not found|is terminated|unable to|refused|error dialing|EOF/i,
+    /waiting to start|not found|is terminated|unable to|refused|error dialing|cannot be reached|EOF/i,
   );
   t.equal(await describeReader('spec.nodeName'), node.name, text);
 }
