@@ -44,10 +44,12 @@ export async function openPackage(machine: Machine, say: Say): Promise<OpenedPac
   const isInstalled = existsSync(installedProgram);
   const source = await openSource(process.execPath);
   try {
+    if (source.trailer === null && /(\.run|trivet-package\/trivet)$/.test(process.execPath))
+      throw new CommandError(`${process.execPath} is incomplete: copy it again. Nothing was changed.`);
     if (source.trailer === null && !isInstalled) return null;
     if (source.trailer === null)
       throw new CommandError(
-        `This machine was installed from a package, but this file is none. ${replaceAdvice}`,
+        `This machine was installed from a package, but this file is none, or an incomplete copy of one. ${replaceAdvice}`,
       );
     const { publicKey } = source.trailer;
     const update = await UpdateFile.open(source, publicKey);
@@ -94,7 +96,7 @@ function openInstalled(
     if (order <= 0) return;
     say(`Updating from version ${image.version} to ${offered?.version}`);
     const { status, output } = machine.run(installedProgram, ['update', 'install', process.execPath]);
-    if (status !== 0) throw new CommandError(output.trim().split('\n').at(-1) ?? '');
+    if (status !== 0) throw new CommandError(output.trim().replace(/^(.*\n)*(trivet: )?/, ''));
   };
   return {
     directory: current,

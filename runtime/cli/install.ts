@@ -8,6 +8,7 @@ import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { askAgent } from '../admin/client.ts';
 import type { ClusterStatus } from '../admin/protocol.ts';
+import { readTextIfPresent } from '../base/files/durable.ts';
 import { messageOf } from '../base/message-of.ts';
 import { version } from '../base/version.ts';
 import { installedAddonUnits } from '../components/needs.ts';
@@ -18,6 +19,7 @@ import type { FirewallMode, FirewallNeeds } from '../machine/install/firewall/en
 import { firewallFiles, readNeeds, saveNeeds } from '../machine/install/firewall/firewall-files.ts';
 import { removeFirewallEntries, updateFirewall } from '../machine/install/firewall/update-firewall.ts';
 import type { HostNeeds } from '../machine/install/host-units.ts';
+import { forgetChoices, readKeptChoices } from '../machine/install/kept-choices.ts';
 import type { Machine } from '../machine/install/machine.ts';
 import { readConfigFacts, writeConfig } from '../machine/install/machine-config.ts';
 import { type MachineFacts, observeMachine } from '../machine/install/observe-machine.ts';
@@ -65,6 +67,8 @@ const socket = `${installPaths.runtime}/trivet.sock`;
 const pauseMilliseconds = 1_000;
 
 export async function installCommand(given: InstallOptions): Promise<void> {
+  // Other users must be able to run the program. Each file with a secret has its own mode.
+  process.umask(0o022);
   const machine = thisMachine();
   const packed = readPackedFiles();
   if (packed === null)
@@ -78,11 +82,13 @@ export async function installCommand(given: InstallOptions): Promise<void> {
   using opened = await openPackage(machine, say);
   if (opened !== null && given.engine !== undefined)
     throw usageError('A package has its own container engine: leave --engine out.');
-  const hasFile = existsSync(machine.at(installPaths.config));
+  const kept = readKeptChoices(machine);
+  const present = readTextIfPresent(machine.at(installPaths.config));
+  const hasFile = (present ?? kept.config) !== null;
   const recipeHasCluster = readConfigFacts('', opened?.recipeConfig).hasCluster;
   const options = await completeOptions(given, { hasFile, recipeHasCluster });
-  const config = chooseConfig(options, hasFile);
-  const text = config ?? readFileSync(machine.at(installPaths.config), 'utf8');
+  const config = chooseConfig(options, hasFile) ?? (present === null ? kept.config : null);
+  const text = config ?? present ?? '';
   const settings = readConfigFacts(text, opened?.recipeConfig);
   const isUpgrade = existsSync(machine.at(installPaths.record));
   const isJoining = options.token !== undefined;
@@ -102,7 +108,7 @@ export async function installCommand(given: InstallOptions): Promise<void> {
   const directory = opened === null ? undefined : path.join(opened.directory, versionNames.engine);
   const host = hasContainers ? tryHost(machine, facts, { archive, directory }) : {};
   say(`Installing Trivet in ${installPaths.library}`);
-  const { firewall } = options;
+  const firewall = options.firewall ?? kept.firewall;
   if (firewall === 'none' && isUpgrade) leaveFirewall(machine, say);
   const write = (): (() => void) => {
     if (opened !== null) {
@@ -123,6 +129,7 @@ export async function installCommand(given: InstallOptions): Promise<void> {
     return () => startUnits(machine, plan, changed);
   };
   const start = write();
+  forgetChoices(machine);
   const tcpPorts = [...settings.ports, settings.metricsPort].filter((port) => port !== 0);
   const reachable = openFirewall(machine, { tcpPorts, hasContainers, podRange: null });
   start();

@@ -8,7 +8,7 @@ const runningStates: Readonly<Record<SystemStatus['state'], string>> = {
 };
 const otherStates = {
   empty: 'empty',
-  good: 'good, kept for trivet update rollback',
+  good: 'good, kept for a rollback',
   staged: 'installed, starts only in its turn of a rollout',
   trial: 'to be tried at the next start',
   failed: 'failed its trial',

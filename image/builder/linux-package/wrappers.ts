@@ -34,7 +34,9 @@ exec ${program} "$@"
 const beforeRemoval = `[ ! -e ${installPaths.record} ] || /usr/sbin/trivet uninstall --keep-data --yes\n`;
 
 function afterUnpacking({ hasCluster }: WrapperOptions): string {
-  const isConfigured = hasCluster ? '' : ` && [ -e ${installPaths.config} ]`;
+  const isConfigured = hasCluster
+    ? ''
+    : ` && { [ -e ${installPaths.config} ] || [ -e ${installPaths.keptConfig} ]; }`;
   const options = hasCluster ? '' : ' --cluster NAME --secret -';
   return `if [ -d /run/systemd/system ]${isConfigured}; then
   ${program} install --yes --timeout 0

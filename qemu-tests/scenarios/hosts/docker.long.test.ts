@@ -33,6 +33,13 @@ t.test('a package works beside Docker and ufw', hostOptions, async (t) => {
   t.notMatch(await run('trivet status --json || true'), /PodNetworkBlocked|FirewallNotUpdated/);
   t.match(await run('nft list ruleset | grep ^table'), /trivet-services/, 'the host’s nft reads all tables');
 
+  await run('ufw deny 7443/tcp');
+  await waitUntil({ what: 'the refusal comes first', limitSeconds: 300 }, async () =>
+    /deny 7443\/tcp.*allow Trivet/s.test(await run('ufw show added')) ? true : null,
+  );
+  await run('trivet install --firewall pods && ufw delete deny 7443/tcp && apt-get remove -y trivet-shop');
+  t.notMatch(await run('apt-get install -y ./*.deb'), /Everybody who reaches/, 'the choice has lasted');
+
   t.match(await run('apt-get remove -y trivet-shop'), /Trivet was removed.*data is still in/s);
   t.equal(await describeFirewall(), firewall);
   t.equal(

@@ -34,6 +34,8 @@ Description=Changes that concern Trivet's entries in the firewall
 [Path]
 PathExists=${firewallFiles.request}
 PathChanged=/etc/ufw/ufw.conf
+PathChanged=/etc/ufw/user.rules
+PathChanged=/etc/ufw/user6.rules
 PathChanged=/usr/sbin/nft
 `;
 

@@ -15,6 +15,7 @@ import {
 } from 'node:fs';
 import path from 'node:path';
 import { ipv6Ranges, podLinkPattern, probeLinks } from '../../base/cluster-network.ts';
+import { readTextIfPresent } from '../../base/files/durable.ts';
 import type { Machine } from './machine.ts';
 import { observeTunnel } from './observe-tunnel.ts';
 import { deleteOwnTables } from './own-tables.ts';
@@ -131,16 +132,35 @@ function removeIfEmpty(directory: string): void {
   }
 }
 
+/** Returns the places at which the administrator mounts disks. */
+function configuredMounts(machine: Machine): readonly string[] {
+  const read = (file: string): string => readTextIfPresent(file) ?? '';
+  const units = globSync(machine.at(`${installPaths.units}/*.mount`)).map(read);
+  return [
+    ...read(machine.at('/etc/fstab')).matchAll(/^\s*[^#\s]\S*\s+(\S+)/gm),
+    ...units.join('\n').matchAll(/^Where=(.*\S)/gm),
+  ].flatMap(([, place = '']) =>
+    // Looking at other places could hang on a server that does not answer.
+    place.includes('trivet') && existsSync(machine.at(place)) ? realPathOf(machine, place) : [],
+  );
+}
+
+/** The kernel lists real paths, and /var/lib may be a link to a larger disk. */
+function realPathOf(machine: Machine, place: string): string {
+  return `/${path.relative(realpathSync(machine.at('/')), realpathSync(machine.at(place)))}`;
+}
+
 /** Returns the mount points below the node's directories, the innermost first. */
-export function ownMounts(machine: Machine): readonly string[] {
-  // The kernel lists real paths, and /var/lib may be a link to a larger disk.
-  const root = realpathSync(machine.at('/'));
+export function ownMounts(machine: Machine, withConfigured = false): readonly string[] {
+  const configured = withConfigured ? [] : configuredMounts(machine);
   const directories = [installPaths.runtime, installPaths.data]
     .filter((one) => existsSync(machine.at(one)))
-    .map((one) => `/${path.relative(root, realpathSync(machine.at(one)))}`);
+    .map((one) => realPathOf(machine, one));
   const lines = readFileSync(machine.at('/proc/self/mountinfo'), 'utf8').split('\n');
   const points = lines.map((line) => (line.split(' ')[4] ?? '').replaceAll('\\040', ' '));
-  return points.filter((point) => directories.some((top) => point.startsWith(`${top}/`))).reverse();
+  return points
+    .filter((point) => !configured.includes(point) && directories.some((top) => point.startsWith(`${top}/`)))
+    .reverse();
 }
 
 function removeNetwork(machine: Machine): void {

@@ -88,6 +88,8 @@ function changesOfEngine(engine: Engine | null): readonly Change[] {
   if (engine === null) throw new Error('The unit of the container engine needs its programs.');
   return [
     [/^RequiresMountsFor=.*$/m, `RequiresMountsFor=${installPaths.data}`],
+    // Docker forbids forwarding to its containers only if it is the one that switches forwarding on.
+    [/^After=.*$/m, '$& docker.service'],
     // The distribution applies its own sysctls. Applying them again could switch forwarding off.
     [/^#.*\nExecStartPre=-\S+systemd-sysctl\n/m, ''],
     shell,

@@ -19,6 +19,8 @@ export const installPaths = {
   ownConfig: '/etc/trivet/config.yaml',
   /** The machine's configuration, like `trivet.yaml` on the boot partition of an appliance. */
   config: '/etc/trivet/trivet.yaml',
+  /** A copy of `config`, between a removal that keeps the data and the next installation. */
+  keptConfig: '/var/lib/trivet/kept-trivet.yaml',
   networkManager: '/etc/NetworkManager/conf.d/trivet.conf',
   units: '/etc/systemd/system',
   data: '/var/lib/trivet',

@@ -7,6 +7,7 @@ import { existsSync, readdirSync, readlinkSync, rmdirSync, rmSync } from 'node:f
 import { messageOf } from '../../base/message-of.ts';
 import type { AddonUnit } from '../../config/addons/needs.ts';
 import { removeFirewallEntries } from './firewall/update-firewall.ts';
+import { keepChoices } from './kept-choices.ts';
 import { ownMounts, removeLeftovers } from './leftovers.ts';
 import type { Machine } from './machine.ts';
 import { engineUnit } from './own-units.ts';
@@ -38,9 +39,14 @@ export function removeInstallation(
   // The repetition needs the program.
   if (problems.length > 0) return problems;
   // Deleting would go on inside of a mount, and erase the files of a NAS or of another disk.
-  const [mounted] = deleteData || record.units.includes(engineUnit) ? ownMounts(machine) : [];
+  const [mounted] = deleteData || record.units.includes(engineUnit) ? ownMounts(machine, deleteData) : [];
   if (mounted !== undefined)
     return [`${mounted} is still mounted, so no files were deleted. Unmount it, or restart the machine.`];
+  try {
+    if (!deleteData) keepChoices(machine, record.firewall ?? 'pods');
+  } catch (error) {
+    return [`The configuration cannot be kept with the data: ${messageOf(error)}`];
+  }
   const data = deleteData ? [installPaths.data, installPaths.podLogs, ...logLinks(machine)] : [];
   // Another program may have replaced the link by a directory of its own.
   const isForeign = isTaken(machine, { path: installPaths.kubeletLink, target: installPaths.kubelet });

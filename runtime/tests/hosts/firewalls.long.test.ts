@@ -78,12 +78,19 @@ const withRefusedPort = { ...needs, tcpPorts: [7443, 7444] };
 
 t.test('ufw lets pods pass, and keeps all else closed', options, async (t) => {
   const { site, host, run } = await prepare(t);
+  t.ok(await site.isPodExposed(), 'without a firewall');
   run('ufw logging off; ufw deny 7444/tcp && ufw --force enable');
   const before = run('ufw show added');
   await site.untilReported(/cannot reach the cluster’s DNS.*table ip filter/);
   t.match(updateFirewall(host, withRefusedPort, 'all').join(' '), /entries in ufw.*7443\/tcp.*51820\/udp/);
   await site.untilOpen();
   t.same(await reachable(site), ['7443', '7443']);
+  t.notOk(await site.isPodExposed());
+  run('ufw deny from 192.168.77.9');
+  updateFirewall(host, withRefusedPort, 'all');
+  t.same(await reachable(site), ['', '7443'], 'a later refusal holds too');
+  run('ufw delete deny from 192.168.77.9; ufw default reject routed');
+  await site.untilOpen();
 
   const commands: string[] = [];
   const noting: typeof host = {
@@ -138,6 +145,7 @@ t.test('firewalld lets pods pass, and keeps all else closed', options, async (t)
     ['7443', '7443'],
     'the refusal that was not permanent has outlasted the reload',
   );
+  t.notOk(await site.isPodExposed());
   const withEntries = describe();
   updateFirewall(host, withRefusedPort, 'all');
   t.equal(describe(), withEntries);

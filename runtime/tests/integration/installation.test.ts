@@ -17,6 +17,7 @@ import { readTunnelName, tunnelKeyFile } from '../../base/files/tunnel-files.ts'
 import { openNodeKey } from '../../base/files/tunnel-key.ts';
 import { addonUnits, installedAddonUnits } from '../../components/needs.ts';
 import { checkEngine, chooseEngine } from '../../machine/install/engine.ts';
+import { readKeptChoices } from '../../machine/install/kept-choices.ts';
 import { programNames } from '../../machine/install/observe-machine.ts';
 import type { Engine } from '../../machine/install/own-units.ts';
 import { installPaths } from '../../machine/install/paths.ts';
@@ -86,6 +87,18 @@ t.test('a removal can keep the data, and never deletes files that Trivet did not
   const rest = machine.list();
   t.ok(rest.includes('/var/lib/trivet/member.json: {}'));
   t.ok(rest.includes('/usr/local/bin/other: of somebody else'));
+  t.same(readKeptChoices(machine), { config: 'cluster: { name: a }\n', firewall: 'all' });
+});
+
+t.test('a removal leaves the administrator’s disk mounted, and does not delete its files', async (t) => {
+  const machine = fakeMachine(t);
+  install(t, machine, null);
+  machine.write('/var/lib/trivet/pods/claims/one', 'data');
+  machine.write('/etc/fstab', '/dev/sdb1 /var/lib/trivet/pods ext4 defaults 0 2\n');
+  machine.write('/proc/self/mountinfo', '1 1 8:17 / /var/lib/trivet/pods rw\n');
+  t.match(remove(machine, true), [/pods is still mounted, so no files were deleted/]);
+  t.same(remove(machine, false), []);
+  t.notMatch(machine.commands.join('\n'), /umount/);
 });
 
 t.test('a removal keeps the logs of other programs', async (t) => {

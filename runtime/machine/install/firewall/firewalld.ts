@@ -33,7 +33,11 @@ export function updateFirewalld(machine: Machine, entries: Entries): void {
       command('--permanent', `--policy=${policy}`, `--add-${side}-zone=ANY`);
     if (!isLoaded) reload(command);
   }
-  const forwarded = entries.podRanges.map((range) => `${ownRule} ${sourceOf(range)} accept`);
+  // A zone forwards between its own interfaces. firewalld accepts the packets of node ports before this.
+  const forwarded = entries.podRanges.flatMap((range) => [
+    `${ownRule} ${sourceOf(range)} accept`,
+    `${ownRule} ${sourceOf(range, 'NOT ')} destination address="${range}" drop`,
+  ]);
   if (entries.hasPods || isLoaded) updatePolicy(command, [], forwarded);
   if (entries.hasPods) updatePolicy(command, ['--permanent'], forwarded);
   else if (isStored) deletePolicy(machine, command, ['--permanent']);
@@ -139,8 +143,8 @@ function readZones(command: Command, scope: readonly string[] = []): ReadonlyMap
   );
 }
 
-function sourceOf(range: string): string {
-  return `family="${range.includes(':') ? 'ipv6' : 'ipv4'}" source address="${range}"`;
+function sourceOf(range: string, negation = ''): string {
+  return `family="${range.includes(':') ? 'ipv6' : 'ipv4'}" source ${negation}address="${range}"`;
 }
 
 function portOf({ number, protocol }: Port): string {

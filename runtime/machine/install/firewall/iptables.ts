@@ -5,11 +5,18 @@
 import { type Machine, requireSuccess } from '../machine.ts';
 import { type Entries, podPorts } from './entries.ts';
 
-/**
- * @param expectsDrop whether a program will set the policy of FORWARD later
- * @returns whether the firewall needs any entries
- */
-export function updateIptables(machine: Machine, entries: Entries, expectsDrop: boolean): boolean {
+interface Neighbours {
+  /** Docker may set the policy of FORWARD later. */
+  readonly hasDocker?: boolean;
+  /** ufw has the entries for INPUT. */
+  readonly hasUfw?: boolean;
+}
+
+/** From here on, ufw logs and refuses the packets that no rule has accepted. */
+const endOfUfw = /^-A FORWARD -j ufw6?-after-logging-forward$/;
+
+/** Returns whether the firewall needs any entries. */
+export function updateIptables(machine: Machine, entries: Entries, neighbours: Neighbours = {}): boolean {
   let isNeeded = false;
   for (const program of ['iptables', 'ip6tables']) {
     const listed = machine.run(program, ['-w', '-S']);
@@ -19,9 +26,10 @@ export function updateIptables(machine: Machine, entries: Entries, expectsDrop: 
     const podRanges = entries.podRanges.filter((range) => range.includes(':') === (program === 'ip6tables'));
     const run = (line: string) => requireSuccess(machine, program, ['-w', ...line.split(' ')]);
     for (const [chain, rules] of Object.entries(rulesOf({ ...entries, podRanges }))) {
-      const drops = lines.includes(`-P ${chain} DROP`) || (chain === 'FORWARD' && expectsDrop);
+      const hasPolicy = lines.includes(`-P ${chain} DROP`);
+      const drops = chain === 'FORWARD' ? hasPolicy || neighbours.hasDocker : hasPolicy && !neighbours.hasUfw;
       for (const line of planChain(lines, chain, drops ? rules : [])) run(line);
-      isNeeded ||= drops && rules.length > 0;
+      isNeeded ||= drops === true && (rules.length > 0 || entries.hasPods);
     }
   }
   return isNeeded;
@@ -52,9 +60,14 @@ function planChain(listed: readonly string[], builtIn: string, rules: readonly s
   const present = listed.filter(
     (line) => line === creation || line === jump || line.startsWith(`-A ${own} `),
   );
-  const outdated = present.filter((line) => !wanted.includes(line)).reverse();
+  const chain = listed.filter((line) => line.startsWith(`-A ${builtIn} `));
+  const place = chain.filter((line) => line !== jump).findIndex((line) => endOfUfw.test(line));
+  const isMisplaced = (line: string): boolean => line === jump && place >= 0 && chain[place] !== jump;
+  const outdated = present.filter((line) => !wanted.includes(line) || isMisplaced(line)).reverse();
   return [
     ...outdated.map((line) => line.replace(/^-A/, '-D').replace(/^-N/, '-X')),
-    ...wanted.filter((line) => !present.includes(line)),
+    ...wanted
+      .filter((line) => !present.includes(line) || isMisplaced(line))
+      .map((line) => (line === jump && place >= 0 ? `-I ${builtIn} ${place + 1} -j ${own}` : line)),
   ];
 }

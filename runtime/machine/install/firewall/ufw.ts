@@ -1,5 +1,5 @@
 /**
- * Keeps Trivet's rules in ufw. They come after the user's rules, so a `deny` still holds. The ports are an
+ * Keeps Trivet's rules in ufw. They move behind the user's refusals, so that these hold. The ports are an
  * application profile, because ufw would replace a rule of the user's for the same port.
  */
 import { mkdirSync, rmSync } from 'node:fs';
@@ -19,9 +19,11 @@ export function isUfwActive(machine: Machine): boolean {
 export function updateUfw(machine: Machine, entries: Entries): void {
   const ufw = (rule: string, ...more: string[]) =>
     requireSuccess(machine, 'ufw', [...rule.split(' '), ...more]);
-  const added = [...ufw('show added').matchAll(new RegExp(`^ufw (.*) comment '${comment}'$`, 'gm'))].map(
-    ([, rule = '']) => rule,
-  );
+  const shown = ufw('show added');
+  const own = [...shown.matchAll(new RegExp(`^ufw (.*) comment '${comment}'$`, 'gm'))];
+  const added = own.map(([, rule = '']) => rule);
+  const lastRefusalAt = [...shown.matchAll(/^ufw (route )?(deny|reject|limit) /gm)].at(-1)?.index ?? -1;
+  const wellPlaced = own.filter(({ index }) => index > lastRefusalAt).map(([, rule = '']) => rule);
   const file = machine.at(profileFile);
   const profile = profileOf(entries);
   const isProfileNew = profile !== readTextIfPresent(file);
@@ -31,7 +33,7 @@ export function updateUfw(machine: Machine, entries: Entries): void {
     podRanges: entries.podRanges.filter((range) => hasIPv6 || !range.includes(':')),
   });
   // ufw copies the profile's ports into the rule.
-  const kept = added.filter((rule) => wanted.includes(rule) && !(isProfileNew && rule === profileRule));
+  const kept = wellPlaced.filter((rule) => wanted.includes(rule) && !(isProfileNew && rule === profileRule));
   for (const rule of added) if (!kept.includes(rule)) ufw(rule.replace(/^(route )?/, '$1delete '));
   if (profile === null) rmSync(file, { force: true });
   else if (isProfileNew) {
@@ -41,7 +43,10 @@ export function updateUfw(machine: Machine, entries: Entries): void {
   for (const rule of wanted) if (!kept.includes(rule)) ufw(rule, 'comment', comment);
 }
 
-/** Returns the rules in the words of `ufw show added`. */
+/**
+ * Returns the rules in the words of `ufw show added`. They cannot tell a node port's packets from those that
+ * a neighbour sends straight to a pod, so `iptables.ts` opens the node ports.
+ */
 function ufwRules({ ports, podRanges, tunnel }: Entries): readonly string[] {
   const ofPods = podRanges.flatMap((range) =>
     ['pod+', tunnel].flatMap((link) => [
@@ -50,7 +55,6 @@ function ufwRules({ ports, podRanges, tunnel }: Entries): readonly string[] {
         ({ number, protocol }) => `allow in on ${link} from ${range} to any port ${number} proto ${protocol}`,
       ),
       `route allow in on ${link} from ${range}`,
-      `route allow out on ${link} to ${range}`,
     ]),
   );
   return [...(ports.length > 0 ? [profileRule] : []), ...ofPods];

@@ -47,21 +47,16 @@ export function removeFirewallEntries(machine: Machine): void {
   if (findProgram(machine, 'ufw') !== null) updateUfw(machine, none);
   if (isFirewalldActive(machine)) updateFirewalld(machine, none);
   else if (findProgram(machine, 'firewall-offline-cmd') !== null) removeStoredRules(machine);
-  updateIptables(machine, none, false);
+  updateIptables(machine, none);
 }
 
 /** Returns the names of the firewalls that have got the entries. */
 function writeEntries(machine: Machine, entries: Entries): readonly string[] {
-  const none = noEntries(entries.tunnel);
   const [hasUfw, hasFirewalld] = [isUfwActive(machine), isFirewalldActive(machine)];
   if (hasUfw) updateUfw(machine, entries);
   if (hasFirewalld) updateFirewalld(machine, entries);
-  // The rules of ufw are in iptables too, and come before its policies.
-  const hasIptables = updateIptables(
-    machine,
-    hasUfw ? none : entries,
-    findProgram(machine, 'dockerd') !== null,
-  );
+  const hasDocker = findProgram(machine, 'dockerd') !== null;
+  const hasIptables = updateIptables(machine, entries, { hasUfw, hasDocker }) && !hasUfw;
   return [
     ...(hasUfw ? ['ufw'] : []),
     ...(hasFirewalld ? ['firewalld'] : []),

@@ -63,6 +63,11 @@ export async function startSite(t: Test, options: LabOptions = {}) {
     node,
     other,
     openPaths,
+    /** Whether a neighbour that has a route through the node reaches a pod without a node port. */
+    isPodExposed: async (): Promise<boolean> => {
+      await outside.run(`ip route replace ${near} via 192.168.77.1`);
+      return (await outside.get(`${near}:8080`)).startsWith('near');
+    },
     repairs: 0,
     /** Returns what `trivet status` would say about the first node's paths. */
     report: () => probes.problems().map(sentencesOf).join(' '),
