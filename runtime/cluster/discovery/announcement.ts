@@ -145,7 +145,8 @@ export function readAddresses(bytes: Uint8Array): readonly string[] {
 
 type Packet = ReturnType<typeof decode>;
 
-function decodePlausible(bytes: Uint8Array): Packet | null {
+/** Returns null if the packet is damaged, or would take long to decode. */
+export function decodePlausible(bytes: Uint8Array): Packet | null {
   if (!isPlausible(bytes)) return null;
   try {
     return decode(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength));

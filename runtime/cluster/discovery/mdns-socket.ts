@@ -27,6 +27,8 @@ const maxPacketsPerSender = 40;
 export interface SocketOptions extends Pick<Link, 'family' | 'multicastInterface'> {
   /** Whether to accept questions of plain DNS clients, which come from other ports. Default: false. */
   readonly answersOneShot?: boolean;
+  /** Whether to leave packets for the machine's own IPv4 addresses to other sockets. Default: false. */
+  readonly hearsOnlyGroup?: boolean;
 }
 
 /** @param reply sends to a plain DNS client alone; null for other senders */
@@ -57,7 +59,7 @@ export class MdnsSocket {
       if (!this.#closed && this.#takes(bytes, from))
         onPacket(bytes, from.address, from.port === port ? null : reply);
     });
-    this.#socket.bind(port, v6 ? '::' : '0.0.0.0', () => {
+    this.#socket.bind(port, v6 ? '::' : link.hearsOnlyGroup ? groups.IPv4 : '0.0.0.0', () => {
       this.#bound = true;
       onReady();
     });

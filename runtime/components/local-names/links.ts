@@ -1,9 +1,9 @@
 /** Keeps a responder on each IPv4 network of this machine, while there are names to answer. */
 import type { Clock } from '../../base/clock.ts';
-import { machineInterfaces, overlap, readAddressRange } from '../../base/cluster-network.ts';
-import { os } from '../../base/host/system.ts';
+import { overlap, readAddressRange } from '../../base/cluster-network.ts';
 import { setImmediate } from '../../base/host/time.ts';
 import { MdnsSocket } from '../../cluster/discovery/mdns-socket.ts';
+import { ownNetworks } from '../../cluster/discovery/own-networks.ts';
 import type { LocalName } from './plan-names.ts';
 import { Responder } from './responder.ts';
 
@@ -57,10 +57,4 @@ export class Links {
     );
     return { socket, responder };
   }
-}
-
-/** Returns this machine's IPv4 addresses, each with its prefix length. */
-export function ownNetworks(): readonly string[] {
-  const all = Object.values(machineInterfaces(os.networkInterfaces())).flat();
-  return all.flatMap(({ family, internal, cidr }) => (family === 'IPv4' && !internal && cidr) || []);
 }

@@ -6,6 +6,7 @@
 import { derived } from '../../base/derived.ts';
 import { listedProblems } from '../../base/problems/sentences.ts';
 import { repeat } from '../../base/repeat.ts';
+import { ownNetworks } from '../../cluster/discovery/own-networks.ts';
 import { poolOf } from '../../config/addons/address-pool.ts';
 import type { LiveConfig } from '../../config/live-config.ts';
 import type { Node } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
@@ -14,7 +15,7 @@ import { keyOf, resources } from '../../kubernetes/client/object-ref.ts';
 import type { NodeNetwork } from '../../kubernetes/node/network/node-network.ts';
 import type { AddonRights, ComponentContext, RunningComponent } from '../component.ts';
 import { ingressResources, ingressService } from '../ingress-api/classes.ts';
-import { Links, ownNetworks } from './links.ts';
+import { Links } from './links.ts';
 import { type ObservedNames, planNames, planPodNames, withFallback } from './plan-names.ts';
 
 const recordName = 'local-names';

@@ -17,6 +17,7 @@ import type { ClusterNames } from './cluster-names.ts';
 import { type DnsSocket, serveDns } from './dns-server.ts';
 import { followNameServers, type NameServer } from './machine-dns.ts';
 import { openUpstream } from './upstream.ts';
+import { withDevices } from './with-devices.ts';
 
 export interface DnsOptions extends Omit<NetworkContext, 'tables'>, Pick<ClusterNames, 'siteNames'> {
   /** If the list is empty, the server opens its sockets itself. */
@@ -39,7 +40,7 @@ export function runDns(options: DnsOptions): void {
   const { sockets, serviceRanges, clock, signal, services } = options;
   const own = [dnsListener, ...dnsAddressesOf(serviceRanges)];
   const upstream = openUpstream(options.nameServers ?? followNameServers(own, clock), clock);
-  const answer = answerFrom(clusterNames(options), upstream);
+  const answer = answerFrom(clusterNames(options), withDevices(upstream, clock));
   const listenAt = (all: readonly DnsSocket[]) =>
     Promise.all(all.map((socket) => listen(socket, answer, options)));
   void (async () => {

@@ -8,17 +8,26 @@ import type { Test } from 'tap';
 import { debianPrograms } from '../../../../image/builder/packages/testing/debian-programs.ts';
 import type { PrivateHost } from '../../../base/private-host/private-host.ts';
 
-/** Returns a function that resolves a name as `libnss-mdns` does. */
+export async function avahiProgram(): Promise<string[]> {
+  return (await debianPrograms('avahi-daemon'))('usr/sbin/avahi-daemon');
+}
+
+/**
+ * Returns a function that resolves a name as `libnss-mdns` does.
+ * @param hostName Avahi answers for this name in `.local`. Default: it announces nothing.
+ */
 export async function startAvahi(
   t: Test,
   host: Pick<PrivateHost, 'spawnInNetwork'>,
+  hostName?: string,
 ): Promise<(name: string) => Promise<string | undefined>> {
-  const program = (await debianPrograms('avahi-daemon'))('usr/sbin/avahi-daemon');
+  const program = await avahiProgram();
+  const naming = hostName === undefined ? '[publish]\ndisable-publishing=yes' : `host-name=${hostName}`;
   const directory = mkdtempSync(path.join(tmpdir(), 'avahi-'));
   const files = {
     passwd: 'avahi:x:0:0::/:/bin/false\n',
     group: 'avahi:x:0:\n',
-    config: '[server]\nenable-dbus=no\nuse-ipv6=no\n[publish]\ndisable-publishing=yes\n',
+    config: `[server]\nenable-dbus=no\nuse-ipv6=no\n${naming}\n`,
   };
   for (const [name, content] of Object.entries(files)) writeFileSync(path.join(directory, name), content);
   // Avahi needs a user of its own and a fixed path, so it gets private mounts.
