@@ -122,6 +122,8 @@ const requestLimitMilliseconds = 60_000;
 /** The time between two checks of a time limit. */
 const limitCheckMilliseconds = 500;
 const consoleTailLines = 40;
+/** The axes of QEMU's tablets run from 0 to 0x7fff. */
+const tabletMiddle = 0x4000;
 
 interface Running {
   readonly process: ChildProcess;
@@ -353,6 +355,18 @@ export class Machine {
   /** Presses a key of the keyboard. QEMU's names for keys are `spc`, `down`, `ret` and so on. */
   async pressKey(name: string): Promise<void> {
     await this.#running?.control.execute('send-key', { keys: [{ type: 'qcode', data: name }] });
+  }
+
+  /** Clicks in the middle of the screen. The machine needs a tablet, such as `usb-tablet`. */
+  async click(): Promise<void> {
+    const send = (...events: object[]) => this.#running?.control.execute('input-send-event', { events });
+    await send(...['x', 'y'].map((axis) => ({ type: 'abs', data: { axis, value: tabletMiddle } })));
+    for (const down of [true, false]) await send({ type: 'btn', data: { button: 'left', down } });
+  }
+
+  /** Saves a picture of the screen. The machine needs a graphics card, such as `virtio-vga`. */
+  async saveScreen(filename: string, format: 'png' | 'ppm'): Promise<void> {
+    await this.#running?.control.execute('screendump', { filename, format });
   }
 
   /** Makes the disk as slow to write as a bad card, until the machine is switched off. */
