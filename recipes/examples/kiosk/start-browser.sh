@@ -15,4 +15,8 @@ export COG_PLATFORM_WL_VIEW_FULLSCREEN=1
 # The browser would stay on its error page.
 until busybox wget -q -T 10 -O /dev/null "$URL"; do busybox sleep 2; done
 
-exec cage -- cog --platform=wl --webprocess-failure=exit "$URL"
+# The browser draws its first page at 1024x768, and may leave a black patch on it when it takes the screen's
+# size. So an empty page comes first.
+first=$(echo "<body bgcolor=black><meta http-equiv=refresh content=\"1;url=$URL\">" | busybox base64 -w 0)
+
+exec cage -- cog --platform=wl --webprocess-failure=exit "data:text/html;base64,$first"
