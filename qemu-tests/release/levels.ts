@@ -47,6 +47,8 @@ const rotatingFiles = {
   ],
   // These need charts and programs that a person must build or fetch.
   otherProjects: ['scenarios/chart', 'csi-nfs'],
+  // This builds and emulates a browser. The gate boots named devices in `scenarios/devices`.
+  examples: ['one-machine/kiosk'],
   // The gate boots the same part of a machine in the check that each comment names.
   furtherCases: [
     'scenarios/update', // released-site
