@@ -22,7 +22,7 @@ images:
     files: [{ path: /var/www/index.html, source: index.html }]
     user: "65534:65534"
   - name: browser
-    debian: [cage, cog, busybox, ca-certificates, fonts-dejavu-core]
+    debian: [cage, chromium, busybox, ca-certificates, fonts-dejavu-core]
     command: [/usr/bin/busybox, sh, /start-browser.sh]
     files: [{ path: /start-browser.sh, source: start-browser.sh }]
     user: "65534:65534"

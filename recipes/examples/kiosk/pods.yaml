@@ -15,7 +15,6 @@ spec:
           image: trivet.local/browser:1
           env:
             - { name: URL, value: "http://page/" }
-            - { name: WLR_RENDERER, value: pixman } # draws without a GPU
           resources:
             requests: { memory: 300Mi }
             limits: { memory: 1Gi, devices.trivet/screen: 1 }

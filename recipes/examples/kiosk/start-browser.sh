@@ -6,17 +6,13 @@ export HOME=/tmp XDG_RUNTIME_DIR=/tmp
 export LIBSEAT_BACKEND=noop
 # Also start without a touch screen.
 export WLR_LIBINPUT_NO_DEVICES=1
-# WebKit's own sandbox needs rights that an unprivileged container lacks.
-export WEBKIT_DISABLE_SANDBOX_THIS_IS_DANGEROUS=1
-# The default resolver needs GNOME's settings, which only the packages' scripts would compile.
-export GIO_USE_PROXY_RESOLVER=dummy
-export COG_PLATFORM_WL_VIEW_FULLSCREEN=1
+# Draw with the CPU, as --disable-gpu does for the browser.
+export WLR_RENDERER=pixman
 
-# The browser would stay on its error page.
+# The browser would show its error page.
 until busybox wget -q -T 10 -O /dev/null "$URL"; do busybox sleep 2; done
 
-# The browser draws its first page at 1024x768, and may leave a black patch on it when it takes the screen's
-# size. So an empty page comes first.
-first=$(echo "<body bgcolor=black><meta http-equiv=refresh content=\"1;url=$URL\">" | busybox base64 -w 0)
-
-exec cage -- cog --platform=wl --webprocess-failure=exit "data:text/html;base64,$first"
+# Chromium's own sandbox needs rights that an unprivileged container lacks.
+exec cage -- /usr/lib/chromium/chromium --kiosk --ozone-platform=wayland --disable-gpu --no-sandbox \
+  --no-first-run --disable-background-networking --disable-component-update --disable-features=Translate \
+  --disable-pinch "$URL"
