@@ -13,6 +13,7 @@ export WLR_RENDERER=pixman
 until busybox wget -q -T 10 -O /dev/null "$URL"; do busybox sleep 2; done
 
 # Chromium's own sandbox needs rights that an unprivileged container lacks.
+# Without the longer timeout, a busy machine ends a process that is slow to start, and the page stays white.
 exec cage -- /usr/lib/chromium/chromium --kiosk --ozone-platform=wayland --disable-gpu --no-sandbox \
   --no-first-run --disable-background-networking --disable-component-update --disable-features=Translate \
-  --disable-pinch "$URL"
+  --disable-pinch --ipc-connection-timeout=300 "$URL"
