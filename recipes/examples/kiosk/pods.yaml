@@ -14,7 +14,8 @@ spec:
         - name: browser
           image: trivet.local/browser:1
           env:
-            - { name: URL, value: "http://page/" }
+            # Use the long name, because Chromium insists on HTTPS for short ones such as "page" and "app".
+            - { name: URL, value: "http://page.default.svc/" }
           resources:
             requests: { memory: 300Mi }
             limits: { memory: 1Gi, devices.trivet/screen: 1 }
