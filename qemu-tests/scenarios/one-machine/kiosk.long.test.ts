@@ -1,4 +1,4 @@
-/** The example `kiosk` shows its page on a machine's screen, and takes clicks. out/kiosk/ gets a screenshot. */
+/** The example `kiosk` shows its page on a screen, and takes clicks. A screenshot is saved in out/kiosk/. */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
