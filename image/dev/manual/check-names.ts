@@ -53,7 +53,7 @@ export function checkFields(code: readonly Code[]): string[] {
   const isKnown = (steps: readonly string[]): boolean => schemas.some((one) => hasField(one, steps));
   const spans = code.filter(({ language }) => language === null);
   return findMissing(spans, /^\w+(\.[\w-]+)+(?=$|: )/g, (name) => {
-    const isFile = /\.(json|yaml|ts|sh|md|key|pub)$/.test(name);
+    const isFile = /\.(json|yaml|csv|ts|sh|md|key|pub)$/.test(name);
     return isFile || notFields.includes(name) || !isKnown(name.split('.', 1)) || isKnown(name.split('.'));
   });
 }
