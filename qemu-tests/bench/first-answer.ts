@@ -31,7 +31,10 @@ async function measure(checkout: string, withLog: boolean): Promise<void> {
       const seconds = (performance.now() - startedAt) / 1_000;
       process.stdout.write(`${seconds.toFixed(1).padStart(7)} s  ${start}, ${checkout}\n`);
       await pause(restMilliseconds);
-      if (withLog) process.stdout.write(await trivet(['logs', 'system', '--lines', '5000', '--socket', machine.adminSocket]));
+      if (withLog)
+        process.stdout.write(
+          await trivet(['logs', 'system', '--lines', '5000', '--socket', machine.adminSocket]),
+        );
       await machine.cutPower();
     }
   } finally {

@@ -59,7 +59,7 @@ t.test('a pod that asks for a fast failover is removed without an eviction', asy
       ownerReferences: [{ kind: 'StatefulSet', controller: true }],
     };
     const tolerations = [{ key, operator: 'Exists', effect: 'NoExecute', tolerationSeconds }];
-    const fast = { metadata, spec: { ...pod.spec, tolerations } } as unknown as ApiObject;
+    const fast = { metadata, spec: { ...(pod.spec as object), tolerations } } as unknown as ApiObject;
     const stored = { [replicationAnnotation]: JSON.stringify({ ...record, writer }) };
     const volume = {
       metadata: { name: 'replicated', uid: 'replicated', annotations: stored },
