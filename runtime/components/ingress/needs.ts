@@ -1,6 +1,5 @@
 /** The needs of the addon `ingress` on a machine. */
 import type { AddonNeeds } from '../../config/addons/needs.ts';
-import { installPaths } from '../../machine/install/paths.ts';
 import { standardPorts } from '../ingress-api/serving-nodes.ts';
 
 const visitors = {
@@ -28,7 +27,7 @@ export const needs = {
           [' -/efi', ''],
           [
             'ExecStart=/usr/sbin/haproxy',
-            `Environment=PATH=${installPaths.engine}/bin:/usr/sbin\nExecStart=/usr/bin/env haproxy`,
+            'Environment=PATH=/usr/lib/trivet/engine/bin:/usr/sbin\nExecStart=/usr/bin/env haproxy',
           ],
         ],
         // A restart would cut the connections of visitors.
