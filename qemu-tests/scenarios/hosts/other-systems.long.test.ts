@@ -17,14 +17,13 @@ t.test('Debian 11 is refused for its nft, and works without it', { ...hostOption
   await host.untilPage();
 });
 
-t.test('a package works with SELinux, also after the disk was relabelled', { ...hostOptions }, async (t) => {
+t.test('Debian’s SELinux policy is refused, and works when permissive', { ...hostOptions }, async (t) => {
   const host = await startHost(t, systems.selinux, [(await buildShop(t, 'x86_64')).run]);
   t.equal(await host.run('getenforce'), 'Enforcing\n');
-  await t.rejects(host.run('./*.run install'), { message: /ended with 1 .*setsebool -P allow_execmem on/ });
-  await host.run('setsebool -P allow_execmem on');
-  t.match(await host.run('./*.run install'), /is a member of shop/);
-  await host.untilPage();
-  await host.run('restorecon -RF /usr/local /etc');
-  await host.restart();
+  await t.rejects(host.run('./*.run install'), { message: /ended with 1 .*executable memory.*setenforce 0/ });
+  await t.rejects(host.run('setsebool allow_execmem on && ./*.run install'), {
+    message: /Debian’s policy.*setenforce 0.*Nothing was changed/s,
+  });
+  t.match(await host.run('setenforce 0 && ./*.run install'), /is a member of shop/);
   await host.untilPage();
 });

@@ -22,6 +22,8 @@ export interface MachineFacts {
   /** The size of the file system for `/var/lib/trivet`. */
   readonly diskBytes: number;
   readonly hasFirewalld: boolean;
+  /** Whether SELinux enforces the policy of Debian and Ubuntu. */
+  readonly enforcesDebianPolicy: boolean;
   readonly isRaspberryPi: boolean;
   /** The IPv4 ranges that the machine reaches without its default route. */
   readonly networks: readonly string[];
@@ -55,6 +57,9 @@ export function observeMachine(machine: Machine): MachineFacts {
     tunnel: observeTunnel(machine),
     diskBytes: measureDisk(machine),
     hasFirewalld: isFirewalldActive(machine),
+    enforcesDebianPolicy:
+      readTextIfPresent(machine.at('/sys/fs/selinux/enforce')) === '1' &&
+      /^SELINUXTYPE=default/m.test(readTextIfPresent(machine.at('/etc/selinux/config')) ?? ''),
     isRaspberryPi:
       readTextIfPresent(machine.at('/proc/device-tree/model'))?.startsWith('Raspberry Pi') ?? false,
     networks: machine.networks(),

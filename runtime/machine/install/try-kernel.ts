@@ -57,10 +57,8 @@ function runTrials(machine: Machine, inputs: TrialInputs, directory: string): Ke
   const ofLinks = failureOf(...inputs.ip, ...'link add one type veth peer name other'.split(' '));
   const ofTunnel = failureOf(...inputs.ip, ...'link add one type wireguard'.split(' '));
   const ofRules = failureOf(...inputs.nft, '-f', at('rules'));
-  // SELinux gives the program `mount` fewer rights than containerd has, unless it keeps the caller's context.
-  const mount = existsSync(machine.at('/sys/fs/selinux/enforce')) ? 'runcon "$(id -Z)" mount' : 'mount';
   // On some file systems, the mount succeeds, but is read-only.
-  const write = `${mount} -t overlay overlay -o "$1" "$2" && mkdir "$2/written"`;
+  const write = 'mount -t overlay overlay -o "$1" "$2" && mkdir "$2/written"';
   const ofLayers = failureOf('sh', '-c', write, 'sh', layers, at('merged'));
   const canReplace = inputs.hasUserspaceTunnel && existsSync(machine.at('/dev/net/tun'));
   const refusals = [

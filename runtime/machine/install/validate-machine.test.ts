@@ -29,6 +29,15 @@ t.test('a machine on which a node cannot run is refused, with the reason and the
       /systemd 241/,
     ],
     ['K3s', { answers: { 'systemctl show': { output: k3s } } }, [], /K3s .*k3s\.service.*k3s-uninstall\.sh/],
+    [
+      'SELinux on Debian',
+      {},
+      [
+        ['/sys/fs/selinux/enforce', '1'],
+        ['/etc/selinux/config', 'SELINUXTYPE=default\n'],
+      ],
+      /SELINUX=permissive/,
+    ],
     ['minikube', {}, [['/var/lib/minikube/kubeconfig', '']], /minikube delete/],
     ['kubeadm', {}, [['/etc/kubernetes/kubelet.conf', '']], /kubeadm reset/],
   ];

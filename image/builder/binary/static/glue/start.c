@@ -40,8 +40,8 @@ static void require_executable_memory(void) {
   void *page = mmap(NULL, 1, PROT_READ | PROT_WRITE | PROT_EXEC, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
   if (page != MAP_FAILED) munmap(page, 1);
   else if (errno == EACCES || errno == EPERM) {
-    fputs("trivet: This system forbids executable memory, which Trivet needs. With SELinux, allow it for unconfined "
-          "programs: \"setsebool -P allow_execmem on\" on Debian, or \"setsebool -P deny_execmem off\" on Fedora.\n",
+    fputs("trivet: This system forbids executable memory, which Trivet needs. If SELinux is the cause, run "
+          "\"setenforce 0\", and set SELINUX=permissive in /etc/selinux/config.\n",
           stderr);
     exit(1);
   }
