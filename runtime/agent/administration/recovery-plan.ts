@@ -54,6 +54,7 @@ export function planRecovery(observation: RecoveryObservation): RecoveryPlan {
       'This node becomes the only voter of a new cluster. If members of the old cluster come back, they set their data aside and join the new one. Switch them on one at a time, because a majority of the old voters would continue the old cluster.',
       'The new cluster applies the manifests of its image, even if that release was rolled back.',
       'The new cluster has a new CA, so kubeconfigs must be created again. Its enrolment is open: if you had closed it, repeat trivet nodes close.',
+      'Outside of a fleet, remote access through a relay ends until somebody on the site’s network sets it up again.',
       'Writes that were never confirmed to a client may take effect.',
       'Do this on one node only: otherwise there will be two clusters.',
       ...(knowsApiKeys

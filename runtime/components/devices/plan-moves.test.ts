@@ -1,7 +1,7 @@
 import t from 'tap';
 import { deviceObject, readDeviceObject } from '../../config/devices-schema.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { deviceProblems, findStranded, hasUnevenDevices, mayFollow } from './plan-moves.ts';
+import { deviceProblems, findStranded, findUnplaced, hasUnevenDevices, mayFollow } from './plan-moves.ts';
 
 const resource = 'devices.trivet/stick';
 const node = (name: string, count: number | null, { ready = 'True', spec = {} } = {}) =>
@@ -50,6 +50,13 @@ t.test('deviceProblems reports a missing device, an invalid one, and a pod that 
   t.same(codes([stick], [node('a', 0), node('b', 1, { ready: 'Unknown' })], []), ['DeviceMissing']);
   t.same(codes([stick], moved, findStranded([pod(null)], moved)), ['DeviceElsewhere']);
   t.same(codes([stick], moved, findStranded([pod('DaemonSet')], moved)), []);
+  const waiting = (message: string) => ({
+    ...pod('ReplicaSet', { nodeName: '' }),
+    status: { conditions: [{ reason: 'Unschedulable', message }] },
+  });
+  const ofVolume = waiting("2 node(s) didn't match PersistentVolume's node affinity");
+  t.same(codes([stick], moved, findUnplaced([ofVolume], moved)), ['DeviceElsewhere']);
+  t.same(findUnplaced([waiting('3 Insufficient memory')], moved), []);
   const unknown = { metadata: { name: 'trivet-device-stick' }, data: { serial: 'A', users: 'me' } };
   t.same(codes([readDeviceObject(unknown)], moved, []), ['DeviceInvalid']);
 });

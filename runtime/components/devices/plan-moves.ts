@@ -42,12 +42,27 @@ export function mayFollow({ pod }: StrandedPod, placement: ObservedPlacement): b
   return isReplaced(pod) && canMove(pod, { ...placement, nodes });
 }
 
+/** Returns the new pods whose volumes keep them away from the machine with their device. */
+export function findUnplaced(
+  pods: readonly ApiObject[],
+  nodes: readonly ApiObject[],
+): readonly StrandedPod[] {
+  return pods.filter(isActive).flatMap((pod) => {
+    const isRefused = listAt(pod, 'status', 'conditions').some(
+      (one) =>
+        stringAt(one, 'reason') === 'Unschedulable' && /PersistentVolume/.test(stringAt(one, 'message')),
+    );
+    const device = isRefused ? devicesOfPod(pod.spec).find((name) => holderOf(name, nodes)) : undefined;
+    return device === undefined ? [] : { pod, device, holder: holderOf(device, nodes)! };
+  });
+}
+
 export function deviceProblems(
   devices: readonly ReadDevice[],
   nodes: readonly ApiObject[],
   stranded: readonly StrandedPod[],
 ): readonly Problem[] {
-  const ofDevices = devices.flatMap(({ name, fault }) => {
+  const ofDevices = devices.flatMap(({ name, definition, fault }) => {
     if (fault !== null)
       return problemOf('DeviceInvalid', `Device ${name}`, {
         title: `The definition of the device ${name} is invalid: ${fault}.`,
@@ -56,19 +71,19 @@ export function deviceProblems(
     if (holderOf(name, nodes) !== undefined) return [];
     return problemOf('DeviceMissing', `Device ${name}`, {
       title: `The device ${name} is not plugged into any running machine.`,
-      advice: 'Plug it in, or compare its definition with the devices that are there.',
+      advice: `Plug it in, or compare its definition (${[definition?.usb, definition?.serial, definition?.path].flat().filter(Boolean).join(', ')}) with the devices that are there.`,
     });
   });
   const ofPods = stranded
     .filter(({ pod }) => controllerOf(pod)?.kind !== 'DaemonSet')
     .map(({ pod, device, holder }) => {
-      const node = stringAt(pod, 'spec', 'nodeName');
+      const node = stringAt(pod, 'spec', 'nodeName') || 'the machine with its PVC';
       const why = isReplaced(pod)
         ? 'A local PVC or its rules for nodes keep it there'
         : 'No workload would replace it';
       return problemOf('DeviceElsewhere', `Device ${device}`, {
         title: `The device ${device} is plugged into ${holder}, but the pod ${pod.metadata.namespace}/${pod.metadata.name} stays on ${node}.`,
-        advice: `${why}. Plug the device into ${node}, or move the pod's volume.`,
+        advice: `${why}. Plug the device into ${node}, or move the PVC with "trivet volumes move".`,
       });
     });
   return [...new Map([...ofDevices, ...ofPods].map((one) => [one.key, one])).values()];

@@ -10,7 +10,7 @@ import type { ComponentContext, RunningComponent } from '../component.ts';
 import { componentClient } from '../runner/rights.ts';
 import { deviceCalls } from './calls.ts';
 import type { SiteDevices } from './list-devices.ts';
-import { deviceProblems, findStranded, hasUnevenDevices, mayFollow } from './plan-moves.ts';
+import { deviceProblems, findStranded, findUnplaced, hasUnevenDevices, mayFollow } from './plan-moves.ts';
 
 declare module '../../admin/methods.ts' {
   interface AdminMethods {
@@ -42,7 +42,7 @@ export function start(context: ComponentContext): RunningComponent {
       return deviceProblems(
         defined.items.map(readDeviceObject),
         nodes,
-        findStranded(pods?.items ?? [], nodes),
+        [findStranded, findUnplaced].flatMap((find) => find(pods?.items ?? [], nodes)),
       );
     },
   };

@@ -200,7 +200,18 @@ t.test('changed variables leave those of the previous version alone', async (t) 
   t.notSame(await secretOf(1), await secretOf(2));
 });
 
-t.test('a device gets a name that only its service asks for, without privileges', async (t) => {
+t.test('a renamed service asks for the same device, and services of one file share it', async (t) => {
+  const sharesOf = async (...keys: string[]) => {
+    const services = keys.map((key) => `${key}: { image: a:1, devices: [/dev/ttyUSB0] }`);
+    const { find, pod } = await openCompose(t).render(`services: { ${services.join(', ')} }`);
+    const [name] = devicesOfContainer(listAt(pod(keys[0]!), 'containers')[0]);
+    return [name, find(`ConfigMap trivet-device-${name}`).data];
+  };
+  t.strictSame(await sharesOf('nut'), await sharesOf('ups'));
+  t.has((await sharesOf('nut', 'ups'))[1], { shares: '2' });
+});
+
+t.test('a device gets a name, and its service needs no privileges', async (t) => {
   const { find, pod, warnings } = await openCompose(t).render(`
 services:
   zigbee: { image: a:1, devices: ["/dev/serial/by-id/usb-stick:/dev/ttyUSB0:r"] }

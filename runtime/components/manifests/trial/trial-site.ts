@@ -65,7 +65,7 @@ export function openTrialSites(services: ComponentContext): TrialSites {
         return [
           ...nodes.filter(({ online }) => !online).map(({ name }) => name),
           ...problems
-            .filter(({ isOfUplink, isHealth }) => isOfUplink && !isHealth)
+            .filter(({ code, isOfUplink, isHealth }) => (isOfUplink && !isHealth) || code === 'DeviceMissing')
             .map(({ subject }) => subject),
         ];
       },

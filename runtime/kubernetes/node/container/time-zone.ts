@@ -16,14 +16,16 @@ export function zoneFileOf(zone: string): string | null {
  */
 export function withTimeZone(config: Config, zone: string | undefined, findFile = zoneFileOf): Config {
   const { envs = [], mounts = [] } = config;
-  const hostPath = zone === undefined ? null : findFile(zone);
+  const own = envs.find(({ key }) => key === 'TZ');
+  const name = own?.value ?? zone ?? '';
+  const hostPath = zone !== undefined && /^[A-Z][\w+-]*(\/[A-Z][\w+-]*)*$/.test(name) ? findFile(name) : null;
   const isMounted = (file: string): boolean =>
     mounts.some(({ containerPath }) => `${file}/`.startsWith((containerPath ?? '').replace(/\/?$/, '/')));
-  if (hostPath === null || envs.some(({ key }) => key === 'TZ')) return config;
-  const containerPath = `/usr/share/zoneinfo/${zone}`;
+  if (hostPath === null) return config;
+  const containerPath = `/usr/share/zoneinfo/${name}`;
   return {
     ...config,
-    envs: [...envs, { key: 'TZ', value: zone! }],
+    envs: own ? envs : [...envs, { key: 'TZ', value: name }],
     mounts: isMounted(containerPath) ? mounts : [...mounts, { containerPath, hostPath, readonly: true }],
   };
 }

@@ -46,6 +46,10 @@ export class Conversion {
     this.#warn(this.#describe(at, text));
   }
 
+  has(kind: string, name: string): boolean {
+    return this.#origins.has(`${kind} ${name}`);
+  }
+
   /** Adds an object, whose faults are reported at the key that it comes from. */
   add(at: KeyPath, apiVersion: string, kind: string, { name, ...metadata }: Metadata, fields: object): void {
     const title = `${kind} ${name}`;

@@ -1,4 +1,4 @@
-/** Turns the `devices` of a service into devices with names, which only this service asks for. Pure. */
+/** Turns the `devices` of a service into devices with names. Pure. */
 import { posix } from 'node:path';
 import {
   deviceObject,
@@ -6,28 +6,38 @@ import {
   devicesSchema,
 } from '../../../../../runtime/config/devices-schema.ts';
 import type { Conversion } from './conversion.ts';
-import { objectName, shortHash } from './names.ts';
+import { shortHash } from './names.ts';
 import type { Member } from './pod-groups.ts';
 
+type Device = NonNullable<Member['service']['devices']>[number];
+
+const isReadOnly = ({ permissions }: Device) => typeof permissions === 'string' && !permissions.includes('w');
+const identityOf = (device: Device) => `${device.source} ${device.target} ${isReadOnly(device)}`;
+
 /** Returns the container's limits. */
-export function addDevices(conversion: Conversion, { key, at, service }: Member): Record<string, number> {
+export function addDevices(conversion: Conversion, { at, service }: Member): Record<string, number> {
   const { namespace } = conversion.site;
   const limits: Record<string, number> = {};
-  for (const [index, { source, target, permissions }] of (service.devices ?? []).entries()) {
+  for (const [index, device] of (service.devices ?? []).entries()) {
+    const { source, target } = device;
     const place = [...at, 'devices', index];
     const hint = posix
-      .basename(target)
+      .basename(source)
       .toLowerCase()
       .replace(/[^a-z0-9]/g, '')
-      .slice(0, 16);
-    const name = `${objectName(key).slice(0, 32)}-${hint}-${shortHash(`${namespace} ${key} ${target}`)}`;
-    const shares = service.deploy?.replicas ?? service.scale ?? 1;
+      .slice(-24);
+    // Without the service's name, so that a renamed service cannot open a line beside its predecessor.
+    const name = `compose-${hint}-${shortHash(`${namespace} ${identityOf(device)}`)}`;
+    const users = Object.entries(conversion.project.services).filter(([, { devices = [] }]) =>
+      devices.some((one) => identityOf(one) === identityOf(device)),
+    );
+    const shares = users.reduce((sum, [, one]) => sum + (one.deploy?.replicas ?? one.scale ?? 1), 0);
     const definition = {
       path: source,
       as: source === target ? undefined : target,
       namespaces: [namespace],
       shares: shares > 1 ? shares : undefined,
-      readOnly: typeof permissions === 'string' && !permissions.includes('w') ? true : undefined,
+      readOnly: isReadOnly(device) || undefined,
     };
     if (!devicesSchema.safeParse({ [name]: definition }).success)
       conversion.refuse(place, 'write two paths below /dev, such as /dev/serial/by-id/usb-…:/dev/ttyUSB0.');
@@ -37,7 +47,7 @@ export function addDevices(conversion: Conversion, { key, at, service }: Member)
         'a disk cannot be passed on alone. Use a volume, or set "privileged: true" instead.',
       );
     const { apiVersion, kind, metadata, data } = deviceObject(name, definition);
-    conversion.add(place, apiVersion, kind, metadata, { data });
+    if (!conversion.has(kind, metadata.name)) conversion.add(place, apiVersion, kind, metadata, { data });
     limits[deviceResourcePrefix + name] = 1;
   }
   return limits;

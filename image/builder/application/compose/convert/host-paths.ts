@@ -17,7 +17,10 @@ const others: readonly (readonly [RegExp, HostPath])[] = [
   ],
   [
     /^\/(etc\/(localtime|timezone)$|usr\/share\/zoneinfo)/,
-    { kind: 'leftOut', text: 'is left out. Set node.timeZone in the recipe, or the variable TZ.' },
+    {
+      kind: 'leftOut',
+      text: 'is left out. Containers get their time zone from node.timeZone in the recipe.',
+    },
   ],
   [
     /^(\/var)?\/run\/dbus(\/|$)/,
