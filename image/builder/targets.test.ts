@@ -19,7 +19,11 @@ t.test('every target adds kernel modules to the common ones, for each of its arc
 t.test('every architecture has a target, and every target has tty0 and a serial console', async (t) => {
   for (const name of architectureNames) {
     const architecture = architectureOf(name);
-    const targets = targetNames.map(targetOf).filter((target) => target.architectures.includes(name));
+    // A package leaves the consoles to its host.
+    const targets = targetNames
+      .filter((one) => one !== 'linux')
+      .map(targetOf)
+      .filter((target) => target.architectures.includes(name));
     t.ok(targets.length > 0, name);
     for (const target of targets) {
       const consoles = target.consoles(architecture).map((one) => one.split(',')[0]);

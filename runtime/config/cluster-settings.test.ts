@@ -42,6 +42,7 @@ t.test('settableFields contains only fields of the configuration', async (t) => 
     'node.addQuotas',
     'node.syslog',
     'node.disks',
+    'node.timeZone',
     'node.maxPods',
     'node.allowedSysctls',
     'node.proxyHealthAddress',

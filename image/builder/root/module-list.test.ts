@@ -60,7 +60,8 @@ t.test(
 t.test(
   'readModuleList includes modules for the root, disks, watchdog and network of every target',
   async (t) => {
-    for (const target of targetNames.map(targetOf)) {
+    // A package runs on the kernel of its host.
+    for (const target of targetNames.filter((name) => name !== 'linux').map(targetOf)) {
       for (const architecture of target.architectures.map(architectureOf)) {
         const where = `${target.name}/${architecture.name}`;
         const { names, stages } = await readModuleList({ target, architecture }, []);

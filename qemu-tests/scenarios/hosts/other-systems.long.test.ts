@@ -24,6 +24,8 @@ t.test('Debian’s SELinux policy is refused, and works when permissive', { ...h
   await t.rejects(host.run('setsebool allow_execmem on && ./*.run install'), {
     message: /Debian’s policy.*setenforce 0.*Nothing was changed/s,
   });
-  t.match(await host.run('setenforce 0 && ./*.run install'), /is a member of shop/);
+  // The policy has kept this minimal system from getting an address.
+  await host.run('setenforce 0 && systemctl restart systemd-networkd');
+  t.match(await host.run('./*.run install'), /is a member of shop/);
   await host.untilPage();
 });

@@ -61,7 +61,10 @@ if (process.argv[2] !== inside) {
     });
     await until('the pod answers', () => answers > 0);
     answers = 0;
-    await t.rejects(resolver.resolve4('printer.local'), { code: 'ESERVFAIL' });
+    // A resolver shortens its time limit after a few quick answers.
+    const patient = new Resolver({ timeout: 5_000, tries: 1 });
+    patient.setServers(resolver.getServers());
+    await t.rejects(patient.resolve4('printer.local'), { code: 'ESERVFAIL' });
     t.ok(answers > 0, 'the pod has answered during the lookup');
   });
 }
