@@ -33,5 +33,12 @@ function cellsOf({ name, unit, ours, theirs }: ComparedRow): readonly string[] {
   const both = (field: keyof Figures, digits: number): string =>
     [ours[field], theirs[field]].flatMap((value) => value?.toFixed(digits) ?? []).join(' / ');
   const use = [both('processorMilliseconds', 2), both('switches', 1)];
-  return [name, figure(ours), figure(theirs), unit, Number.isFinite(factor) ? factor.toFixed(2) : '-', ...use];
+  return [
+    name,
+    figure(ours),
+    figure(theirs),
+    unit,
+    Number.isFinite(factor) ? factor.toFixed(2) : '-',
+    ...use,
+  ];
 }
