@@ -89,7 +89,8 @@ t.test('ufw lets pods pass, and keeps all else closed', options, async (t) => {
   run('ufw deny from 192.168.77.9');
   updateFirewall(host, withRefusedPort, 'all');
   t.same(await reachable(site), ['', '7443'], 'a later refusal holds too');
-  run('ufw delete deny from 192.168.77.9; ufw default reject routed');
+  run('ufw delete deny from 192.168.77.9; ufw default reject routed; ufw deny from 2001:db8::9');
+  updateFirewall(host, withRefusedPort, 'all');
   await site.untilOpen();
 
   const commands: string[] = [];
@@ -104,7 +105,7 @@ t.test('ufw lets pods pass, and keeps all else closed', options, async (t) => {
     ['ufw show added'],
     'a repetition changes nothing',
   );
-  run('ufw reload');
+  run('ufw delete deny from 2001:db8::9; ufw reload');
   await site.untilOpen();
   updateFirewall(host, { ...needs, tcpPorts: [9000] }, 'all');
   t.same(await reachable(site), ['9000', '9000']);

@@ -19,11 +19,10 @@ export function isUfwActive(machine: Machine): boolean {
 export function updateUfw(machine: Machine, entries: Entries): void {
   const ufw = (rule: string, ...more: string[]) =>
     requireSuccess(machine, 'ufw', [...rule.split(' '), ...more]);
-  const shown = ufw('show added');
-  const own = [...shown.matchAll(new RegExp(`^ufw (.*) comment '${comment}'$`, 'gm'))];
-  const added = own.map(([, rule = '']) => rule);
-  const lastRefusalAt = [...shown.matchAll(/^ufw (route )?(deny|reject|limit) /gm)].at(-1)?.index ?? -1;
-  const wellPlaced = own.filter(({ index }) => index > lastRefusalAt).map(([, rule = '']) => rule);
+  const added = [...ufw('show added').matchAll(new RegExp(`^ufw (.*) comment '${comment}'$`, 'gm'))].map(
+    ([, rule = '']) => rule,
+  );
+  const wellPlaced = hidesRefusal(machine) ? [] : added;
   const file = machine.at(profileFile);
   const profile = profileOf(entries);
   const isProfileNew = profile !== readTextIfPresent(file);
@@ -41,6 +40,15 @@ export function updateUfw(machine: Machine, entries: Entries): void {
     writeFileDurably(file, profile, 0o644);
   }
   for (const rule of wanted) if (!kept.includes(rule)) ufw(rule, 'comment', comment);
+}
+
+/** Reads ufw's file of each family, because `ufw show added` always lists the rules for IPv6 last. */
+function hidesRefusal(machine: Machine): boolean {
+  const mark = `comment=${Buffer.from(comment).toString('hex')}\n`;
+  return ['user.rules', 'user6.rules'].some((name) => {
+    const [, ...later] = (readTextIfPresent(machine.at(`/etc/ufw/${name}`)) ?? '').split(mark);
+    return later.some((text) => /^### tuple ### (route:)?(deny|reject|limit)/m.test(text));
+  });
 }
 
 /**
