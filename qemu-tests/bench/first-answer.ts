@@ -5,24 +5,25 @@ import { Lab } from '../../image/local/qemu/lab/lab.ts';
 import { waitUntil } from '../../image/local/qemu/lab/wait.ts';
 import { openImage } from '../../image/local/qemu/machine/image.ts';
 import { requestPage } from '../../runtime/testing/page-load.ts';
-import { readWords, runCommand } from '../long-command.ts';
+import { readNumber, readWords, runCommand } from '../long-command.ts';
 import { buildRecipe, trivet } from '../trivet-command.ts';
 
 const help = `npm run bench -- first-answer [options]
 
   --checkout DIR   afterwards, measure the image of another version of Trivet, from 0.4.0 on
+  --cpus N         CPUs of the machine (default: 2)
   --log            print the machine's log after each start
 `;
 /** By then, the machine has finished its start, and has saved what it needs for the next one. */
 const restMilliseconds = 20_000;
 
-async function measure(checkout: string, withLog: boolean): Promise<void> {
+async function measure(checkout: string, cpus: number, withLog: boolean): Promise<void> {
   const recipe = path.join(import.meta.dirname, 'first-answer.yaml');
   const image = await buildRecipe(recipe, { checkout, outputDirectory: 'out/first-answer', quiet: true });
   const lab = Lab.open({ image: openImage(image) });
   try {
     const { pagePort: port } = (await lab.addGateway(1)).forwards[0]!;
-    const machine = await lab.addMachine();
+    const machine = await lab.addMachine({ extraArguments: ['-smp', String(cpus)] });
     for (const start of ['first start', 'after a power cut']) {
       const startedAt = performance.now();
       await machine.powerOn();
@@ -45,10 +46,11 @@ async function measure(checkout: string, withLog: boolean): Promise<void> {
 runCommand('bench first-answer', async () => {
   const { checkout, ...flags } = readWords(process.argv.slice(2), {
     checkout: { type: 'string' },
+    cpus: { type: 'string', default: '2' },
     log: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
   });
   if (flags.help) return void process.stdout.write(help);
   for (const one of checkout === undefined ? ['.'] : ['.', checkout])
-    await measure(path.resolve(one), flags.log);
+    await measure(path.resolve(one), readNumber('cpus', flags.cpus, 1, 16), flags.log);
 });

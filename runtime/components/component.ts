@@ -48,6 +48,8 @@ export interface Component {
 export interface ComponentModule {
   /** The requests that it may send to the API (`runner/rights.ts`). Default: all. */
   readonly rights?: (config: LiveConfig) => AddonRights;
+  /** Imports the further code that `start` will need, while the node still waits for its cluster. */
+  readonly preload?: (config: LiveConfig) => Promise<void>;
   /** Called on every node, also without a quorum. All work must end when `context.signal` aborts. */
   readonly start: (context: ComponentContext) => RunningComponent | Promise<RunningComponent>;
   /**

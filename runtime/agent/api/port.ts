@@ -31,6 +31,7 @@ import { AuditSyslog } from './audit/audit-syslog.ts';
 import { ApiCertificate } from './certificate.ts';
 import { MetricsPort } from './metrics-port.ts';
 import type { NodeComponents } from './node-components.ts';
+import { preloadCode } from './preload.ts';
 import { endingServing } from './release/ending-serving.ts';
 import { followRelease } from './release/follow-release.ts';
 import { findRevoked, type TrustState } from './revocations.ts';
@@ -48,8 +49,6 @@ const sendAwayMilliseconds = 5_000;
 const closingMilliseconds = 2_000;
 /** A request waits at most this long until the service has started. */
 const startLimitMilliseconds = 10_000;
-/** Without a quorum, a node that has never known the cluster's release starts with the oldest. */
-const releaseMilliseconds = 3_000;
 
 /** The time since the process began. The agent loads this file with the rest of its code, when it starts. */
 const loadMilliseconds = monotonicNow();
@@ -145,6 +144,7 @@ export class ApiPort {
       void this.#metricsPort.update();
       if (cluster.serving.obstacle !== null) this.#listener.whenOpen((listener) => listener.sendAway());
     }, sendAwayMilliseconds);
+    if (config.api.enabled) void preloadCode(this.#config, this.#closed.signal);
   }
 
   /**
@@ -273,6 +273,7 @@ export class ApiPort {
     if (this.#isClosed) throw new Error('the agent is stopping');
     const releaseKnown = followRelease({
       store: this.#store,
+      serving: this.#cluster.serving,
       dataDirectory: this.#config.dataDirectory,
       log: this.#log,
       signal: this.#closed.signal,
@@ -293,7 +294,7 @@ export class ApiPort {
       () => this.#metricsPort.port,
     );
     this.#components = started;
-    const [first] = await Promise.all([this.#keys.promise, within(releaseMilliseconds, releaseKnown)]);
+    const [first] = await Promise.all([this.#keys.promise, releaseKnown]);
     if (this.#isClosed) throw new Error('the agent is stopping');
     const open = (): ApiService => {
       const ending = new AbortController();

@@ -39,6 +39,12 @@ export interface Containers extends RunningComponent {
   readonly problem: () => string;
 }
 
+export async function preload(config: LiveConfig): Promise<void> {
+  if (whyNot(config) !== null) return;
+  await import('../../kubernetes/node/start-node.ts');
+  await import('@grpc/grpc-js');
+}
+
 export async function start(context: ComponentContext): Promise<Containers> {
   const { config, log } = context;
   const why = whyNot(config());

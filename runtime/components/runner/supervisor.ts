@@ -6,6 +6,7 @@ import { pause } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { headed, problemOf } from '../../base/problems/problem.ts';
+import type { LiveConfig } from '../../config/live-config.ts';
 import type { Component, NodeServices, RunningComponent, StopReason } from '../component.ts';
 import { FaultScope } from './fault-scope.ts';
 import { Latest } from './latest.ts';
@@ -56,14 +57,11 @@ export class Supervisor {
 
   /** Whether this node is a witness, and leaves the component to the others. */
   get isLeftToOthers(): boolean {
-    const { isEnabled, runsOnWitness = isEnabled === undefined } = this.component;
-    return !runsOnWitness && this.#options.config().node.witness === true;
+    return isLeftToOthers(this.#options.config(), this.component);
   }
 
   get isEnabled(): boolean {
-    return (
-      !this.#isClosed && !this.isLeftToOthers && (this.component.isEnabled?.(this.#options.config()) ?? true)
-    );
+    return !this.#isClosed && isEnabledBy(this.#options.config(), this.component);
   }
 
   get hasStopped(): boolean {
@@ -186,4 +184,13 @@ export class Supervisor {
 
 function stackOf(error: unknown): string {
   return (error instanceof Error && error.stack) || String(error);
+}
+
+export function isEnabledBy(config: LiveConfig, component: Component): boolean {
+  return !isLeftToOthers(config, component) && (component.isEnabled?.(config) ?? true);
+}
+
+function isLeftToOthers({ node }: LiveConfig, component: Component): boolean {
+  const { isEnabled, runsOnWitness = isEnabled === undefined } = component;
+  return !runsOnWitness && node.witness === true;
 }

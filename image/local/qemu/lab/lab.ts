@@ -30,7 +30,14 @@ export interface LabOptions {
 export interface AddMachineOptions
   extends Pick<
     MachineOptions,
-    'keepsDisk' | 'endsAtRestart' | 'hasHotPlugSlot' | 'tpmDirectory' | 'diskBus' | 'secureBoot' | 'hasBios'
+    | 'extraArguments'
+    | 'keepsDisk'
+    | 'endsAtRestart'
+    | 'hasHotPlugSlot'
+    | 'tpmDirectory'
+    | 'diskBus'
+    | 'secureBoot'
+    | 'hasBios'
   > {
   /** The machine boots this image instead of the lab's. */
   readonly image?: BootImage;

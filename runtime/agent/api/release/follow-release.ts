@@ -6,12 +6,19 @@ import { newestRelease, oldestRelease, type Release, releases } from '../../../b
 import type { Log } from '../../../base/logging/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { releaseIn, releaseKey } from '../../../cluster/release/release-record.ts';
+import type { Serving } from '../../../datastore/etcd/serving-condition.ts';
 import type { Store, WatchBatch } from '../../../datastore/store.ts';
 
 const retryMilliseconds = 100;
+/**
+ * Without a quorum, a node that has never known the cluster's release starts with the oldest after this many
+ * pauses. A time limit would pass while a slow machine is busy, which would then start its API twice.
+ */
+const patiencePauses = 30;
 
 interface Options {
   readonly store: Store;
+  readonly serving: Pick<Serving, 'obstacle'>;
   readonly dataDirectory: string;
   readonly log: Log;
   readonly signal: AbortSignal;
@@ -19,13 +26,13 @@ interface Options {
   readonly onRelease: (release: Release) => void;
 }
 
-/** Resolves when the release is known, from the disk or from the cluster. */
-export function followRelease({ store, dataDirectory, log, signal, onRelease }: Options): Promise<void> {
+/** Resolves when the release is known, from the disk or from the cluster, or when no quorum can tell it. */
+export function followRelease(options: Options): Promise<void> {
+  const { store, serving, dataDirectory, log, signal, onRelease } = options;
   const file = path.join(dataDirectory, 'kubernetes-release');
   const known = Promise.withResolvers<void>();
   let saved = releases.find((one) => one === readTextIfPresent(file));
   onRelease(saved ?? oldestRelease);
-  if (saved !== undefined) known.resolve();
   const take = (text: string): void => {
     // If the cluster's release is a later one, the leader refuses this node's writes.
     const release = releases.find((one) => one === text) ?? newestRelease;
@@ -58,6 +65,13 @@ export function followRelease({ store, dataDirectory, log, signal, onRelease }: 
       await pause(realClock, retryMilliseconds, signal);
     }
   };
+  const waitForQuorum = async (): Promise<void> => {
+    for (let left = patiencePauses; left > 0 && saved === undefined && !signal.aborted; ) {
+      await pause(realClock, retryMilliseconds, signal);
+      if (serving.obstacle !== null) left -= 1;
+    }
+  };
   void follow();
+  void waitForQuorum().then(known.resolve);
   return known.promise;
 }

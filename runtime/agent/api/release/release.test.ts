@@ -1,6 +1,8 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import t from 'tap';
 import { createLog } from '../../../base/logging/log.ts';
 import { releaseKey } from '../../../cluster/release/release-record.ts';
+import type { Store } from '../../../datastore/store.ts';
 import { openSoloStore } from '../../../datastore/testing/solo-store.ts';
 import { until } from '../../../testing/until.ts';
 import { fencedTransact } from './fenced-store.ts';
@@ -17,6 +19,7 @@ t.test('a server of 1.32 cannot write after the switch, and its node remembers t
   const seen: string[] = [];
   const options = {
     store,
+    serving: { obstacle: null },
     dataDirectory,
     log: createLog(() => {}),
     signal: stopping.signal,
@@ -36,4 +39,16 @@ t.test('a server of 1.32 cannot write after the switch, and its node remembers t
   seen.length = 0;
   await followRelease(options);
   t.strictSame(seen, ['1.36'], 'without the store');
+});
+
+t.test('a new node waits for a slow answer about the release, but not for a missing quorum', async (t) => {
+  const stopping = new AbortController();
+  t.teardown(() => stopping.abort());
+  const store = { range: () => new Promise(() => {}) } as unknown as Store;
+  const common = { store, dataDirectory: t.testdir(), log: createLog(() => {}), signal: stopping.signal };
+  const follow = (obstacle: string | null) =>
+    followRelease({ ...common, serving: { obstacle }, onRelease: () => {} }).then(() => obstacle);
+  const [slow, cutOff] = [follow(null), follow('no quorum')];
+  t.equal(await cutOff, 'no quorum');
+  t.equal(await Promise.race([slow, sleep(500, 'waits')]), 'waits');
 });
