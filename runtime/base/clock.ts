@@ -1,5 +1,7 @@
 /** The clock of the controllers. Tests replace it with a clock that they advance themselves. */
+
 import { clearTimeout, dateNow, monotonicNow, setTimeout } from './host/time.ts';
+import { recentResults } from './recent-results.ts';
 
 /** Measures durations, but does not know the date. */
 export interface MonotonicClock {
@@ -49,8 +51,13 @@ export function pause(clock: MonotonicClock, milliseconds: number, signal: Abort
 
 /** Formats a Unix time as `metav1.Time`. */
 export function timeOf(milliseconds: number): string {
-  return `${new Date(milliseconds).toISOString().slice(0, 19)}Z`;
+  return textOfSecond(Math.floor(milliseconds / 1000));
 }
+
+const textOfSecond = recentResults(
+  8,
+  (second: number) => `${new Date(second * 1000).toISOString().slice(0, 19)}Z`,
+);
 
 /** Formats a Unix time as `metav1.MicroTime`. */
 export function microTimeOf(milliseconds: number): string {

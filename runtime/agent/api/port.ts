@@ -67,6 +67,8 @@ export class ApiPort {
   readonly #ranges = Promise.withResolvers<ClusterRanges>();
   #latestRanges: ClusterRanges | null = null;
   #service: Promise<ApiService> | null = null;
+  /** A value of `#service` that has resolved. Requests need no timer to wait for it. */
+  #loaded: Promise<ApiService> | null = null;
   #running: ApiService | null = null;
   #members: FollowedMembers | null = null;
   #components: NodeComponents | null = null;
@@ -250,7 +252,9 @@ export class ApiPort {
    * time to get the keys.
    */
   async #handle(request: HttpRequest, handler: 'handle' | 'handleMetricsPort'): Promise<HttpAnswer> {
-    const service = await within(startLimitMilliseconds, this.#load());
+    const loading = this.#load();
+    const service = await (loading === this.#loaded ? loading : within(startLimitMilliseconds, loading));
+    if (service !== null) this.#loaded = loading;
     if (service !== null) return await service[handler](request);
     const text =
       'This node does not know the keys and addresses of the Kubernetes API yet: try again, or ask another node.\n';

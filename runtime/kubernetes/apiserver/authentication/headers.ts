@@ -20,17 +20,16 @@ export function toHeaderText(text: string): string {
 }
 
 function isAscii(text: string): boolean {
-  return !/[^\0-\x7f]/.test(text);
+  return Buffer.byteLength(text) === text.length;
 }
 
 /** @param raw alternating names and values, like `rawHeaders` of HTTP/1.1 and HTTP/2 */
 export function readHeaders(raw: readonly string[]): Headers {
-  const headers = new Map<string, string[]>();
+  const headers: Record<string, string[]> = Object.create(null);
   for (let at = 0; at + 1 < raw.length; at += 2) {
     const name = (raw[at] as string).toLowerCase();
-    const values = headers.get(name) ?? [];
-    values.push(fromHeaderText(raw[at + 1] as string));
-    headers.set(name, values);
+    headers[name] ??= [];
+    headers[name].push(fromHeaderText(raw[at + 1] as string));
   }
-  return Object.fromEntries(headers);
+  return headers;
 }

@@ -22,7 +22,7 @@ export function cachedTokens(authenticator: TokenAuthenticator, secret: Buffer):
   const salt = secret.toString('base64');
   return async (token, audiences, nowMilliseconds) => {
     // An HMAC would take a sixth of a request's time, and these hashes never leave the process.
-    const key = hash('sha256', salt + JSON.stringify([token, audiences]), 'base64');
+    const key = hash('sha256', salt + JSON.stringify(audiences) + token, 'base64');
     const cached = cache.get(key);
     if (cached !== undefined && nowMilliseconds < cached.untilMilliseconds) return cached.verdict;
     const already = running.get(key);

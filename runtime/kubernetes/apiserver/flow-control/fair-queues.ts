@@ -4,7 +4,8 @@
  * long each request runs. (k8s.io/apiserver/pkg/util/flowcontrol/fairqueuing/queueset, simplified) Pure,
  * except for its own state.
  */
-import { dealHand } from './shuffle-shard.ts';
+import { recentResults } from '../../../base/recent-results.ts';
+import { dealHand, recentFlows } from './shuffle-shard.ts';
 
 export interface QueueShape {
   readonly queues: number;
@@ -60,6 +61,9 @@ export function createFairQueues({ queues: count, handSize, lengthLimit }: Queue
     { length: count },
     (_, index): Queue => ({ index, waiting: [], used: 0, seatsRunning: 0 }),
   );
+  const handOf = recentResults(recentFlows, (hash: bigint) =>
+    dealHand(hash, count, handSize).map((index) => queues[index] as Queue),
+  );
   const busy = new Set<Queue>();
   // The highest `used` that a queue had when a request was taken from it.
   let virtualNow = 0;
@@ -78,8 +82,7 @@ export function createFairQueues({ queues: count, handSize, lengthLimit }: Queue
     add: (hash, waiting) => {
       const load = (queue: Queue): number =>
         queue.seatsRunning + queue.waiting.reduce((sum, { seats }) => sum + seats, 0);
-      const hand = dealHand(hash, count, handSize).map((index) => queues[index] as Queue);
-      const queue = hand.reduce((best, one) => (load(one) < load(best) ? one : best));
+      const queue = handOf(hash).reduce((best, one) => (load(one) < load(best) ? one : best));
       if (queue.waiting.length >= lengthLimit) return null;
       // Reset the totals of all queues if no other request waits or runs.
       if (busy.size === 0 && queues.every(({ seatsRunning }) => seatsRunning === 0)) {

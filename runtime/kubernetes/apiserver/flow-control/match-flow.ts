@@ -3,6 +3,7 @@
  * the namespace). (k8s.io/apiserver/pkg/util/flowcontrol/rule.go) Pure.
  */
 
+import { oncePerObject } from '../../../base/once-per-object.ts';
 import type {
   FlowSchema,
   NonResourcePolicyRule,
@@ -36,7 +37,7 @@ export function sortSchemas(schemas: readonly FlowSchema[]): readonly FlowSchema
  * @returns null if no schema matches
  */
 export function flowOf(schemas: readonly FlowSchema[], user: UserInfo, info: RequestInfo): Flow | null {
-  const schema = schemas.find(({ spec }) => spec?.rules?.some((rule) => matchesRule(rule, user, info)));
+  const schema = rulesOf(schemas)(user).find(({ rule }) => covers(rule, info))?.schema;
   if (schema === undefined) return null;
   const level = schema.spec?.priorityLevelConfiguration?.name ?? '';
   return { schema, level, distinguisher: distinguisherOf(schema, user, info) };
@@ -53,8 +54,15 @@ function distinguisherOf({ spec }: FlowSchema, user: UserInfo, info: RequestInfo
   }
 }
 
-function matchesRule(rule: PolicyRulesWithSubjects, user: UserInfo, info: RequestInfo): boolean {
-  if (!rule.subjects?.some((subject) => isSubject(subject, user))) return false;
+/** The rules that name a user, in the order of their schemas. A client's requests share one `UserInfo`. */
+const rulesOf = oncePerObject((schemas: readonly FlowSchema[]) => {
+  const all = schemas.flatMap((schema) => schema.spec?.rules?.map((rule) => ({ schema, rule })) ?? []);
+  return oncePerObject((user: UserInfo) =>
+    all.filter(({ rule }) => rule.subjects?.some((subject) => isSubject(subject, user))),
+  );
+});
+
+function covers(rule: PolicyRulesWithSubjects, info: RequestInfo): boolean {
   if (info.kind === 'resource') return rule.resourceRules?.some((one) => coversResource(one, info)) === true;
   return rule.nonResourceRules?.some((one) => coversPath(one, info.verb, info.path)) === true;
 }
@@ -93,7 +101,7 @@ function coversResource(rule: ResourcePolicyRule, info: ResourceRequest): boolea
 }
 
 function coversPath(rule: NonResourcePolicyRule, verb: string, path: string): boolean {
-  const covers = (pattern: string): boolean =>
+  const matches = (pattern: string): boolean =>
     pattern === '*' || pattern === path || (pattern.endsWith('/*') && path.startsWith(pattern.slice(0, -1)));
-  return has(rule.verbs, verb) && rule.nonResourceURLs?.some(covers) === true;
+  return has(rule.verbs, verb) && rule.nonResourceURLs?.some(matches) === true;
 }

@@ -3,10 +3,21 @@
  * other flows still have a queue that is not full. (k8s.io/apiserver/pkg/util/shufflesharding) Pure.
  */
 
-/** 64-bit FNV-1a of the schema and the distinguisher, with its bits mixed. */
+import { recentResults } from '../../../base/recent-results.ts';
+
+/** Arithmetic with 64 bits is slow, so the results for this many flows are kept. */
+export const recentFlows = 256;
+
 export function hashFlow(schema: string, distinguisher: string): bigint {
+  return recentHash(`${schema}\u0000${distinguisher}`);
+}
+
+const recentHash = recentResults(recentFlows, hashText);
+
+/** 64-bit FNV-1a, with its bits mixed. */
+function hashText(text: string): bigint {
   let hash = 0xcbf29ce484222325n;
-  for (const byte of Buffer.from(`${schema}\u0000${distinguisher}`)) {
+  for (const byte of Buffer.from(text)) {
     hash = BigInt.asUintN(64, (hash ^ BigInt(byte)) * 0x100000001b3n);
   }
   // For short names, the low bits of FNV hashes are similar, so mix the bits.

@@ -46,6 +46,8 @@ function childOf(set: MutableSet, element: Element): MutableSet {
 }
 
 export function union(a: FieldSet, b: FieldSet): FieldSet {
+  if (isEmptySet(a)) return b;
+  if (isEmptySet(b)) return a;
   const children = new Map(a.children);
   for (const [element, set] of b.children) {
     const own = children.get(element);
@@ -67,6 +69,7 @@ export function intersection(a: FieldSet, b: FieldSet): FieldSet {
 
 /** The paths that are only in the first set. */
 export function difference(a: FieldSet, b: FieldSet): FieldSet {
+  if (isEmptySet(a) || isEmptySet(b)) return a;
   return {
     members: keep(a.members, (element) => !b.members.has(element)),
     children: mapChildren(a, (set, element) => {
@@ -78,6 +81,7 @@ export function difference(a: FieldSet, b: FieldSet): FieldSet {
 
 /** The paths of `a`, without those that are in `b` or below a path in `b`. */
 export function differenceWithBelow(a: FieldSet, b: FieldSet): FieldSet {
+  if (isEmptySet(a) || isEmptySet(b)) return a;
   return {
     members: keep(a.members, (element) => !b.members.has(element)),
     children: mapChildren(a, (set, element) => {
@@ -104,15 +108,21 @@ export function intersectionWithBelow(a: FieldSet, b: FieldSet): FieldSet {
 }
 
 function keep(members: ReadonlySet<Element>, isKept: (element: Element) => boolean): ReadonlySet<Element> {
-  return new Set([...members].filter(isKept));
+  const kept = new Set<Element>();
+  for (const element of members) if (isKept(element)) kept.add(element);
+  return kept;
 }
 
 function mapChildren(
   set: FieldSet,
   change: (child: FieldSet, element: Element) => FieldSet,
 ): ReadonlyMap<Element, FieldSet> {
-  const changed = [...set.children].map(([element, child]) => [element, change(child, element)] as const);
-  return new Map(changed.filter(([, child]) => !isEmptySet(child)));
+  const children = new Map<Element, FieldSet>();
+  for (const [element, child] of set.children) {
+    const changed = change(child, element);
+    if (!isEmptySet(changed)) children.set(element, changed);
+  }
+  return children;
 }
 
 export function isSameSet(a: FieldSet, b: FieldSet): boolean {

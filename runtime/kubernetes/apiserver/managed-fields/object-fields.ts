@@ -77,11 +77,14 @@ function compareAs(shape: ReturnType<typeof resolve>, pair: Pair, path: Path, fo
     return true;
   }
   if (shape.kind === 'map') {
-    const [left, right] = [new Map(entriesOf(before)), new Map(entriesOf(after))];
-    for (const name of new Set([...left.keys(), ...right.keys()])) {
-      const both = { before: left.get(name), after: right.get(name) };
+    const compare = (name: string): void => {
+      const both = { before: fieldOf(before, name), after: fieldOf(after, name) };
+      if (both.before === both.after && (both.before === undefined || typeof both.before === 'string'))
+        return;
       compareValues(shapeBelow(shape, name), both, [...path, fieldElement(name)], found);
-    }
+    };
+    for (const name of namesOf(before)) if (fieldOf(before, name) !== undefined) compare(name);
+    for (const name of namesOf(after)) if (fieldOf(before, name) === undefined) compare(name);
     return false;
   }
   const [left, right] = [itemsOf(shape, before), itemsOf(shape, after)];
@@ -104,7 +107,16 @@ function compareLeaf({ before, after }: Pair, path: Path, found: Found): void {
  * to compare.
  */
 function isBare(shape: Shape, value: JsonValue | undefined): boolean {
-  return shape.kind === 'map' ? entriesOf(value).length === 0 : !Array.isArray(value) || value.length === 0;
+  if (shape.kind === 'map') return namesOf(value).every((name) => fieldOf(value, name) === undefined);
+  return !Array.isArray(value) || value.length === 0;
+}
+
+function namesOf(value: JsonValue | undefined): readonly string[] {
+  return isObject(value) ? Object.keys(value) : [];
+}
+
+function fieldOf(value: JsonValue | undefined, name: string): JsonValue | undefined {
+  return isObject(value) && Object.hasOwn(value, name) ? value[name] : undefined;
 }
 
 function entriesOf(value: JsonValue | undefined): readonly (readonly [string, JsonValue])[] {

@@ -95,15 +95,9 @@ async function compareAll(clusters: ComparedClusters, options: CompareOptions): 
   rows.push(...(await compareLoads(clusters, options)));
   if (size < 3 || !only.test('failover')) return rows;
   say('failover');
-  const samples = { ours: [] as Figures[], theirs: [] as Figures[] };
-  for (let round = 0; round < (quick ? 1 : 5); round += 1)
-    for (const side of ['ours', 'theirs'] as const)
-      samples[side].push({ figure: await measureFailover(clusters[side]) });
-  const [ours, theirs] = [
-    { figure: medians(samples.ours).figure },
-    { figure: medians(samples.theirs).figure },
-  ];
-  return [...rows, { name: 'failover: no write after the leader has frozen', unit: 'ms', ours, theirs }];
+  const ours = { figure: await measureFailover(clusters.ours) };
+  const theirs = { figure: await measureFailover(clusters.theirs) };
+  return [...rows, { name: 'failover: no write after the leader was killed', unit: 'ms', ours, theirs }];
 }
 
 async function compareLoads(clusters: ComparedClusters, options: CompareOptions): Promise<ComparedRow[]> {

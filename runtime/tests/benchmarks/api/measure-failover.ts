@@ -1,48 +1,40 @@
 /** Measures how long a cluster accepts no write after it has lost its leader. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ApiConnection, type ApiTarget } from './api-client.ts';
+import { ApiConnection } from './api-client.ts';
 import type { ComparedCluster } from './compared-cluster.ts';
 import { createRequest } from './loads.ts';
 
-const everyMilliseconds = 100;
+const everyMilliseconds = 50;
 const limitMilliseconds = 60_000;
-const recoveryMilliseconds = 15_000;
 
 /**
- * Freezes the leader's processes. Like a machine without power, they then do not close their connections.
- * But their kernel still acknowledges packets, which delays a program that relies on TCP's time limits.
+ * Kills the leader's processes, so it is the last measurement of a cluster. Freezing them would be unfair to
+ * a program that relies on TCP's time limits, because their kernel would still acknowledge packets.
  * @returns milliseconds, at most a minute
  */
 export async function measureFailover(cluster: ComparedCluster): Promise<number> {
   const [leader, follower] = [await cluster.targetWith('leader'), await cluster.targetWith('follower')];
   const pids = cluster.pids[cluster.targets.findIndex(({ port }) => port === leader.port)]!;
+  const api = new ApiConnection(follower);
   const startedAt = performance.now();
-  for (const pid of pids) process.kill(pid, 'SIGSTOP');
+  for (const pid of pids) process.kill(pid, 'SIGKILL');
   try {
-    await untilWritten(follower);
+    await untilWritten(api);
     return performance.now() - startedAt;
   } finally {
-    for (const pid of pids) process.kill(pid, 'SIGCONT');
-    await untilWritten(leader);
-    await sleep(recoveryMilliseconds);
+    api.close();
   }
 }
 
 /** Does not wait for answers, because a write to the lost leader may hang long after another one leads. */
-async function untilWritten(target: ApiTarget): Promise<void> {
-  const api = new ApiConnection(target);
+async function untilWritten(api: ApiConnection): Promise<void> {
   const limit = AbortSignal.timeout(limitMilliseconds);
   const written = Promise.withResolvers<boolean>();
-  try {
-    do {
-      if (limit.aborted) return;
-      const { method, path, body } = createRequest();
-      api.ask(method, path, body).then(
-        ({ code }) => code === 201 && written.resolve(true),
-        () => {},
-      );
-    } while (!(await Promise.race([written.promise, sleep(everyMilliseconds, false)])));
-  } finally {
-    api.close();
-  }
+  do {
+    const { method, path, body } = createRequest();
+    api.ask(method, path, body).then(
+      ({ code }) => code === 201 && written.resolve(true),
+      () => {},
+    );
+  } while (!(await Promise.race([written.promise, sleep(everyMilliseconds, limit.aborted)])));
 }
