@@ -125,6 +125,10 @@ function globalSection(
     'expose-experimental-directives',
     'ssl-default-bind-ciphers ECDHE+AESGCM:ECDHE+CHACHA20',
     'ssl-load-extra-files none',
+    // A thread's default cache has room for only a dozen of our buffers.
+    '.if version_atleast(2.8)',
+    `tune.memory.hot-size ${2 * 2 ** 20}`,
+    '.endif',
     // The rest saves memory. HAProxy's own HTTP client is not used, but would load all CAs of the system.
     'httpclient.ssl.verify none',
     'tune.pattern.cache-size 0',

@@ -46,7 +46,7 @@ export function forwardingLines(scheme: Scheme, trustedProxies: readonly string[
     'http-request set-header x-real-ip %[src]',
     'http-request add-header x-forwarded-for %[src]',
     `http-request add-header x-forwarded-host ${orOwn('host', '%[req.fhdr(host)]')}`,
-    'http-request add-header x-forwarded-proto %[var(txn.scheme)]',
+    `http-request add-header x-forwarded-proto ${isProxied ? '%[var(txn.scheme)]' : scheme}`,
     `http-request add-header x-forwarded-port ${orOwn('port', standardPorts[scheme])}`,
   ];
 }
