@@ -6,8 +6,9 @@
 #                                       schemas.
 #   sh image/dev/prepare.sh build      to build images, on any Linux
 #   sh image/dev/prepare.sh machines   to build images and boot them in QEMU
-#   sh image/dev/prepare.sh demo       like `machines`, and Debian's kubectl to send requests
-#   sh image/dev/prepare.sh tests      like `demo`, and the programs with which tests compare our results, such as
+#   sh image/dev/prepare.sh demo       like `build`, and only QEMU for x86_64 and Debian's kubectl
+#   sh image/dev/prepare.sh clients    like `machines`, and Debian's kubectl to send requests
+#   sh image/dev/prepare.sh tests      like `clients`, and the programs with which tests compare our results, such as
 #                                       Debian's etcd and readelf. Also the tools to run programs for arm64.
 #   sh image/dev/prepare.sh long       like `tests`, and Chromium with a font, debootstrap, mmdebstrap, faketime and Jansson
 #   sh image/dev/prepare.sh datastore  to build images, and Debian's etcd and etcdctl
@@ -40,7 +41,8 @@ npm_packages() {
 
 # Pairs PROGRAM=PACKAGE. If this machine lacks the program, the package gets installed.
 test_tools='g++=g++ qemu-aarch64-static=qemu-user-static readelf=binutils file=file fincore=util-linux-extra openssl=openssl bmaptool=bmap-tools mkfs.fat=dosfstools cryptsetup=cryptsetup-bin git=git ssh-keygen=openssh-client nft=nftables'
-machine_tools='qemu-system-x86_64=qemu-system-x86 qemu-img=qemu-utils setpriv=util-linux e2fsck=e2fsprogs mke2fs=e2fsprogs mcopy=mtools debugfs=e2fsprogs swtpm=swtpm'
+demo_tools='qemu-system-x86_64=qemu-system-x86 qemu-img=qemu-utils setpriv=util-linux'
+machine_tools='e2fsck=e2fsprogs mke2fs=e2fsprogs mcopy=mtools debugfs=e2fsprogs swtpm=swtpm'
 
 missing_packages() {
 	for pair in "$@"; do
@@ -52,7 +54,8 @@ missing_packages() {
 
 host_packages() {
 	tools=
-	[ "$machines" = no ] || tools="$tools $machine_tools"
+	[ "$job" != demo ] || tools=$demo_tools
+	[ "$machines" = no ] || tools="$demo_tools $machine_tools"
 	[ "$arm" = no ] || tools="$tools qemu-system-aarch64=qemu-system-arm"
 	[ "$tests" = no ] || tools="$tools $test_tools"
 	[ "$job" != long ] || tools="$tools chromium=chromium debootstrap=debootstrap mmdebstrap=mmdebstrap faketime=faketime"
@@ -87,21 +90,30 @@ tests=no
 schemas=yes
 case $job in
 packages) schemas=no ;;
-build) ;;
+build | demo) ;;
 machines) machines=yes ;;
-demo) machines=yes reference=yes ;;
+clients) machines=yes reference=yes ;;
 datastore) reference=yes ;;
 tests | long) machines=yes reference=yes tests=yes ;;
 *)
-	echo "usage: prepare.sh packages|build|machines|demo|tests|long|datastore" >&2
+	echo "usage: prepare.sh packages|build|machines|demo|clients|tests|long|datastore" >&2
 	exit 2
 	;;
 esac
 arm=$machines
 [ "${2:-}" != x86_64 ] || arm=no
 
+checkout_parts() {
+	npm_packages
+	[ "$schemas" = no ] || node_modules/.bin/node image/builder/generate/main.ts --quiet
+	[ "$job" != demo ] || node_modules/.bin/node image/dev/reference-tools.ts --only-kubectl >/dev/null
+	[ "$reference" = no ] || node_modules/.bin/node image/dev/reference-tools.ts >/dev/null
+	[ "$machines" = no ] || node_modules/.bin/node image/dev/fetch-firmware.ts "$1"
+}
+
+# Neither part needs the other. apt stays in the foreground, because sudo may ask for a password.
+checkout_parts "${2:-}" &
+parts=$!
+trap 'wait' EXIT
 host_packages
-npm_packages
-[ "$schemas" = no ] || node_modules/.bin/node image/builder/generate/main.ts --quiet
-[ "$reference" = no ] || node_modules/.bin/node image/dev/reference-tools.ts >/dev/null
-[ "$machines" = no ] || node_modules/.bin/node image/dev/fetch-firmware.ts "${2:-}"
+wait $parts

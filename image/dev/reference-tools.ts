@@ -7,9 +7,8 @@
  * kubectl get a start script that chooses their loader (see `startScript`). Such a script does not work for
  * containerd and its runtimes, because they re-execute their own binary by its path.
  *
- *   node image/dev/reference-tools.ts     makes
- * out/reference-tools/{etcd,etcdctl,kubectl,haproxy,containers/},
- *                                          and prints their paths
+ * It makes out/reference-tools/{etcd,etcdctl,kubectl,haproxy,containers/}, and prints their paths. With
+ * `--only-kubectl`, it makes out/demo-tools/kubectl.
  */
 import { chmod, copyFile, mkdir, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -25,24 +24,25 @@ import { resolvePackages } from '../builder/packages/resolve.ts';
 import { hostArchitecture } from '../builder/tools/tools.ts';
 import { type NodePrograms, placeNodePrograms, provideNodePrograms } from '../local/up/node-programs.ts';
 
-const programs = ['etcd', 'etcdctl', 'kubectl'] as const;
+const isOnlyKubectl = process.argv.includes('--only-kubectl');
+const programs = isOnlyKubectl ? ['kubectl'] : ['etcd', 'etcdctl', 'kubectl'];
 const containerDirectory = 'containers';
 /** The packages of the programs. */
-const programPackages: readonly string[] = ['etcd-server', 'etcd-client', 'kubectl'];
+const programPackages = isOnlyKubectl ? ['kubectl'] : ['etcd-server', 'etcd-client', 'kubectl'];
 const loader = path.basename(hostArchitecture.loader);
 /** HAProxy reloads by running its first argument again, so that must be this script. */
 const haproxyScript = `#!/bin/sh
 usr=$(dirname "$(readlink -f "$0")")/${containerDirectory}/usr
 exec "$usr${hostArchitecture.loader}" --library-path "$usr/lib/${hostArchitecture.multiarch}" --argv0 "$0" "$usr/sbin/haproxy" "$@"
 `;
-const results = [...programs, 'haproxy', containerDirectory];
+const results = isOnlyKubectl ? programs : [...programs, 'haproxy', containerDirectory];
 
 /**
  * Makes `directory` a link to the programs in the cache, and fetches them first if the cache lacks them.
  */
 async function provideTools(directory: string): Promise<void> {
   const cache = openCache();
-  const nodePrograms = await provideNodePrograms(cache);
+  const nodePrograms = isOnlyKubectl ? null : await provideNodePrograms(cache);
   const tree = await cached(
     cache,
     'reference-tools',
@@ -73,7 +73,7 @@ async function choosePackages(cache: Cache): Promise<readonly Package[]> {
 async function unpack(
   cache: Cache,
   packages: readonly Package[],
-  nodePrograms: NodePrograms,
+  nodePrograms: NodePrograms | null,
   output: string,
 ): Promise<void> {
   await using work = await temporaryDirectory(cache, 'building');
@@ -91,6 +91,7 @@ async function unpack(
     await writeFile(path.join(output, name), startScript(name));
     await chmod(path.join(output, name), 0o755);
   }
+  if (nodePrograms === null) return;
   await writeFile(path.join(output, 'haproxy'), haproxyScript, { mode: 0o755 });
   await placeNodePrograms(path.join(output, containerDirectory), nodePrograms);
 }
@@ -108,7 +109,7 @@ function startScript(name: string): string {
   ].join('\n');
 }
 
-const directory = path.join(checkout, 'out/reference-tools');
+const directory = path.join(checkout, isOnlyKubectl ? 'out/demo-tools' : 'out/reference-tools');
 try {
   await provideTools(directory);
   for (const name of results) console.log(path.join(directory, name));

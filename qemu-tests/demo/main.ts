@@ -135,6 +135,7 @@ function withQuickKernel({ direct, ...image }: BootImage): BootImage {
 }
 
 async function main(): Promise<void> {
+  process.env.TRIVET_REFERENCE_TOOLS ??= path.resolve('out/demo-tools');
   const image = await step(`this recipe, ${recipe}, becomes an image`, () => {
     process.stdout.write(`\n${readFileSync(recipe, 'utf8')}\n$ trivet build ${recipe}\n`);
     return buildRecipe(recipe);
