@@ -15,7 +15,12 @@ import { UpdateFile } from './update-file.ts';
 
 const ext4Magic = 0xef53;
 
-t.test('UpdateFile keeps only a few frames if memory is short', async (t) => {
+function keptBytes(pieces: readonly WeakRef<ArrayBufferLike>[]): number {
+  const kept = new Set(pieces.map((piece) => piece.deref()));
+  return [...kept].reduce((sum, one) => sum + (one?.byteLength ?? 0), 0);
+}
+
+t.test('UpdateFile keeps less than two unpacked frames if memory is short', async (t) => {
   t.capture(os, 'freemem', () => 200 * 2 ** 20);
   v8.setFlagsFromString('--expose-gc');
   globalThis.gc = runInNewContext('gc');
@@ -28,16 +33,17 @@ t.test('UpdateFile keeps only a few frames if memory is short', async (t) => {
     close: async () => {},
   };
   const update = await UpdateFile.open(source, device.image.publicKey);
-  const frames: WeakRef<ArrayBufferLike>[] = [];
-  let mostFrames = 0;
-  for await (const { buffer } of update.content(partOf(update.manifest, 'root'))) {
-    frames.push(new WeakRef(buffer));
-    mostFrames = Math.max(mostFrames, frames.filter((frame) => frame.deref()).length);
+  const pieces: WeakRef<ArrayBufferLike>[] = [];
+  let [allBytes, mostBytes] = [0, 0];
+  for await (const { buffer, length } of update.content(partOf(update.manifest, 'root'))) {
+    pieces.push(new WeakRef(buffer));
+    allBytes += length;
+    mostBytes = Math.max(mostBytes, keptBytes(pieces));
     // A `WeakRef` that was read holds its target until the next task.
     await new Promise(setImmediate);
   }
-  t.equal(frames.length, 16);
-  t.ok(mostFrames <= 4, `${mostFrames} frames`);
+  t.equal(allBytes, 16 * frameBytes);
+  t.ok(mostBytes < 2 * frameBytes, `${mostBytes} bytes`);
 });
 
 const skip = statfsSync(import.meta.dirname).type !== ext4Magic && 'other file systems may ignore O_DIRECT';

@@ -148,6 +148,7 @@ export async function offerUpdate(
 /** Reads lines and byte strings from a connection. */
 class ByteReader {
   readonly #pieces: AsyncIterator<Buffer>;
+  readonly #spend = spentBuffers('minor', 2 ** 20);
   #pending: Buffer = Buffer.alloc(0);
 
   constructor(socket: Socket) {
@@ -168,16 +169,15 @@ class ByteReader {
   }
 
   async take(length: number): Promise<Buffer> {
-    const pieces = [this.#pending];
-    let size = this.#pending.length;
-    while (size < length) {
-      const piece = await this.#next();
-      pieces.push(piece);
-      size += piece.length;
+    const all = Buffer.allocUnsafe(length);
+    for (let filled = 0; filled < length; ) {
+      if (this.#pending.length === 0) this.#pending = await this.#next();
+      const count = this.#pending.copy(all, filled);
+      this.#pending = this.#pending.subarray(count);
+      this.#spend(count);
+      filled += count;
     }
-    const all = pieces.length === 1 ? this.#pending : Buffer.concat(pieces, size);
-    this.#pending = all.subarray(length);
-    return all.subarray(0, length);
+    return all;
   }
 
   async #next(): Promise<Buffer> {

@@ -5,8 +5,7 @@
 
 import { createHash, createPublicKey, verify } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
-import { promisify } from 'node:util';
-import { zstdDecompress } from 'node:zlib';
+import { createZstdDecompress } from 'node:zlib';
 import { open } from '../../base/host/async-files.ts';
 import { spentBuffers } from '../../base/spent-buffers.ts';
 import {
@@ -21,7 +20,8 @@ import {
 import { decodeTrailer, type PackageTrailer, trailerBytes } from './package-file.ts';
 import { UpdateError } from './update-error.ts';
 
-const unpack = promisify(zstdDecompress);
+/** Each piece passes between two threads, so Node's default of 16 KiB would be slow. */
+const pieceBytes = 256 * 1024;
 
 /** The bytes of an update. Errors of a source are reported as a damaged update. */
 export interface UpdateSource {
@@ -96,16 +96,12 @@ export class UpdateFile {
     const hash = createHash('sha256');
     let size = 0;
     for await (const frame of this.#stored(part)) {
-      // With the default chunks of 16 KiB, each frame would pass between two threads 256 times.
-      // Node would allocate a second chunk if the first became full.
-      const options = { maxOutputLength: frameBytes, chunkSize: frameBytes + 1 };
-      const piece = await unpack(frame, options).catch((cause: unknown) => {
-        throw damaged(part, cause);
-      });
-      size += piece.length;
-      if (size > part.sizeBytes) throw damaged(part);
-      hash.update(piece);
-      yield piece;
+      for await (const piece of unpack(frame, part)) {
+        size += piece.length;
+        if (size > part.sizeBytes) throw damaged(part);
+        hash.update(piece);
+        yield piece;
+      }
     }
     if (size !== part.sizeBytes || hash.digest('hex') !== part.sha256) throw damaged(part);
   }
@@ -130,6 +126,19 @@ export class UpdateFile {
       at += length;
       yield frame;
     }
+  }
+}
+
+/** zstd keeps a whole frame as its window. Unpacking at once would need a second copy of it. */
+async function* unpack(frame: Buffer, part: UpdatePart): AsyncGenerator<Buffer> {
+  const spend = spentBuffers('minor', 4 * pieceBytes);
+  try {
+    for await (const piece of createZstdDecompress({ chunkSize: pieceBytes }).end(frame)) {
+      spend((piece as Buffer).length);
+      yield piece as Buffer;
+    }
+  } catch (cause) {
+    throw damaged(part, cause);
   }
 }
 
