@@ -30,6 +30,8 @@ export interface NodeRange {
   readonly family: Family;
   /** This node's address as its pods see it. */
   readonly nodeAddress: string;
+  /** See `ingressSourceOf`. */
+  readonly ingressSource: string;
 }
 
 /** @param ranges the node's `spec.podCIDRs` */
@@ -37,7 +39,9 @@ export function rangesOfNode(ranges: readonly string[]): readonly NodeRange[] {
   return ranges.flatMap((text) => {
     const range = normalRange(text);
     const nodeAddress = addressInRange(text, 1);
-    return range === null || nodeAddress === null ? [] : [{ family: range.family, nodeAddress }];
+    const ingressSource = ingressSourceOf(text);
+    if (range === null || nodeAddress === null || ingressSource === null) return [];
+    return [{ family: range.family, nodeAddress, ingressSource }];
   });
 }
 

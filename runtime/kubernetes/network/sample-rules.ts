@@ -9,7 +9,14 @@ export function sampleRules(): string {
   const nodeAddress = '10.42.0.1';
   const dns = { service: '10.96.0.10', listener: dnsListener };
   return [
-    serviceRules({ family: 'ip', nodeAddress, dns, tunnel: tunnelNames.current, managementPorts: [6443] }),
+    serviceRules({
+      family: 'ip',
+      nodeAddress,
+      ingressSource: '10.42.0.0',
+      dns,
+      tunnel: tunnelNames.current,
+      managementPorts: [6443],
+    }),
     rememberingChain('ip', 60),
     blockingRules([{ hosts: 'nodes', port: 7443 }], [nodeAddress]),
   ].join('\n');

@@ -361,6 +361,7 @@ t.test('Services work between simulated machines', { skip: whyNoMachines() }, as
     const table = openServiceTable({
       family: 'ip6',
       nodeAddress: 'fd42:0:0:1::1',
+      ingressSource: 'fd42:0:0:1::',
       dns: null,
       tunnel: 'wg0',
     });

@@ -206,14 +206,14 @@ function tellConflict({ tell }: ServicesOptions, about: Pod | Service, message: 
 
 function openTable(
   { serviceRanges, tunnel, managementPorts = [], tables }: ServicesOptions,
-  { family, nodeAddress }: NodeRange,
+  { family, nodeAddress, ingressSource }: NodeRange,
   wake: () => void,
 ) {
   const own = serviceRanges.filter((range) => normalRange(range)?.family === family);
   const [service] = dnsAddressesOf(own);
   // The DNS server listens only on an IPv4 address.
   const dns = service === undefined || family !== 'ip' ? null : { service, listener: dnsListener };
-  const table = openServiceTable({ family, nodeAddress, dns, tunnel, managementPorts });
+  const table = openServiceTable({ family, nodeAddress, ingressSource, dns, tunnel, managementPorts });
   const name = `${family} ${tableName}`;
   const write = tables.keep(name, () => {
     table.forget();

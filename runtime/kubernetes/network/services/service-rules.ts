@@ -18,6 +18,11 @@ export interface ServiceFacts {
   readonly family: Family;
   /** This node's address as its pods see it. */
   readonly nodeAddress: string;
+  /**
+   * The address from which this node's ingress connects to pods. A translation to itself keeps later chains
+   * from changing it: Istio would give it the address of the node's probes, which pass all of its policies.
+   */
+  readonly ingressSource: string;
   /** How pods reach the DNS server of their own node. Null if this family has none. */
   readonly dns: DnsAddresses | null;
   /** The interface that leads to the pods of other nodes. */
@@ -150,12 +155,13 @@ function declarations(family: Family): string {
   chain outgoing { type nat hook output priority -100; }
   chain incoming-done { type filter hook prerouting priority -99; }
   chain outgoing-done { type filter hook output priority -99; }
+  chain from-ingress { type nat hook postrouting priority 50; }
   chain leaving { type nat hook postrouting priority srcnat; }
 }`;
 }
 
 function rules(facts: ServiceFacts): string {
-  const { family, nodeAddress, tunnel, managementPorts = [] } = facts;
+  const { family, nodeAddress, ingressSource, tunnel, managementPorts = [] } = facts;
   const service = `${family} daddr . meta l4proto . th dport`;
   const client = clientKey(family, `${family} saddr . ${service}`);
   // A hash can be looked up only as a mark. The marks of other programs must stay as they are.
@@ -236,6 +242,9 @@ ${dns.translated}
   chain own-address {
     snat ${family} to oifname map @links
     masquerade
+  }
+  chain from-ingress {
+    ${family} saddr ${ingressSource} ${toPod} snat to ${ingressSource}
   }
   chain leaving {
     ct status dnat ${family} saddr . ${family} daddr @local-pairs snat to ${nodeAddress}

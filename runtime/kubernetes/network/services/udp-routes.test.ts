@@ -58,7 +58,13 @@ t.test('senders follow ports that appear or change', { skip: whyNoMachines() }, 
 });
 
 t.test('forgetStale checks all frontends after a start, and later only changed ones', async (t) => {
-  const table = openServiceTable({ family: 'ip', nodeAddress: '10.42.1.1', dns: null, tunnel: 'wg0' });
+  const table = openServiceTable({
+    family: 'ip',
+    nodeAddress: '10.42.1.1',
+    ingressSource: '10.42.1.0',
+    dns: null,
+    tunnel: 'wg0',
+  });
   const inputs: string[] = [];
   const forget = async (input: string) => void inputs.push(input);
   table.put('udp', new Map([['node-endpoints udp . 514 . 0', '10.42.1.7 . 80']]));
