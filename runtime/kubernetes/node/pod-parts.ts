@@ -12,6 +12,7 @@ import { LastImages } from './images/last-images.ts';
 import { Images } from './images/provide-image.ts';
 import { isFullForPods } from './images/until-disk-full.ts';
 import { HeldPods } from './local-copy/held-pods.ts';
+import { pluginGate } from './network/plugin-gate.ts';
 import { isFinal } from './plan/phase.ts';
 import type { PodActorParts } from './pods/actor-parts.ts';
 import { ExitCodes } from './pods/exit-codes.ts';
@@ -171,6 +172,16 @@ function openActor(options: RunPodsOptions, shared: SharedParts): PodActorParts 
     imageVolumes: new ImageVolumes({ engine, socket: options.engineSocket, images }),
     startSources: new StartSources({ api, copy, tokens, sources, clock, log }),
     ends: new ContainerEnds({ ...duties, drains: new Drains({ ...duties, slicesIn }) }),
+    pluginGate:
+      options.networkDirectory === undefined
+        ? undefined
+        : pluginGate({
+            directory: options.networkDirectory,
+            pods: activePods,
+            containersOf: async (uid) => (await shared.podEngine.observe(uid)).containers,
+            hasApi: () => copy.state === 'confirmed',
+            clock,
+          }),
     policyGate: options.policyGate,
     grantDevices: options.grantDevices,
     shims: new ShimGroups(engine, shared.allPods),

@@ -51,6 +51,8 @@ export interface RunPodsOptions {
   readonly csi?: CsiGate;
   readonly freezer?: PodFreezer;
   readonly pulls?: PullSupport;
+  /** The directory of the CNI configuration. Default: pods do not wait for further plugins. */
+  readonly networkDirectory?: string;
   readonly policyGate?: PolicyGate;
   readonly grantDevices?: GrantDevices;
   readonly namedDevices?: NamedDevices;

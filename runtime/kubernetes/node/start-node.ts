@@ -362,6 +362,7 @@ async function start(
     ask,
     directories,
     csi,
+    networkDirectory: paths.network,
     policyGate: policyGate(policies),
     grantDevices: state.devices.grant,
     namedDevices: named,

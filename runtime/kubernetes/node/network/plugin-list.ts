@@ -4,6 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
+import { listAt, stringAt } from '../../api/objects/read-path.ts';
 
 const listSchema = z.looseObject({ plugins: z.array(z.looseObject({ type: z.string() })) });
 type PluginList = z.infer<typeof listSchema>;
@@ -17,6 +18,19 @@ export function planPluginList(before: string | null, own: PluginList['plugins']
   const chained = (list?.plugins ?? []).filter(({ type }) => type !== own.type);
   const wanted = { cniVersion: '1.0.0', name: 'trivet', ...list, plugins: [own, ...chained] };
   return isDeepStrictEqual(wanted, list) ? null : JSON.stringify(wanted, null, 2);
+}
+
+/** Returns the types of all plugins in a CNI configuration besides Trivet's, also among Multus' delegates. */
+export function otherPluginsOf(text: string | null): ReadonlySet<string> {
+  const typesIn = (part: unknown): readonly string[] => [
+    stringAt(part, 'type'),
+    ...[...listAt(part, 'plugins'), ...listAt(part, 'delegates')].flatMap(typesIn),
+  ];
+  try {
+    return new Set(typesIn(JSON.parse(text ?? '')).filter((type) => type !== '' && type !== 'trivet'));
+  } catch {
+    return new Set();
+  }
 }
 
 function parseList(text: string): PluginList | null {

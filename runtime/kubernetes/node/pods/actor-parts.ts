@@ -11,6 +11,7 @@ import type { TellEvent } from '../events.ts';
 import type { ContainerEnds } from '../hooks/end-containers.ts';
 import type { StartHooks } from '../hooks/start-hooks.ts';
 import type { Images } from '../images/provide-image.ts';
+import type { PluginGate } from '../network/plugin-gate.ts';
 import type { PolicyGate } from '../network/policy-gate.ts';
 import type { MemoryCeilings } from '../pressure/memory-ceilings.ts';
 import type { PodSizes } from '../resize/pod-sizes.ts';
@@ -47,6 +48,7 @@ export interface PodActorParts {
   readonly startHooks: StartHooks;
   readonly shims: ShimGroups;
   readonly images: Images;
+  readonly pluginGate?: PluginGate | undefined;
   readonly policyGate?: PolicyGate | undefined;
   readonly grantDevices: GrantDevices | undefined;
   /** Limits how many sandboxes and containers start at the same time. */

@@ -4,7 +4,7 @@ import { backoff } from '../../../base/backoff.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { allContainersOf, type StartProblem } from '../plan/observed.ts';
 import { backOffOf } from '../plan/restarts.ts';
-import type { StartError } from './start-error.ts';
+import { pluginsPending, type StartError } from './start-error.ts';
 
 interface Remembered {
   readonly reason: string;
@@ -21,6 +21,8 @@ interface Remembered {
  */
 const configurationMilliseconds = 1_000;
 const maxConfigurationMilliseconds = 30_000;
+/** As with the kubelet, this pause does not grow: a CNI plugin refuses sandboxes only while its agent starts. */
+const sandboxMilliseconds = 10_000;
 
 export class StartProblems {
   readonly #byPod = new Map<string, Map<string, Remembered>>();
@@ -36,10 +38,6 @@ export class StartProblems {
     const uid = pod.metadata?.uid ?? '';
     const ofPod = this.#byPod.get(uid) ?? new Map<string, Remembered>();
     const tries = hasWaited ? 1 : (ofPod.get(name)?.tries ?? 0) + 1;
-    const isConfiguration = reason === 'CreateContainerConfigError' || reason === 'FailedMount';
-    const pause = isConfiguration
-      ? backoff(tries - 1, { first: configurationMilliseconds, max: maxConfigurationMilliseconds })
-      : backOffOf(tries + 1);
     this.#byPod.set(
       uid,
       ofPod.set(name, {
@@ -47,7 +45,7 @@ export class StartProblems {
         message,
         image: imageOf(pod, name),
         tries,
-        againAtMilliseconds: this.#now() + pause,
+        againAtMilliseconds: this.#now() + pauseAfter(reason, tries),
       }),
     );
   }
@@ -69,6 +67,13 @@ export class StartProblems {
     if (name === undefined) this.#byPod.delete(uid);
     else this.#byPod.get(uid)?.delete(name);
   }
+}
+
+function pauseAfter(reason: string, tries: number): number {
+  if (reason === 'FailedCreatePodSandBox') return sandboxMilliseconds;
+  return ['CreateContainerConfigError', 'FailedMount', pluginsPending].includes(reason)
+    ? backoff(tries - 1, { first: configurationMilliseconds, max: maxConfigurationMilliseconds })
+    : backOffOf(tries + 1);
 }
 
 function imageOf(pod: Pod, name: string): string | undefined {

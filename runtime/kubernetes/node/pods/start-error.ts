@@ -12,3 +12,6 @@ export class StartError extends Error {
     this.hasWaited = hasWaited;
   }
 }
+
+/** The reason of a sandbox that waits for CNI plugins (`network/plugin-gate.ts`). */
+export const pluginsPending = 'NetworkPluginsPending';

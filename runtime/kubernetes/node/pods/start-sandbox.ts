@@ -25,6 +25,7 @@ export async function startSandbox(parts: PodActorParts, pod: Pod, attempt: numb
   // The umask has removed permissions, but log collectors without root rights must be able to read the logs.
   chmodSync(paths.logs, 0o755);
   parts.sources.follow(pod);
+  await parts.pluginGate?.(pod);
   await parts.volumes.provide(pod, await parts.startSources.read(pod, parts.services()), 'sandbox');
   const groups = machine.hasUnifiedGroups ? groupsFor(pod, parts.pods(), allocatable) : [];
   const shimGroup = await parts.shims.join(pod);
