@@ -84,7 +84,7 @@ t.test('the addon serves Gateway API once it is defined, and cleans up', async (
   const [gateway, route] = [gatewayOf(), httpRouteOf('shop', [ruleOf('a', '/'), ruleOf('missing', '/x')])];
   await create(serviceOf('a'), gateway, route);
   await until('the route is served', async () => (await get('shop.test/')).name);
-  await untilStatus(gatewayClass, /True/);
+  t.match(JSON.stringify(await untilStatus(gatewayClass, /True/)), '"supportedFeatures":[{"name":"Gateway"}');
   t.has(await untilStatus(gateway, /"attachedRoutes":1/), {
     addresses: [{ value: '192.0.2.1' }],
     conditions: [{ status: 'True' }, { status: 'True' }],

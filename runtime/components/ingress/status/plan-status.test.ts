@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { objectAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { listAt, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { controllerName, defaultClassAnnotation } from '../../ingress-api/classes.ts';
 import { planRoutes } from '../routes/plan-routes.ts';
 import {
@@ -41,6 +41,21 @@ t.test('planStatus keeps the entries of other controllers, and writes nothing a 
   }));
   t.has(written[2]?.status, { parents: [foreign, { controllerName }] });
   t.same(planStatus(viewOf(written), ['192.0.2.1'], 'later'), []);
+});
+
+t.test('a GatewayClass declares its features, if its definition has that field', async (t) => {
+  const featuresAt = (version: string) => {
+    const annotations = { 'gateway.networking.k8s.io/bundle-version': version };
+    const definition = { apiVersion: '', kind: '', metadata: { annotations } };
+    const [write] = planStatus(viewOf([gatewayClass]), [], 'now', definition);
+    return listAt(write, 'patch', 'body', 'status', 'supportedFeatures').map((one) => stringAt(one, 'name'));
+  };
+  const names = featuresAt('v1.4.0');
+  t.ok(names.includes('HTTPRoute'));
+  t.strictSame(names, names.toSorted());
+  t.strictSame(featuresAt('v1.10.0-rc.1'), names);
+  t.strictSame(featuresAt('v1.3.0'), []);
+  t.strictSame(featuresAt(''), []);
 });
 
 t.test('the class trivet is the default only while no other class is', async (t) => {

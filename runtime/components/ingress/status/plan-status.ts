@@ -11,6 +11,7 @@ import type { Planned } from '../follow-routes.ts';
 import { sharingRemark } from '../routes/entrances.ts';
 import type { GatewayState } from '../routes/read-gateway.ts';
 import type { HttpRouteState } from '../routes/read-http-route.ts';
+import { supportedFeaturesOf } from './supported-features.ts';
 
 /** Why a condition is false; null if it is true. With `isRemark`, it is true and has this reason. */
 type Fault = { readonly code: string; readonly message: string; readonly isRemark?: true } | null;
@@ -18,11 +19,15 @@ type Fault = { readonly code: string; readonly message: string; readonly isRemar
 /** The schema of Gateway allows no more addresses. */
 const maxAddresses = 16;
 
-/** @param now the time of conditions that change */
+/**
+ * @param now the time of conditions that change
+ * @param definition the CustomResourceDefinition of GatewayClass
+ */
 export function planStatus(
   { objects, plan }: Planned,
   addresses: readonly string[],
   now: string,
+  definition?: ApiObject,
 ): readonly Write[] {
   const ingress = addresses.map((ip) => ({ ip }));
   return [
@@ -32,7 +37,12 @@ export function planStatus(
       .map((one) => statusWrite(ingressResources.ingresses, one, { loadBalancer: { ingress } })),
     ...objects.gatewayClasses
       .filter(({ spec }) => spec?.controllerName === controllerName)
-      .flatMap((one) => ifChanged(gatewayResources.gatewayClasses, one, classStatus(one, now))),
+      .flatMap((one) =>
+        ifChanged(gatewayResources.gatewayClasses, one, {
+          ...classStatus(one, now),
+          ...supportedFeaturesOf(definition),
+        }),
+      ),
     ...plan.gateways.flatMap((state) =>
       ifChanged(
         gatewayResources.gateways,

@@ -36,7 +36,6 @@ export function runStatus(
   const send = writer(client, log, signal);
   const record = eventRecorder({ client, component: 'trivet-ingress', clock, log });
   const definitions = informers.of(resources.customResourceDefinitions, {
-    metadataOnly: true,
     fieldSelector: `metadata.name=gatewayclasses.${gatewayGroup}`,
   });
   /** Each problem gets one event, so that a cluster at rest writes nothing. */
@@ -44,9 +43,10 @@ export function runStatus(
   const repeated = repeatOnChange(clock, signal, async () => {
     const view = observe();
     if (view === null) return retryMilliseconds;
+    const [definition] = definitions.lister.all();
     const writes = [
-      ...planOwnObjects(view, definitions.lister.all().length > 0),
-      ...planStatus(view, addressesOf(view), timeOf(clock.wallNow())),
+      ...planOwnObjects(view, definition !== undefined),
+      ...planStatus(view, addressesOf(view), timeOf(clock.wallNow()), definition),
     ];
     await send(writes);
     const problems = new Map(

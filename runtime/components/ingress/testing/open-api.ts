@@ -46,7 +46,10 @@ export function definitionOf(kind: string): ApiObject {
     kind: 'CustomResourceDefinition',
     metadata: {
       name: `${plural}.${gatewayGroup}`,
-      annotations: { 'api-approved.kubernetes.io': 'unapproved, for tests' },
+      annotations: {
+        'api-approved.kubernetes.io': 'unapproved, for tests',
+        [`${gatewayGroup}/bundle-version`]: 'v1.6.1',
+      },
     },
     spec: {
       group: gatewayGroup,
