@@ -8,7 +8,7 @@ import { connectTls } from '../host/tls.ts';
 import { type Address, dial } from './dial.ts';
 import { HttpError, reasonOf, StatusError } from './http-error.ts';
 import { proxyFor } from './proxy.ts';
-import { type Trust, withTrust } from './trust.ts';
+import { dropNodeAdvice, type Trust, withTrust } from './trust.ts';
 import { hostOf, loginHeader, portOf } from './url-parts.ts';
 
 /**
@@ -78,7 +78,7 @@ async function startTls(
     return secure;
   } catch (error) {
     secure.destroy();
-    throw error;
+    throw dropNodeAdvice(error);
   }
 }
 

@@ -11,6 +11,24 @@ export interface Trust {
   readonly only?: string;
 }
 
+/**
+ * Returns the TLS options that trust each of these certificates, as Go and curl do. By default, OpenSSL accepts
+ * only a chain that ends in a self-signed certificate. But a `caBundle` may hold just an intermediate CA, or
+ * the server's own certificate, as that of CloudNativePG does.
+ */
+export function trusting(ca: string | string[]) {
+  return { ca, allowPartialTrustChain: true };
+}
+
+/** Removes the advice to start Node.js with an option, which a user of Trivet cannot follow. */
+export function dropNodeAdvice<T>(error: T): T {
+  if (error instanceof Error && error.message.includes(nodeAdvice))
+    error.message = error.message.slice(0, error.message.indexOf(nodeAdvice));
+  return error;
+}
+
+const nodeAdvice = '; if the root CA is installed locally';
+
 /** Parsing all public authorities is slow, so contexts are shared. Unused ones are garbage. */
 const contexts = new Map<string, WeakRef<SecureContext>>();
 let usesSystemStore = false;
@@ -24,7 +42,7 @@ export async function withTrust<T>(
   handshake: (context: SecureContext) => Promise<T>,
   ecdhCurve?: string,
 ): Promise<T> {
-  if (only !== '') return handshake(createSecureContext({ ca: only, ecdhCurve }));
+  if (only !== '') return handshake(createSecureContext({ ...trusting(only), ecdhCurve }));
   if (!usesSystemStore) {
     try {
       return await handshake(contextFor(also, false, ecdhCurve));
@@ -43,7 +61,8 @@ function contextFor(also: string, hasSystemStore: boolean, ecdhCurve: string | u
   for (const [key, known] of contexts) if (known.deref() === undefined) contexts.delete(key);
   const key = `${hasSystemStore} ${ecdhCurve} ${also}`;
   const ca = [...getCACertificates(), ...(hasSystemStore ? getCACertificates('system') : []), also];
-  const context = contexts.get(key)?.deref() ?? createSecureContext({ ca: ca.filter(Boolean), ecdhCurve });
+  const context =
+    contexts.get(key)?.deref() ?? createSecureContext({ ...trusting(ca.filter(Boolean)), ecdhCurve });
   contexts.set(key, new WeakRef(context));
   return context;
 }

@@ -6,6 +6,7 @@ import { domainToASCII } from 'node:url';
 import { dateNow } from '../../base/host/time.ts';
 import { HttpError } from '../../base/http/http-error.ts';
 import { send as sendHttp } from '../../base/http/send.ts';
+import { trusting } from '../../base/http/trust.ts';
 import { basicLogin, hostOf } from '../../base/http/url-parts.ts';
 import { within } from '../../base/within.ts';
 import type { AlertSettings } from './alert.ts';
@@ -124,7 +125,7 @@ async function sendMail(
       requireTLS: true,
       auth: { user: decode(url.username), pass: decode(url.password) },
     }),
-    tls: settings.ca === '' ? {} : { ca: [...getCACertificates(), settings.ca] },
+    tls: settings.ca === '' ? {} : trusting([...getCACertificates(), settings.ca]),
     connectionTimeout: limitMilliseconds,
     socketTimeout: limitMilliseconds,
   });

@@ -1,10 +1,12 @@
 /** Connects to a syslog server by UDP (RFC 5426), TCP (RFC 6587) or TLS (RFC 5425). */
+
 import { addAbortListener, once } from 'node:events';
 import type net from 'node:net';
 import { isIP } from 'node:net';
 import { createSocket, lookup } from '../../base/host/names.ts';
 import { connect } from '../../base/host/sockets.ts';
 import { connectTls } from '../../base/host/tls.ts';
+import { trusting } from '../../base/http/trust.ts';
 import { parseSyslogServer, type SyslogServer, type SyslogSettings } from '../../config/syslog-schema.ts';
 
 export interface SyslogConnection {
@@ -52,7 +54,12 @@ async function connectStream(
   const { signal } = life;
   const isTls = protocol === 'tls';
   const socket: net.Socket = isTls
-    ? connectTls({ host, port, ca, ...(isIP(host) ? {} : { servername: host }) })
+    ? connectTls({
+        host,
+        port,
+        ...(ca === undefined ? {} : trusting(ca)),
+        ...(isIP(host) ? {} : { servername: host }),
+      })
     : connect({ host, port });
   addAbortListener(signal, () => socket.destroy());
   socket.on('error', (error) => life.abort(error));

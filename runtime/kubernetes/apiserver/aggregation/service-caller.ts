@@ -3,9 +3,11 @@
  * client certificate. The extension server's certificate must name the service, unless the APIService turns
  * this check off. Connections are reused.
  */
+
 import type { IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
 import { HttpsAgent } from '../../../base/host/http.ts';
+import { trusting } from '../../../base/http/trust.ts';
 import type { UserInfo } from '../../api/user.ts';
 import { writeProxyHeaders } from '../authentication/front-proxy.ts';
 import { toHeaderText } from '../authentication/headers.ts';
@@ -87,7 +89,7 @@ export function openServiceCaller({ resolve, identity }: ServiceCallerOptions): 
       cert: own.certificate,
       key: own.privateKey,
       ...(service.skipsVerification ? { rejectUnauthorized: false } : {}),
-      ...(service.authorities === '' ? {} : { ca: service.authorities }),
+      ...(service.authorities === '' ? {} : trusting(service.authorities)),
     };
   };
   return {

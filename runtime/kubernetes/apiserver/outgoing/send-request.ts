@@ -5,6 +5,7 @@ import type https from 'node:https';
 import type { Duplex, Readable } from 'node:stream';
 import { httpRequest, httpsRequest } from '../../../base/host/http.ts';
 import { clearTimeout, setTimeout } from '../../../base/host/time.ts';
+import { dropNodeAdvice } from '../../../base/http/trust.ts';
 
 export interface OutgoingRequest {
   readonly method: string;
@@ -38,7 +39,7 @@ export function sendRequest(
   return new Promise((resolve, reject) => {
     const request = open(to, { method, path, signal }, headers);
     // Keep the listeners after the response has begun: without them, a later error would end the process.
-    request.on('error', reject);
+    request.on('error', (error) => reject(dropNodeAdvice(error)));
     request.once('response', (response) => resolve(response.on('error', () => {})));
     // The server may respond before it has read the whole body. If it then closes the connection, the
     // listener above ignores the error.
@@ -68,7 +69,7 @@ export function sendUpgrade(
     const stop = (): void => void request.destroy(signal.reason as Error);
     signal.addEventListener('abort', stop, { once: true });
     if (signal.aborted) stop();
-    request.on('error', reject);
+    request.on('error', (error) => reject(dropNodeAdvice(error)));
     request.once('response', (response) => resolve(response.on('error', () => {})));
     request.once('upgrade', (head, connection, first) => {
       signal.removeEventListener('abort', stop);
