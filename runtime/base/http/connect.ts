@@ -4,9 +4,12 @@ import type { IncomingMessage } from 'node:http';
 import { isIP, type Socket } from 'node:net';
 import type tls from 'node:tls';
 import { httpRequest } from '../host/http.ts';
+import { threadState } from '../host/thread-state.ts';
+import { dateNow } from '../host/time.ts';
 import { connectTls } from '../host/tls.ts';
 import { type Address, dial } from './dial.ts';
-import { HttpError, reasonOf, StatusError } from './http-error.ts';
+import { codeOf, HttpError, reasonOf, StatusError } from './http-error.ts';
+import { checkNamesake, selfSignedCode } from './namesake-authority.ts';
 import { proxyFor } from './proxy.ts';
 import { dropNodeAdvice, type Trust, withTrust } from './trust.ts';
 import { hostOf, loginHeader, portOf } from './url-parts.ts';
@@ -21,6 +24,13 @@ export interface TlsSession {
 /** A resumed session inherits the secret of its first key exchange, whose post-quantum part takes 2 kB. */
 const resumingCurves = 'X25519:P-256:P-384';
 
+/**
+ * The bundles whose last server needed `checkNamesake`. Their connections save the handshake that would fail.
+ */
+const namesakeBundles = threadState(() => new Set<string>());
+/** Above this number, all of them are forgotten. */
+const maxNamesakeBundles = 64;
+
 export interface Route {
   readonly session?: TlsSession | undefined;
   readonly proxy: URL | null;
@@ -34,9 +44,45 @@ export function connect(url: URL, route: Route, signal: AbortSignal): Promise<So
   const open = () => (proxy === null ? dial(address, signal) : passProxy(proxy, url, signal));
   if (url.protocol === 'http:') return open();
   const { session = {} } = route;
-  const handshake = async (context: tls.SecureContext) =>
-    startTls(await open(), hostOf(url), context, session, signal);
+  const { only: bundle = '' } = trust;
+  const handshake = async (secureContext: tls.SecureContext) => {
+    const server = { host: hostOf(url), secureContext };
+    if (!namesakeBundles().has(bundle)) {
+      try {
+        return await startTls(await open(), server, session, signal);
+      } catch (error) {
+        if (bundle === '' || codeOf(error) !== selfSignedCode) throw error;
+      }
+    }
+    // An unverified server must leave no session behind, so this connection has a session of its own.
+    return requireIssuer(
+      await startTls(await open(), { ...server, rejectUnauthorized: false }, {}, signal),
+      bundle,
+      server.host,
+    );
+  };
   return withTrust(trust, handshake, session.ticket && resumingCurves);
+}
+
+/** Verifies the server of a new connection on which nothing was sent yet. */
+function requireIssuer(secure: tls.TLSSocket, bundle: string, host: string): Socket {
+  const known = namesakeBundles();
+  known.delete(bundle);
+  if (secure.authorized) return secure;
+  try {
+    const error = checkNamesake(secure.getPeerX509Certificate(), {
+      bundle,
+      host,
+      nowMilliseconds: dateNow(),
+    });
+    if (error !== null) throw error;
+  } catch (error) {
+    secure.destroy();
+    throw error;
+  }
+  if (known.size >= maxNamesakeBundles) known.clear();
+  known.add(bundle);
+  return secure;
 }
 
 /** Opens a connection for another protocol than HTTP, through the proxy that HTTPS would use. */
@@ -50,20 +96,18 @@ export async function connectTcp(address: Address, signal: AbortSignal): Promise
 
 async function startTls(
   socket: Socket,
-  host: string,
-  secureContext: tls.SecureContext,
+  server: Pick<tls.ConnectionOptions, 'secureContext' | 'rejectUnauthorized'> & { readonly host: string },
   session: TlsSession,
   signal: AbortSignal,
-): Promise<Socket> {
+): Promise<tls.TLSSocket> {
   const offered = session.ticket;
   // If this handshake fails, the next one is a full one.
   session.ticket = undefined;
   // TLS does not allow IP addresses as server names.
   const secure = connectTls({
     socket,
-    secureContext,
-    host,
-    servername: isIP(host) ? '' : host,
+    ...server,
+    servername: isIP(server.host) ? '' : server.host,
     session: offered,
   });
   // Node sends this event only after it has verified the server.

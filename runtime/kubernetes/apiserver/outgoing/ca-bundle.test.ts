@@ -3,7 +3,12 @@ import https from 'node:https';
 import t from 'tap';
 import { listen } from '../../../base/http/testing/servers.ts';
 import { openServiceCaller } from '../aggregation/service-caller.ts';
-import { makeAuthority, serverUsage } from '../authentication/testing/certificates.ts';
+import {
+  clientUsage,
+  type Issued,
+  makeAuthority,
+  serverUsage,
+} from '../authentication/testing/certificates.ts';
 import { askWebhook } from './ask-webhook.ts';
 
 const root = await makeAuthority('CN=root');
@@ -46,3 +51,28 @@ for (const call of [callWebhook, callAggregated])
     await t.rejects(call(root.pem, 'hook'), untrusted, 'a root, if the server sends no chain to it');
     await t.rejects(call(own.pem, 'other'), /altnames/, 'the name must still match');
   });
+
+t.test('a webhook’s certificate may have the subject of its CA, as those of Knative have', async (t) => {
+  const subject = 'CN=hook.d.svc';
+  const authority = await makeAuthority(subject);
+  const good = await authority.issue(subject, names);
+  const counts = { connections: 0, requests: 0 };
+  server.on('connection', () => counts.connections++).on('request', () => counts.requests++);
+  const call = ({ privateKey: key, pem: cert }: Issued, bundle = authority.pem, name = 'hook') => {
+    server.setSecureContext({ key, cert });
+    return callWebhook(bundle, name);
+  };
+  await t.resolves(call(good));
+  await t.resolves(call(good));
+  t.strictSame(counts, { connections: 3, requests: 2 }, 'only the first call needs two handshakes');
+  const stranger = await makeAuthority(subject);
+  await t.rejects(call(await stranger.issue(subject, names)), /self-signed/, 'another CA with that subject');
+  await t.rejects(call(good, authority.pem, 'other'), /altnames/);
+  const past = { validFrom: new Date(0), validTo: new Date(1e6) };
+  await t.rejects(call(await authority.issue(subject, { ...names, ...past })), /expired/);
+  const expired = await root.issue(subject, { isAuthority: true, ...past });
+  await t.rejects(call(await expired.issue(subject, names), expired.pem), /expired/, 'an expired CA');
+  await t.rejects(call(await authority.issue(subject, { ...names, usages: [clientUsage] })), /purpose/);
+  await t.rejects(call(await good.issue(subject, names), good.pem), /self-signed/, 'an issuer that is no CA');
+  t.equal(counts.requests, 2, 'an untrusted server gets no request');
+});
