@@ -11,7 +11,7 @@ const ofUsers = wordsOf(`
   address addresses aliases all-ports backup backup-after backup-before backup-container backup-mode backup-on-error
   backup-timeout device external fast-failover generate ignore-protections issuer keep monitoring-reader patch prune
   release-rules renew replace-first restart-on-change run-each-version shared-address shares-claims
-  snapshot start-without-quorum values
+  snapshot source-ranges start-without-quorum values
 `);
 /** Trivet writes these itself, so objects that were exported from a cluster have them. */
 const ofTrivet = wordsOf(`

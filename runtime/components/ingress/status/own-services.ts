@@ -44,7 +44,7 @@ export function planServices(view: ClusterView): readonly Write[] {
   );
   return [
     ...planService(
-      { service: ingressService, requested: view.requestedAddress, isBalanced, needsIpv6 },
+      { service: ingressService, requested: view.requestedAddress, sources: [], isBalanced, needsIpv6 },
       service,
     ),
     ...ofGateways.flatMap((wanted) =>
@@ -63,7 +63,7 @@ export function planServices(view: ClusterView): readonly Write[] {
 }
 
 function planService(
-  { service, requested, isBalanced, needsIpv6, annotations }: WantedService,
+  { service, requested, sources, isBalanced, needsIpv6, annotations }: WantedService,
   found: Service | null,
 ): readonly Write[] {
   const typed = isBalanced ? balanced : { type: 'ClusterIP' };
@@ -72,18 +72,20 @@ function planService(
   const isDual = needsIpv6 || isIP(address) === 6;
   const hasFamilies = isDual === (found?.spec?.ipFamilyPolicy === 'RequireDualStack');
   const families = !hasFamilies && { ipFamilyPolicy: isDual ? 'RequireDualStack' : 'SingleStack' };
+  const hasSources = sources.length === 0 || sources.join() === found?.spec?.loadBalancerSourceRanges?.join();
+  const ranges = !hasSources && { loadBalancerSourceRanges: [...sources] };
   if (found === null) {
     const ports = schemes.map((name) => ({ name, port: standardPorts[name] }));
     const object = {
       kind: 'Service',
       apiVersion: 'v1',
       metadata: { ...service, labels, annotations: { 'trivet/served-by-host': 'true', ...annotations } },
-      spec: { ...typed, ...families, ports, ...(address && { loadBalancerIP: address }) },
+      spec: { ...typed, ...families, ...ranges, ports, ...(address && { loadBalancerIP: address }) },
     };
     return [{ kind: 'create', of: resources.services, object }];
   }
   const hasType = found.spec?.type === typed.type;
-  if (hasType && hasFamilies && (found.spec?.loadBalancerIP ?? '') === address) return [];
-  const body = { spec: { ...(!hasType && typed), ...families, loadBalancerIP: address || null } };
+  if (hasType && hasFamilies && hasSources && (found.spec?.loadBalancerIP ?? '') === address) return [];
+  const body = { spec: { ...(!hasType && typed), ...families, ...ranges, loadBalancerIP: address || null } };
   return [{ kind: 'patch', ref: refIn(resources.services, service), patch: { kind: 'merge', body } }];
 }
