@@ -32,17 +32,55 @@ spec:
         - name: web
           image: trivet.local/web:1
 ---
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: visitor, namespace: shop }
+# Within the mesh, only front may call web.
+apiVersion: security.istio.io/v1
+kind: AuthorizationPolicy
+metadata: { name: web, namespace: shop }
 spec:
   selector:
-    matchLabels: { app: visitor }
+    matchLabels: { app: web }
+  rules:
+    - from: [{ source: { principals: [cluster.local/ns/shop/sa/front] } }]
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata: { name: front, namespace: shop }
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: front, namespace: shop }
+spec:
+  selector:
+    matchLabels: { app: front }
   template:
     metadata:
-      labels: { app: visitor }
+      labels: { app: front }
     spec:
+      serviceAccountName: front
       containers:
-        - name: visitor
+        - name: front
           image: trivet.local/web:1
-          command: [busybox, sh, -c, "while sleep 10; do wget -qO- http://web:8080/; done"]
+          command: [busybox, httpd, -f, -p, "8080", -h, /front] # answers with what web says
+---
+apiVersion: v1
+kind: Service
+metadata: { name: front, namespace: shop }
+spec:
+  selector: { app: front }
+  ports: [{ port: 8080 }]
+---
+# Trivet's ingress is outside the mesh, so front must also accept connections without mutual TLS.
+apiVersion: security.istio.io/v1
+kind: PeerAuthentication
+metadata: { name: front, namespace: shop }
+spec:
+  selector:
+    matchLabels: { app: front }
+  mtls: { mode: PERMISSIVE }
+---
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: { name: front, namespace: shop }
+spec:
+  defaultBackend:
+    service: { name: front, port: { number: 8080 } }

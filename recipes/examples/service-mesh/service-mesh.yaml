@@ -10,6 +10,9 @@ cluster:
   secret: change-me-before-anything-real # openssl rand -hex 16
   expect: 1
 
+addons:
+  ingress: {}
+
 # The folder "istio" is an unpacked release of Istio.
 charts:
   - name: base
@@ -41,6 +44,13 @@ images:
     debian: [busybox-static]
     command: [/usr/bin/busybox, httpd, -f, -p, "8080", -h, /www]
     user: "65534:65534"
-    files: [{ path: /www/index.html, content: "Hello from the mesh.\n" }]
+    files:
+      - { path: /www/index.html, content: "Hello from the mesh.\n" }
+      - path: /front/cgi-bin/index.cgi
+        mode: "0755"
+        content: |
+          #!/usr/bin/busybox sh
+          printf 'Content-Type: text/plain\r\n\r\n'
+          wget -T 5 -qO- http://web:8080/ 2>&1
 
 manifests: [application.yaml]
