@@ -1,4 +1,4 @@
-/** The features of Gateway API that a GatewayClass declares. Its conformance program tests exactly these. Pure. */
+/** The features of Gateway API that a GatewayClass declares, and its conformance program tests. Pure. */
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { gatewayGroup } from '../../ingress-api/gateway-api.ts';

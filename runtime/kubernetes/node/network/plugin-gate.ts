@@ -38,7 +38,7 @@ export function pluginGate(options: PluginGateOptions): PluginGate {
   const firstWaits = new Map<string, number>();
   return async (pod) => {
     if (pod.spec?.hostNetwork || writesTo(directory, pod)) return;
-    // A mesh can adopt a running pod, but Multus cannot. So only a pod with further networks waits at any cost.
+    // A mesh can adopt a running pod, but Multus cannot. So a pod with further networks always waits.
     const mustWait = Boolean(pod.metadata?.annotations?.[networksAnnotation]);
     if (!mustWait && !options.hasApi()) return;
     const installers = options.pods().filter((one) => isOfDaemonSet(one) && writesTo(directory, one));
