@@ -21,7 +21,7 @@ interface Remembered {
  */
 const configurationMilliseconds = 1_000;
 const maxConfigurationMilliseconds = 30_000;
-/** This pause does not grow, as with the kubelet. A mesh refuses sandboxes until its own pods have started. */
+/** This pause does not grow, as with the kubelet. A mesh refuses sandboxes until its own pods run. */
 const sandboxMilliseconds = 10_000;
 
 export class StartProblems {
