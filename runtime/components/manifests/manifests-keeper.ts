@@ -29,7 +29,7 @@ import {
 import type { ManifestList } from './manifest-list.ts';
 import { ObjectApplier, reasonOf } from './object-applier.ts';
 import { observe } from './observe.ts';
-import { findOrphanedWebhooks } from './orphaned-webhooks.ts';
+import { OrphanedWebhooks } from './orphaned-webhooks.ts';
 import type { Removal } from './plan-manifests.ts';
 import { planRound } from './plan-round.ts';
 import type { KeepMode } from './round.ts';
@@ -86,6 +86,7 @@ export class ManifestsKeeper {
   readonly #options: KeeperOptions;
   readonly #sign: SignLasting;
   readonly #applier: ObjectApplier;
+  readonly #orphans: OrphanedWebhooks;
   /** The number of steps in a row that have ended with an error. */
   #faults = 0;
   readonly #spared = new Set<string>();
@@ -95,6 +96,7 @@ export class ManifestsKeeper {
     this.#options = options;
     this.#sign = sign;
     this.#applier = new ObjectApplier(context, options);
+    this.#orphans = new OrphanedWebhooks(options.client, context.clock);
   }
 
   async keep(list: ManifestList, mode: KeepMode): Promise<Round> {
@@ -245,8 +247,7 @@ export class ManifestsKeeper {
         new Set(removals.map(({ uid }) => uid)),
         mode === 'restored' || mode === 'trial',
       );
-    const webhooks = mode === 'restored' ? await findOrphanedWebhooks(this.#options.client, removals) : [];
-    for (const removal of [...webhooks, ...removals]) {
+    for (const removal of await this.#orphans.plan(removals)) {
       const problem = await this.#removeOne(removal);
       if (problem !== null) problems.push(problem);
     }

@@ -1,36 +1,78 @@
 /**
- * Finds the webhooks that a program has registered for itself, when an undo deletes that program's
- * Service. They would refuse the objects and pods of the good release.
+ * Finds the webhooks that a program has registered for itself, when that program's Service is deleted. They
+ * would refuse the objects and pods of the remaining application. A chart may remove them in a delete hook, but
+ * those hooks do not run.
  */
-import { listAt, objectAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { Clock } from '../../base/clock.ts';
+import { listAt, objectAt, textEntriesAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import { resources } from '../../kubernetes/client/object-ref.ts';
 import { partOfLabel } from '../manifest-labels.ts';
 import { formatKey } from './object-key.ts';
 import type { Removal } from './plan-manifests.ts';
 
 const group = 'admissionregistration.k8s.io';
+/** After this time, a Service is deleted although it has pods. Those of a lost node never end. */
+const maxWaitMilliseconds = 60_000;
 
-export async function findOrphanedWebhooks(
-  client: ApiClient,
-  removals: readonly Removal[],
-): Promise<readonly Removal[]> {
-  const services = new Set(
-    removals.filter(({ place }) => place.resource === 'services').map(({ key }) => key),
-  );
-  if (services.size === 0) return [];
-  const losesService = (webhook: unknown): boolean => {
-    const { namespace, name } = objectAt(webhook, 'clientConfig', 'service');
-    return services.has(`Service ${namespace}/${name}`);
-  };
-  const found: Removal[] = [];
-  for (const kind of ['MutatingWebhookConfiguration', 'ValidatingWebhookConfiguration']) {
-    const of = { group, version: 'v1', resource: `${kind.toLowerCase()}s`, namespace: '' };
-    for (const object of (await client.list(of)).items) {
-      const { name = '', uid = '', labels } = object.metadata;
-      const webhooks = listAt(object, 'webhooks');
-      if (labels?.[partOfLabel] === undefined && webhooks.length > 0 && webhooks.every(losesService))
-        found.push({ key: formatKey({ ...of, kind, name }), place: { ...of, name }, uid });
-    }
+export class OrphanedWebhooks {
+  readonly #client: ApiClient;
+  readonly #clock: Clock;
+  /** When each Service was first seen with such a webhook, by its key. */
+  readonly #since = new Map<string, number>();
+
+  constructor(client: ApiClient, clock: Clock) {
+    this.#client = client;
+    this.#clock = clock;
   }
-  return found;
+
+  /**
+   * Returns what to delete now, with the webhooks first. A program such as Kyverno registers its webhooks again
+   * while it runs. So their Service stays until its pods have ended, and each round, also that of another
+   * leader, finds the webhooks again.
+   */
+  async plan(removals: readonly Removal[]): Promise<readonly Removal[]> {
+    const services = removals.filter(({ place }) => place.resource === 'services');
+    if (services.length === 0) return removals;
+    // Read the pods first, because a pod can register a webhook just before it ends.
+    const withPods = new Set<Removal>();
+    for (const service of services) if (await this.#hasPods(service)) withPods.add(service);
+    const webhooks = await this.#findWebhooks(new Set(services.map(({ key }) => key)));
+    const now = this.#clock.now();
+    const waits = (one: Removal): boolean =>
+      withPods.has(one) && now - (this.#since.get(one.key) ?? -Infinity) < maxWaitMilliseconds;
+    return [...webhooks, ...removals.filter((one) => !waits(one))];
+  }
+
+  async #hasPods({ place }: Removal): Promise<boolean> {
+    const selector = textEntriesAt(await this.#client.find(place), 'spec', 'selector');
+    if (selector.length === 0) return false;
+    const labelSelector = selector.map((pair) => pair.join('=')).join(',');
+    const pods = await this.#client.list(
+      { ...resources.pods, namespace: place.namespace },
+      { labelSelector },
+    );
+    return pods.items.length > 0;
+  }
+
+  async #findWebhooks(services: ReadonlySet<string>): Promise<readonly Removal[]> {
+    const found: Removal[] = [];
+    for (const kind of ['MutatingWebhookConfiguration', 'ValidatingWebhookConfiguration']) {
+      const of = { group, version: 'v1', resource: `${kind.toLowerCase()}s`, namespace: '' };
+      for (const object of (await this.#client.list(of)).items) {
+        const { name = '', uid = '', labels } = object.metadata;
+        const called = listAt(object, 'webhooks').map(serviceKeyOf);
+        if (labels?.[partOfLabel] !== undefined) continue;
+        if (called.length === 0 || !called.every((key) => services.has(key))) continue;
+        found.push({ key: formatKey({ ...of, kind, name }), place: { ...of, name }, uid });
+        for (const key of called) if (!this.#since.has(key)) this.#since.set(key, this.#clock.now());
+      }
+    }
+    return found;
+  }
+}
+
+function serviceKeyOf(webhook: unknown): string {
+  const { namespace, name } = objectAt(webhook, 'clientConfig', 'service');
+  return `Service ${namespace}/${name}`;
 }
