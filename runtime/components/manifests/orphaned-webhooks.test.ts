@@ -12,7 +12,12 @@ const labels = { app: 'policy' };
 const settings = { apiVersion: 'v1', kind: 'ConfigMap', metadata: inDefault };
 const spec = { selector: labels, ports: [{ port: 443 }] };
 const service = { apiVersion: 'v1', kind: 'Service', metadata: inDefault, spec };
-const pod = { metadata: { ...inDefault, labels }, spec: { containers: [{ name: 'a', image: 'a' }] } };
+const pod = {
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: { ...inDefault, labels },
+  spec: { containers: [{ name: 'a', image: 'a' }] },
+};
 const webhook = { name: 'a.b.test', sideEffects: 'None', admissionReviewVersions: ['v1'] };
 const configuration = {
   apiVersion: `${of.group}/v1`,
@@ -27,6 +32,7 @@ for (const mode of ['restored', 'pruning'] as const)
     const { client } = site;
     await site.apply(1, [settings, service]);
     await client.create(resources.pods, pod);
+    await client.create(resources.pods, { ...pod, metadata: { namespace: 'default', name: 'bystander' } });
     const register = () => client.create(of, configuration);
     const isRegistered = async () => (await client.find({ ...of, namespace: '', name: 'policy' })) !== null;
     await register();

@@ -48,10 +48,7 @@ export class OrphanedWebhooks {
     const selector = textEntriesAt(await this.#client.find(place), 'spec', 'selector');
     if (selector.length === 0) return false;
     const labelSelector = selector.map((pair) => pair.join('=')).join(',');
-    const pods = await this.#client.list(
-      { ...resources.pods, namespace: place.namespace },
-      { labelSelector },
-    );
+    const pods = await this.#client.list({ ...resources.pods, namespace: place.namespace, labelSelector });
     return pods.items.length > 0;
   }
 
