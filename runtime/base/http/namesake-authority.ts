@@ -1,10 +1,10 @@
 /**
  * Verifies a server whose certificate has the same subject as its CA. Knative's library makes such pairs for
- * the webhooks of many programs. Go accepts them. OpenSSL takes the server's certificate for a self-signed one,
- * and never looks at the CA. So `connect.ts` calls this check in place of OpenSSL's.
+ * the webhooks of many programs. Go accepts them. OpenSSL takes the server's certificate for a self-signed
+ * one, and never looks at the CA. So `connect.ts` calls this check in place of OpenSSL's.
  */
 import { X509Certificate } from 'node:crypto';
-import { checkServerIdentity } from 'node:tls';
+import { isIP } from 'node:net';
 
 /** OpenSSL's error for such a server. */
 export const selfSignedCode = 'DEPTH_ZERO_SELF_SIGNED_CERT';
@@ -35,7 +35,12 @@ export function checkNamesake(
   if (!isCurrent(leaf) || !issuers.some(isCurrent))
     return refuse('CERT_HAS_EXPIRED', 'certificate has expired or is not yet valid');
   if (!isForServers(leaf)) return refuse('INVALID_PURPOSE', 'unsuitable certificate purpose');
-  return checkServerIdentity(host, leaf.toLegacyObject()) ?? null;
+  const name = isIP(host)
+    ? leaf.checkIP(host)
+    : leaf.checkHost(host, { subject: 'never', partialWildcards: false });
+  return name === undefined
+    ? refuse('ERR_TLS_CERT_ALTNAME_INVALID', `${host} is not among the certificate's altnames`)
+    : null;
 }
 
 /** Node's `keyUsage` is the extended key usage. A certificate without one is good for every purpose. */

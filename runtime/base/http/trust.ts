@@ -12,9 +12,9 @@ export interface Trust {
 }
 
 /**
- * Returns the TLS options that trust each of these certificates, as Go and curl do. By default, OpenSSL accepts
- * only a chain that ends in a self-signed certificate. But a `caBundle` may hold just an intermediate CA, or
- * the server's own certificate, as that of CloudNativePG does.
+ * Returns the TLS options that trust each of these certificates, as Go and curl do. By default, OpenSSL
+ * accepts only a chain that ends in a self-signed certificate. But a `caBundle` may hold just an intermediate
+ * CA, or the server's own certificate, as that of CloudNativePG does.
  */
 export function trusting(ca: string | string[]) {
   return { ca, allowPartialTrustChain: true };

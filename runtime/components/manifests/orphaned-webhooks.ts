@@ -1,7 +1,7 @@
 /**
  * Finds the webhooks that a program has registered for itself, when that program's Service is deleted. They
- * would refuse the objects and pods of the remaining application. A chart may remove them in a delete hook, but
- * those hooks do not run.
+ * would refuse the objects and pods of the remaining application. A chart may remove them in a delete hook,
+ * but those hooks do not run.
  */
 import type { Clock } from '../../base/clock.ts';
 import { listAt, objectAt, textEntriesAt } from '../../kubernetes/api/objects/read-path.ts';
@@ -27,9 +27,9 @@ export class OrphanedWebhooks {
   }
 
   /**
-   * Returns what to delete now, with the webhooks first. A program such as Kyverno registers its webhooks again
-   * while it runs. So their Service stays until its pods have ended, and each round, also that of another
-   * leader, finds the webhooks again.
+   * Returns what to delete now, with the webhooks first. A program such as Kyverno registers its webhooks
+   * again while it runs. So their Service stays until its pods have ended, and each round, also that of
+   * another leader, finds the webhooks again.
    */
   async plan(removals: readonly Removal[]): Promise<readonly Removal[]> {
     const services = removals.filter(({ place }) => place.resource === 'services');
