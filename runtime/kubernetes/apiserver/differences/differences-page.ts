@@ -69,7 +69,11 @@ These differences give no warning. [limits.md](limits.md) lists what else is mis
 - A Service's IPAddress appears a moment after the Service. The ServiceCIDR \`kubernetes\` comes back if it is deleted.
 - The right to write a ResourceClaim's status suffices for all its fields. The cost of device selectors is not limited.
 - \`/flagz\` lists no flags. It and \`/statusz\` answer with text or JSON.
+- \`/healthz\`, \`/livez\` and \`/readyz\` list Trivet's own checks, not kube-apiserver's start hooks.
+- \`/metrics\` has no series about declarative validation, because each field is validated in only one way.
 - Node ports and host ports do not answer at 127.0.0.1.
+- If a node's program calls that node's own node port, a pod on another node sees the node's address in the pod network.
+- A node has no process named \`kubelet\`.
 - The cluster's DNS server is part of each node's agent. There is no CoreDNS, so its ConfigMap has no effect.
 `;
 }
