@@ -23,10 +23,10 @@ async function measure(checkout: string, cpus: number, withLog: boolean): Promis
   const lab = Lab.open({ image: openImage(image) });
   try {
     const { pagePort: port } = (await lab.addGateway(1)).forwards[0]!;
-    const machine = await lab.addMachine({ extraArguments: ['-smp', String(cpus)] });
+    const machine = await lab.addMachine();
     for (const start of ['first start', 'after a power cut']) {
       const startedAt = performance.now();
-      await machine.powerOn();
+      await machine.powerOn({ extraArguments: ['-smp', String(cpus)] });
       const patience = { limitSeconds: 900, pauseMilliseconds: 250, report: () => machine.report() };
       await waitUntil({ what: 'the page answers', ...patience }, () => requestPage({ port }, 1_000));
       const seconds = (performance.now() - startedAt) / 1_000;

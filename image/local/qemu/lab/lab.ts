@@ -30,14 +30,7 @@ export interface LabOptions {
 export interface AddMachineOptions
   extends Pick<
     MachineOptions,
-    | 'extraArguments'
-    | 'keepsDisk'
-    | 'endsAtRestart'
-    | 'hasHotPlugSlot'
-    | 'tpmDirectory'
-    | 'diskBus'
-    | 'secureBoot'
-    | 'hasBios'
+    'keepsDisk' | 'endsAtRestart' | 'hasHotPlugSlot' | 'tpmDirectory' | 'diskBus' | 'secureBoot' | 'hasBios'
   > {
   /** The machine boots this image instead of the lab's. */
   readonly image?: BootImage;
