@@ -4,8 +4,8 @@ import type { ComparedClusters } from './compared-cluster.ts';
 import type { ComparedRow } from './comparison-table.ts';
 import { megabytesOf, processorUseOf, writtenBytesOf } from './process-use.ts';
 
-/** Both runtimes return the memory of their start within this time. */
-const settledMilliseconds = 150_000;
+/** Within this time, both return the memory of their start, and move its writes out of their logs. */
+const settledMilliseconds = 300_000;
 const dayMilliseconds = 86_400_000;
 
 /** Measures both at the same time. Each figure is the average of a node. */
