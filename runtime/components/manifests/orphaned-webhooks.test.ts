@@ -1,4 +1,5 @@
 import t from 'tap';
+import { listAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { openKeeper } from './testing/open-keeper.ts';
 
@@ -50,4 +51,18 @@ t.test('a Service without webhooks does not wait for its pods', async (t) => {
   await apply(1, [settings, service]);
   await client.create(resources.pods, pod);
   await t.resolves(apply(2, [settings], 'restored'));
+});
+
+t.test('a configuration for two Services loses only the webhook of the dropped one', async (t) => {
+  const { client, apply } = await openKeeper(t);
+  const other = { ...inDefault, name: 'other' };
+  const kept = { ...webhook, name: 'other.b.test', clientConfig: { service: other } };
+  await apply(1, [settings, service]);
+  await client.create(of, { ...configuration, webhooks: [...configuration.webhooks, kept] });
+  await apply(2, [settings], 'pruning');
+  const webhooks = listAt(await client.find({ ...of, namespace: '', name: 'policy' }), 'webhooks');
+  t.strictSame(
+    webhooks.map((one) => stringAt(one, 'name')),
+    [kept.name],
+  );
 });

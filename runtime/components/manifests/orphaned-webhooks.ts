@@ -37,7 +37,7 @@ export class OrphanedWebhooks {
     // Read the pods first, because a pod can register a webhook just before it ends.
     const withPods = new Set<Removal>();
     for (const service of services) if (await this.#hasPods(service)) withPods.add(service);
-    const webhooks = await this.#findWebhooks(new Set(services.map(({ key }) => key)));
+    const webhooks = await this.#pruneWebhooks(new Set(services.map(({ key }) => key)));
     const now = this.#clock.now();
     const waits = (one: Removal): boolean =>
       withPods.has(one) && now - (this.#since.get(one.key) ?? -Infinity) < maxWaitMilliseconds;
@@ -52,17 +52,22 @@ export class OrphanedWebhooks {
     return pods.items.length > 0;
   }
 
-  async #findWebhooks(services: ReadonlySet<string>): Promise<readonly Removal[]> {
+  /** A configuration that has other webhooks too is not returned. It loses those of the Services at once. */
+  async #pruneWebhooks(services: ReadonlySet<string>): Promise<readonly Removal[]> {
     const found: Removal[] = [];
     for (const kind of ['MutatingWebhookConfiguration', 'ValidatingWebhookConfiguration']) {
       const of = { group, version: 'v1', resource: `${kind.toLowerCase()}s`, namespace: '' };
       for (const object of (await this.#client.list(of)).items) {
-        const { name = '', uid = '', labels } = object.metadata;
-        const called = listAt(object, 'webhooks').map(serviceKeyOf);
-        if (labels?.[partOfLabel] !== undefined) continue;
-        if (called.length === 0 || !called.every((key) => services.has(key))) continue;
-        found.push({ key: formatKey({ ...of, kind, name }), place: { ...of, name }, uid });
-        for (const key of called) if (!this.#since.has(key)) this.#since.set(key, this.#clock.now());
+        const { name = '', uid = '', resourceVersion, labels } = object.metadata;
+        const all = listAt(object, 'webhooks');
+        const lost = all.map(serviceKeyOf).filter((key) => services.has(key));
+        if (labels?.[partOfLabel] !== undefined || lost.length === 0) continue;
+        for (const key of lost) if (!this.#since.has(key)) this.#since.set(key, this.#clock.now());
+        const place = { ...of, name };
+        const webhooks = all.filter((one) => !services.has(serviceKeyOf(one)));
+        const body = { metadata: { resourceVersion }, webhooks };
+        if (webhooks.length === 0) found.push({ key: formatKey({ ...of, kind, name }), place, uid });
+        else await this.#client.patch(place, { kind: 'merge', body });
       }
     }
     return found;
