@@ -5,6 +5,7 @@ const read = (file: string): string => readFileSync(new URL(`../../${file}`, imp
 const [readme, measured] = [read('README.md'), read('docs/measured.md')];
 const pods = 'Pods, compared with Kubernetes';
 const datastore = 'The datastore and etcd';
+const api = 'Compared with kube-apiserver';
 
 /** For each row of the README's table, the section and row of docs/measured.md. */
 const sources: Readonly<Record<string, readonly [section: string, row: string]>> = {
@@ -17,17 +18,31 @@ const sources: Readonly<Record<string, readonly [section: string, row: string]>>
     'no successful write after a leader was killed, median of 20',
   ],
   'writes to the datastore a second, 16 at a time': [datastore, 'put, 16 in flight'],
-  '`trivet up` until a first pod runs': ['Starting', 'one local node runs a pod'],
+  '`trivet up` until a first pod runs': ['Starting', 'one new local node runs a pod'],
   'three emulated machines, from power-on to highly available': [
     'Starting',
-    'three emulated machines are highly available',
+    'three new emulated machines are highly available',
   ],
+  "MicroK8s' k8s-dqlite, three nodes: creates a second, 32 at a time": [
+    api,
+    'creates a second at the leader, 32 in flight',
+  ],
+  'k8s-dqlite: no creates after the leader is killed': [
+    api,
+    "no create succeeds after the leader's processes are killed, one try",
+  ],
+  'k8s-dqlite: memory of an idle node': [api, 'a node at rest: resident MB'],
+  "k8s-dqlite: an idle node's share of a core": [api, 'a node at rest: % of a core'],
+  "K3s' kine with SQLite, one node: creates a second, 32 at a time": [api, 'creates a second, 32 in flight'],
+  'kine: a change reaches 50 watchers, p99': [api, 'a change reaches 50 watchers, p99'],
+  'etcd: the same in another run, where Trivet is slower': [api, 'the last of 50 watchers has a change, p99'],
 };
 
-/** The rows of a section's table without its head, and without empty cells. */
+/** The rows of a section's tables without their heads, and without empty cells. */
 function rowsOf(page: string, section: string): string[][] {
   const text = page.split('\n## ').find((part) => part.startsWith(`${section}\n`)) ?? '';
-  return (text.match(/^\|.*/gm) ?? []).slice(2).map((row) => row.split(/ ?\| ?/).filter(Boolean));
+  const bodies = text.replaceAll(/^\|.*\n\| ---.*/gm, '');
+  return (bodies.match(/^\|.*/gm) ?? []).map((row) => row.split(/ ?\| ?/).filter(Boolean));
 }
 
 function measuredRow(section: string, name: string): string[] {
@@ -57,8 +72,7 @@ t.test('the table of the README has the measured figures and units', async (t) =
 t.test('the text of the README has no other figures than measured ones', async (t) => {
   const text = readme.replaceAll(/^\|.*/gm, '');
   t.strictSame(text.match(/\d[\d.,]* (?:of \d+|[KMG]i?B|m?s|seconds|minutes)\b/g), [
-    measuredRow('The demo', '`npm run demo`, with a warm cache')[1],
-    measuredRow('The demo', 'the first installation and build, in addition')[1],
+    measuredRow('The demo', '`npm run demo`, with the first installation and build')[1],
     measuredRow('The demo', '`npm test`')[1],
     measuredRow('Images', '`cloud-x86_64`')[1],
     rowsOf(read('docs/compatibility.md'), "Kubernetes' test suite")[0]?.[2]?.replaceAll('*', ''),
