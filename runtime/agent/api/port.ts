@@ -254,8 +254,10 @@ export class ApiPort {
   async #handle(request: HttpRequest, handler: 'handle' | 'handleMetricsPort'): Promise<HttpAnswer> {
     const loading = this.#load();
     const service = await (loading === this.#loaded ? loading : within(startLimitMilliseconds, loading));
-    if (service !== null) this.#loaded = loading;
-    if (service !== null) return await service[handler](request);
+    if (service !== null) {
+      this.#loaded = loading;
+      return await service[handler](request);
+    }
     const text =
       'This node does not know the keys and addresses of the Kubernetes API yet: try again, or ask another node.\n';
     const headers = { 'content-type': 'text/plain; charset=utf-8', 'retry-after': '1' };

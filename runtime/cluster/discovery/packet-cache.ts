@@ -2,6 +2,7 @@
  * Remembers what the last packets of multicast DNS have said. Nodes repeat the same few packets every second
  * while a member is missing, and decoding them would take a fifth of the core thread's time.
  */
+import { recentResults } from '../../base/recent-results.ts';
 import { type HeardPacket, readAddresses, readPacket } from './announcement.ts';
 
 /** A full cache is cleared, so that a flood of different packets cannot fill the memory. */
@@ -15,14 +16,8 @@ export interface ReadPacket {
 }
 
 export function packetCache(): (bytes: Uint8Array) => ReadPacket {
-  const known = new Map<string, ReadPacket>();
-  return (bytes) => {
-    const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
-    if (known.size >= maxPackets) known.clear();
-    const found = known.get(text) ?? read(bytes);
-    known.set(text, found);
-    return found;
-  };
+  const readText = recentResults(maxPackets, (text: string) => read(Buffer.from(text, 'latin1')));
+  return (bytes) => readText(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1'));
 }
 
 function read(bytes: Uint8Array): ReadPacket {

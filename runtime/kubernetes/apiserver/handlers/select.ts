@@ -1,4 +1,5 @@
 /** Lists the objects that match a namespace and selectors, completely or in pages. */
+import { recentResults } from '../../../base/recent-results.ts';
 import type { ValueHint } from '../../../datastore/value-hint.ts';
 import { decodeFromStore } from '../../api/objects/object-bytes.ts';
 import { jsonOfWord, labelsTextOf, mayContain, unicodeEscape } from '../../api/objects/search-stored.ts';
@@ -100,13 +101,7 @@ export function selectsOf(
 ): Selects | null {
   if (labels.length === 0 && fields.length === 0) return null;
   // Objects of one application have the same labels, so most sets are parsed only once.
-  const known = new Map<string, boolean>();
-  const hasLabels = (text: string): boolean => {
-    if (known.size >= maxKnownLabels) known.clear();
-    const matches = known.get(text) ?? matchesLabels(labels, JSON.parse(text));
-    known.set(text, matches);
-    return matches;
-  };
+  const hasLabels = recentResults(maxKnownLabels, (text: string) => matchesLabels(labels, JSON.parse(text)));
   const words = wordsOf(fields);
   return (bytes) => {
     for (const word of words) if (!mayContain(bytes, word)) return false;
