@@ -36,6 +36,14 @@ t.test('qemuArguments switches off random addresses only for emulated machines',
   t.notMatch(qemuArguments({ ...options, accelerator: 'kvm' }).join(' '), 'norandmaps');
 });
 
+t.test('qemuArguments puts all options of the kernel into the one string that the stub reads', async (t) => {
+  const firmwareStrings = ['io.systemd.stub.kernel-cmdline-extra=loglevel=6', 'other'];
+  t.strictSame(
+    qemuArguments({ ...options, firmwareStrings }).filter((word) => word.startsWith('type=11')),
+    ['type=11,value=other', 'type=11,value=io.systemd.stub.kernel-cmdline-extra=loglevel=6 norandmaps'],
+  );
+});
+
 t.test('qemuArguments lets only the firmware write its variables if Secure Boot requires this', async (t) => {
   const boot = { ...options.boot, protectsVariables: true } as QemuOptions['boot'];
   const line = qemuArguments({ ...options, boot }).join(' ');

@@ -102,12 +102,18 @@ function kernelOptionsOf({ accelerator }: QemuOptions): readonly string[] {
   return accelerator === 'kvm' ? [] : ['norandmaps'];
 }
 
+/** systemd-stub reads only the first string with this start. */
+const stubPrefix = 'io.systemd.stub.kernel-cmdline-extra=';
+
 function firmwareStringsOf(options: QemuOptions): readonly string[] {
-  const kernelOptions = options.boot.kind === 'firmware' ? kernelOptionsOf(options) : [];
-  return [
-    ...(options.firmwareStrings ?? []),
-    ...kernelOptions.map((option) => `io.systemd.stub.kernel-cmdline-extra=${option}`),
+  const { forStub = [], others = [] } = Object.groupBy(options.firmwareStrings ?? [], (text) =>
+    text.startsWith(stubPrefix) ? 'forStub' : 'others',
+  );
+  const kernelOptions = [
+    ...forStub.map((text) => text.slice(stubPrefix.length)),
+    ...(options.boot.kind === 'firmware' ? kernelOptionsOf(options) : []),
   ];
+  return kernelOptions.length === 0 ? others : [...others, stubPrefix + kernelOptions.join(' ')];
 }
 
 export function qemuArguments(options: QemuOptions): string[] {
