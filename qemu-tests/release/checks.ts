@@ -8,8 +8,10 @@ export interface Check {
   readonly words: readonly string[];
   /** The text of a test file. Null for a command. */
   readonly source: string | null;
-  /** Whether it needs two processors or the one lab, so that no other check may run beside it. */
+  /** Whether it needs two processors, so that no other check may run beside it. */
   readonly isAlone: boolean;
+  /** Whether it needs the lab of replicated volumes, of which a computer has only one. */
+  readonly needsLab: boolean;
   /** The processors that it keeps busy, if it does not run alone. */
   readonly load: number;
   /** Whether it is the full form of a command, of which the gate has a short one or a test file. */
@@ -52,7 +54,10 @@ const exhaustiveCommands = [
 ];
 
 /** These keep one processor busy, and leave the other to the next check. */
-const smallCommand = /^(simulate:volumes|test:targets .*--ways)/;
+const smallCommand = /^(simulate:volumes|faults:volumes|test:targets .*--ways)/;
+
+/** These scenarios keep several machines busy. */
+const largeFile = /^qemu-tests\/scenarios\/(?!one-machine\/|hosts\/|tutorial|installer)|slow-machines/;
 
 /** Clusters of processes spend most of their time waiting. */
 const waitingFile = /^(runtime\/tests\/(integration|addons|uplink)|image\/local\/up)\//;
@@ -68,6 +73,7 @@ export function listChecks({ longFiles, recipes, scripts }: CheckInputs): Check[
       words: [program, ...options],
       source: null,
       isAlone: !smallCommand.test(line),
+      needsLab: script === 'faults:volumes',
       load: 1,
       isExhaustive: !shortCommands.includes(line),
     };
@@ -83,15 +89,16 @@ export function listChecks({ longFiles, recipes, scripts }: CheckInputs): Check[
 }
 
 /** Quick kinds come first. Small checks follow each other, because a large one waits until all have ended. */
-function rankOf({ name, isAlone }: Check): number {
+function rankOf({ name, isAlone, needsLab }: Check): number {
   if (name === 'npm run test') return 0;
-  const bootsMachines = /^qemu-tests\/|^npm run (demo|powercut|test:|faults:volumes)/.test(name);
-  if (bootsMachines) return isAlone ? 4 : 3;
+  if (needsLab) return 3;
+  if (/^qemu-tests\/|^npm run (demo|powercut|test:)/.test(name)) return isAlone ? 5 : 4;
   return isAlone ? 1 : 2;
 }
 
 function ofFile({ path, text }: SourceFile): Check {
-  const isAlone = /^qemu-tests\/(volumes\/|scenarios\/(?!one-machine\/|tutorial))|slow-machines/.test(path);
+  const isAlone = largeFile.test(path);
+  const needsLab = path.startsWith('qemu-tests/volumes/');
   const load = waitingFile.test(path) ? 0.5 : 1;
-  return { name: path, words: [path], source: text, isAlone, load, isExhaustive: false };
+  return { name: path, words: [path], source: text, isAlone, needsLab, load, isExhaustive: false };
 }

@@ -32,6 +32,7 @@ const rotatingFiles = {
     'installer-arm64',
     'hosts/arm64',
     'hosts/other-systems',
+    'hosts/firewalld',
     'one-machine/raspberry-pi-5',
   ],
   // The gate opens the stored data of these versions, with their executables as processes.
@@ -61,6 +62,12 @@ const rotatingFiles = {
     'locked-disk', // new-card, encrypted-data
     'boot-online', // tutorial
     'one-machine/authorities', // tutorial
+    'one-machine/compose', // tutorial
+    'scenarios/application', // demo
+    'scenarios/installed', // hosts/updates
+    'torn-table', // data-partition
+    'old-images', // one-machine/self-update
+    'wrong-network', // one-machine/self-update
   ],
   // The simulated site finds mutations of their decisions, and `released-site` counts failed visits.
   simulated: ['interrupted-updates', 'releases-of-one', 'releases-of-three'],

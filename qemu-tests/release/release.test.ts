@@ -20,6 +20,7 @@ const checks: Check[] = ['a', 'ab', 'c', 'ALONE', 'e'].map((name) => ({
   words: [],
   source: null,
   isAlone: name === 'ALONE',
+  needsLab: false,
   load: 1,
   isExhaustive: false,
 }));
@@ -120,18 +121,20 @@ t.test('chooseChecks gives each check to one shard, and prefers a whole name', a
 });
 
 t.test('runChecks limits the jobs, leaves a large check alone, and can be stopped', async (t) => {
-  const traceOf = async (maxEvents: number): Promise<string> => {
+  const traceOf = async (maxEvents: number, chosen = checks): Promise<string> => {
     const events: string[] = [];
     const run = async ({ name }: Check): Promise<void> => {
       events.push(`+${name}`);
       await nextTurn();
       events.push(`-${name}`);
     };
-    await runChecks(checks, { jobs: 2, run, mayStart: () => events.length < maxEvents });
+    await runChecks(chosen, { jobs: 2, run, mayStart: () => events.length < maxEvents });
     return events.join(' ');
   };
   t.equal(await traceOf(99), '+a +ab -a +c -ab -c +ALONE -ALONE +e -e');
   t.equal(await traceOf(2), '+a +ab -a -ab');
+  const withLab = checks.map((check) => ({ ...check, needsLab: check.name.startsWith('a') }));
+  t.equal(await traceOf(99, withLab), '+a +c -a +ab -c -ab +ALONE -ALONE +e -e', 'there is one lab');
 });
 
 t.test('elapsedSeconds counts checks beside each other once, and no pause', async (t) => {

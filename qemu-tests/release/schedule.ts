@@ -23,20 +23,32 @@ export interface ScheduleOptions {
   readonly run: (check: Check) => Promise<void>;
 }
 
-/** Ends when all started checks have ended, also if it rejects. */
+/**
+ * While the lab is in use, later checks pass those that wait for it. Ends when all started checks have ended,
+ * also if it rejects.
+ */
 export async function runChecks(
   checks: readonly Check[],
   { jobs, mayStart, run }: ScheduleOptions,
 ): Promise<void> {
-  const running = new Map<Promise<void>, number>();
-  const freeJobs = (): number => [...running.values()].reduce((free, load) => free - load, jobs);
+  const waiting = new Set(checks);
+  const running = new Map<Promise<void>, Check>();
+  const loadOf = ({ isAlone, load }: Check): number => (isAlone ? jobs : load);
+  const findNext = (): Check | undefined => {
+    const others = [...running.values()];
+    const next = waiting.values().find(({ needsLab }) => !needsLab || !others.some((one) => one.needsLab));
+    return next && others.reduce((sum, one) => sum + loadOf(one), loadOf(next)) <= jobs ? next : undefined;
+  };
   try {
-    for (const check of checks) {
-      while (freeJobs() < (check.isAlone ? jobs : check.load)) await Promise.race(running.keys());
-      if (!mayStart()) break;
+    while (waiting.size > 0 && mayStart()) {
+      const check = findNext();
+      if (check === undefined) {
+        await Promise.race(running.keys());
+        continue;
+      }
+      waiting.delete(check);
       const ended: Promise<void> = run(check).then(() => void running.delete(ended));
-      running.set(ended, check.load);
-      if (check.isAlone) await ended;
+      running.set(ended, check);
     }
     await Promise.all(running.keys());
   } finally {
