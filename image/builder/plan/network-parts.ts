@@ -89,6 +89,12 @@ const uplinkParts: OptionalParts = {
   modules: ['cdc_ether', 'cdc_ncm', 'rndis_host', 'usb-storage'],
   settings: [
     {
+      // Both drivers match sticks that run Linux, and the first one takes the stick. Only cdc_ether reads its
+      // MAC address, by which machine.yaml may name it.
+      path: '/usr/lib/modprobe.d/10-trivet-uplink.conf',
+      content: 'softdep cdc_subset pre: cdc_ether\n',
+    },
+    {
       path: '/usr/lib/udev/usb_modeswitch',
       content: `#!/usr/bin/busybox sh
 case $1 in --*) exit ;; esac
