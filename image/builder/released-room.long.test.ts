@@ -1,5 +1,5 @@
 /**
- * Builds every published recipe, and checks that its update fits the partitions of version 0.3.0 as a whole.
+ * Builds every published image, and checks that its update fits the partitions of version 0.3.0 as a whole.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -49,12 +49,15 @@ async function build(t: Test, recipeFile: string, architecture: ArchitectureName
   return { sizesBytes, contents, leftOut: lines.filter((line) => line.includes('left out')) };
 }
 
-for (const name of readdirSync(path.join(checkout, 'recipes')).filter((one) => one.endsWith('.yaml'))) {
+// linux.yaml makes packages, which have no partitions.
+const recipes = readdirSync(path.join(checkout, 'recipes')).filter((one) => /(?<!^linux)\.yaml$/.test(one));
+
+for (const name of recipes) {
   const file = path.join(checkout, 'recipes', name);
   const parsed = await readRecipe(file);
   for (const architecture of parsed.recipe.architecture) {
     const sizes = released[`${name} ${architecture}`]?.map((mebibytes) => mebibytes * 2 ** 20);
-    await t.test(`${name} for ${architecture}`, { skip: !sizes && '0.3.0 did not have it' }, async (t) => {
+    await t.test(`${name} for ${architecture}`, async (t) => {
       const { espBytes, slotBytes, verityBytes, target } = planImage(parsed, '1', architecture);
       t.strictSame([espBytes, slotBytes, verityBytes], sizes, 'the recipe keeps its partitions');
       const { sizesBytes, leftOut } = await build(t as Test, file, architecture, t.testdir());

@@ -36,7 +36,7 @@ export async function runChecks(
   const loadOf = ({ isAlone, load }: Check): number => (isAlone ? jobs : load);
   const findNext = (): Check | undefined => {
     const others = [...running.values()];
-    const next = waiting.values().find(({ needsLab }) => !needsLab || !others.some((one) => one.needsLab));
+    const next = [...waiting].find(({ needsLab }) => !needsLab || !others.some((one) => one.needsLab));
     return next && others.reduce((sum, one) => sum + loadOf(one), loadOf(next)) <= jobs ? next : undefined;
   };
   try {
