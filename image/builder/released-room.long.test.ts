@@ -49,10 +49,9 @@ async function build(t: Test, recipeFile: string, architecture: ArchitectureName
   return { sizesBytes, contents, leftOut: lines.filter((line) => line.includes('left out')) };
 }
 
-// linux.yaml makes packages, which have no partitions.
-const recipes = readdirSync(path.join(checkout, 'recipes')).filter((one) => /(?<!^linux)\.yaml$/.test(one));
-
-for (const name of recipes) {
+for (const name of readdirSync(path.join(checkout, 'recipes'))) {
+  // linux.yaml makes packages, which have no partitions.
+  if (!name.endsWith('.yaml') || name === 'linux.yaml') continue;
   const file = path.join(checkout, 'recipes', name);
   const parsed = await readRecipe(file);
   for (const architecture of parsed.recipe.architecture) {
