@@ -51,6 +51,11 @@ interface Link {
   downSince: number | null;
   /** The address that is being dialled. */
   dialling: Endpoint | null;
+  /**
+   * The last message of an election, while the address is being dialled. Followers have no connection with
+   * each other before they need a new leader, and a lost vote would cost a whole election timeout.
+   */
+  heldVote: Message | null;
   failures: number;
   notBefore: number;
 }
@@ -76,7 +81,8 @@ export class RaftLinks {
 
   /**
    * Sends the message. The message is dropped if the socket's buffer is too full, or if there is no
-   * connection. In the second case, a connection attempt begins. A needless repeat is dropped too.
+   * connection. In the second case, a connection attempt begins, for which only a vote waits. A needless
+   * repeat is dropped too.
    */
   send(message: Message): void {
     if (this.#closed || this.#gate.denied.has(message.to)) return;
@@ -89,6 +95,8 @@ export class RaftLinks {
     }
     if (link.socket === null) {
       this.#dial(message.to, link);
+      const isVote = message.type === 'voteRequest' || message.type === 'voteResponse';
+      if (isVote && link.dialling !== null) link.heldVote = message;
     } else if (link.socket.writableLength < maxBufferedBytes) {
       if (message.type === 'appendResponse' && leavesOut(link, message)) return;
       link.waiting.push(encodeMessage(message));
@@ -134,6 +142,7 @@ export class RaftLinks {
       lastResponse: null,
       downSince: null,
       dialling: null,
+      heldVote: null,
       failures: 0,
       notBefore: 0,
     };
@@ -180,12 +189,16 @@ export class RaftLinks {
             if (link.socket === socket) giveUp(link);
           },
         });
+        const { heldVote } = link;
+        link.heldVote = null;
+        if (heldVote !== null) this.send(heldVote);
       },
       () => {
         this.#addresses.demote(id, endpoint);
         this.#signTimes.forget(id);
         if (link.dialling !== endpoint) return;
         link.dialling = null;
+        link.heldVote = null;
         link.downSince ??= monotonicNow();
         link.notBefore = monotonicNow() + backoff(link.failures, retryMilliseconds);
         link.failures += 1;

@@ -182,6 +182,40 @@ t.test('RaftLinks delivers messages, and drops a connection whose other end is s
   t.ok(connections >= 3, 'the silent connection was given up, and a new one was opened');
 });
 
+t.test('RaftLinks delivers a request for a vote, or a vote, although no connection was open', async (t) => {
+  const authority = await createCertificateAuthority('shop', clusterId);
+  const [a, b] = [await makeMember(authority), await makeMember(authority)];
+  const received: Message[] = [];
+  const { endpoint } = await open(t, a, {
+    onRaft: (socket, peer) =>
+      receiveMessages(socket, peer.nodeId, 'a', {
+        onMessage: (message) => received.push(message),
+        onEnd: () => {},
+      }),
+  });
+  const book = new AddressBook();
+  book.add(a.nodeId, endpoint);
+  const route = { from: b.nodeId, to: a.nodeId, term: 2 as Term };
+  const log = { lastIndex: 5 as LogIndex, lastTerm: 1 as Term };
+  const votes: Message[] = [
+    { ...route, ...log, type: 'voteRequest', preVote: true, transfer: false },
+    { ...route, type: 'voteResponse', preVote: true, granted: true },
+  ];
+  for (const vote of votes) {
+    received.length = 0;
+    const links = new RaftLinks(b, book, gate());
+    t.teardown(() => links.close());
+    links.send({ ...vote, term: 1 as Term });
+    links.send(vote);
+    await until('a message has arrived', () => {
+      links.send({ ...route, type: 'timeoutNow' });
+      return received.length > 0;
+    });
+    t.same(received[0], vote, `the last ${vote.type} arrives first`);
+    links.close();
+  }
+});
+
 t.test('RaftLinks leaves out the first repeat of a confirmation, but no other response', async (t) => {
   const authority = await createCertificateAuthority('shop', clusterId);
   const [a, b] = [await makeMember(authority), await makeMember(authority)];
