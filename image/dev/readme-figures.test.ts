@@ -78,6 +78,6 @@ t.test('the text of the README has no other figures than measured ones', async (
     rowsOf(read('docs/compatibility.md'), "Kubernetes' test suite")[0]?.[2]?.replaceAll('*', ''),
   ]);
   const [, own, upstream] = measuredRow(pods, '100 pods: Kubernetes, MiB');
-  t.match(text, /about a third of upstream's memory/);
-  t.equal(Math.round(numberIn(upstream) / numberIn(own)), 3);
+  t.match(text, /less than a third of upstream's memory/);
+  t.equal(Math.floor(numberIn(upstream) / numberIn(own)), 3);
 });

@@ -1,9 +1,7 @@
 /** Creates and deletes objects in the namespace `default`, and follows its pods with one watch. */
 import { EventEmitter, once } from 'node:events';
 import { createInterface } from 'node:readline';
-import { text } from 'node:stream/consumers';
 import { busyboxImage } from '../../../../image/local/up/testing/up-cluster.ts';
-import { messageOf } from '../../../base/message-of.ts';
 import type {
   Container,
   Pod,
@@ -111,10 +109,12 @@ export function askOnce(target: ApiTarget, path: string): Promise<string> {
 
 async function send(transport: Transport, method: string, path: string, body?: object): Promise<string> {
   const { code, content } = await transport.send(method, path, body && Buffer.from(JSON.stringify(body)));
-  const answer = await text(content).catch((error: unknown) => {
-    console.error(`${method} ${path}: the answer broke off: ${messageOf(error)}`);
-    return '';
+  // Node's `text` reports a premature close if a whole HTTP/2 answer has arrived before the call.
+  let answer = '';
+  content.setEncoding('utf8').on('data', (piece: string) => {
+    answer += piece;
   });
+  await once(content, 'end');
   if (!(code < 300)) throw new Error(`${method} ${path}: ${code} ${answer}`);
   return answer;
 }
