@@ -5,11 +5,12 @@
 
 import path from 'node:path';
 import * as z from 'zod';
-import { readBootId } from '../base/boot-id.ts';
+import { bootIdFile, readBootId } from '../base/boot-id.ts';
 import { writeFileDurably } from '../base/files/durable.ts';
 import { readdirSync, readFileSync, rmSync, statSync } from '../base/host/files.ts';
 import { os } from '../base/host/system.ts';
 import { dateNow } from '../base/host/time.ts';
+import { fileSlots } from '../base/local-node.ts';
 
 const recordSchema = z.object({
   bootId: z.string(),
@@ -35,7 +36,8 @@ export function readBoot(): Boot {
   return {
     id: readBootId(),
     byWatchdog: (Number(text('/sys/class/watchdog/watchdog0/bootstatus')) & watchdogReset) !== 0,
-    uptimeMilliseconds: os.uptime() * 1000,
+    // A local node with slots shares the computer's uptime, and gets a new file with its ID at each boot.
+    uptimeMilliseconds: fileSlots === null ? os.uptime() * 1000 : dateNow() - statSync(bootIdFile).mtimeMs,
   };
 }
 

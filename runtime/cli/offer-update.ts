@@ -81,9 +81,14 @@ export async function openUpdateFile(file: string): Promise<FileHandle> {
     const reason = error.code === 'ENOENT' ? 'there is no such file' : error.message;
     throw new CommandError(`The update ${file} cannot be read: ${reason}.`);
   });
-  if ((await handle.stat()).isFile()) return handle;
+  const status = await handle.stat();
+  if (status.isFile() && status.size > 0) return handle;
   await handle.close();
-  throw new CommandError(`${file} is not a file: name the .update file that trivet build wrote.`);
+  throw new CommandError(
+    status.isFile()
+      ? `The update ${file} is empty: copy or download it again.`
+      : `${file} is not a file: name the .update file that trivet build wrote.`,
+  );
 }
 
 export async function readPiece(handle: FileHandle, offset: number, length: number): Promise<Buffer> {

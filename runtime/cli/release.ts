@@ -45,10 +45,14 @@ export async function releaseCommand(
   if (action === 'accept' && verdict?.outcome !== 'passed')
     throw new CommandError(`The site is no longer offered ${origin}: publish or install it again.`);
   const retried = `The site tries ${origin} again. If machines have left that version, also run: trivet update now --retry`;
+  const restarts =
+    action === 'rollback' && done.list === 'image'
+      ? `\nMachines with A/B slots that run ${origin} now restart with their previous version, one at a time: see trivet update status.`
+      : '';
   const text =
     action === 'retry'
       ? retried
-      : `The site runs the application of ${done.applied}.${withData ? ` ${verdict?.reason}` : ''}`;
+      : `The site runs the application of ${done.applied}.${withData ? ` ${verdict?.reason}` : ''}${restarts}`;
   process.stdout.write(`${json ? JSON.stringify(done, null, 2) : text}\n`);
 }
 

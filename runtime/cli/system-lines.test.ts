@@ -16,7 +16,10 @@ const system: SystemStatus = {
 };
 
 t.test('formatSystem shows the running version and the content of the other slot', async (t) => {
-  t.same(formatSystem(system), ['system:    edge 1.2, slot a, good', 'slot b:    1.3, failed its trial']);
+  t.same(formatSystem(system), [
+    'system:    edge 1.2, slot a, good',
+    'slot b:    1.3, failed its trial, or was rolled back',
+  ]);
   const empty = { slot: 'b', state: 'empty', version: null } as const;
   t.same(formatSystem({ ...system, keys: 'development', state: 'trial', other: empty }), [
     'system:    edge 1.2, slot a, on trial, development keys',

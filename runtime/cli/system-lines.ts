@@ -11,7 +11,7 @@ const otherStates = {
   good: 'good, kept for a rollback',
   staged: 'installed, starts only in its turn of a rollout',
   trial: 'to be tried at the next start',
-  failed: 'failed its trial',
+  failed: 'failed its trial, or was rolled back',
 } as const;
 
 export function formatSystem(system: SystemStatus): readonly string[] {

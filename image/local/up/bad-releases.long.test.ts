@@ -182,7 +182,10 @@ root.test('a site undoes bad releases', { ...withNodes, timeout }, async (t) => 
     t.notMatch((await trivet('status')).out, /rolled back/);
     t.match((await trivet('update', 'status')).out, /has passed its trial/);
     t.match(await trivet('update', 'rollback'), { err: /Job default\/migrate has run.*--force/ });
-    t.match(await trivet('update', 'rollback', '--force'), { code: 0, out: /The site runs/ });
+    t.match(await trivet('update', 'rollback', '--force'), {
+      code: 0,
+      out: /The site runs.*\nMachines with A.B slots .* now restart/,
+    });
     await serves(1);
   });
 });

@@ -146,6 +146,17 @@ t.test('local nodes with slots do what machines do', { ...withNodes, timeout }, 
     t.notMatch(await run('status', '--wait-ha'), /without a shutdown/);
   });
 
+  await step('after a power cut, a node reports when it has started itself', async (t) => {
+    await run('machines', 'off', 'node-1');
+    const minute = new Date().toISOString().slice(0, 16).replace('T', ' ');
+    await run('machines', 'on', 'node-1');
+    const findStart = async () =>
+      /started at (.*) UTC without a shutdown/.exec((await trivet('status', '--node', 'node-1')).out)?.[1];
+    const started = await until('node-1 reports its restart', findStart);
+    t.ok(started >= minute, `${started} is not before ${minute}`);
+    await run('status', '--wait-ha');
+  });
+
   await step('a node that leaves and is reset joins again with a blank disk', async (t) => {
     await page();
     const holder = await kubectl(['get', 'pods', '-o', 'jsonpath={.items[0].spec.nodeName}']);
