@@ -74,6 +74,20 @@ t.test('a regression at the second machine is undone, both machines return, and 
   await until('the version is tried again', () => started.length === 5);
 });
 
+t.test('an uploaded release that was stopped reaches the other machines when it passes', async (t) => {
+  const { lead, send, judge, status, started } = await openOffline(t);
+  lead();
+  await send();
+  await until('the verdict is awaited', async () => /waits for its trial/.test((await status()).text));
+  await judge('stopped');
+  await until('the rollout rests', async () => (await status()).text === '');
+  t.has(await status(), { offered: null, failures: [{ version: '2' }] }, 'the command reports the failure');
+  t.strictSame(started, ['n2 2']);
+  await judge('passed');
+  await until('all machines have started', () => started.length === 3);
+  await until('the offer has ended', async () => (await status()).offered === null);
+});
+
 t.test('an upload continues after an interruption, and refuses what no machine would install', async (t) => {
   const { client, directory, upload, begin, send } = await openOffline(t);
   const piece = (offset: number, bytes: Buffer) =>

@@ -12,7 +12,7 @@ import type { RolloutObservation } from './observation.ts';
 import { beginReturn, planReturn } from './plan-return.ts';
 import { planTurn } from './plan-turn.ts';
 import { beginSecondRound, doubtedVersions, secondRoundRequest } from './second-round.ts';
-import { isOvertaken, undoRequest, verdictOn, withVerdicts } from './site-failures.ts';
+import { isOvertaken, mayStillPass, undoRequest, verdictOn, withVerdicts } from './site-failures.ts';
 import { departureOf, type RolloutState } from './state.ts';
 import { returnLimitMilliseconds, type Step } from './step.ts';
 import { type Failure, type Skip, type Turn, wholeSite } from './turn.ts';
@@ -86,9 +86,10 @@ function rest(observation: RolloutObservation): Step {
   );
   const isWaiting = index === null ? withoutIndex === undefined : index.paused;
   const isDoubted = doubtedVersions(state).some((version) => version === state.offered?.version);
+  const isUndecided = state.offered !== null && mayStillPass(observation, state.offered);
   const next: RolloutState = {
     ...withoutOldProblems(observation),
-    offered: absent || awaited || isDoubted ? state.offered : null,
+    offered: absent || awaited || isDoubted || isUndecided ? state.offered : null,
     startedByOperator: state.startedByOperator && isWaiting,
   };
   const say = (text: string): Step => ({

@@ -11,11 +11,12 @@ import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { showUrl } from '../downloads/download-error.ts';
 import { imageInventory } from '../manifests/inventory.ts';
-import { sendRequest, trialRef, verdictsIn } from '../manifests/trial/verdicts.ts';
+import { sendRequest, trialRef, type Verdict, verdictsIn } from '../manifests/trial/verdicts.ts';
 import { factsIn } from '../nodes/system-facts.ts';
 import { explainSetback, setbacksOf } from './plan-fallback.ts';
 import { explainStranded } from './plan-return.ts';
-import { explainUnproven } from './site-failures.ts';
+import { doubtedVersions } from './second-round.ts';
+import { explainUnproven, mayStillPass } from './site-failures.ts';
 import type { RolloutState } from './state.ts';
 import { explainFailure } from './step.ts';
 import { changeStored, readStored, type StoredState, unreadableState } from './stored-state.ts';
@@ -112,8 +113,17 @@ async function describe(client: ApiClient): Promise<RolloutAnswer> {
       node,
       reason,
     })),
-    offered: state?.offered?.version ?? null,
+    offered: state === null ? null : followedVersion(state, verdicts),
   };
+}
+
+/** `trivet update install --all` waits while its version is offered, but must report a stopped one. */
+function followedVersion(state: RolloutState, verdicts: readonly Verdict[]): string | null {
+  const { offered } = state;
+  if (offered === null) return null;
+  const hasEnded =
+    mayStillPass({ state, verdicts }, offered) && !doubtedVersions(state).includes(offered.version);
+  return hasEnded ? null : offered.version;
 }
 
 /** Rejects with an `ApiError`. */

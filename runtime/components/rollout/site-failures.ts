@@ -74,6 +74,12 @@ export function explainUnproven(
   return `${subject} ${what}. ${verdict.reason}`.trim();
 }
 
+/** Whether this release has failed, but is not undone. A stopped release passes when it becomes healthy. */
+export function mayStillPass({ state, verdicts }: Omit<Seen, 'machines'>, release: Release): boolean {
+  const outcome = verdictOn(verdicts, release)?.outcome ?? 'undone';
+  return outcome !== 'undone' && siteFailureOf(state, release.version) !== undefined;
+}
+
 /** Whether the machines must leave this version. Without manifests, the rollout's own finding decides. */
 export function isUndone({ state, verdicts }: Seen, system: SystemFacts): boolean {
   const failure = siteFailureOf(state, system.version);

@@ -5,6 +5,7 @@ import { runSeeds } from '../seed-pool.ts';
 const faults = new Map([
   [78, 'a machine copies an update although one link is broken'],
   [127, 'a bystander that breaks during a machine’s turn does not fail a good version for good'],
+  [291_570, 'an uploaded release that was stopped reaches all machines when it passes'],
   [464_635_796, 'a machine that is lost just before a trial only postpones the release'],
   [464_635_983, 'a recovery during a migration starts no older program'],
   [464_636_231, 'a leader that has restarted quickly is no copy of itself'],
