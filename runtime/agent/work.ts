@@ -3,7 +3,7 @@
  * while its configuration changes.
  */
 
-import type { ClusterStatus } from '../admin/protocol.ts';
+import type { ClusterStatus, SettingsAnswer } from '../admin/protocol.ts';
 import { type AdminCall, AdminRefusal, dispatch } from '../admin/server.ts';
 import { clearInterval, setInterval } from '../base/host/time.ts';
 import type { Log } from '../base/logging/log.ts';
@@ -78,6 +78,7 @@ export async function startNode(
   const api = new ApiPort(config, core.store, log, {
     view: async () => (await core.request('status', {})) as ClusterStatus,
     status: async () => withoutLogs((await askStatus()) as ClusterStatus),
+    readSettings: async () => (await core.request('settings', { action: 'list' })) as SettingsAnswer,
     signCertificate: (order) => signCertificate(core, order),
     createServingRequest: core.createServingRequest,
     serving,

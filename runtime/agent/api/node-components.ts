@@ -3,24 +3,20 @@
  * quorum may never get the API's keys, and must still run its pods.
  */
 
-import { once } from 'node:events';
 import { realClock } from '../../base/clock.ts';
-import { randomFraction } from '../../base/host/random.ts';
 import { reportedBy } from '../../base/problems/problem.ts';
 import type { NodeServices, Server } from '../../components/component.ts';
 import { components } from '../../components/list.ts';
 import { reservedPortsOf } from '../../components/needs.ts';
 import { Collector } from '../../components/problems/collector.ts';
 import { problemSources } from '../../components/problems/sources.ts';
-import { ComponentRunner, type Elect } from '../../components/runner/component-runner.ts';
-import { trackWrites } from '../../kubernetes/client/machinery/last-writes.ts';
-import { standForLeader, type Term } from '../../kubernetes/client/machinery/leader.ts';
-import { clientAs, masterUser, openContext } from '../../kubernetes/client/open-context.ts';
+import { ComponentRunner } from '../../components/runner/component-runner.ts';
 import type { Member } from '../../kubernetes/controllers/nodes/watch-nodes.ts';
 import type { RunningNode } from '../../kubernetes/node/start-node.ts';
 import { listAddons } from '../addons/serve-addons.ts';
 import { startWorker } from '../core/start-worker.ts';
 import { type Candidate, openCandidate } from './candidate.ts';
+import { electWith, type ReadSettings } from './elect.ts';
 import { observeMachine } from './node-observation.ts';
 
 type Options = Pick<
@@ -44,7 +40,11 @@ export interface NodeComponents {
 }
 
 /** @param metricsPort returns null while that port is closed */
-export function startComponents(options: Options, metricsPort: () => number | null): NodeComponents {
+export function startComponents(
+  options: Options,
+  metricsPort: () => number | null,
+  readSettings: ReadSettings,
+): NodeComponents {
   const { config, members, credentials } = options;
   const connection = Promise.withResolvers<Server>();
   let api: ConnectedApi | null = null;
@@ -79,7 +79,7 @@ export function startComponents(options: Options, metricsPort: () => number | nu
     clock: { ...realClock, wallNow: members.nowMilliseconds },
   };
   const candidate = openCandidate(services);
-  const runner = new ComponentRunner(components, services, electWith(services, candidate));
+  const runner = new ComponentRunner(components, services, electWith(services, candidate, readSettings));
   const collector: Collector = new Collector({
     clock: services.clock,
     sources: () => problemSources(services, runner),
@@ -98,32 +98,5 @@ export function startComponents(options: Options, metricsPort: () => number | nu
       api = running;
       connection.resolve(running.server);
     },
-  };
-}
-
-/** Each term gets informers of its own, so that a disabled component keeps no objects in memory. */
-function electWith(
-  { server, clock, log }: NodeServices,
-  { identity, claimOf, usesClaims }: Candidate,
-): Elect {
-  const common = { clock, log, random: randomFraction };
-  return (name, lead, signal) => {
-    const claim = claimOf(name);
-    const leadTerm = async (term: Term): Promise<void> => {
-      const tracked = trackWrites(server, term);
-      const ended = once(term.signal, 'abort');
-      lead(openContext({ ...common, server: tracked, signal: term.signal }), tracked);
-      await ended;
-      await tracked.ended();
-    };
-    return standForLeader({
-      ...common,
-      identity,
-      signal,
-      client: clientAs({ server }, masterUser),
-      lease: { namespace: 'kube-system', name: `trivet-${name}` },
-      claim: () => (usesClaims() ? claim : null),
-      lead: leadTerm,
-    });
   };
 }

@@ -298,6 +298,7 @@ export class ApiPort {
         log: this.#log,
       },
       () => this.#metricsPort.port,
+      this.#cluster.readSettings,
     );
     this.#components = started;
     const [first] = await Promise.all([this.#keys.promise, releaseKnown]);

@@ -20,6 +20,7 @@ import { startControllers } from '../../kubernetes/controllers/start-controllers
 import { startWorkloads } from '../../kubernetes/controllers/start-workloads.ts';
 import { explainRestart, readBoot } from '../unplanned-restart.ts';
 import { nodeIdOfClient } from './clients.ts';
+import type { ReadSettings } from './elect.ts';
 import type { NodeComponents } from './node-components.ts';
 import { settingsWarnings } from './node-observation.ts';
 import { policyChecker } from './policy-types.ts';
@@ -52,6 +53,7 @@ export interface ApiCluster {
   readonly view: () => Promise<ClusterView>;
   /** Like `view`, but with all warnings, which take longer to read. */
   readonly status: () => Promise<ClusterStatus>;
+  readonly readSettings: ReadSettings;
   readonly signCertificate: CertificateSigner;
   readonly createServingRequest: typeof createServingRequest;
   readonly serving: Serving;
