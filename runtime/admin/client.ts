@@ -34,6 +34,9 @@ export class AdminError extends Error {
  */
 const usualLimitMilliseconds = 60_000;
 
+const closedMessage =
+  'The agent closed the connection. Its machine may be restarting: wait until "trivet status" answers, and check whether the command must be repeated.';
+
 /**
  * Whether an error is an `AdminError`. This compares the name instead of using `instanceof`. The code for
  * remote connections is in another bundle of the executable, which has its own copy of the class.
@@ -66,7 +69,7 @@ export class AdminClient {
     socket.setEncoding('utf8');
     socket.on('data', (chunk: string) => lines.push(chunk));
     socket.on('error', () => {});
-    socket.on('close', () => this.#failAll(new AdminError('closed', 'The agent closed the connection.')));
+    socket.on('close', () => this.#failAll(new AdminError('closed', closedMessage)));
   }
 
   /** Sends one request; rejects with `AdminError`. */
