@@ -101,7 +101,10 @@ t.test('two nodes and a witness', { ...withNodes, timeout }, async (t) => {
   await survive('no link between the nodes, the other leads', async () => {
     await isolate('on', one, two);
     await until('only the leader has the address', async () => (await onlyHolder()) === site.leader);
-    t.match((await statusOf(site.holder)).reason, `does not reach the leader ${site.leader.name}`);
+    // The address moves before the node can tell a broken link from a lost leader (`cut-off.ts`).
+    await until('the status names the broken link', async () =>
+      (await statusOf(site.holder)).reason?.includes(`does not reach the leader ${site.leader.name}`),
+    );
   });
 
   const restartAs = async (isWitness: boolean) => {

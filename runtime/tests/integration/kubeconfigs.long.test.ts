@@ -130,8 +130,11 @@ t.test('a cluster with a member of 0.4.0 gives the old form, which outlasts the 
     await untilHighlyAvailable([a, b, c]);
   };
   await restart(undefined);
-  const own = await create(ada);
-  t.ok(own.key !== ada.privateKey);
+  // The leader learns of the update from the member's next report.
+  const own = await until('a kubeconfig gets its own key', async () => {
+    const made = await create(ada);
+    return made.key !== ada.privateKey && made;
+  });
   await untilAccepted(own, c);
   await restart(program);
   t.equal(await own.code(c, pods), 401, '0.4.0 refuses what it could not revoke');

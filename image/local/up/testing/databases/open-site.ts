@@ -98,6 +98,16 @@ export async function openDatabaseSite(t: Test, first: Image, hasSlots: boolean)
           ),
         420,
       ),
+    /** A machine restarts to leave an undone version, which would interrupt the next command. */
+    untilLeft: (number: number): Promise<true> =>
+      until(
+        `the machine has left version ${number}`,
+        async () => {
+          const { version, state } = JSON.parse(await run('update', 'status', '--json'));
+          return version !== String(number) && state === 'good';
+        },
+        180,
+      ),
     /** Replaces the machine by a new one with this image, and restores the site there. */
     restoreOn: async (image: Image): Promise<void> => {
       earlier = await readVerdicts();

@@ -21,6 +21,7 @@ export async function runSteps(t: Test, { hasSlots = false, chosen = /./ } = {})
     const [title, act] = due.splice(Math.floor(random() * due.length), 1)[0]!;
     await t.test(`step ${count}: ${title}`, { timeout }, async (t) => {
       await act(t);
+      if (hasSlots && history.good.number !== history.newest) await site.untilLeft(history.newest);
       for (const client of site.clients) {
         t.strictSame(
           await client.inspect(),
