@@ -1,6 +1,7 @@
 import t from 'tap';
+import { openCriClient } from '../engine/cri-client.ts';
 import { cri } from '../engine/cri-messages.ts';
-import { type LocalPods, serveLog } from './local-pods.ts';
+import { addressOfPod, type LocalPods, serveCommand, serveLog, servePortForward } from './local-pods.ts';
 
 t.test('the previous log belongs to the run that the status names as the last one', async (t) => {
   const line = (text: string) => `2026-01-01T00:00:00Z stdout F ${text}\n`;
@@ -34,4 +35,18 @@ t.test('the previous log belongs to the run that the status names as the last on
       await body((bytes) => void pieces.push(bytes), new AbortController().signal);
     t.equal(Buffer.concat(pieces).toString(), `${id}\n`);
   }
+});
+
+t.test('while containerd does not answer, each request for a pod says so and what to do', async (t) => {
+  const engine = openCriClient(`${t.testdir()}/absent.sock`);
+  t.teardown(() => engine.close());
+  const directories = { pods: '/none', logs: '/none', kubelet: '/none' };
+  const local: LocalPods = { engine, directories, nowMilliseconds: () => 0 };
+  const pod = { metadata: { namespace: 'd', name: 'p', uid: 'u' }, spec: { containers: [{ name: 'c' }] } };
+  const request = { query: new URLSearchParams() } as Parameters<typeof serveLog>[2];
+  const refusal = { reason: 'ServiceUnavailable', message: /cannot be reached .*try again.*"trivet status"/ };
+  await t.rejects(serveLog(local, pod, request), refusal);
+  await t.rejects(serveCommand(local, 'exec', pod, request), refusal);
+  await t.rejects(servePortForward(local, pod, request), refusal);
+  await t.rejects(addressOfPod(local, 'u'), refusal);
 });

@@ -69,10 +69,16 @@ function removedRuns(directory: string): readonly { readonly id: string; readonl
 /** Returns the runs of a container, the latest first. */
 async function runsOf({ engine }: LocalPods, { metadata }: Pod, name: string): Promise<readonly Container[]> {
   const labelSelector = { [podUidLabel]: metadata?.uid ?? '' };
-  const { containers } = await engine.listContainers({ filter: { labelSelector } });
+  const { containers } = await engine.listContainers({ filter: { labelSelector } }).catch(engineFailed);
   return containers
     .filter((one) => one.metadata?.name === name && one.state !== cri.containerState.created)
     .toSorted((a, b) => (b.metadata?.attempt ?? 0) - (a.metadata?.attempt ?? 0));
+}
+
+/** After a start of the machine, the API answers earlier than containerd. @throws ApiError (503) */
+function engineFailed(error: unknown): never {
+  const what = `the container engine of the pod's node cannot be reached (${messageOf(error)})`;
+  throw new ApiError('ServiceUnavailable', `${what}: try again in a moment, or see "trivet status"`);
 }
 
 function statusOf({ status = {} }: Pod, name: string) {
@@ -132,7 +138,7 @@ export async function servePortForward(
 async function sandboxOf({ engine }: LocalPods, uid: string): Promise<string | null> {
   const state = { state: cri.sandboxState.ready };
   const filter = { labelSelector: { [podUidLabel]: uid }, state };
-  const { items } = await engine.listPodSandbox({ filter });
+  const { items } = await engine.listPodSandbox({ filter }).catch(engineFailed);
   return items[0]?.id ?? null;
 }
 
