@@ -106,7 +106,8 @@ arm=$machines
 checkout_parts() {
 	npm_packages
 	[ "$schemas" = no ] || node_modules/.bin/node image/builder/generate/main.ts --quiet
-	[ "$job" != demo ] || node_modules/.bin/node image/dev/reference-tools.ts --only-kubectl >/dev/null
+	# The release check runs the demo after the job `long`.
+	case $job in demo | long) node_modules/.bin/node image/dev/reference-tools.ts --only-kubectl >/dev/null ;; esac
 	[ "$reference" = no ] || node_modules/.bin/node image/dev/reference-tools.ts >/dev/null
 	[ "$machines" = no ] || node_modules/.bin/node image/dev/fetch-firmware.ts "$1"
 }
