@@ -37,9 +37,11 @@ export function recentGraphs(
 ): Graph[] {
   const graphs = ofMachines.map(({ title, unit, field }) => {
     const series = [...histories].map(([name, samples]): Series => {
-      // All machines get the same times, so that the legend has a value of each.
+      // The latest samples of all machines get the same time, so that the legend has a value of each.
+      const latestAge = samples.at(-1)?.ageSeconds ?? 0;
       const timeOf = (age: number) =>
-        (Math.floor(nowSeconds / sampleSeconds) - Math.floor(age / sampleSeconds)) * sampleSeconds;
+        (Math.floor(nowSeconds / sampleSeconds) - Math.round((age - latestAge) / sampleSeconds)) *
+        sampleSeconds;
       const points = samples.flatMap(({ ageSeconds, [field]: value }) =>
         value === null ? [] : [[timeOf(ageSeconds), value] as const],
       );

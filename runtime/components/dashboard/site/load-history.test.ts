@@ -28,3 +28,19 @@ t.test('the graphs show the last hour of a machine, and no temperature without a
     ],
   );
 });
+
+t.test('the latest values of all machines have one time, also just before a sample is due', async (t) => {
+  const ofAges = (...ages: number[]) =>
+    ages.map((ageSeconds) => ({ ageSeconds, processor: 0.5, memory: 0.5, disk: 0.5, celsius: null }));
+  const histories = new Map([
+    ['fresh', ofAges(30, 15, 0)],
+    ['due', ofAges(45, 30, 15)],
+    ['drifting', ofAges(45, 29, 14)],
+    ['late', ofAges(47, 32, 17)],
+  ]);
+  const [graph] = recentGraphs(histories, 90_007);
+  t.same(
+    graph?.series.map(({ points }) => points.map(([time]) => time)),
+    Array(4).fill([89_970, 89_985, 90_000]),
+  );
+});
