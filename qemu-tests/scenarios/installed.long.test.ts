@@ -68,7 +68,7 @@ await t.test('a machine on which the port of the tunnel is in use is refused', a
   await runIn(debian, 'systemctl stop vpn.socket');
 });
 
-await t.test('a stock Debian joins two appliance machines with one command', async (t) => {
+await t.test('a stock Debian joins two appliance machines with one command', { bail: true }, async (t) => {
   t.match(await runIn(debian, `echo ${secret} | ${command} ${engine} 2>&1`), /is a member of trivet/);
   await waitForHa(appliances, { limitSeconds: formingLimitSeconds });
   // The agent keeps the secret until it has seen that the cluster stores the key.

@@ -5,7 +5,7 @@
 import { existsSync, mkdirSync, mkdtempDisposableSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { InstallError } from './install-error.ts';
-import type { Machine } from './machine.ts';
+import { type Machine, nearestDirectory } from './machine.ts';
 import type { MachineFacts } from './observe-machine.ts';
 import type { Engine } from './own-units.ts';
 import { installPaths } from './paths.ts';
@@ -72,7 +72,8 @@ export function withPrograms<Result>(
   work: (found: Omit<TrialInputs, 'rules'>) => Result,
 ): Result {
   // /tmp and /var may forbid programs.
-  using unpacked = archive === null ? null : mkdtempDisposableSync(machine.at('/usr/local/.trivet-trial-'));
+  const prefix = machine.at(path.join(nearestDirectory(machine, '/usr/local'), '.trivet-trial-'));
+  using unpacked = archive === null ? null : mkdtempDisposableSync(prefix);
   if (archive !== null && unpacked !== null) {
     const words = [
       '--extract',

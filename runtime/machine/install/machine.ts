@@ -53,6 +53,11 @@ export function requireSuccess(machine: Machine, program: string, words: readonl
   return output;
 }
 
+/** Returns the directory, or else its nearest parent that exists. Minimal systems have no /usr/local. */
+export function nearestDirectory(machine: Machine, directory: string): string {
+  return existsSync(machine.at(directory)) ? directory : nearestDirectory(machine, path.dirname(directory));
+}
+
 const programDirectories = ['/usr/bin', '/usr/sbin', '/bin', '/sbin', '/usr/local/bin', '/usr/local/sbin'];
 
 /** Returns the path of a program of the distribution; null if it is missing. */

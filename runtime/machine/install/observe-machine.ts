@@ -1,9 +1,9 @@
 /** Reads the facts from which `validate-machine.ts` decides whether a machine can become a node. */
-import { existsSync, statfsSync } from 'node:fs';
+import { accessSync, constants, existsSync, statfsSync } from 'node:fs';
 import { readTextIfPresent } from '../../base/files/durable.ts';
 import { isFirewalldActive } from './firewall/firewalld.ts';
 import { findListeners, type Listener } from './listeners.ts';
-import { findProgram, type Machine } from './machine.ts';
+import { findProgram, type Machine, nearestDirectory } from './machine.ts';
 import { observeTunnel, type TunnelFacts } from './observe-tunnel.ts';
 import { findKubernetes, type OtherKubernetes } from './other-kubernetes.ts';
 import { installPaths } from './paths.ts';
@@ -21,6 +21,8 @@ export interface MachineFacts {
   readonly memoryBytes: number;
   /** The size of the file system for `/var/lib/trivet`. */
   readonly diskBytes: number;
+  /** The directories of an installation that are on a read-only file system. */
+  readonly readOnly: readonly string[];
   readonly hasFirewalld: boolean;
   /** Whether SELinux enforces the policy of Debian and Ubuntu. */
   readonly enforcesDebianPolicy: boolean;
@@ -44,6 +46,13 @@ export const programNames = [
 ] as const;
 export type ProgramName = (typeof programNames)[number];
 
+const writtenDirectories = [
+  '/usr/local',
+  installPaths.configDirectory,
+  installPaths.units,
+  installPaths.data,
+];
+
 export function observeMachine(machine: Machine): MachineFacts {
   const { isRoot, architecture, memoryBytes } = machine;
   return {
@@ -56,6 +65,7 @@ export function observeMachine(machine: Machine): MachineFacts {
     listeners: findListeners(machine),
     tunnel: observeTunnel(machine),
     diskBytes: measureDisk(machine),
+    readOnly: writtenDirectories.filter((directory) => isReadOnly(machine, directory)),
     hasFirewalld: isFirewalldActive(machine),
     enforcesDebianPolicy:
       readTextIfPresent(machine.at('/sys/fs/selinux/enforce')) === '1' &&
@@ -75,6 +85,15 @@ function readSystemdVersion(machine: Machine): number | null {
   if (!existsSync(machine.at('/run/systemd/system'))) return null;
   const [, version] = /^systemd (\d+)/.exec(machine.run('systemctl', ['--version']).output) ?? [];
   return version === undefined ? null : Number(version);
+}
+
+function isReadOnly(machine: Machine, directory: string): boolean {
+  try {
+    accessSync(machine.at(nearestDirectory(machine, directory)), constants.W_OK);
+    return false;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'EROFS';
+  }
 }
 
 function measureDisk(machine: Machine): number {

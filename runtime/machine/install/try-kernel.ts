@@ -5,7 +5,7 @@
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { compareVersions } from '../../base/version-order.ts';
-import type { Machine } from './machine.ts';
+import { type Machine, nearestDirectory } from './machine.ts';
 import { installPaths } from './paths.ts';
 
 export interface TrialInputs {
@@ -28,9 +28,7 @@ const minNftVersion = '1.0.6';
 const otherKernel = 'Install the distribution’s package with further kernel modules, or a kernel with';
 
 export function tryKernel(machine: Machine, inputs: TrialInputs): KernelVerdict {
-  const parent = existsSync(machine.at(installPaths.data))
-    ? installPaths.data
-    : path.dirname(installPaths.data);
+  const parent = nearestDirectory(machine, installPaths.data);
   const directory = mkdtempSync(path.join(machine.at(parent), '.trivet-trial-'));
   try {
     return runTrials(machine, inputs, directory);

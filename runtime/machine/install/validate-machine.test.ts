@@ -17,6 +17,11 @@ t.test('an ordinary machine with a container engine can become a node with conta
   });
 });
 
+t.test('a read-only directory is refused with the remedy', async (t) => {
+  const facts = { ...observeMachine(fakeMachine(t)), readOnly: ['/usr/local'] };
+  t.match(validateMachine(facts, requested).refusals, { length: 1, 0: /\/usr\/local.*make it writable/ });
+});
+
 t.test('a machine on which a node cannot run is refused, with the reason and the remedy', async (t) => {
   const k3s = 'Id=k3s.service\nActiveState=active\nUnitFileState=enabled\n';
   const cases: readonly (readonly [string, FakeOptions, readonly (readonly [string, string])[], RegExp])[] = [

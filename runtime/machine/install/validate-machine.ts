@@ -80,6 +80,10 @@ function refuse(facts: MachineFacts, ports: readonly number[]): readonly string[
       ? []
       : [`Trivet runs on x86_64 and arm64, but this machine has the architecture ${architecture}.`]),
     ...refuseSystemd(systemdVersion),
+    ...facts.readOnly.map(
+      (directory) =>
+        `Trivet must write to ${directory}, but its file system is read-only: make it writable, or mount a writable file system there.`,
+    ),
     ...(facts.enforcesDebianPolicy
       ? [
           'SELinux enforces Debian’s policy, under which systemd’s tools cannot start or watch Trivet’s services. Run "setenforce 0" and set SELINUX=permissive in /etc/selinux/config, or use a system image.',
