@@ -69,7 +69,11 @@ await t.test('the machine restarts once, and its log names the operator', async 
   }
   t.match(await trivet('fleet bundle oslo --out bundle.tgz'), /^0 /);
   const text = gunzipSync(readFileSync(at('bundle.tgz'))).toString();
-  t.equal(text.match(/ada \(fleet request.*system\.power/g)?.length, 1);
+  t.match(text.match(/^.*ada \(fleet request.*system\.power.*/gm), {
+    length: 2,
+    0: /sent a request/,
+    1: /request has ended .*result=done/,
+  });
   t.notOk(text.includes('siteKey'), 'the key has left the boot partition');
 });
 
