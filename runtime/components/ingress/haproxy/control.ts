@@ -2,9 +2,11 @@
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { connect } from '../../../base/host/sockets.ts';
+import { monotonicNow, sleep } from '../../../base/host/time.ts';
 import type { RunningServers, ServerState } from './servers.ts';
 
 const timeoutMilliseconds = 30_000;
+const pollMilliseconds = 50;
 /** A line of commands must fit into HAProxy's buffer of 16 KiB. */
 const commandsPerLine = 20;
 
@@ -77,8 +79,16 @@ export class ProxyControl {
     return pid !== undefined && process.kill(Number(pid), 'SIGTERM');
   }
 
+  /** The master executes itself again after a start or reload, so it listens later than its worker. */
   async #processes(): Promise<string> {
-    return (await this.#ask('master', 'show proc').catch(nullIfDown)) ?? '';
+    const deadline = monotonicNow() + timeoutMilliseconds;
+    for (;;) {
+      const list = await this.#ask('master', 'show proc').catch(nullIfDown);
+      if (list) return list;
+      if ((await this.worker()) === null) return '';
+      if (monotonicNow() > deadline) throw new Error("HAProxy's master does not answer");
+      await sleep(pollMilliseconds);
+    }
   }
 
   async #askAll(commands: readonly string[]): Promise<string> {

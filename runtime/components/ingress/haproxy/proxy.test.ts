@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { readdirSync, writeFileSync } from 'node:fs';
+import { readdirSync, renameSync, writeFileSync } from 'node:fs';
 import http from 'node:http';
 import net from 'node:net';
 import t from 'tap';
@@ -21,12 +21,29 @@ t.test('neither new endpoints nor a new agent reload HAProxy', async (t) => {
   t.has(await get('shop.test/'), { name: 'b', from: '127.0.0.7' });
   await serve(shop, new Haproxy(host));
   t.same(await control.worker(), worker);
-  await control.terminate();
+  t.ok(await control.terminate());
   await until(
     'HAProxy has restarted',
     async () => ((await control.worker())?.pid || worker?.pid) !== worker?.pid,
   );
   t.has(await get('shop.test/'), { name: 'b' }, 'it has the last endpoints without an agent');
+});
+
+t.test('a reload and a stop wait for a master that does not listen yet', async (t) => {
+  const { serve, get, control, host } = await openProxy(t);
+  const socket = `${host.directory}/master.sock`;
+  const hideMaster = async () => {
+    await until('the master listens', async () => (await control.countWorkers()) > 0);
+    renameSync(socket, `${socket}.hidden`);
+    setTimeout(() => renameSync(`${socket}.hidden`, socket), 500);
+  };
+  await serve(shop);
+  await hideMaster();
+  await serve([ingressOf('shop', { paths: [['Prefix', '/', 'b']] })]);
+  await until('the new route is served', async () => (await get('shop.test/')).name === 'b');
+  await hideMaster();
+  await new Haproxy(host).stop();
+  t.equal(await control.worker(), null);
 });
 
 t.test('a reload keeps WebSockets, and idle connections get the new routes', async (t) => {
