@@ -2,11 +2,10 @@
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { connect } from '../../../base/host/sockets.ts';
-import { monotonicNow, sleep } from '../../../base/host/time.ts';
+import { poll } from './poll.ts';
 import type { RunningServers, ServerState } from './servers.ts';
 
 const timeoutMilliseconds = 30_000;
-const pollMilliseconds = 50;
 /** A line of commands must fit into HAProxy's buffer of 16 KiB. */
 const commandsPerLine = 20;
 
@@ -81,14 +80,13 @@ export class ProxyControl {
 
   /** The master executes itself again after a start or reload, so it listens later than its worker. */
   async #processes(): Promise<string> {
-    const deadline = monotonicNow() + timeoutMilliseconds;
-    for (;;) {
-      const list = await this.#ask('master', 'show proc').catch(nullIfDown);
-      if (list) return list;
-      if ((await this.worker()) === null) return '';
-      if (monotonicNow() > deadline) throw new Error("HAProxy's master does not answer");
-      await sleep(pollMilliseconds);
-    }
+    let list = '';
+    const isKnown = await poll(async () => {
+      list = (await this.#ask('master', 'show proc').catch(nullIfDown)) ?? '';
+      return list !== '' || (await this.worker()) === null;
+    });
+    if (!isKnown) throw new Error("HAProxy's master does not answer");
+    return list;
   }
 
   async #askAll(commands: readonly string[]): Promise<string> {

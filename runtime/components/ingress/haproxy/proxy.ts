@@ -4,7 +4,7 @@
  */
 
 import { readFile } from '../../../base/host/async-files.ts';
-import { monotonicNow, sleep } from '../../../base/host/time.ts';
+import { monotonicNow } from '../../../base/host/time.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { type RoutingTable, type Scheme, schemes } from '../routes/route.ts';
 import { ProxyControl, type ProxyLoad } from './control.ts';
@@ -16,6 +16,7 @@ import {
   type ProxySettings,
   planConfig,
 } from './plan-config.ts';
+import { poll } from './poll.ts';
 import { checkConfig, findRefused, validateProgram } from './program.ts';
 import { configText, type EndpointsOf, serverCommands } from './servers.ts';
 
@@ -42,8 +43,6 @@ export type Outcome =
 
 /** Each worker delays the next reload by this time, so that fast changes do not fill the memory with them. */
 const pausePerWorkerMilliseconds = 250;
-const pollMilliseconds = 50;
-const maxPolls = 200;
 const noEndpoints: EndpointsOf = () => ({ serving: [], lost: [] });
 
 export class Haproxy {
@@ -166,14 +165,6 @@ export class Haproxy {
     if (!isReplaced) throw new Error('HAProxy has not loaded the new routes');
     return true;
   }
-}
-
-async function poll(condition: () => Promise<boolean>, times = maxPolls): Promise<boolean> {
-  for (let count = 1; !(await condition()); count += 1) {
-    if (count >= times) return false;
-    await sleep(pollMilliseconds);
-  }
-  return true;
 }
 
 /** The agent may not bind ports below 1024, so it cannot simply try. */
