@@ -168,7 +168,7 @@ export const builderCommands: readonly Command[] = [
         'Print one line of JSON when the cluster is highly available, or has formed with one or two machines',
       ],
     ],
-    examples: ['trivet boot out/kitchen/trivet-kitchen-0.5.0.raw --nodes 1 --online --publish 8080:30080'],
+    examples: ['trivet boot out/kitchen/trivet-kitchen-0.6.0.raw --nodes 1 --online --publish 8080:30080'],
     place: 'workstation',
     run: async (input) => {
       const { bootCommand } = await import('./boot.ts');
@@ -239,7 +239,7 @@ export const builderCommands: readonly Command[] = [
       ['--json', 'Print the result as JSON. Without DEVICE, list the removable disks that are not in use'],
     ],
     examples: [
-      'trivet flash out/usb-x86_64/trivet-usb-x86_64-0.5.0.raw.zst',
+      'trivet flash out/usb-x86_64/trivet-usb-x86_64-0.6.0.raw.zst',
       'trivet flash image.raw.zst /dev/sdb --config kitchen.yaml',
       'trivet flash image.raw.zst /dev/sdb --name kitchen-1 --address 192.0.2.11/24 --gateway 192.0.2.1 --dns 192.0.2.53',
       'ssh builder cat image.raw.zst | trivet flash - /dev/sdb --yes',

@@ -213,8 +213,8 @@ export const machineCommands: readonly Command[] = [
       ...nodeOptions,
     ],
     examples: [
-      'trivet update install trivet-usb-x86_64-0.5.0.update --server 192.0.2.11',
-      'trivet update install trivet-usb-x86_64-0.5.0.update --all',
+      'trivet update install trivet-usb-x86_64-0.6.0.update --server 192.0.2.11',
+      'trivet update install trivet-usb-x86_64-0.6.0.update --all',
       'trivet update now --server 192.0.2.11',
       'trivet update pin 1.4 --server 192.0.2.11',
       'trivet update rollback image --server 192.0.2.11',
