@@ -19,7 +19,7 @@ t.test('trivet answers a wrong command line with one line and exit code 2', asyn
     [['frobnicate'], /^trivet: There is no command "frobnicate"\. See: trivet --help\n$/],
     [
       ['keys', 'lose'],
-      /^trivet: trivet keys lose: there is no such action; use create, show or replace\.\n$/,
+      /^trivet: trivet keys lose: there is no such action; use create, complete, show or replace\.\n$/,
     ],
     [
       ['verify', 'a.raw', '--keys', 'k', '--public-key', 'p'],
@@ -65,7 +65,7 @@ t.test(
     t.equal(made.code, 0);
     t.match(
       made.out,
-      /PK\.key, PK\.crt[\s\S]*Back up the whole directory[\s\S]* {2}image {2}[0-9A-F:]{95}\n {2}index {2}[0-9A-F:]{95}\n {2}root {3}[0-9A-F:]{95}\n\nThe operator's key, SHA256:[0-9a-f]{64}, .*:\n {2}MFkw\S{120}\n$/,
+      /PK\.key, PK\.crt[\s\S]*Back up the whole directory[\s\S]* {2}image {2}[0-9A-F:]{95}\n {2}index {2}[0-9A-F:]{95}\n {2}root {3}[0-9A-F:]{95}\n\nThis line .*\n {2}keyFingerprint: SHA256:[0-9a-f]{64}\n\nThe operator's key, SHA256:[0-9a-f]{64}, .*:\n {2}MFkw\S{120}\n$/,
     );
     const development = trivet(t, 'keys', 'show', '--development', '--json');
     t.match(JSON.parse(development.out), {
@@ -76,7 +76,7 @@ t.test(
     t.equal(absent.code, 1);
     t.match(
       absent.err,
-      /^trivet: keys\/PK\.key cannot be read: there is no such file\..*trivet keys create\.\n$/,
+      /^trivet: This folder has neither a directory "keys", nor a recipe .* with --dir\.\n$/,
     );
   },
 );

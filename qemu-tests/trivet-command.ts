@@ -28,6 +28,8 @@ export interface BuildOptions {
   readonly architecture?: string;
   /** Use the recipe and the builder of another checkout. */
   readonly checkout?: string;
+  /** The options that choose the keys. Default: the development keys. */
+  readonly keyWords?: readonly string[];
   /** Compress as for a release, because the sizes or the time are reported. */
   readonly isMeasured?: boolean;
   /** Print nothing unless the build fails. */
@@ -40,6 +42,7 @@ export async function buildRecipe(recipe: string, options: BuildOptions = {}): P
   const more = [
     // Released versions lack this option.
     ...(options.isMeasured || checkout !== ownCheckout ? [] : ['--quick']),
+    ...(options.keyWords ?? (checkout === ownCheckout ? ['--development'] : [])),
     ...(outputDirectory === undefined ? [] : ['--out', outputDirectory]),
     ...(architecture === undefined ? [] : ['--arch', architecture]),
   ];

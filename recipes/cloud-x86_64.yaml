@@ -1,14 +1,14 @@
 # A virtual machine on x86_64: QEMU/KVM, Proxmox, VMware, Hyper-V, Xen and the public clouds, with UEFI or a BIOS.
 #
-#   trivet build cloud-x86_64      makes out/cloud-x86_64/trivet-cloud-x86_64-VERSION.raw
+#   trivet build cloud-x86_64 --development    makes out/cloud-x86_64/trivet-cloud-x86_64-VERSION.raw
 #   trivet boot  out/cloud-x86_64/*.raw --nodes 3
 #
 # The small kernel has drivers for disks on virtio, SATA, IDE, NVMe, PVSCSI ("VMware Paravirtual") and Hyper-V, for virtio
 # and VMXNET3 network cards, and for the clouds' own cards. It has no drivers for LSI Logic and E1000. For these, choose
 # other hardware in the hypervisor, or use "target: generic".
 #
-# All machines that start from the same image belong to the same cluster. Copy this file, change the secret, and build. Or write
-# a small recipe with "extends: cloud-x86_64.yaml" and only your changes.
+# All machines that start from the same image belong to the same cluster. For real use, "trivet recipe new NAME" writes a small
+# recipe that extends this one, and makes its keys.
 
 # Part of the image's file name. Lower-case letters, digits, hyphens and underscores.
 name: cloud-x86_64
@@ -22,8 +22,7 @@ target: cloud
 cluster:
   # Machines with the same name and secret find each other and become one cluster.
   name: trivet
-  # At least 16 characters. Any machine with the secret can join, so make your own (openssl rand -hex 16) and keep it secret.
-  secret: change-me-before-anything-real
+  # By default, the build takes the secret from your keys.
   # New machines start a cluster only when this many have found each other. Use 1 for a single machine.
   expect: 3
   # The secret admits at most "nodes" machines, and only in the first "hours". Machines that come later need
@@ -59,8 +58,8 @@ agent:
 # PEM files, relative to this recipe, with certificate authorities that the device trusts in addition to Debian's.
 # certificates: [authority.pem]
 
-# The directory with the signing keys, relative to this recipe. "trivet keys create" makes it. Default: the development keys,
-# which everybody has.
+# The directory with the signing keys, relative to this recipe. "trivet keys create" makes it. Default: the keys in
+# ~/.config/trivet/keys that "keyFingerprint" names.
 # keys: keys
 # Operators may send requests to the machines over the network (trivet status --server, trivet kubeconfig). "key" is the text of
 # the operator's file operator.pub. Default: one operator, the person who builds the image, with the key from the directory above

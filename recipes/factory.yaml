@@ -1,6 +1,6 @@
 # For factories that write thousands of disks for PCs and servers with UEFI. The build makes one image for each architecture.
 #
-#   trivet build factory           makes out/factory/x86_64/ and out/factory/arm64/
+#   trivet build factory --development    makes out/factory/x86_64/ and out/factory/arm64/
 #   trivet flash IMAGE /dev/sdX --yes --config site-17.yaml
 #
 # To let each machine join its cluster only once, write a recipe site-17.yaml that extends this one and has a "cluster" section.
@@ -56,8 +56,8 @@ agent:
 # PEM files, relative to this recipe, with certificate authorities that the device trusts in addition to Debian's.
 # certificates: [authority.pem]
 
-# The directory with the signing keys, relative to this recipe. "trivet keys create" makes it. Default: the development keys,
-# which everybody has.
+# The directory with the signing keys, relative to this recipe. "trivet keys create" makes it. Default: the keys in
+# ~/.config/trivet/keys that "keyFingerprint" names.
 # keys: keys
 # Operators may send requests to the machines over the network (trivet status --server, trivet kubeconfig). "key" is the text of
 # the operator's file operator.pub. Default: one operator, the person who builds the image, with the key from the directory above

@@ -1,6 +1,6 @@
 # A package for a machine that already runs Linux with systemd (docs/linux-hosts.md).
 #
-#   trivet build linux      makes out/linux/ARCHITECTURE/trivet-linux-ARCHITECTURE-VERSION.run, .deb and .rpm
+#   trivet build linux --development    makes out/linux/ARCHITECTURE/trivet-linux-ARCHITECTURE-VERSION.run, .deb and .rpm
 #   sudo ./trivet-linux-x86_64-VERSION.run install --cluster NAME --secret -
 #
 # A recipe with "extends: linux" can also name the cluster, an application, addons and an update source. The kernel, the

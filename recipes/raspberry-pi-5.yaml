@@ -2,10 +2,10 @@
 #
 # UNTESTED ON HARDWARE. The kernel is from Debian's backports, and cannot control the fan. Read docs/raspberry-pi.md#limits-of-the-pi-5 first.
 #
-#   trivet build raspberry-pi-5
+#   trivet build raspberry-pi-5 --development
 #   trivet flash out/raspberry-pi-5/*.raw.zst   asks which card to use, writes it, and reads it back
 #
-# All devices whose cards have the same image belong to the same cluster. Copy this file, change the secret, and build.
+# All devices whose cards have the same image belong to the same cluster. For real use: trivet recipe new NAME --extends raspberry-pi-5.
 
 # Part of the image's file name. Lower-case letters, digits, hyphens and underscores.
 name: raspberry-pi-5
@@ -19,8 +19,7 @@ target: raspberry-pi-5
 cluster:
   # Machines with the same name and secret find each other and become one cluster.
   name: trivet
-  # At least 16 characters. Any machine with the secret can join, so make your own (openssl rand -hex 16) and keep it secret.
-  secret: change-me-before-anything-real
+  # By default, the build takes the secret from your keys.
   # New machines start a cluster only when this many have found each other. Use 1 for a single machine.
   expect: 3
   # The secret admits at most "nodes" machines, and only in the first "hours". Machines that come later need
@@ -55,8 +54,8 @@ agent:
 # PEM files, relative to this recipe, with certificate authorities that the device trusts in addition to Debian's.
 # certificates: [authority.pem]
 
-# The directory with the signing keys, relative to this recipe. "trivet keys create" makes it. Default: the development keys,
-# which everybody has.
+# The directory with the signing keys, relative to this recipe. "trivet keys create" makes it. Default: the keys in
+# ~/.config/trivet/keys that "keyFingerprint" names.
 # keys: keys
 # Operators may send requests to the machines over the network (trivet status --server, trivet kubeconfig). "key" is the text of
 # the operator's file operator.pub. Default: one operator, the person who builds the image, with the key from the directory above

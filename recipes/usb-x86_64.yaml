@@ -1,10 +1,10 @@
 # A PC or server with x86_64 that starts from a USB stick or from its own disk.
 #
-#   trivet build usb-x86_64
+#   trivet build usb-x86_64 --development
 #   trivet flash out/usb-x86_64/*.raw.zst       asks which disk to use, writes it, and reads it back
 #
 # The machine keeps its data on the same stick or disk. All machines that start from the same image belong to the same cluster.
-# Copy this file, change the secret, and build.
+# For real use: trivet recipe new NAME --extends usb-x86_64.
 
 # Part of the image's file name. Lower-case letters, digits, hyphens and underscores.
 name: usb-x86_64
@@ -22,8 +22,7 @@ target: generic
 cluster:
   # Machines with the same name and secret find each other and become one cluster.
   name: trivet
-  # At least 16 characters. Any machine with the secret can join, so make your own (openssl rand -hex 16) and keep it secret.
-  secret: change-me-before-anything-real
+  # By default, the build takes the secret from your keys.
   # New machines start a cluster only when this many have found each other. Use 1 for a single machine.
   expect: 3
   # The secret admits at most "nodes" machines, and only in the first "hours". Machines that come later need
@@ -59,8 +58,8 @@ agent:
 # PEM files, relative to this recipe, with certificate authorities that the device trusts in addition to Debian's.
 # certificates: [authority.pem]
 
-# The directory with the signing keys, relative to this recipe. "trivet keys create" makes it. Default: the development keys,
-# which everybody has.
+# The directory with the signing keys, relative to this recipe. "trivet keys create" makes it. Default: the keys in
+# ~/.config/trivet/keys that "keyFingerprint" names.
 # keys: keys
 # Operators may send requests to the machines over the network (trivet status --server, trivet kubeconfig). "key" is the text of
 # the operator's file operator.pub. Default: one operator, the person who builds the image, with the key from the directory above

@@ -58,7 +58,18 @@ interface BuildOptions {
 function build({ from, cacheHome, configHome, out, words, through = [] }: BuildOptions): BuildReport {
   const program = path.join(from, 'image/main.ts');
   const recipe = path.join(from, 'image/builder/installer/testing/installer.yaml');
-  const command = [...through, process.execPath, program, 'build', recipe, '--out', out, '--json', ...words];
+  const command = [
+    ...through,
+    process.execPath,
+    program,
+    'build',
+    recipe,
+    '--out',
+    out,
+    '--json',
+    '--development',
+    ...words,
+  ];
   const [first = '', ...others] = command;
   const output = execFileSync(first, others, {
     cwd: from,

@@ -30,13 +30,11 @@ import { readRecipe } from './recipe/parse.ts';
 import type { Recipe } from './recipe/schema.ts';
 import { requireOperators, warnAbout } from './recipe/warnings.ts';
 import type { BuildReport } from './report.ts';
-import { addOperator } from './signing/add-operator.ts';
-import { addUpdateRoot } from './signing/add-update-root.ts';
-import { chooseSigner, chosenKeyDirectory, type KeyChoice } from './signing/choose-signer.ts';
+import { chooseBuildKeys, type KeyOptions } from './signing/build-keys.ts';
 import type { Signer } from './signing/signer.ts';
 import { publishImage } from './write-output.ts';
 
-export interface BuildOptions {
+export interface BuildOptions extends KeyOptions {
   readonly recipeFile: string;
   /** One of the recipe's architectures. Optional if the recipe has only one. */
   readonly architecture?: ArchitectureName;
@@ -50,11 +48,6 @@ export interface BuildOptions {
   /** A folder into which all downloads are copied. */
   readonly exportDirectory?: string | undefined;
   /**
-   * The directory of the signing keys. If null, the build uses the directory that the recipe names. If the
-   * recipe names none, it uses the development keys.
-   */
-  readonly keysDirectory: string | null;
-  /**
    * The signer to use instead of one made from the keys directory. A rebuild for verification sets this
    * field, because it has no private keys.
    */
@@ -67,7 +60,10 @@ export interface BuildOptions {
 }
 
 const developmentKeysWarning =
-  'signed with the development keys, which everybody has: make your own with trivet keys create, and use them with trivet build --keys';
+  'signed with the development keys, which everybody has: this image is only for trying';
+
+const plainWarning =
+  'the update file is not encrypted, so it reveals the enrolment secret, your passwords, and the key of later updates: let only your machines get it';
 
 const openMachineWarning =
   'data.encrypt protects a disk only outside of its machine: inside the machine, the TPM gives the key to any system that Secure Boot allows. So switch Secure Boot on, and sign with your own keys';
@@ -77,7 +73,12 @@ export async function buildImage(options: BuildOptions): Promise<BuildReport | P
   const { progress, recipeFile, lockFile, offline } = options;
   const cache = openCache();
   const say = (text: string): void => progress.warn(text);
-  const located = await readRecipe(recipeFile);
+  const read = await readRecipe(recipeFile);
+  // In a rebuild for verification, the recipe beside the image has all that it takes from the keys.
+  const { located, signer, updateSigner } =
+    options.signer === undefined
+      ? await chooseBuildKeys(read, recipeFile, options, say)
+      : { located: read, signer: options.signer, updateSigner: options.signer };
   const lock = lockFile === null ? null : await readLock(lockFile);
   const { inputsDirectory, exportDirectory } = options;
   if (lock !== null && inputsDirectory !== undefined)
@@ -88,25 +89,19 @@ export async function buildImage(options: BuildOptions): Promise<BuildReport | P
     ? findPrevious(options.outputDirectory, imageNameOf(located.recipe, builderVersion, architecture), access)
     : readPrevious(options.previousFile, access));
   const resolve = () => resolveApplication(located, recipeFile, { ...access, architecture, lock, previous });
-  const { pins, removals, ...resolved } = await (fetchesApplication(located.recipe)
+  const { pins, removals, ...parsed } = await (fetchesApplication(located.recipe)
     ? progress.stage('application', resolve)
     : resolve());
   if (removals && removals.deleted.length + removals.kept.length > 0) say(describeRemovals(removals));
-  for (const warning of warnAbout(resolved.recipe)) progress.warn(warning);
-  const { keys, formats } = resolved.recipe;
-  const choice = { option: options.keysDirectory, recipe: keys, recipeFile };
-  const signer = options.signer ?? (await makeSigner(resolved.recipe, choice, say));
-  // Add no operator key in a rebuild for verification: the recipe beside the image already names the
-  // operators.
-  const parsed =
-    options.signer === undefined ? addOperator(resolved, chosenKeyDirectory(choice), say) : resolved;
+  for (const warning of warnAbout(parsed.recipe)) progress.warn(warning);
   requireOperators(parsed.recipe);
   if (signer.kind === 'development') {
     progress.warn(developmentKeysWarning);
     if (parsed.recipe.data.encrypt !== undefined) progress.warn(openMachineWarning);
-  }
+  } else if (updateSigner.updateKey === undefined) progress.warn(plainWarning);
   const plan = planImage(parsed, builderVersion, options.architecture);
-  const chosenFormats = options.formats ?? extraFormats.filter((name) => formats.includes(name));
+  const chosenFormats =
+    options.formats ?? extraFormats.filter((name) => parsed.recipe.formats.includes(name));
   const isPackage = plan.target.name === 'linux';
   if (isPackage && chosenFormats.length > 0)
     throw new BuildError(
@@ -148,6 +143,7 @@ export async function buildImage(options: BuildOptions): Promise<BuildReport | P
   const common = { plan, signer, cache, progress, workDirectory, recipeDirectory: path.dirname(recipeFile) };
   const output = {
     ...common,
+    updateSigner,
     parsed,
     recipeFile,
     inputs: { ...inputs, lock: { ...inputs.lock, ...pins } },
@@ -173,13 +169,4 @@ function fetchesApplication({ images, charts, kustomize, compose, pullImages }: 
     charts.length + kustomize.length > 0 ||
     images.some((one) => one.pull ?? one.from ?? one.node ?? one.build)
   );
-}
-
-async function makeSigner(
-  { update }: Recipe,
-  choice: KeyChoice,
-  say: (text: string) => void,
-): Promise<Signer> {
-  const signer = await chooseSigner(choice);
-  return update.source === undefined ? signer : addUpdateRoot(signer, chosenKeyDirectory(choice), say);
 }

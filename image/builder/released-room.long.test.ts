@@ -33,7 +33,7 @@ async function build(t: Test, recipeFile: string, architecture: ArchitectureName
   t.setTimeout(1_800_000);
   const lines: string[] = [];
   const progress = new Progress((line) => lines.push(line));
-  const defaults = { lockFile: null, offline: false, keysDirectory: null, formats: [] };
+  const defaults = { lockFile: null, offline: false, keys: 'development' as const, formats: [] };
   const { files, sizesBytes } = (await buildImage({
     isQuick: true,
     ...defaults,

@@ -5,10 +5,12 @@
 
 import { copyFile, mkdir, rm, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { writeFileDurably } from '../../runtime/base/files/durable.ts';
 import { sectorSize } from '../../runtime/base/formats/gpt/layout.ts';
 import { extensionOf, extraFormats } from '../../runtime/base/formats/names.ts';
 import { commitOf } from '../../runtime/base/version.ts';
 import { operatorFingerprint } from '../../runtime/cluster/operator/operator-key.ts';
+import { withoutCredentials } from '../../runtime/components/rollout/source-credentials.ts';
 import type { Cache } from '../base/cache/cache.ts';
 import { version as builderVersion, checkout } from '../base/checkout.ts';
 import type { Progress } from '../base/progress.ts';
@@ -37,6 +39,7 @@ import { packedPrograms } from './root/engine.ts';
 import { type PackageFacts, readPackageFacts } from './sbom/package-facts.ts';
 import { type FileRecord, recordFiles, recordImageFiles } from './sbom/provenance.ts';
 import { billNames, writeBills } from './sbom/write.ts';
+import type { BuildKeys } from './signing/build-keys.ts';
 import { digestOfRoot } from './signing/root-documents.ts';
 import { signSums } from './signing/sign-sums.ts';
 import type { Signer } from './signing/signer.ts';
@@ -48,6 +51,7 @@ export interface PublishOptions {
   readonly recipeFile: string;
   readonly plan: ImagePlan;
   readonly signer: Signer;
+  readonly updateSigner: BuildKeys['updateSigner'];
   readonly inputs: Inputs;
   readonly parts: ImageParts;
   readonly cache: Cache;
@@ -105,7 +109,7 @@ async function writeImage(options: PublishOptions, files: Files, layout: DiskLay
 }
 
 async function writeUpdateFile(options: PublishOptions, files: Files, layout: DiskLayout): Promise<void> {
-  const { plan, parts, signer, cache, workDirectory } = options;
+  const { plan, parts, updateSigner, cache, workDirectory } = options;
   const { root, ukiFile } = parts;
   await options.progress.stage('update', async () =>
     writeUpdate({
@@ -126,7 +130,8 @@ async function writeUpdateFile(options: PublishOptions, files: Files, layout: Di
         { kind: 'kernel', file: ukiFile },
         ...(await slotFiles(options)),
       ],
-      sign: (bytes) => signer.signFile(bytes),
+      sign: updateSigner.signFile,
+      updateKey: updateSigner.updateKey,
     }),
   );
 }
@@ -205,7 +210,8 @@ export async function writeSources(
 ): Promise<void> {
   const at = (name: string): string => path.join(outputDirectory, name);
   await writeFile(at(files.lock), `${JSON.stringify({ ...inputs.lock, ...versions }, null, 2)}\n`);
-  await writeFile(at(files.recipe), formatResolvedRecipe(parsed, plan));
+  // The recipe has the cluster's secret, so only its owner may read it.
+  writeFileDurably(at(files.recipe), formatResolvedRecipe(parsed, plan), 0o600);
   // An engine does not build the same bytes twice, so the recipe beside the image names its result.
   for (const { build, archive } of plan.images)
     if (build && archive) await copyFile(archive, at(path.basename(archive)));
@@ -285,7 +291,7 @@ export async function describeBuild(options: Omit<PublishOptions, 'parts' | 'for
 function updatesOf({ plan, signer }: Pick<PublishOptions, 'plan' | 'signer'>): BuildReport['updates'] {
   const { source, channel } = plan.updates;
   if (source === null || signer.updateRoot === undefined) return null;
-  return { source, channel, root: digestOfRoot(signer.updateRoot) };
+  return { source: withoutCredentials(source), channel, root: digestOfRoot(signer.updateRoot) };
 }
 
 function outputNames(plan: ImagePlan, formats: readonly OptionalFormat[]): Files {

@@ -12,8 +12,9 @@ import { formatPackageReport } from '../builder/linux-package/build-package.ts';
 import { findRecipe } from '../builder/recipe/find-recipe.ts';
 import { readRecipe } from '../builder/recipe/parse.ts';
 import { type BuildReport, formatReport } from '../builder/report.ts';
+import type { KeyOptions } from '../builder/signing/build-keys.ts';
 
-export interface BuildCommandOptions {
+export interface BuildCommandOptions extends KeyOptions {
   readonly recipe: string;
   readonly out: string | undefined;
   /** The recipe's architectures to build, separated by commas; default: all of them. */
@@ -23,7 +24,6 @@ export interface BuildCommandOptions {
   readonly inputs: string | undefined;
   readonly exportInputs: string | undefined;
   readonly offline: boolean;
-  readonly keys: string | undefined;
   readonly format: string | undefined;
   readonly quick: boolean;
   readonly local?: boolean;
@@ -61,7 +61,9 @@ export async function buildCommand(words: BuildCommandOptions): Promise<void> {
       inputsDirectory: options.inputs,
       exportDirectory: options.exportInputs,
       offline: options.offline,
-      keysDirectory: options.keys ?? null,
+      keys: options.keys,
+      fromKeys: options.fromKeys,
+      isPlain: options.isPlain,
       formats,
       isQuick: options.quick,
       progress,

@@ -3,6 +3,7 @@
 import type { Command } from '../../runtime/cli/words/command.ts';
 import { onlyFor } from '../../runtime/cli/words/operations.ts';
 import { withRule } from '../../runtime/cli/words/option-rules.ts';
+import type { KeyPlace } from '../builder/signing/build-keys.ts';
 import { fleetCommand } from './fleet-commands.ts';
 import type { GivenSettings } from './given-settings.ts';
 import { prepareInstaller } from './installer-commands.ts';
@@ -29,6 +30,11 @@ const settingNames: readonly (keyof GivenSettings)[] = [
   'proxyBypass',
 ];
 
+function keyPlaceOf(directory: string | undefined, isDevelopment: boolean): KeyPlace | undefined {
+  if (isDevelopment) return 'development';
+  return directory === undefined ? undefined : { directory };
+}
+
 export const builderCommands: readonly Command[] = [
   {
     name: 'recipe',
@@ -36,7 +42,8 @@ export const builderCommands: readonly Command[] = [
     takes: '<operation> [...recipes]',
     summary: 'Write, check and show recipes',
     operations: {
-      'new NAME': 'Write a new recipe, NAME.yaml, with a new secret and the folder’s Compose file',
+      'new NAME':
+        'Write a new recipe, NAME.yaml, for the folder’s Compose file, and make its keys in ~/.config/trivet/keys',
       'check FILE…': 'Check recipes',
       'check-devices FILE LIST': 'Check that the image has drivers for a list from lspci -nn, lsusb or sysfs',
       'show FILE': 'Show a recipe, merged with the recipes that it extends',
@@ -100,7 +107,29 @@ export const builderCommands: readonly Command[] = [
         '--export-inputs <dir>',
         'Also copy all downloads into this folder, for later builds with --lock and --inputs',
       ],
-      ['--keys <dir>', 'Sign with the keys in this directory (see: trivet keys --help)'],
+      ['--keys <dir>', 'Use the keys in this directory (default: the keys that the recipe names)'],
+      withRule(
+        [
+          '--development',
+          'Use the development keys, and the example secret unless the recipe has one. Everybody has both',
+        ],
+        { excludes: ['--keys', '--from-keys', '--from-development', '--plain'] },
+      ),
+      [
+        '--plain',
+        'Do not encrypt the update file, for machines that have no update key yet. The file then reveals the secrets of the image',
+      ],
+      withRule(
+        [
+          '--from-development',
+          'Make the update file for machines with the development keys, which it replaces with yours',
+        ],
+        { needs: ['--plain'], excludes: ['--from-keys'] },
+      ),
+      [
+        '--from-keys <dir>',
+        'Make the update file for machines with the keys in this directory, which it replaces',
+      ],
       [
         '--format <names>',
         'Also write these formats, separated by commas: qcow2, vmdk, vhd, vhdx, ova, gce, img (default: those in the recipe)',
@@ -116,6 +145,9 @@ export const builderCommands: readonly Command[] = [
             '--offline',
             '--export-inputs',
             '--keys',
+            '--development',
+            '--plain',
+            '--from-keys',
             '--format',
             '--quick',
           ],
@@ -138,7 +170,9 @@ export const builderCommands: readonly Command[] = [
         quick: input.flag('quick'),
         exportInputs: input.text('exportInputs'),
         offline: input.flag('offline'),
-        keys: input.text('keys'),
+        keys: keyPlaceOf(input.text('keys'), input.flag('development')),
+        fromKeys: keyPlaceOf(input.text('fromKeys'), input.flag('fromDevelopment')),
+        isPlain: input.flag('plain'),
         format: input.text('format'),
         json: input.flag('json'),
       });
@@ -301,6 +335,13 @@ export const builderCommands: readonly Command[] = [
         withRule(['--out <dir>', 'Directory for the batch; must not exist yet'], {
           isIgnoredElsewhere: true,
         }),
+        [
+          '--keys <dir>',
+          'Take the cluster’s secret from these keys, unless the recipe has one (default: the keys that the recipe names)',
+        ],
+        withRule(['--development', 'Use the example secret, unless the recipe has one'], {
+          excludes: ['--keys'],
+        }),
         withRule(['--prefix <name>', 'Name the devices NAME-0001, NAME-0002, …'], {
           excludes: ['--sites'],
           isIgnoredElsewhere: true,
@@ -348,6 +389,7 @@ export const builderCommands: readonly Command[] = [
         count: input.text('count'),
         out: input.text('out'),
         key: input.text('key'),
+        keys: keyPlaceOf(input.text('keys'), input.flag('development')),
         prefix: input.text('prefix'),
         first: input.text('first'),
         sites: input.text('sites'),

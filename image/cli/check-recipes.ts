@@ -1,6 +1,5 @@
 /** `trivet recipe check`: finds the faults of recipes without building them. */
 
-import { statSync } from 'node:fs';
 import { BuildError } from '../base/build-error.ts';
 import { openCache } from '../base/cache/cache.ts';
 import { version as builderVersion } from '../base/checkout.ts';
@@ -16,7 +15,8 @@ import { resolveApplication } from '../builder/application/resolve-application.t
 import { planImage } from '../builder/plan/plan.ts';
 import { faultsOf, readRecipe } from '../builder/recipe/parse.ts';
 import { warnAbout } from '../builder/recipe/warnings.ts';
-import { chosenKeyDirectory } from '../builder/signing/choose-signer.ts';
+import { refuseExampleSecret, withSecret } from '../builder/signing/complete-recipe.ts';
+import { explainMissingKeys, findKeys } from '../builder/signing/find-keys.ts';
 
 interface Passed {
   readonly ok: true;
@@ -74,9 +74,14 @@ export async function checkRecipes(
 }
 
 async function checkRecipe(file: string, previous: string | undefined): Promise<Passed> {
-  const parsed = await readRecipe(file);
+  const read = await readRecipe(file);
+  refuseExampleSecret(read, file);
+  const keys = await findKeys(read.recipe, file);
+  const parsed = { ...read, ...(keys !== null && (await withSecret(read, keys))) };
   const { recipe } = parsed;
   const warnings = warnAbout(recipe);
+  // A check needs no keys, so that it can run for a change that nobody has reviewed yet.
+  if (keys === null && recipe.keyFingerprint !== undefined) warnings.push(explainMissingKeys(recipe, file));
   const access = { cache: openCache(), offline: false, environment: process.env };
   const { removals, recipe: resolved } = await resolveApplication(parsed, file, {
     ...access,
@@ -85,11 +90,6 @@ async function checkRecipe(file: string, previous: string | undefined): Promise<
     lock: null,
     warn: (text) => warnings.push(text),
   });
-  const keys = chosenKeyDirectory({ option: null, recipe: recipe.keys, recipeFile: file });
-  if (keys !== null && statSync(keys, { throwIfNoEntry: false })?.isDirectory() !== true) {
-    const remedy = `Correct the path, which is relative to the recipe, or run: trivet keys create --dir ${keys}`;
-    throw new BuildError('keys', `${file}: keys: there is no directory ${keys}. ${remedy}`);
-  }
   const images = recipe.architecture.map((architecture) => {
     const plan = planImage(parsed, builderVersion, architecture);
     return { file: `${plan.fileName}.raw`, architecture, target: plan.target.name };

@@ -218,11 +218,7 @@ t.test(
         1,
         /^trivet: image\.yaml names no cluster for the devices/,
       ],
-      [
-        ['batch', 'token.yaml', '--out', 'x', '--count', '1'],
-        1,
-        /give "secret", and neither "token" nor "voucher"/,
-      ],
+      [['batch', 'token.yaml', '--out', 'x', '--count', '1'], 1, /give neither "token" nor "voucher"/],
       [
         ['batch', 'site.yaml', '--out', 'x', '--count', '1', '--key', 'rsa.key'],
         1,

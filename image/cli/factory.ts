@@ -8,8 +8,10 @@ import path from 'node:path';
 import { fingerprintOfKey } from '../../runtime/cluster/vouchers/format/batch-key.ts';
 import { type Manifest, maxDevices } from '../../runtime/cluster/vouchers/format/manifest.ts';
 import { BuildError } from '../base/build-error.ts';
-import { readRecipe } from '../builder/recipe/parse.ts';
+import { type ParsedRecipe, readRecipe } from '../builder/recipe/parse.ts';
 import { readInput } from '../builder/recipe/read-input.ts';
+import { chooseDirectory, type KeyPlace } from '../builder/signing/build-keys.ts';
+import { refuseExampleSecret, withSecret } from '../builder/signing/complete-recipe.ts';
 import { type ClusterSection, names } from '../fleet/factory/batch-files.ts';
 import {
   type BatchKey,
@@ -37,6 +39,8 @@ export interface FactoryCommandOptions {
   readonly sites: string | undefined;
   readonly fleet: string | undefined;
   readonly key: string | undefined;
+  /** The keys with the cluster's secret. Default: those that the recipe names. */
+  readonly keys?: KeyPlace | undefined;
   readonly json: boolean;
 }
 
@@ -74,7 +78,7 @@ async function makeBatch(recipeFile: string, options: FactoryCommandOptions): Pr
     );
   if (options.sites !== undefined)
     return await makeSites(recipeFile, { ...options, out, sites: options.sites });
-  const { name: clusterName, section: cluster } = await readCluster(recipeFile);
+  const { name: clusterName, section: cluster } = await readCluster(recipeFile, options.keys);
   const devices = planDevices({
     count: wholeNumber('--count', options.count),
     first: wholeNumber('--first', options.first) ?? 1,
@@ -108,7 +112,7 @@ async function makeSites(
     process.stderr.write(
       `warning: the column ${JSON.stringify(heading)} is not used. For a label, begin its heading with "label".\n`,
     );
-  const cluster = ((await readRecipe(recipeFile)).written.cluster ?? {}) as ClusterSection;
+  const cluster = ((await readWithSecret(recipeFile, options.keys)).written.cluster ?? {}) as ClusterSection;
   const key = await provideBatchKey(options.key ?? defaultKeyFile);
   const files = await withProgress('sites written', (run) =>
     writeSiteBatches(sites, { ...run, directory, fleet, count, cluster, key, now: new Date() }),
@@ -146,8 +150,20 @@ async function withProgress<Result>(
   }
 }
 
-async function readCluster(recipeFile: string): Promise<{ name: string; section: ClusterSection }> {
-  const { recipe, written } = await readRecipe(recipeFile);
+/** Only a recipe without its own secret needs the keys. */
+async function readWithSecret(recipeFile: string, keys: KeyPlace | undefined): Promise<ParsedRecipe> {
+  const read = await readRecipe(recipeFile);
+  const { cluster } = read.recipe;
+  if (keys !== 'development') refuseExampleSecret(read, recipeFile);
+  if (cluster === undefined || (cluster.secret ?? cluster.token) !== undefined) return read;
+  return await withSecret(read, await chooseDirectory(read, recipeFile, keys));
+}
+
+async function readCluster(
+  recipeFile: string,
+  keys: KeyPlace | undefined,
+): Promise<{ name: string; section: ClusterSection }> {
+  const { recipe, written } = await readWithSecret(recipeFile, keys);
   if (recipe.cluster === undefined)
     throw new BuildError(
       'recipe',
@@ -156,7 +172,7 @@ async function readCluster(recipeFile: string): Promise<{ name: string; section:
   if (recipe.cluster.secret === undefined || recipe.cluster.voucher !== undefined)
     throw new BuildError(
       'recipe',
-      `${recipeFile}: cluster: the devices of a batch need the secret of their cluster, and get their vouchers from this command: give "secret", and neither "token" nor "voucher".`,
+      `${recipeFile}: cluster: the devices of a batch need the secret of their cluster, and get their vouchers from this command: give neither "token" nor "voucher".`,
     );
   return { name: recipe.cluster.name, section: written.cluster as ClusterSection };
 }

@@ -32,6 +32,8 @@ function formatUpdate(file: string, update: InspectedUpdate): string {
     update.signedBy === null
       ? 'NOT signed with the development keys, nor with an image.pub beside the file'
       : `signed with ${update.signedBy}`;
+  const encryption =
+    update.encryptedFor === null ? 'NOT encrypted' : `encrypted for the keys ${update.encryptedFor}`;
   const width = Math.max(8, ...parts.map(({ name }) => name.length));
   const kind =
     from === null
@@ -45,7 +47,7 @@ function formatUpdate(file: string, update: InspectedUpdate): string {
     ...kind,
     `  root hash of ${version}: ${update.rootHash}`,
     `  for the image ${update.name}, ${update.architecture}, target ${update.target}`,
-    `  ${signer}`,
+    `  ${signer}, ${encryption}`,
     `\n  ${'part'.padEnd(width)} ${'size'.padStart(12)} ${'in the file'.padStart(12)}`,
     ...parts.map(
       ({ name, sizeBytes, storedBytes }) =>

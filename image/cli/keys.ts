@@ -7,12 +7,18 @@ import {
   operatorKeyFile,
   readOperatorKey,
 } from '../../runtime/cluster/operator/operator-key.ts';
+import { keyFingerprintOf } from '../../runtime/machine/updates/encryption.ts';
 import { toPem } from '../../runtime/machine/updates/source/signed-document.ts';
 import { BuildError } from '../base/build-error.ts';
 import { developmentKeys, developmentSource } from '../builder/signing/development-keys.ts';
 import { enrolmentNames } from '../builder/signing/enrolment.ts';
+import { findProjectKeys, projectKeysDirectory } from '../builder/signing/find-keys.ts';
 import { fingerprintOf, type ImageKeys } from '../builder/signing/image-keys.ts';
-import { createKeyDirectory, readKeyDirectory } from '../builder/signing/key-directory.ts';
+import {
+  completeKeyDirectory,
+  createKeyDirectory,
+  readKeyDirectory,
+} from '../builder/signing/key-directory.ts';
 import { type Replacement, replaceKey } from '../builder/signing/replace-key.ts';
 import {
   newestRoot,
@@ -26,27 +32,36 @@ export interface KeysCommandOptions {
   readonly action: string;
   /** The key that `replace` replaces. */
   readonly key: string | undefined;
-  /** The directory of the keys; default: ./keys. */
   readonly directory: string | undefined;
   readonly development: boolean;
   readonly json: boolean;
 }
 
-export const defaultDirectory = 'keys';
-
 export async function keysCommand(options: KeysCommandOptions): Promise<void> {
   const { action, key, development, json } = options;
-  const directory = options.directory ?? defaultDirectory;
+  const findDirectory = async () => options.directory ?? (await findProjectKeys('--dir'));
   if (key !== undefined && action !== 'replace')
     throw new BuildError('usage', `trivet keys ${action} takes no "${key}".`);
   switch (action) {
     case 'create': {
+      const directory = options.directory ?? projectKeysDirectory;
       const keys = await createKeyDirectory(directory, new Date());
       const shown = { keys, operator: readOperatorKey(directory), roots: await readRoots(directory) };
       process.stdout.write(json ? formatJson(shown) : formatCreated(directory, shown));
       return;
     }
+    case 'complete': {
+      const directory = await findDirectory();
+      const made = await completeKeyDirectory(directory);
+      const text =
+        made.length === 0
+          ? `${directory} lacks nothing.`
+          : `New in ${directory}: ${made.join(', ')}. Add these files to every copy of the keys.`;
+      process.stdout.write(`${json ? JSON.stringify({ made }, null, 2) : text}\n`);
+      return;
+    }
     case 'show': {
+      const directory = development ? '' : await findDirectory();
       const shown = development ? await developmentOnes() : await keysOf(directory);
       const title = development ? 'The development keys, which everybody has' : `The keys of ${directory}`;
       process.stdout.write(json ? formatJson(shown) : `${title}:\n\n${formatFingerprints(shown)}`);
@@ -58,6 +73,7 @@ export async function keysCommand(options: KeysCommandOptions): Promise<void> {
         const problem = key === undefined ? 'no key is named' : `"${key}" cannot be replaced`;
         throw new BuildError('usage', `trivet keys replace: ${problem}; use index, image or root.`);
       }
+      const directory = await findDirectory();
       const replacement = await replaceKey(directory, name);
       process.stdout.write(
         json
@@ -69,16 +85,16 @@ export async function keysCommand(options: KeysCommandOptions): Promise<void> {
     default:
       throw new BuildError(
         'usage',
-        `trivet keys ${action}: there is no such action; use create, show or replace.`,
+        `trivet keys ${action}: there is no such action; use create, complete, show or replace.`,
       );
   }
 }
 
 interface ShownKeys {
   readonly keys: ImageKeys;
-  /** Null for a directory from an older version of Trivet. The next build adds the operator's key. */
+  /** Null if the directory lacks it. */
   readonly operator: OperatorKey | null;
-  /** Null for a directory from an older version of Trivet. */
+  /** Null if the directory lacks them. */
   readonly roots: RootDocuments | null;
 }
 
@@ -121,11 +137,13 @@ function formatCreated(directory: string, shown: ShownKeys): string {
     '  image.pub           the public key for image.key: every image contains it, and anybody may have it',
     '  index.key           signs the list of updates that trivet publish writes',
     '  root.key            signs root/1.json, which names the keys for updates; only needed to replace a key',
+    '  update.key          encrypts updates; machines have it too',
+    '  secret              the enrolment secret, for recipes without cluster.secret',
     '  operator.key        lets you control machines over the network (trivet status --server, trivet kubeconfig);',
     '                      images contain its public key, operator.pub',
     '',
     'Back up the whole directory where only you can read it. Without image.key and db.key, your machines can no longer be',
-    'updated. Anybody who has these two can make updates that your machines accept. Keep all .key files secret.',
+    'updated. Anybody who has these two can make updates that your machines accept. Keep all these files secret.',
     'To sign with these keys: trivet build RECIPE --keys DIR, or "keys:" in the recipe.',
     '',
     formatFingerprints(shown),
@@ -142,7 +160,11 @@ function formatFingerprints(shown: ShownKeys): string {
     operator === null
       ? ''
       : `\nThe operator's key, ${operatorFingerprint(operator.publicKey)}, in the form for "operators" in a recipe:\n  ${operator.publicKey}\n`;
-  return `SHA-256 fingerprints\n${lines.join('\n')}\n${own}`;
+  const { updateKey } = shown.keys;
+  const line = updateKey
+    ? `\nThis line makes a recipe demand these keys:\n  keyFingerprint: ${keyFingerprintOf(updateKey)}\n`
+    : '';
+  return `SHA-256 fingerprints\n${lines.join('\n')}\n${line}${own}`;
 }
 
 function formatJson(all: ShownKeys): string {
@@ -150,6 +172,7 @@ function formatJson(all: ShownKeys): string {
   const shown = {
     kind: keys.kind,
     keys: entriesOf(all),
+    keyFingerprint: keys.updateKey ? keyFingerprintOf(keys.updateKey) : null,
     publicKey: keys.publicKeyPem,
     operator: operator?.publicKey ?? null,
   };

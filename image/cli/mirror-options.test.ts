@@ -16,5 +16,5 @@ t.test('trivet build explains wrong mirrors and options', async (t) => {
     [['--security-mirror', 'no'], 2, /^trivet: --security-mirror: expected an address .*\n$/],
     [['--inputs', root], 2, /^trivet: --inputs needs --lock\. See: trivet build --help\n$/],
   ] as const)
-    t.match(await run(['build', 'cloud-x86_64', ...words]), { code, err });
+    t.match(await run(['build', 'cloud-x86_64', '--development', ...words]), { code, err });
 });

@@ -1,14 +1,19 @@
-/** `trivet recipe new NAME`: writes a small recipe that extends a published one and has its own secret. */
-import { randomBytes } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
+/** `trivet recipe new NAME`: writes a small recipe without secrets, and makes its keys outside of the project. */
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { operatorDirectory, personalKeysDirectory } from '../../runtime/cluster/operator/operator-key.ts';
 import { newestEdition } from '../../runtime/config/release-schema.ts';
 import { BuildError } from '../base/build-error.ts';
 import { findComposeFiles } from '../builder/application/compose/load/load-project.ts';
 import { findRecipe, publishedRecipe } from '../builder/recipe/find-recipe.ts';
 import { recipeFields } from '../builder/recipe/schema.ts';
+import { fingerprintOfDirectory } from '../builder/signing/find-keys.ts';
+import { createKeyDirectory } from '../builder/signing/key-directory.ts';
 
-const secretBytes = 16;
+const sizes = `# Partitions never grow. These sizes leave room for ten years of kernels (esp), and of the system with its
+# container images (two slots).
+sizes: { esp: 512M, slot: 1G }
+`;
 
 /** @param base the name of a published recipe */
 export async function newRecipe(name: string, base: string): Promise<void> {
@@ -18,42 +23,54 @@ export async function newRecipe(name: string, base: string): Promise<void> {
   // If there is no such recipe, findRecipe throws an error that lists the existing recipes.
   if (publishedRecipe(base) === null) findRecipe(base);
   const file = `${name}.yaml`;
+  if (existsSync(file))
+    throw new BuildError('usage', `${file} exists already: choose another name, or delete the file`);
   // An override file is for the developer's computer.
   const [compose] = (await findComposeFiles('.')).map((one) => path.basename(one));
   const application =
     compose === undefined
       ? ''
       : `# Its services run on the cluster (docs/compose.md).\ncompose: ${compose}\n`;
+  const keys = unusedDirectory(name);
+  // With the user's usual operator key, commands reach the machines without --keys.
+  await createKeyDirectory(keys, new Date(), operatorDirectory());
   const text = `# Build it: trivet build ${file}
 # Its settings, with the inherited ones: trivet recipe show ${file}
 # All fields: docs/recipe-fields.md in Trivet's package or sources.
 extends: ${base}
 name: ${name}
-${application}# The newest defaults for workloads.
+${application}# Names the keys and the cluster's secret, which are outside of this folder: trivet keys show
+keyFingerprint: ${await fingerprintOfDirectory(keys)}
+# The newest defaults for workloads.
 edition: ${newestEdition}
 # Manifests that the cluster would refuse stop the build.
 strict: true
-# Partitions never grow. These sizes leave room for ten years of kernels (esp), and of the system with its
-# container images (two slots).
-sizes: { esp: 512M, slot: 1G }
-
+${base === 'linux' ? '' : sizes}
 cluster:
   name: ${name}
-  # Machines with this secret may join the cluster. Keep it private.
-  secret: ${randomBytes(secretBytes).toString('hex')}
   # New machines start the cluster when this many have found each other. Use 1 for a single machine.
   expect: 3
 `;
   try {
-    // The file contains a secret.
-    writeFileSync(file, text, { flag: 'wx', mode: 0o600 });
+    writeFileSync(file, text, { flag: 'wx' });
   } catch (error) {
-    const exists = (error as NodeJS.ErrnoException).code === 'EEXIST';
-    throw exists
-      ? new BuildError('usage', `${file} exists already: choose another name, or delete the file`)
-      : error;
+    rmSync(keys, { recursive: true });
+    throw error;
   }
   process.stdout.write(
-    `${file} is ready, with a secret of its own${compose ? ` and ${compose}` : ''}. Next: trivet build ${file}\nTo run it on this computer first: sudo trivet up ${file}\n`,
+    `${file} is ready${compose ? `, with ${compose}` : ''}. It has no secret, so you can commit it.
+Its keys and the cluster's secret are in ${keys}. Back that directory up: without it, you cannot update your machines.
+
+To run it on this computer: sudo trivet up ${file}
+To build its image:         trivet build ${file}
+`,
   );
+}
+
+/** Another project can have a recipe with the same name. */
+function unusedDirectory(name: string): string {
+  for (let number = 1; ; number += 1) {
+    const directory = path.join(personalKeysDirectory(), number === 1 ? name : `${name}-${number}`);
+    if (!existsSync(directory)) return directory;
+  }
 }

@@ -37,6 +37,8 @@ const publish = (options: Partial<PublishCommandOptions>): Promise<void> =>
     images: [],
     channel: 'stable',
     keys,
+    development: false,
+    hasKey: false,
     share: undefined,
     pause: false,
     resume: false,

@@ -1,17 +1,17 @@
 /** `trivet publish DIRECTORY IMAGE…`: publishes updates, and says what was published. */
-import { existsSync } from 'node:fs';
 import { channelSchema, indexPath } from '../../runtime/machine/updates/source/channel-index.ts';
 import { BuildError } from '../base/build-error.ts';
 import { developmentSource } from '../builder/signing/development-keys.ts';
-import { readSourceKeys, type SourceKeys } from '../builder/signing/source-keys.ts';
+import { findProjectKeys } from '../builder/signing/find-keys.ts';
+import type { SourceKeys } from '../builder/signing/source-keys.ts';
 import { type Publication, publishUpdates } from '../fleet/source/publish.ts';
-import { defaultDirectory } from './keys.ts';
+import { readKeysFor } from '../fleet/source/take-over.ts';
 
-export interface PublishCommandOptions {
+export interface PublishCommandOptions extends SourceKeyOptions {
   readonly directory: string;
   readonly images: readonly string[];
   readonly channel: string;
-  readonly keys: string | undefined;
+  readonly hasKey: boolean;
   readonly share: string | undefined;
   readonly pause: boolean;
   readonly resume: boolean;
@@ -21,13 +21,13 @@ export interface PublishCommandOptions {
 }
 
 export async function publishCommand(options: PublishCommandOptions): Promise<void> {
-  const { directory, images, withdraw, prune } = options;
+  const { directory, images, withdraw, prune, hasKey } = options;
   const channel = readChannel(options.channel);
   const indexOptions = { share: readShare(options.share), paused: readPaused(options), withdraw, prune };
   // Standard output is reserved for the result.
   const say = (text: string): void => void process.stderr.write(`${text}\n`);
-  const keys = await chooseKeys(options.keys, say);
-  const publication = await publishUpdates({ directory, images, channel, keys, indexOptions, say });
+  const keys = await chooseKeys(directory, options, say);
+  const publication = await publishUpdates({ directory, images, channel, keys, indexOptions, hasKey, say });
   process.stdout.write(options.json ? formatJson(publication) : formatPublication(publication, withdraw));
 }
 
@@ -48,16 +48,22 @@ function readPaused({ pause, resume }: PublishCommandOptions): boolean | null {
   return pause || resume ? pause : null;
 }
 
+export interface SourceKeyOptions {
+  readonly keys: string | undefined;
+  readonly development: boolean;
+  readonly fromDevelopment?: boolean;
+}
+
+/** @param source the directory of the update source */
 export async function chooseKeys(
-  directory: string | undefined,
+  source: string,
+  { keys, development, fromDevelopment = false }: SourceKeyOptions,
   say: (text: string) => void,
 ): Promise<SourceKeys> {
-  if (directory !== undefined || existsSync(defaultDirectory))
-    return readSourceKeys(directory ?? defaultDirectory, say);
-  say(
-    'signed with the development keys, which everybody has: anybody can publish updates for these machines. Your own keys: trivet keys create',
-  );
-  return developmentSource();
+  if (development) return developmentSource();
+  const keysDirectory =
+    keys ?? (await findProjectKeys('--keys', ' For images with the development keys, add --development.'));
+  return await readKeysFor({ source, keysDirectory, isAsked: fromDevelopment, say });
 }
 
 function formatPublication(
@@ -76,6 +82,11 @@ function formatPublication(
   if (withdraw.length > 0) lines.push(`withdrawn: ${withdraw.join(', ')}`);
   if (deletedFiles.length > 0)
     lines.push(`deleted ${deletedFiles.length} files that no index names any more`);
+  for (const { version, encryptedFor, keyFingerprint } of index.versions)
+    if (keyFingerprint !== undefined && encryptedFor === undefined && !index.withdrawn.includes(version))
+      lines.push(
+        `${version} is not encrypted. When all machines have it, remove it: --withdraw ${version} --prune`,
+      );
   if (index.paused) lines.push('paused: no cluster begins an update until --resume');
   return `${[...lines, `${indexPath(index.channel)} has the number ${index.number}`].join('\n')}\n`;
 }

@@ -1,4 +1,4 @@
-import { openSync, readFileSync } from 'node:fs';
+import { openSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import type { Output } from '../../runtime/testing/command.ts';
@@ -112,33 +112,71 @@ t.test('trivet recipe and trivet build refuse wrong usage with one line and exit
   }
 });
 
-t.test('trivet recipe new writes a recipe with a secret of its own, and never replaces a file', async (t) => {
-  const made = trivet(t, 'recipe', 'new', 'kitchen', '--extends', 'raspberry-pi-4');
-  t.match(made, { code: 0, out: /^kitchen\.yaml is ready/ });
-  const read = () => readFileSync(path.join(t.testdirName, 'kitchen.yaml'), 'utf8');
-  const [, secret] = /^ {2}secret: ([0-9a-f]{32})$/m.exec(read()) ?? [];
-  t.ok(secret);
-  t.match(read(), /^sizes: \{ esp: 512M, slot: 1G \}$/m);
-  // Run the command without the helper `trivet`, which would create the test's directory again.
-  const again = (...words: string[]) =>
-    builderCommand.with({ cwd: t.testdirName }).runSync(['recipe', ...words]);
-  t.match(again('check', 'kitchen.yaml', 'cloud-arm64'), {
-    code: 0,
-    out: /trivet-kitchen-\S+\.raw \(raspberry-pi, arm64\)[\s\S]*trivet-cloud-arm64-/,
-  });
-  t.match(again('new', 'kitchen'), { code: 2, err: /kitchen\.yaml exists already/ });
-  t.match(read(), secret);
-  t.match(again('new', '007'), { code: 0, out: /^007\.yaml is ready/ });
-  t.match(again('new', 'Küche'), { code: 2, err: /lower-case letters/ });
-  t.match(again('new', 'x', '--extends', 'factori'), { code: 2, err: /Did you mean factory\?/ });
-  const checked = again('check', 'bad.yaml', 'good.yaml');
-  t.match(checked, { code: 1, out: /good\.yaml is in order/, err: /bad\.yaml, line 1: name/ });
-  const json = again('check', 'good.yaml', 'site.yaml', '--json');
-  t.match(JSON.parse(json.out), [
-    { recipe: 'good.yaml', ok: true },
-    { recipe: 'site.yaml', ok: true },
-  ]);
-});
+t.test(
+  'trivet recipe new keeps keys and secret outside of the project, and never replaces a file',
+  async (t) => {
+    const bad = 'name: Edge!\n';
+    const base = t.testdir({
+      project: { 'good.yaml': recipe, 'bad.yaml': bad, 'site.yaml': 'extends: good.yaml\n' },
+    });
+    const [cwd, keys] = [path.join(base, 'project'), path.join(base, 'trivet/keys/kitchen')];
+    const command = builderCommand.with({ cwd, env: { ...process.env, XDG_CONFIG_HOME: base } });
+    const again = (...words: string[]) => command.runSync(['recipe', ...words]);
+    t.match(again('new', 'kitchen', '--extends', 'raspberry-pi-4'), {
+      code: 0,
+      out: /^kitchen\.yaml is ready/,
+    });
+    t.strictSame(readdirSync(cwd).sort(), ['bad.yaml', 'good.yaml', 'kitchen.yaml', 'site.yaml']);
+    const read = () => readFileSync(path.join(cwd, 'kitchen.yaml'), 'utf8');
+    const readKey = (name: string) => readFileSync(path.resolve(keys, name), 'utf8').trim();
+    const { keyFingerprint } = JSON.parse(command.runSync(['keys', 'show', '--json']).out);
+    t.match(
+      read(),
+      new RegExp(`^keyFingerprint: ${keyFingerprint}$`, 'm'),
+      'other commands find the keys by the recipe',
+    );
+    t.match(readKey('secret'), /^[0-9a-f]{32}$/);
+    t.notOk(read().includes(readKey('secret')));
+    t.equal(readKey('operator.key'), readKey('../../operator.key'), 'remote commands need no --keys');
+    t.match(read(), /^sizes: \{ esp: 512M, slot: 1G \}$/m);
+    t.match(again('check', 'kitchen.yaml', 'cloud-arm64'), {
+      code: 0,
+      out: /trivet-kitchen-\S+\.raw \(raspberry-pi, arm64\)[\s\S]*trivet-cloud-arm64-/,
+    });
+    t.match(again('new', 'kitchen'), { code: 2, err: /kitchen\.yaml exists already/ });
+    t.match(read(), keyFingerprint);
+    t.match(again('new', '007', '--extends', 'linux'), { code: 0, out: /^007\.yaml is ready/ });
+    t.match(again('check', '007.yaml'), { code: 0 });
+    t.match(again('new', 'Küche'), { code: 2, err: /lower-case letters/ });
+    t.match(again('new', 'x', '--extends', 'factori'), { code: 2, err: /Did you mean factory\?/ });
+    const checked = again('check', 'bad.yaml', 'good.yaml');
+    t.match(checked, { code: 1, out: /good\.yaml is in order/, err: /bad\.yaml, line 1: name/ });
+    const json = again('check', 'good.yaml', 'site.yaml', '--json');
+    t.match(JSON.parse(json.out), [
+      { recipe: 'good.yaml', ok: true },
+      { recipe: 'site.yaml', ok: true },
+    ]);
+  },
+);
+
+t.test(
+  'trivet build and trivet publish use the development keys and the example secret only if asked',
+  async (t) => {
+    const example = 'extends: usb-x86_64\ncluster: { secret: change-me-before-anything-real }\n';
+    const { runSync } = builderCommand.with({ cwd: t.testdir({ 'example.yaml': example }) });
+    t.match(runSync(['build', 'usb-x86_64']), {
+      code: 1,
+      err: /names no keys\. .*trivet recipe new.*--development/,
+    });
+    t.match(runSync(['recipe', 'check', 'example.yaml']), { code: 1, err: /cluster\.secret is the example/ });
+    t.match(runSync(['factory', 'batch', 'example.yaml', '--count', '1', '--out', 'b']), {
+      code: 1,
+      err: /is the example/,
+    });
+    t.match(runSync(['publish', 'updates', 'out']), { code: 1, err: /--keys\. .*add --development/ });
+    t.strictSame(readdirSync(t.testdirName), ['example.yaml']);
+  },
+);
 
 t.test('trivet recipe check reads standard input, and files without the ending .yaml', async (t) => {
   const cwd = t.testdir({ factory: recipe, 'site.yaml': 'extends: factory\nname: site\n' });

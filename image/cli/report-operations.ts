@@ -74,6 +74,9 @@ export const reportOperations: readonly FleetOperation[] = [
       source,
       ['--channel <name>', 'The channel of the version; default: stable'],
       ['--keys <dir>', 'Directory with index.key and the folder "root"; default: as for "trivet publish"'],
+      withRule(['--development', 'Sign with the development keys, which everybody has'], {
+        excludes: ['--keys'],
+      }),
       label,
       ...waveRules,
       ...waveActions,

@@ -5,7 +5,10 @@ import { onlyFor } from '../../runtime/cli/words/operations.ts';
 import { withRule } from '../../runtime/cli/words/option-rules.ts';
 import { keptVersions } from '../fleet/source/change-index.ts';
 
-const keysDirectory = ['--dir <directory>', 'Directory of the keys (default: ./keys)'] as const;
+const keysDirectory = [
+  '--dir <directory>',
+  'Directory of the keys (default: ./keys, or else the keys of the recipe in this folder)',
+] as const;
 
 export const sourceCommands: readonly Command[] = [
   {
@@ -15,12 +18,13 @@ export const sourceCommands: readonly Command[] = [
     summary: 'Create, show or replace the keys for signing images and updates',
     operations: {
       create: 'Create new keys',
+      complete: 'Make the files that a directory of keys has never had, such as the enrolment secret',
       show: 'Show the keys that exist',
       'replace KEY':
         'Replace a key of an update source: index, image or root. Machines learn the new key from "trivet publish"',
     },
     options: [
-      ...onlyFor(['create', 'replace'], keysDirectory),
+      ...onlyFor(['create', 'complete', 'replace'], keysDirectory),
       ...onlyFor(['show'], withRule(keysDirectory, { ignoredWith: ['--development'] })),
       ...onlyFor(
         ['show'],
@@ -53,8 +57,16 @@ export const sourceCommands: readonly Command[] = [
       ['--channel <name>', 'The channel to publish in ("update.channel" in the recipe)', 'stable'],
       [
         '--keys <dir>',
-        'Directory of the keys (default: ./keys if it exists, otherwise the development keys)',
+        'Directory of the keys (default: ./keys, or else the keys of the recipe in this folder)',
       ],
+      withRule(['--development', 'Sign with the development keys, which everybody has'], {
+        excludes: ['--keys', '--from-development'],
+      }),
+      [
+        '--from-development',
+        'Move an update source with the development keys, and its machines, to your keys',
+      ],
+      ['--has-key', 'Publish an encrypted update although no version in the channel brings machines its key'],
       [
         '--share <number>',
         'Offer the versions to only this fraction of the clusters, such as 0.1 for 10 %. Without IMAGE, this applies to the newest published version of each image (default: the same fraction as for the previous version, 0 if that came by "trivet fleet rollout", or 1 if there is none)',
@@ -86,6 +98,9 @@ export const sourceCommands: readonly Command[] = [
         images,
         channel: input.text('channel') ?? '',
         keys: input.text('keys'),
+        development: input.flag('development'),
+        fromDevelopment: input.flag('fromDevelopment'),
+        hasKey: input.flag('hasKey'),
         share: input.text('share'),
         pause: input.flag('pause'),
         resume: input.flag('resume'),

@@ -13,6 +13,7 @@ export const releasedCommits = {
   '0.2.0': 'b9ca5c5',
   '0.3.0': '4475c1f',
   '0.4.0': 'd86bd6a',
+  '0.5.0': 'a579bec',
 } as const;
 
 const folder = path.resolve(process.env.TRIVET_RELEASED || path.join(checkout, 'out/released'));

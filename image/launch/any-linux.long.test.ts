@@ -22,12 +22,12 @@ t.test('an ordinary user builds on a Linux that has only Node', { timeout, skip 
     ['busybox', 'sh', 'env', 'node', 'npm'],
   );
   const offline = (...words: string[]): string => runInBareRoot(root, 'offline', ['trivet', ...words]);
-  t.throws(() => offline('build', 'cloud-x86_64'), {
+  t.throws(() => offline('build', 'cloud-x86_64', '--development'), {
     status: 1,
     message: /names no mirror of Debian.*--mirror/s,
   });
 
-  const build = ['build', 'cloud-x86_64', '--json', '--out'];
+  const build = ['build', 'cloud-x86_64', '--development', '--json', '--out'];
   const first = JSON.parse(
     run('trivet', [...build, at('debian'), '--export-inputs', at('inputs')]),
   ) as BuildReport;
@@ -57,6 +57,7 @@ t.test('an ordinary user builds on a Linux that has only Node', { timeout, skip 
     'trivet',
     'build',
     'raspberry-pi-4',
+    '--development',
     '--json',
     '--out',
     'pi',

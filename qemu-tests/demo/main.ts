@@ -137,7 +137,7 @@ function withQuickKernel({ direct, ...image }: BootImage): BootImage {
 async function main(): Promise<void> {
   process.env.TRIVET_REFERENCE_TOOLS ??= path.resolve('out/demo-tools');
   const image = await step(`this recipe, ${recipe}, becomes an image`, () => {
-    process.stdout.write(`\n${readFileSync(recipe, 'utf8')}\n$ trivet build ${recipe}\n`);
+    process.stdout.write(`\n${readFileSync(recipe, 'utf8')}\n$ trivet build ${recipe} --development\n`);
     return buildRecipe(recipe);
   });
   // Firmware and boot loader would only make the emulated start longer.

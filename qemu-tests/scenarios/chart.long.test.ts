@@ -61,7 +61,15 @@ await t.test(
     writeFileSync(at('edge.yaml'), stringify(recipe));
     await buildRecipe(at('edge.yaml'), { outputDirectory: out, quiet: true });
     const { files } = readBuildReport(out);
-    await trivet(['build', at('edge.yaml'), '--lock', path.join(out, files.lock), '--out', at('second')]);
+    await trivet([
+      'build',
+      at('edge.yaml'),
+      '--lock',
+      path.join(out, files.lock),
+      '--out',
+      at('second'),
+      '--development',
+    ]);
     for (const name of [files.raw, files.lock])
       t.equal(await sha256OfFile(at(`second/${name}`)), await sha256OfFile(path.join(out, name)), name);
   },

@@ -29,7 +29,7 @@ const at = (name: string): string => path.join(lab.directory, name);
 const [iso, stick, batch] = [at('batch.iso'), at('stick'), at('batch')];
 writeFileSync(at('serials'), 'PC-n1\nPC-n2\nPC-n3\n');
 const devices = ['--serials', at('serials'), '--prefix', 'pos', '--key', at('key')];
-await trivet(['factory', 'batch', recipe, '--out', batch, ...devices]);
+await trivet(['factory', 'batch', recipe, '--development', '--out', batch, ...devices]);
 await trivet(['prepare-installer', image.file.replace(/raw$/, 'iso'), '--batch', batch, '--out', iso]);
 await trivet(['flash', iso, stick, '--create', '--yes']);
 

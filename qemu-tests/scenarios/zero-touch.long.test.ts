@@ -73,7 +73,7 @@ const router = await lab.addGateway(3);
 async function makeBatch(name: string, count: number): Promise<readonly string[]> {
   const directory = path.join(lab.directory, name);
   const words = ['--count', String(count), '--out', directory, '--prefix', name, '--key', `${directory}.key`];
-  await trivet(['factory', 'batch', recipe, ...words]);
+  await trivet(['factory', 'batch', recipe, '--development', ...words]);
   const devices = JSON.parse(readFileSync(path.join(directory, 'devices.json'), 'utf8')) as Devices;
   return devices.devices.map(({ id }) => path.join(directory, 'bundles', id, 'trivet.yaml'));
 }

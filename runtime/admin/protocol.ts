@@ -116,6 +116,8 @@ export interface SystemStatus {
   readonly architecture: string;
   readonly target: string;
   readonly keys: 'development' | 'operator';
+  /** The fingerprint of the image's update key. Left out if the image has none. */
+  readonly keyFingerprint?: string;
   /** The slot that runs; null if it is unknown. */
   readonly slot: 'a' | 'b' | null;
   readonly state: 'good' | 'trial' | 'unknown';

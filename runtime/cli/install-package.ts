@@ -83,7 +83,7 @@ function openInstalled(
   const order = offered === null ? 0 : compareVersions(offered.version, image.version);
   if (order > 0 && offered?.publicKey !== image.publicKey)
     throw new CommandError(
-      `The installed package accepts only updates with its own signing key. ${replaceAdvice}`,
+      `The installed package accepts only updates with its own signing key. Build with --from-keys or --from-development, and install the .update file with "trivet update install". ${replaceAdvice}`,
     );
   if (order < 0) say(`The installed version ${image.version} is newer than this package, and stays.`);
   const start = (hasNewConfig: boolean): void => {

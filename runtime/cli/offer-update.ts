@@ -8,7 +8,9 @@ import path from 'node:path';
 import { type AgentAddress, askAgent } from '../admin/client.ts';
 import type { SystemStatus } from '../admin/protocol.ts';
 import { openRelay } from '../cluster/operator/session.ts';
+import { explainOtherKey } from '../machine/updates/encryption.ts';
 import { offerUpdate } from '../machine/updates/offered-update.ts';
+import { readUnverified } from '../machine/updates/open-update.ts';
 import { alpn } from '../peers/alpn.ts';
 import { awaitTrial } from './await-trial.ts';
 import { connectRemote } from './connect-remote.ts';
@@ -33,6 +35,7 @@ export async function offerUpdateCommand(
       throw new CommandError(
         `${remote.server ?? remote.node ?? 'The machine'} does not run a Trivet image or package.`,
       );
+    await requireUpdateKey(file, handle, before);
     const session = await openSession(remote);
     const socket = await openRelay(alpn.update, session).catch((error: Error) => {
       throw explain(error, session);
@@ -89,6 +92,22 @@ export async function openUpdateFile(file: string): Promise<FileHandle> {
       ? `The update ${file} is empty: copy or download it again.`
       : `${file} is not a file: name the .update file that trivet build wrote.`,
   );
+}
+
+/** A machine that knows no encryption would only say that the file has an unknown form. */
+export async function requireUpdateKey(
+  file: string,
+  handle: FileHandle,
+  system: SystemStatus | null,
+): Promise<void> {
+  const source = {
+    read: (at: number, length: number) => readPiece(handle, at, length),
+    close: async () => {},
+  };
+  // The machine explains all other faults of the file.
+  const update = await readUnverified(source).catch(() => null);
+  const objection = system && explainOtherKey(update?.manifest.encryptedFor, system.keyFingerprint);
+  if (objection) throw new CommandError(`The update ${file} was not installed. ${objection}`);
 }
 
 export async function readPiece(handle: FileHandle, offset: number, length: number): Promise<Buffer> {

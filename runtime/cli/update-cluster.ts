@@ -1,10 +1,16 @@
 /** `trivet update install FILE --all`: sends the file to one machine, and follows the cluster's update. */
 import { createHash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
-import { type AdminClient, type AgentAddress, connectAdmin, isAdminError } from '../admin/client.ts';
+import {
+  type AdminClient,
+  type AgentAddress,
+  askAgent,
+  connectAdmin,
+  isAdminError,
+} from '../admin/client.ts';
 import { updatePieceBytes } from '../admin/updates.ts';
 import { followCluster } from './follow-update.ts';
-import { openUpdateFile, readPiece, tell } from './offer-update.ts';
+import { openUpdateFile, readPiece, requireUpdateKey, tell } from './offer-update.ts';
 import { CommandError } from './words/command-error.ts';
 
 /** A slow machine needs minutes to hash and sync a large file. */
@@ -14,6 +20,7 @@ const limitSeconds = 3 * 3_600;
 
 export async function updateClusterCommand(file: string, agent: AgentAddress, retry: boolean): Promise<void> {
   await using handle = await openUpdateFile(file);
+  await requireUpdateKey(file, handle, await askAgent(agent, 'update.status'));
   const version = await upload(handle, agent, retry).catch((error: unknown) => {
     if (!isAdminError(error) || error.reason === null) throw error;
     const why =

@@ -77,17 +77,17 @@ export async function buildPackage(
   await mkdir(outputDirectory, { recursive: true });
   for (const name of ['build.json', sumsName, `${sumsName}.sig`]) await rm(at(name), { force: true });
   const { name, version, architecture, target } = plan;
-  await progress.stage('update', () =>
-    writeUpdate({
-      ...options,
-      output: at(named.update),
-      manifest: { name, version, architecture: architecture.name, target: target.name, rootHash },
-      sources: fileSlotSources(workDirectory),
-      sign: (bytes) => signer.signFile(bytes),
-    }),
-  );
+  const manifest = { name, version, architecture: architecture.name, target: target.name, rootHash };
+  const update = { ...options, manifest, sources: fileSlotSources(workDirectory) };
+  // Like a disk image, the package installs machines that have no key yet. So the update in it is plain.
+  const inner = path.join(workDirectory, 'update');
+  await progress.stage('update', async () => {
+    const { signFile, updateKey } = options.updateSigner;
+    await writeUpdate({ ...update, output: at(named.update), sign: signFile, updateKey });
+    await writeUpdate({ ...update, output: inner, sign: signer.signFile });
+  });
   await progress.stage('package', async () => {
-    await joinPackage(binary.file, at(named.update), signer.publicKeyPem, at(named.run));
+    await joinPackage(binary.file, inner, signer.publicKeyPem, at(named.run));
     const { recipe } = options.parsed;
     const wrapped = {
       ...options,

@@ -33,7 +33,7 @@ export async function writeRootArchive(options: RootOptions, output: string): Pr
     { tree: inputs.packageTree, packages: inputs.lock.base.map(({ name }) => name) },
   ]);
   await placeCopy(tree, versionNames.program, options.executable);
-  await placeText(tree, versionNames.facts, options.description);
+  await placeText(tree, versionNames.facts, options.description, 0o600);
   await placeText(tree, versionNames.configuration, plan.configuration, 0o600);
   const manifests = plan.settings.find((file) => path.basename(file.path) === versionNames.manifests);
   if (manifests !== undefined) await placeText(tree, versionNames.manifests, manifests.content, 0o600);

@@ -8,6 +8,7 @@ import type { ImagePlan } from './plan.ts';
 export interface KeyDescription {
   readonly kind: 'development' | 'operator';
   readonly publicKeyPem: string;
+  readonly updateKey?: string | undefined;
   /** Only for images with an update source. */
   readonly updateRoot?: SignedDocument;
 }
@@ -22,6 +23,7 @@ export function describeImage(plan: ImagePlan, keys: KeyDescription): string {
     bootChain: target.bootChain,
     keys: keys.kind,
     publicKey: keys.publicKeyPem,
+    updateKey: keys.updateKey,
     health: { seconds: updates.healthSeconds },
     ...(updates.source === null
       ? {}

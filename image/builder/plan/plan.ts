@@ -22,6 +22,7 @@ import type { RecipeImage } from '../recipe/images-schema.ts';
 import { moduleSets, modulesOf } from '../recipe/module-sets.ts';
 import type { ParsedRecipe } from '../recipe/parse.ts';
 import { type KernelFlavour, type Target, targetOf } from '../targets.ts';
+import { keyFingerprintLine } from '../updates/key-fingerprint.ts';
 import { boardParts, type PlannedOverlay, planOverlays } from './board-parts.ts';
 import { networkParts } from './network-parts.ts';
 import { joinParts, type PlannedLink } from './optional-parts.ts';
@@ -165,7 +166,7 @@ export function planImage(
     slotBytes: sizes.slot,
     verityBytes: verityBytes(sizes.slot),
     configuration: configuration(written),
-    osRelease: osRelease(name, version),
+    osRelease: osRelease(name, version, recipe.keyFingerprint),
     sourceDateEpoch,
   };
 }
@@ -259,7 +260,7 @@ function configuration(written: Readonly<Record<string, unknown>>): string {
   return Object.keys(all).length === 0 ? `${head}{}\n` : head + stringify(all);
 }
 
-function osRelease(name: string, version: string): string {
+function osRelease(name: string, version: string, keyFingerprint: string | undefined): string {
   return [
     'ID=trivet',
     'ID_LIKE=debian',
@@ -270,6 +271,7 @@ function osRelease(name: string, version: string): string {
     `IMAGE_VERSION=${version}`,
     quotaSupportLine,
     formatsLine,
+    ...(keyFingerprint === undefined ? [] : [keyFingerprintLine(keyFingerprint)]),
     '',
   ].join('\n');
 }

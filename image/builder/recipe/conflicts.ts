@@ -26,7 +26,12 @@ const defaults = {
 };
 
 function findRecipeConflicts(recipe: Recipe): readonly Conflict[] {
-  const { cluster, agent, operators } = recipe;
+  const { agent, operators } = recipe;
+  // A cluster without a token gets a secret, at the latest from the keys.
+  const cluster = recipe.cluster && {
+    ...(recipe.cluster.token === undefined && { secret: '' }),
+    ...recipe.cluster,
+  };
   const node = { containers: 'auto', witness: recipe.node?.witness } as const;
   return [
     ...(recipe.target === 'linux' ? packageConflicts(recipe) : targetConflicts(recipe)),

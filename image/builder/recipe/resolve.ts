@@ -6,7 +6,6 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { stringify } from 'yaml';
-import type { Operator } from '../../../runtime/config/operators-schema.ts';
 import { findCaFault, isCaFile, type Registry } from '../../../runtime/config/registries-schema.ts';
 import { BuildError } from '../../base/build-error.ts';
 import { archiveDigest } from '../containers/archive-digest.ts';
@@ -103,11 +102,6 @@ async function resolveImage(image: RecipeImage, file: string, keys?: string): Pr
       ),
     }),
   };
-}
-
-/** Sets the operators, who may send requests to the machines from outside the cluster. */
-export function withOperators({ recipe, written }: ParsedRecipe, operators: Operator[]): ParsedRecipe {
-  return { recipe: { ...recipe, operators }, written: { ...written, operators } };
 }
 
 /**

@@ -15,8 +15,9 @@ import { sysctlsSchema } from '../../../runtime/config/machine/sysctls.ts';
 import { operatorsSchema } from '../../../runtime/config/operators-schema.ts';
 import { recipeRegistriesSchema } from '../../../runtime/config/registries-schema.ts';
 import { newestEdition, releaseSchema } from '../../../runtime/config/release-schema.ts';
-import { clusterSchema, configSchema, nodeSchema } from '../../../runtime/config/schema.ts';
+import { configSchema, memberClusterSchema, nodeSchema } from '../../../runtime/config/schema.ts';
 import { recipeSecretsSchema } from '../../../runtime/config/secrets-schema.ts';
+import { keyFingerprintSchema } from '../../../runtime/machine/updates/encryption.ts';
 import { channelSchema } from '../../../runtime/machine/updates/source/channel-index.ts';
 import { type ArchitectureName, architectureNames } from '../../base/architecture.ts';
 import { type TargetName, targetNames } from '../targets.ts';
@@ -329,7 +330,12 @@ export const recipeFields = z.strictObject({
     .min(1)
     .optional()
     .describe(
-      'The directory with the signing keys, relative to the recipe (`trivet keys create`). By default, the development keys are used.',
+      'The directory with the keys, relative to the recipe (`trivet keys create`). By default, the build looks in `~/.config/trivet/keys` for the keys with `keyFingerprint`.',
+    ),
+  keyFingerprint: keyFingerprintSchema
+    .optional()
+    .describe(
+      'The fingerprint of the keys, as `trivet keys show` prints it. A build with other keys is refused. `trivet recipe new` writes it.',
     ),
   secureBoot: z
     .enum(['own-keys', 'shim'])
@@ -337,10 +343,10 @@ export const recipeFields = z.strictObject({
     .describe(
       '`own-keys`, the default: the firmware must know your certificate. `shim`: the image starts with Microsoft’s keys, and somebody confirms your certificate once at each machine.',
     ),
-  cluster: clusterSchema
+  cluster: memberClusterSchema
     .optional()
     .describe(
-      'The cluster that devices join. If this section is missing, a device waits until another source of configuration names the cluster, such as trivet.yaml on its boot partition.',
+      'The cluster that devices join. Without `secret` and `token`, the build takes the secret from the keys. If this section is missing, a device waits until another source of configuration names the cluster, such as trivet.yaml on its boot partition.',
     ),
   operators: operatorsSchema
     .optional()

@@ -4,9 +4,8 @@ import { checkout } from '../../base/checkout.ts';
 import { readRecipe } from './parse.ts';
 import { requireOperators, warnAbout } from './warnings.ts';
 
-t.test('warnAbout warns of the published secret, and of a voucher in the recipe', async (t) => {
+t.test('warnAbout warns of a voucher in the recipe', async (t) => {
   const { recipe } = await readRecipe(path.join(checkout, 'recipes/cloud-x86_64.yaml'));
-  t.match(warnAbout(recipe), [/everybody knows/]);
   const cluster = { ...recipe.cluster!, secret: 'one of my own, long enough' };
   t.same(warnAbout({ ...recipe, cluster }), []);
   const voucher = `v1.e30.${'A'.repeat(86)}.${'A'.repeat(43)}`;

@@ -1,23 +1,15 @@
 /**
  * Warns about settings that are valid, but are risky or have no effect. Also refuses encrypted data without
- * an operator. This last check is possible only after `addOperator` has run.
+ * an operator. This last check is possible only after `completeRecipe` has run.
  */
 import { BuildError } from '../../base/build-error.ts';
 import { targetOf } from '../targets.ts';
 import type { Recipe } from './schema.ts';
 
-/** The placeholder for a secret in the published recipes. */
-const publishedSecret = 'change-me-before-anything-real';
-
 /** Returns one sentence for each warning. */
 export function warnAbout(recipe: Recipe): string[] {
   const { warning } = targetOf(recipe.target);
   const warnings = warning === undefined ? [] : [warning];
-  if (recipe.cluster?.secret === publishedSecret) {
-    warnings.push(
-      'cluster.secret is still the example from the published recipe, which everybody knows: set your own (openssl rand -hex 16)',
-    );
-  }
   if (recipe.cluster?.voucher !== undefined) {
     warnings.push(
       'cluster.voucher admits one machine, but every machine with this image would have it: leave it out here, and put it onto the boot partition of that one machine (trivet flash --config)',

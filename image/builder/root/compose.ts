@@ -63,7 +63,7 @@ export async function composeRoot(options: ComposeOptions): Promise<void> {
   await placeDescriptions(output, options.images);
   await addCopyrights(output, options.sources);
   await placeText(output, 'usr/share/doc/trivet/copyright', options.licensesText);
-  await placeText(output, 'usr/lib/trivet/image.json', options.description);
+  await placeText(output, 'usr/lib/trivet/image.json', options.description, 0o600);
   for (const [file, content] of Object.entries(options.bootLoader)) await placeText(output, file, content);
   await placeText(output, 'usr/lib/os-release', plan.osRelease);
   await placeLink(output, 'etc/os-release', '../usr/lib/os-release');

@@ -28,7 +28,16 @@ t.test(
     const run = (program: string, ...words: string[]) =>
       execFileSync(program, words, { cwd: checkout, encoding: 'utf8', stdio: 'pipe', maxBuffer: 2 ** 26 });
     const { files }: BuildReport = JSON.parse(
-      run(process.execPath, 'image/main.ts', 'build', 'recipes/cloud-x86_64.yaml', '--out', out, '--json'),
+      run(
+        process.execPath,
+        'image/main.ts',
+        'build',
+        'recipes/cloud-x86_64.yaml',
+        '--out',
+        out,
+        '--json',
+        '--development',
+      ),
     );
     const records: FileRecord[] = JSON.parse(readFileSync(path.join(out, files.files), 'utf8'));
     // The image takes single programs from these, and none of the dependencies that debootstrap would add.

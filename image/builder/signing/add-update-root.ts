@@ -2,6 +2,7 @@
  * Adds the newest root document of the update source to a signer, so that it becomes part of the image.
  * Machines trust this document, and therefore also the source's signing keys that it lists.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { rootPath } from '../../../runtime/machine/updates/source/root-document.ts';
 import { publicKeyOf } from '../../../runtime/machine/updates/source/signed-document.ts';
 import { BuildError } from '../../base/build-error.ts';
@@ -9,20 +10,20 @@ import { developmentSource } from './development-keys.ts';
 import { imageKeyFile } from './key-files.ts';
 import { newestRoot } from './root-documents.ts';
 import type { Signer } from './signer.ts';
-import { provideRoots } from './source-keys.ts';
+import { requireRoots } from './source-keys.ts';
 
 /**
  * @param keyDirectory null if the image is signed with the development keys
- * @param say prints a sentence for the user
  * @throws `BuildError` `keys`
  */
-export async function addUpdateRoot(
-  signer: Signer,
-  keyDirectory: string | null,
-  say: (text: string) => void,
-): Promise<Signer> {
-  const roots = keyDirectory === null ? developmentSource().roots : await provideRoots(keyDirectory, say);
-  const { document, content } = newestRoot(roots);
+export async function addUpdateRoot(signer: Signer, keyDirectory: string | null): Promise<Signer> {
+  const roots = keyDirectory === null ? developmentSource().roots : await requireRoots(keyDirectory);
+  const { content } = newestRoot(roots);
+  // A document that only repeats the keys stays out of the image. The cluster then keeps it, for the machines
+  // that still have the development keys (`fleet/source/take-over.ts`).
+  const { document } = roots.find((one) =>
+    isDeepStrictEqual({ ...one.content, number: content.number }, content),
+  )!;
   if (!content.images.keys.includes(publicKeyOf(signer.publicKeyPem))) {
     throw new BuildError(
       'keys',

@@ -1,11 +1,14 @@
 /**
- * The default keys, for images that are built without keys of their own. These keys are the same for
+ * The keys of images that are built with `--development`. These keys are the same for
  * everybody, so that everybody gets the same bytes from a recipe. They are derived from a public text in this
  * file, so they protect nothing.
  */
 import { checkPrimeSync, createHash, createPrivateKey, type KeyObject } from 'node:crypto';
 import type { SigningIdentity } from '../../../runtime/machine/updates/boot-loader/signed-data.ts';
-import { signDocument } from '../../../runtime/machine/updates/source/signed-document.ts';
+import {
+  type SignedDocument,
+  signDocument,
+} from '../../../runtime/machine/updates/source/signed-document.ts';
 import { makeCertificate } from './certificate.ts';
 import type { EnrolmentName } from './enrolment.ts';
 import { type ImageKeys, publicKeyPemOf } from './image-keys.ts';
@@ -71,6 +74,12 @@ export function developmentSource(): SourceKeys {
     indexKey: index,
     roots: [{ document: signDocument(content, [root]), content }],
   };
+}
+
+/** Adds the signature of the development keys' root key, so that machines with those keys accept a root document. */
+export function endorseAsDevelopment({ signed, signatures }: SignedDocument): SignedDocument {
+  const endorsed = signDocument(JSON.parse(signed), [makeEd25519Key('root')]);
+  return { signed, signatures: [...signatures, ...endorsed.signatures] };
 }
 
 function makeEd25519Key(name: SourceKeyName): KeyObject {

@@ -12,6 +12,8 @@ export interface ImageKeys {
   readonly filePrivateKey: KeyObject;
   /** The public half of `filePrivateKey`, as it is stored in the image. */
   readonly publicKeyPem: string;
+  /** Encrypts updates. The development keys have none, because everybody would know it. */
+  readonly updateKey?: string | undefined;
 }
 
 /** Returns the raw Ed25519 signature, 64 bytes. */

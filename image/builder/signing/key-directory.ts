@@ -1,10 +1,17 @@
 /** Makes, reads and checks a directory with an operator's keys. */
 import { generateKeyPairSync } from 'node:crypto';
-import { lstat, mkdir, rename, rm, writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { lstat, mkdir, open, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { provideOperatorKey } from '../../../runtime/cluster/operator/operator-key.ts';
+import { syncDirectory, writeFileDurably } from '../../../runtime/base/files/durable.ts';
+import {
+  operatorKeyFile,
+  operatorPublicFile,
+  provideOperatorKey,
+} from '../../../runtime/cluster/operator/operator-key.ts';
 import type { SigningIdentity } from '../../../runtime/machine/updates/boot-loader/signed-data.ts';
 import { BuildError } from '../../base/build-error.ts';
+import { lockDirectory } from '../../base/process/directory-lock.ts';
 import { makeCertificate } from './certificate.ts';
 import { type EnrolmentName, enrolmentNames } from './enrolment.ts';
 import { type ImageKeys, publicKeyPemOf } from './image-keys.ts';
@@ -17,14 +24,22 @@ import {
   writePrivate,
 } from './key-files.ts';
 import { finishReplacement } from './replace-key.ts';
-import { createSourceKeys } from './source-keys.ts';
+import { addSharedSecrets, readUpdateKey } from './shared-secrets.ts';
+import { addSourceKeys } from './source-keys.ts';
 
 const yearsValid = 30;
 /** Certificates are backdated by one day, because a machine's clock can be behind the clock of this host. */
 const dayMilliseconds = 24 * 60 * 60 * 1000;
 
-/** @throws BuildError when the directory exists already or cannot be written. */
-export async function createKeyDirectory(directory: string, now: Date): Promise<ImageKeys> {
+/**
+ * @param operator a directory whose operator's key the new one gets. Default: a new key.
+ * @throws BuildError when the directory exists already or cannot be written.
+ */
+export async function createKeyDirectory(
+  directory: string,
+  now: Date,
+  operator?: string,
+): Promise<ImageKeys> {
   if (await exists(directory)) {
     throw new BuildError(
       'keys',
@@ -38,9 +53,19 @@ export async function createKeyDirectory(directory: string, now: Date): Promise<
     const { privateKey } = generateKeyPairSync('ed25519');
     await writePrivate(path.join(unfinished, imageKeyFile), privateKey);
     await writeFile(path.join(unfinished, publicKeyFile), publicKeyPemOf(privateKey));
-    provideOperatorKey(unfinished);
-    await createSourceKeys(unfinished);
+    if (operator !== undefined) {
+      const { privateKey: text, publicKey } = provideOperatorKey(operator);
+      writeFileDurably(path.join(unfinished, operatorKeyFile), text);
+      writeFileDurably(path.join(unfinished, operatorPublicFile), `${publicKey}\n`, 0o644);
+    }
+    await addLaterFiles(unfinished);
+    // After a power cut, machines must not have keys that this disk has lost.
+    for (const name of await readdir(unfinished)) {
+      await using file = await open(path.join(unfinished, name));
+      if ((await file.stat()).isFile()) await file.sync();
+    }
     await rename(unfinished, directory);
+    syncDirectory(path.dirname(directory));
   } catch (cause) {
     await rm(unfinished, { recursive: true, force: true });
     throw new BuildError(
@@ -52,6 +77,24 @@ export async function createKeyDirectory(directory: string, now: Date): Promise<
     );
   }
   return readKeyDirectory(directory, now);
+}
+
+/**
+ * Makes the files that a directory of keys never had, and returns their names.
+ * @throws BuildError `keys`
+ */
+export async function completeKeyDirectory(directory: string): Promise<readonly string[]> {
+  await readKeyDirectory(directory, new Date());
+  using _lock = await lockDirectory(directory);
+  const before = await readdir(directory);
+  await addLaterFiles(directory);
+  return (await readdir(directory)).filter((name) => !before.includes(name));
+}
+
+async function addLaterFiles(directory: string): Promise<void> {
+  if (!existsSync(path.join(directory, operatorPublicFile))) provideOperatorKey(directory);
+  await addSourceKeys(directory);
+  await addSharedSecrets(directory);
 }
 
 async function createIdentity(directory: string, name: EnrolmentName, now: Date): Promise<void> {
@@ -82,7 +125,8 @@ export async function readKeyDirectory(directory: string, now: Date): Promise<Im
   const filePrivateKey = await readPrivateKey(file, 'ed25519');
   const publicKeyPem = await readPublicKey(path.join(directory, publicKeyFile));
   if (publicKeyPem !== publicKeyPemOf(filePrivateKey)) throw mismatch(file, publicKeyFile);
-  return { kind: 'operator', secureBoot: { PK, KEK, db }, filePrivateKey, publicKeyPem };
+  const updateKey = await readUpdateKey(directory);
+  return { kind: 'operator', secureBoot: { PK, KEK, db }, filePrivateKey, publicKeyPem, updateKey };
 }
 
 async function readIdentity(directory: string, name: EnrolmentName, now: Date): Promise<SigningIdentity> {

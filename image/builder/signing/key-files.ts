@@ -47,10 +47,10 @@ function parse<T>(file: string, what: string, work: () => T): T {
   }
 }
 
-async function readKeyFile(file: string): Promise<string> {
+export async function readKeyFile(file: string): Promise<string> {
   return readFile(file, 'utf8').catch((cause: NodeJS.ErrnoException) => {
     const reasons: Readonly<Record<string, string>> = {
-      ENOENT: 'there is no such file. A directory of keys is made by: trivet keys create',
+      ENOENT: 'there is no such file. Take it from your backup of the keys',
       EACCES: 'you are not allowed to read it',
     };
     throw new BuildError('keys', `${file} cannot be read: ${reasons[cause.code ?? ''] ?? cause.message}.`, {

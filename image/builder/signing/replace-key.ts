@@ -54,12 +54,24 @@ export async function replaceKey(directory: string, name: SourceKeyName): Promis
   return { number: content.number, oldKeyFile: hadKey ? oldKeyFile(directory, name, trusted.number) : null };
 }
 
+/**
+ * Writes the next root document with the same keys.
+ * @throws `BuildError` `keys` if `root.key` is missing
+ */
+export async function repeatRoot(directory: string): Promise<void> {
+  using _lock = await lockDirectory(directory);
+  const trusted = newestRoot(await requireRoots(directory)).content;
+  const content = { ...trusted, number: trusted.number + 1 };
+  const document = signDocument(content, [await readRootKey(directory, trusted)]);
+  writeFileDurably(path.join(directory, rootPath(content.number)), formatSigned(document), 0o644);
+}
+
 async function requireRoots(directory: string): Promise<RootDocuments> {
   const roots = await readRoots(directory);
   if (roots !== null) return roots;
   throw new BuildError(
     'keys',
-    `${directory} has no ${rootPath(1)}, so machines could not learn a new key. Name the directory of your keys with --dir. If that directory was made before Trivet had update sources, publish an image first (trivet publish).`,
+    `${directory} has no ${rootPath(1)}, so machines could not learn a new key. Name the directory of your keys with --dir.`,
   );
 }
 

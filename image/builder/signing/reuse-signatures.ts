@@ -12,6 +12,7 @@ import type { Signer } from './signer.ts';
 export interface ImageSignatures {
   readonly kind: KeyKind;
   readonly publicKeyPem: string;
+  readonly updateKey?: string | undefined;
   readonly enrolment: EnrolmentFiles;
   /** The image's signed programs. */
   readonly programs: readonly Uint8Array[];
@@ -26,6 +27,7 @@ export function reuseSignatures(image: ImageSignatures): Signer {
   return {
     kind: image.kind,
     publicKeyPem: image.publicKeyPem,
+    updateKey: image.updateKey,
     enrolment: image.enrolment,
     ...(image.updateRoot === undefined ? {} : { updateRoot: image.updateRoot }),
     signProgram: (_name, program) => {

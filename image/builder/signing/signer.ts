@@ -8,6 +8,8 @@ export interface Signer {
   readonly kind: KeyKind;
   /** An Ed25519 key in PEM. Devices check updates with it. */
   readonly publicKeyPem: string;
+  /** Devices decrypt updates with this secret key. The development keys have none. */
+  readonly updateKey?: string | undefined;
   readonly enrolment: EnrolmentFiles;
   /** The newest root document of the update source. Left out if the image has no update source. */
   readonly updateRoot?: SignedDocument;
@@ -21,6 +23,7 @@ export function signerOf(keys: ImageKeys): Signer {
   return {
     kind: keys.kind,
     publicKeyPem: keys.publicKeyPem,
+    updateKey: keys.updateKey,
     enrolment: makeEnrolmentFiles(keys.secureBoot),
     signProgram: (name, program) => signProgram(keys.secureBoot.db, name, program),
     signFile: (bytes) => signFile(keys, bytes),

@@ -30,7 +30,6 @@ import { unpackPackages } from '../packages/unpack.ts';
 import { toolsFor } from '../tools/provide-tools.ts';
 import { hostArchitecture, runTool } from '../tools/tools.ts';
 import { readProgramSignature, signatureFits, signProgram } from './authenticode.ts';
-import { chooseSigner } from './choose-signer.ts';
 import { developmentKeys } from './development-keys.ts';
 import { damagedEnrolmentFiles, makeEnrolmentFiles, readEnrolmentFile } from './enrolment.ts';
 import { fingerprintOf, isSignedBy, signFile } from './image-keys.ts';
@@ -132,25 +131,6 @@ t.test('readKeyDirectory names a key that it has no permission to read', async (
   chmodSync(path.join(directory, 'db.key'), 0);
   await t.rejects(readKeyDirectory(directory, now), { code: 'keys', message: /not allowed to read/ });
 });
-
-t.test(
-  'chooseSigner prefers the command line to the recipe, and the recipe to development keys',
-  async (t) => {
-    const base = t.testdir();
-    const [a, b] = [await createKeyDirectory(`${base}/a`, now), await createKeyDirectory(`${base}/b`, now)];
-    const recipeFile = path.join(base, 'r.yaml');
-    const choose = (option: string | null, recipe: string | undefined): ReturnType<typeof chooseSigner> =>
-      chooseSigner({ option, recipe, recipeFile });
-    t.equal((await choose(path.join(base, 'a'), 'b')).publicKeyPem, a.publicKeyPem);
-    t.equal(
-      (await choose(null, 'b')).publicKeyPem,
-      b.publicKeyPem,
-      "the recipe's directory of keys is relative to the recipe",
-    );
-    t.equal((await choose(null, undefined)).kind, 'development');
-    await t.rejects(choose(null, 'c'), { code: 'keys', message: /c\/PK\.key cannot be read/ });
-  },
-);
 
 t.test('signFile returns raw Ed25519 signatures', async (t) => {
   const keys = await developmentKeys();

@@ -5,12 +5,12 @@ import { publicKeyOf } from '../../../runtime/machine/updates/source/signed-docu
 import { followRoots } from '../../fleet/testing/read-source.ts';
 import { addUpdateRoot } from './add-update-root.ts';
 import { developmentKeys, developmentSource } from './development-keys.ts';
-import { createKeyDirectory, readKeyDirectory } from './key-directory.ts';
+import { completeKeyDirectory, createKeyDirectory, readKeyDirectory } from './key-directory.ts';
 import { readPrivateKey } from './key-files.ts';
 import { replaceKey } from './replace-key.ts';
 import { newestRoot } from './root-documents.ts';
 import { signerOf } from './signer.ts';
-import { provideRoots, readSourceKeys } from './source-keys.ts';
+import { readSourceKeys, requireRoots } from './source-keys.ts';
 
 const now = new Date('2026-06-01T12:00:00Z');
 const made = path.join(t.testdir(), 'keys');
@@ -23,8 +23,6 @@ function copyKeys(t: Test, ...without: string[]): string {
   for (const name of without) rmSync(path.join(directory, name), { recursive: true });
   return directory;
 }
-
-const silent = (): void => {};
 
 async function publicKeyIn(directory: string, name: string): Promise<string> {
   return publicKeyOf(await readPrivateKey(path.join(directory, name), 'ed25519'));
@@ -49,42 +47,41 @@ t.test('developmentSource returns the same keys on every machine', async (t) => 
 });
 
 t.test(
-  'readSourceKeys completes a key directory from an earlier version of Trivet, exactly once',
+  'only completeKeyDirectory makes the keys of an update source that a directory never had',
   async (t) => {
     const directory = copyKeys(t, 'root', 'root.key', 'index.key');
-    const printed: string[] = [];
-    const say = (text: string): void => void printed.push(text);
-    const both = await Promise.all([readSourceKeys(directory, say), readSourceKeys(directory, say)]);
-    t.match(printed, [
-      /^made the keys of an update source in .*: root\.key, index\.key and root\/1\.json\. Copy/,
-    ]);
-    t.same(both[0].roots, both[1].roots, 'two builds at the same time use the same keys');
-    t.same((await readSourceKeys(directory, say)).roots, both[0].roots);
-    t.equal(printed.length, 1);
+    await t.rejects(readSourceKeys(directory), { code: 'keys', message: /trivet keys complete --dir/ });
+    const both = await Promise.all([completeKeyDirectory(directory), completeKeyDirectory(directory)]);
+    t.strictSame(
+      both.flat().sort(),
+      ['index.key', 'root', 'root.key'],
+      'two commands at the same time make them once',
+    );
+    t.equal((await readSourceKeys(directory)).roots.length, 1);
     t.equal(
       (await readKeyDirectory(directory, now)).publicKeyPem,
       (await readKeyDirectory(made, now)).publicKeyPem,
     );
+    await t.rejects(completeKeyDirectory(copyKeys(t, 'root', 'root.key')), {
+      message: /has index\.key, but no root\/1\.json/,
+    });
   },
 );
 
 t.test('readSourceKeys refuses an incomplete copy of the keys, and makes no new keys', async (t) => {
   const cases: Readonly<Record<string, [without: string[], message: RegExp]>> = {
-    'without the root documents': [
-      ['root', 'root.key'],
-      /has index\.key, but no root\/1\.json\. Copy the folder/,
-    ],
+    'without the root documents': [['root', 'root.key'], /has no root\/1\.json, .* Copy the folder/],
     'without the index key': [['index.key'], /index\.key is missing, .*trivet keys replace index --dir/],
-    'without any key': [['.'], /image\.pub cannot be read: there is no such file.*trivet keys create/],
+    'without any key': [['.'], /image\.pub cannot be read: there is no such file.*your backup/],
   };
   for (const [name, [without, message]] of Object.entries(cases))
-    await t.rejects(readSourceKeys(copyKeys(t, ...without), silent), { code: 'keys', message }, name);
+    await t.rejects(readSourceKeys(copyKeys(t, ...without)), { code: 'keys', message }, name);
   const directory = copyKeys(t);
   writeFileSync(path.join(directory, 'root/1.json'), '{}');
-  await t.rejects(readSourceKeys(directory, silent), { code: 'keys', message: /1\.json is damaged/ });
+  await t.rejects(readSourceKeys(directory), { code: 'keys', message: /1\.json is damaged/ });
   cpSync(path.join(made, 'root/1.json'), path.join(directory, 'root/3.json'));
   cpSync(path.join(made, 'root/1.json'), path.join(directory, 'root/1.json'));
-  await t.rejects(readSourceKeys(directory, silent), { code: 'keys', message: /root\/2\.json is missing/ });
+  await t.rejects(readSourceKeys(directory), { code: 'keys', message: /root\/2\.json is missing/ });
 });
 
 t.test('machines that know only the first root document accept keys from replaceKey', async (t) => {
@@ -102,12 +99,12 @@ t.test('machines that know only the first root document accept keys from replace
   t.same(root.root.keys, [await publicKeyIn(directory, 'root.key')]);
   t.equal(await publicKeyIn(directory, 'index-1.key'), old, 'the old key is kept');
   t.ok(await readKeyDirectory(directory, now), 'image.pub belongs to the new image.key');
-  t.equal((await readSourceKeys(directory, silent)).roots.length, 5);
+  t.equal((await readSourceKeys(directory)).roots.length, 5);
 });
 
 t.test('without root.key, the other keys can be read, but no key can be replaced', async (t) => {
   const directory = copyKeys(t, 'root.key');
-  t.ok(await readSourceKeys(directory, silent));
+  t.ok(await readSourceKeys(directory));
   await t.rejects(replaceKey(directory, 'index'), {
     code: 'keys',
     message: /root\.key is not here, .*Copy it/,
@@ -139,7 +136,7 @@ t.test('reading the keys completes or undoes a replacement that a power cut has 
   t.notOk(existsSync(at('next-image.key')));
   // Simulate a power cut just before the new root document was written.
   cpSync(at('image-1.key'), at('next-index.key'));
-  const { indexKey } = await readSourceKeys(directory, silent);
+  const { indexKey } = await readSourceKeys(directory);
   t.equal(publicKeyOf(indexKey), await publicKeyIn(made, 'index.key'));
   t.notOk(existsSync(at('next-index.key')));
 });
@@ -148,10 +145,10 @@ t.test('addUpdateRoot adds the newest root document to an image', async (t) => {
   const directory = copyKeys(t);
   const signer = async () => signerOf(await readKeyDirectory(directory, now));
   await replaceKey(directory, 'image');
-  const { updateRoot } = await addUpdateRoot(await signer(), directory, silent);
-  t.same(updateRoot, newestRoot(await provideRoots(directory, silent)).document);
+  const { updateRoot } = await addUpdateRoot(await signer(), directory);
+  t.same(updateRoot, newestRoot(await requireRoots(directory)).document);
   const other = signerOf(await readKeyDirectory(made, now));
-  await t.rejects(addUpdateRoot(other, directory, silent), { code: 'keys', message: /refuse this image/ });
-  const development = await addUpdateRoot(signerOf(await developmentKeys()), null, silent);
+  await t.rejects(addUpdateRoot(other, directory), { code: 'keys', message: /refuse this image/ });
+  const development = await addUpdateRoot(signerOf(await developmentKeys()), null);
   t.same(development.updateRoot, newestRoot(developmentSource().roots).document);
 });

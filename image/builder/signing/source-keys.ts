@@ -9,7 +9,6 @@ import { writeFileDurably } from '../../../runtime/base/files/durable.ts';
 import { rootPath } from '../../../runtime/machine/updates/source/root-document.ts';
 import { publicKeyOf, signDocument } from '../../../runtime/machine/updates/source/signed-document.ts';
 import { BuildError } from '../../base/build-error.ts';
-import { lockDirectory } from '../../base/process/directory-lock.ts';
 import type { KeyKind } from './image-keys.ts';
 import { publicKeyFile, readPrivateKey, readPublicKey } from './key-files.ts';
 import { finishReplacement } from './replace-key.ts';
@@ -17,25 +16,30 @@ import {
   formatSigned,
   makeRootContent,
   newestRoot,
+  type RootDocument,
   type RootDocuments,
   readRoots,
 } from './root-documents.ts';
+import { readUpdateKey } from './shared-secrets.ts';
 
 export interface SourceKeys {
   readonly kind: KeyKind;
   readonly indexKey: KeyObject;
   readonly roots: RootDocuments;
+  /** The owner's first root document, if the source has that of the development keys in its place. */
+  readonly unpublishedRoot?: RootDocument;
+  /** Only encrypted updates need it. */
+  readonly updateKey?: string | undefined;
 }
 
 const [rootKeyFile, indexKeyFile] = ['root.key', 'index.key'];
 
 /**
  * Reads the keys with which `trivet publish` signs.
- * @param say prints a sentence for the user
  * @throws `BuildError` `keys`
  */
-export async function readSourceKeys(directory: string, say: (text: string) => void): Promise<SourceKeys> {
-  const roots = await provideRoots(directory, say);
+export async function readSourceKeys(directory: string): Promise<SourceKeys> {
+  const roots = await requireRoots(directory);
   const file = path.join(directory, indexKeyFile);
   if (!existsSync(file)) {
     throw new BuildError(
@@ -51,27 +55,19 @@ export async function readSourceKeys(directory: string, say: (text: string) => v
       `${file} is not the key that ${rootPath(content.number)} beside it names. Copy both from the computer on which the key was replaced last.`,
     );
   }
-  return { kind: 'operator', indexKey, roots };
+  return { kind: 'operator', indexKey, roots, updateKey: await readUpdateKey(directory) };
 }
 
-/**
- * Reads the root documents. If the directory was made by a version of Trivet without update sources, the
- * missing files are made.
- */
-export async function provideRoots(directory: string, say: (text: string) => void): Promise<RootDocuments> {
+/** @throws `BuildError` `keys` */
+export async function requireRoots(directory: string): Promise<RootDocuments> {
   await finishReplacement(directory);
-  const existing = await readRoots(directory);
-  if (existing !== null) return existing;
+  const roots = await readRoots(directory);
+  if (roots !== null) return roots;
   await readPublicKey(path.join(directory, publicKeyFile));
-  using _lock = await lockDirectory(directory);
-  const made = await readRoots(directory);
-  if (made !== null) return made;
-  requireOldDirectory(directory);
-  const roots = await createSourceKeys(directory);
-  say(
-    `made the keys of an update source in ${directory}: ${rootKeyFile}, ${indexKeyFile} and ${rootPath(1)}. Copy them to every computer that has a copy of this directory`,
+  throw new BuildError(
+    'keys',
+    `${directory} has no ${rootPath(1)}, which names the keys of the update source. Copy the folder "root" from your backup of the keys. If these keys never had one, run: trivet keys complete --dir ${directory}`,
   );
-  return roots;
 }
 
 /**
@@ -89,8 +85,10 @@ function requireOldDirectory(directory: string): void {
   );
 }
 
-/** Makes the keys and the first root document. The directory must have `image.pub`. */
-export async function createSourceKeys(directory: string): Promise<RootDocuments> {
+/** Makes the keys and the first root document, unless the directory has them. It must have `image.pub`. */
+export async function addSourceKeys(directory: string): Promise<void> {
+  if ((await readRoots(directory)) !== null) return;
+  requireOldDirectory(directory);
   const root = await provideKey(path.join(directory, rootKeyFile));
   const index = await provideKey(path.join(directory, indexKeyFile));
   const image = await readPublicKey(path.join(directory, publicKeyFile));
@@ -100,7 +98,6 @@ export async function createSourceKeys(directory: string): Promise<RootDocuments
   mkdirSync(path.dirname(file), { recursive: true });
   // Write the root document last. If this run is interrupted earlier, the next run reuses the existing keys.
   writeFileDurably(file, formatSigned(document), 0o644);
-  return [{ document, content }];
 }
 
 async function provideKey(file: string): Promise<KeyObject> {

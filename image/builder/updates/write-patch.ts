@@ -9,6 +9,7 @@ import path from 'node:path';
 import { promisify } from 'node:util';
 import { constants, zstdCompress } from 'node:zlib';
 import { compareVersions } from '../../../runtime/base/version-order.ts';
+import { encryptFrame } from '../../../runtime/machine/updates/encryption.ts';
 import { partOf, type UpdateManifest, type UpdatePart } from '../../../runtime/machine/updates/format.ts';
 import { buildTree, hashBlockBytes, hashBlocks, saltOf } from '../../../runtime/machine/updates/hash-tree.ts';
 import {
@@ -34,6 +35,8 @@ export interface PatchOptions {
   readonly from: UpdateFile;
   /** The full update of the version to install. */
   readonly to: UpdateFile;
+  /** The key with which the two updates are encrypted. The patch is encrypted if `to` is. */
+  readonly updateKey?: string | undefined;
   readonly output: string;
   /** The old version is unpacked into a temporary directory in this cache. */
   readonly cache: Cache;
@@ -51,7 +54,8 @@ export interface WrittenPatch {
  * damaged
  */
 export async function writePatch(options: PatchOptions): Promise<WrittenPatch> {
-  const { from, to, output } = options;
+  const { output, updateKey } = options;
+  const [from, to] = [options.from.withKey(updateKey), options.to.withKey(updateKey)];
   requireNewer(from.manifest, to.manifest);
   await using work = await temporaryDirectory(options.cache, 'patching');
   const storedFile = path.join(work.directory, 'pieces');
@@ -87,10 +91,11 @@ function requireNewer(from: UpdateManifest, to: UpdateManifest): void {
  * @param oldFile a temporary file for the parts of the old version
  */
 async function storePieces(
-  { from, to }: PatchOptions,
+  { from, to, updateKey }: PatchOptions,
   storedFile: string,
   oldFile: string,
 ): Promise<Pick<PatchDescription, 'parts' | 'storedSha256'>> {
+  const patchKey = to.manifest.encryptedFor && updateKey;
   const computesTree = await isTreeComputable(to);
   const parts: PatchDescription['parts'] = [];
   const hash = createHash('sha256');
@@ -104,7 +109,9 @@ async function storePieces(
     let at = 0;
     for await (const piece of inBlocks(content, pieceBytes)) {
       const range = await old.rangeFor(piece, at);
-      const frame = range.bytes.equals(piece) ? Buffer.alloc(0) : await compressPiece(piece, range.bytes);
+      const frame = range.bytes.equals(piece)
+        ? Buffer.alloc(0)
+        : encryptFrame(patchKey, await compressPiece(piece, range.bytes));
       described.push({
         storedBytes: frame.length,
         oldOffset: range.offset,

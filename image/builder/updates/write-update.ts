@@ -5,6 +5,7 @@
  */
 import { type FileHandle, open, rename, stat } from 'node:fs/promises';
 import path from 'node:path';
+import { encryptFrame, keyFingerprintOf } from '../../../runtime/machine/updates/encryption.ts';
 import {
   encodeHead,
   encodeManifest,
@@ -34,24 +35,33 @@ export interface UpdateOptions {
   readonly output: string;
   /** A directory for the compressed parts. */
   readonly workDirectory: string;
-  readonly manifest: Omit<UpdateManifest, 'format' | 'parts'>;
+  readonly manifest: Omit<UpdateManifest, 'format' | 'encryptedFor' | 'parts'>;
   readonly sources: readonly UpdateSource[];
+  /** The update key of the machines that are to install the update. Without it, the file is plain. */
+  readonly updateKey?: string | undefined;
   readonly sign: (bytes: Uint8Array) => Uint8Array | Promise<Uint8Array>;
 }
 
 export async function writeUpdate(options: UpdateOptions): Promise<void> {
+  const { updateKey } = options;
   const stored: string[] = [];
   const parts: UpdatePart[] = [];
   for (const [index, source] of options.sources.entries()) {
-    const file = path.join(options.workDirectory, `part-${index}.zst`);
-    const frames = await compressImage(options.cache, source.file, file, {
+    const compressed = path.join(options.workDirectory, `part-${index}.zst`);
+    const sizes = await compressImage(options.cache, source.file, compressed, {
       offset: source.diskOffset,
       isQuick: options.isQuick,
     });
+    const { file, frames } = await encryptPart(compressed, sizes, updateKey);
     stored.push(file);
     parts.push(await describePart(source, file, frames));
   }
-  const manifest = encodeManifest({ format: 'trivet-update-1', ...options.manifest, parts });
+  const manifest = encodeManifest({
+    format: 'trivet-update-1',
+    ...options.manifest,
+    ...(updateKey && { encryptedFor: keyFingerprintOf(updateKey) }),
+    parts,
+  });
   const head = encodeHead(manifest, await options.sign(manifest));
   // Write to another name first, so that an interrupted build leaves no file that looks finished.
   const unfinished = `${options.output}.${process.pid}`;
@@ -62,6 +72,20 @@ export async function writeUpdate(options: UpdateOptions): Promise<void> {
     for (const file of stored) await append(output, file);
   }
   await rename(unfinished, options.output);
+}
+
+/** Returns the file with the stored frames, and their sizes. */
+async function encryptPart(compressed: string, sizes: readonly number[], updateKey: string | undefined) {
+  if (updateKey === undefined) return { file: compressed, frames: sizes };
+  const [file, frames] = [`${compressed}.encrypted`, [] as number[]];
+  await using input = await open(compressed);
+  await using output = await open(file, 'w');
+  for (const size of sizes) {
+    const frame = encryptFrame(updateKey, (await input.read(Buffer.allocUnsafe(size), 0, size)).buffer);
+    await output.writeFile(frame);
+    frames.push(frame.length);
+  }
+  return { file, frames };
 }
 
 async function describePart(

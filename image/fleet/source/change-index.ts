@@ -107,14 +107,16 @@ export function newestVersions({ versions, withdrawn }: ChannelIndex): readonly 
 /**
  * Keeps the newest `keptVersions` versions of each image. If none of them is released to all clusters, also
  * keeps older versions, down to the newest fully released one. Without that version, a cluster that is not
- * included in any partial rollout would find no update.
+ * included in any partial rollout would find no update. Also keeps the newest version that brings a new update
+ * key, because a late machine can read no other.
  */
 function keepNewest(versions: readonly VersionEntry[], withdrawn: readonly string[]): VersionEntry[] {
   const offered = newestFirst(versions.filter(({ version }) => !withdrawn.includes(version)));
   return versions.filter((entry) => {
     const ofImage = offered.filter((one) => isSameImage(one, entry));
     const forAll = ofImage.findIndex(({ share }) => share === 1);
-    return ofImage.slice(0, Math.max(keptVersions, forAll + 1)).includes(entry);
+    const withKey = ofImage.find(({ encryptedFor, keyFingerprint }) => encryptedFor !== keyFingerprint);
+    return entry === withKey || ofImage.slice(0, Math.max(keptVersions, forAll + 1)).includes(entry);
   });
 }
 

@@ -44,6 +44,30 @@ export function checkUpdates(
   }
 }
 
+/**
+ * Refuses an encrypted update if no version of its image in the channel has brought the key. The machines
+ * would ignore the update, and report that they are up to date.
+ * @throws `BuildError`
+ */
+export function checkReadable(updates: readonly CheckedUpdate[], { versions }: ChannelIndex): void {
+  const known = [
+    ...versions,
+    ...updates.map(({ manifest, keyFingerprint }) => ({ ...manifest, keyFingerprint })),
+  ];
+  for (const { manifest, file } of updates) {
+    const older = known.filter(
+      (one) => isSameImage(one, manifest) && compareVersions(one.version, manifest.version) < 0,
+    );
+    const { encryptedFor } = manifest;
+    if (encryptedFor === undefined || older.length === 0) continue;
+    if (older.some(({ keyFingerprint }) => keyFingerprint === encryptedFor)) continue;
+    throw new BuildError(
+      'publish',
+      `${file} is encrypted, but machines with version ${older.at(-1)!.version} lack its key. Build this one version with --plain, and publish that. If all machines have got such a version in another way, add --has-key.`,
+    );
+  }
+}
+
 /** @throws `BuildError` if the channel does not have one of the versions */
 export function checkWithdrawn({ versions, withdrawn }: ChannelIndex, withdraw: readonly string[]): void {
   const known = [...new Set([...versions.map(({ version }) => version), ...withdrawn])];

@@ -22,7 +22,7 @@ export const howToName = 'Name the folder that trivet build has filled, or an .u
  */
 export async function findUpdates(
   image: string,
-  keys: Pick<SourceKeys, 'roots'>,
+  keys: Pick<SourceKeys, 'roots' | 'unpublishedRoot'>,
   say: (text: string) => void,
 ): Promise<readonly string[]> {
   const found = await stat(image).catch((cause: NodeJS.ErrnoException) => {
@@ -67,7 +67,7 @@ async function readReport(file: string): Promise<KnownReport> {
 function checkSource(
   directory: string,
   { name, version, updates }: KnownReport,
-  { roots }: Pick<SourceKeys, 'roots'>,
+  { roots, unpublishedRoot }: Pick<SourceKeys, 'roots' | 'unpublishedRoot'>,
   say: (text: string) => void,
 ): void {
   if (updates === undefined) return;
@@ -75,7 +75,9 @@ function checkSource(
     say(
       `the recipe of ${name} ${version} has no update.source: machines that install it will stop looking for updates`,
     );
-  } else if (!roots.some(({ document }) => digestOfRoot(document) === updates.root)) {
+  } else if (
+    !roots.concat(unpublishedRoot ?? []).some(({ document }) => digestOfRoot(document) === updates.root)
+  ) {
     throw new BuildError(
       'publish',
       `Machines with the image in ${directory} would not trust this update source, because their image has another root document. Copy the folder "root" so that it is the same in all directories of keys, and build the image again. To move machines to another source on purpose, name the .update file.`,

@@ -19,7 +19,7 @@ import {
   noIndexOptions,
   shareOf,
 } from './change-index.ts';
-import { checkUpdates, checkWithdrawn } from './check-changes.ts';
+import { checkReadable, checkUpdates, checkWithdrawn } from './check-changes.ts';
 import { findUpdates } from './find-updates.ts';
 import { type PublishedIndexes, readIndexes } from './read-indexes.ts';
 import { type CheckedUpdate, readUpdate } from './read-update.ts';
@@ -42,6 +42,8 @@ export interface PublishOptions {
   readonly channel: string;
   readonly keys: SourceKeys;
   readonly indexOptions: IndexOptions;
+  /** The machines have their update key, although no published version has brought it. */
+  readonly hasKey?: boolean;
   /** Prints a sentence for the user. */
   readonly say: (text: string) => void;
 }
@@ -107,7 +109,7 @@ async function readImages({
   const updates = new Map<string, CheckedUpdate>();
   for (const image of images) {
     for (const file of await findUpdates(image, keys, say)) {
-      const update = await readUpdate(file, imageKeys);
+      const update = await readUpdate(file, imageKeys, keys.updateKey);
       updates.set(update.sha256, update);
     }
   }
@@ -115,7 +117,7 @@ async function readImages({
 }
 
 function checkChanges(
-  { directory, channel, indexOptions }: PublishOptions,
+  { directory, channel, indexOptions, hasKey }: PublishOptions,
   updates: readonly CheckedUpdate[],
   published: PublishedIndexes,
 ): void {
@@ -128,6 +130,7 @@ function checkChanges(
   }
   const indexes = [...published.values()].map(({ index }) => index);
   checkUpdates(updates, indexes, own.withdrawn);
+  if (!hasKey) checkReadable(updates, own);
   checkWithdrawn(own, indexOptions.withdraw);
 }
 
@@ -167,7 +170,13 @@ async function makeIndex(
     const newShare = share ?? existing?.share ?? shareOf(kept, update.manifest);
     named.push(
       existing === undefined
-        ? await makeEntry(update, newShare, { directory, published: kept.versions, imageKeys, say })
+        ? await makeEntry(update, newShare, {
+            directory,
+            published: kept.versions,
+            imageKeys,
+            updateKey: keys.updateKey,
+            say,
+          })
         : { ...existing, share: newShare },
     );
   }

@@ -1,16 +1,20 @@
 /** Checks an update file completely before it is published. */
 import { stat } from 'node:fs/promises';
+import { keyFingerprintOf } from '../../../runtime/machine/updates/encryption.ts';
 import type { UpdateManifest } from '../../../runtime/machine/updates/format.ts';
 import { toPem } from '../../../runtime/machine/updates/source/signed-document.ts';
 import { UpdateError } from '../../../runtime/machine/updates/update-error.ts';
 import { UpdateFile } from '../../../runtime/machine/updates/update-file.ts';
 import { BuildError } from '../../base/build-error.ts';
 import { sha256OfFile } from '../../builder/disk/write-disk.ts';
+import { readKeyFingerprint } from '../../builder/updates/key-fingerprint.ts';
 import { howToName } from './find-updates.ts';
 
 export interface CheckedUpdate {
   readonly file: string;
   readonly manifest: UpdateManifest;
+  /** The fingerprint of the update key that the version brings to its machines. */
+  readonly keyFingerprint: string | undefined;
   readonly sizeBytes: number;
   /** The digest of the whole file, in lower-case hexadecimal. */
   readonly sha256: string;
@@ -20,7 +24,11 @@ export interface CheckedUpdate {
  * Checks the signature and all digests of an update.
  * @param imageKeys the public keys of the root document, one of which must have signed the update
  */
-export async function readUpdate(file: string, imageKeys: readonly string[]): Promise<CheckedUpdate> {
+export async function readUpdate(
+  file: string,
+  imageKeys: readonly string[],
+  updateKey: string | undefined,
+): Promise<CheckedUpdate> {
   const update = await openUpdate(file, imageKeys);
   if (update === null) {
     throw new BuildError(
@@ -29,9 +37,22 @@ export async function readUpdate(file: string, imageKeys: readonly string[]): Pr
     );
   }
   try {
+    const { encryptedFor } = update.manifest;
+    if (encryptedFor !== undefined && encryptedFor !== (updateKey && keyFingerprintOf(updateKey)))
+      throw new BuildError(
+        'keys',
+        `${file} is encrypted, and the directory of keys lacks its key. Copy update.key from the keys with which it was built (${encryptedFor}).`,
+      );
     await update.checkWhole();
+    const keyFingerprint = await readKeyFingerprint(update.withKey(updateKey));
     const { size } = await stat(file);
-    return { file, manifest: update.manifest, sizeBytes: size, sha256: await sha256OfFile(file) };
+    return {
+      file,
+      manifest: update.manifest,
+      keyFingerprint,
+      sizeBytes: size,
+      sha256: await sha256OfFile(file),
+    };
   } catch (error) {
     throw named(file, error);
   } finally {

@@ -48,7 +48,7 @@ t.test('publishUpdates refuses images that machines would refuse, and writes not
 
 t.test('publishUpdates checks that machines with the new image will trust the update source', async (t) => {
   const w = new Workshop(t);
-  const { roots } = await readSourceKeys(w.keys, () => {});
+  const { roots } = await readSourceKeys(w.keys);
   const root = digestOfRoot(newestRoot(roots).document);
   const updates = { source: 'https://updates.example/', channel: 'stable', root };
   await w.publish([await w.build('1.0', { updates })]);
@@ -88,9 +88,9 @@ t.test('publishUpdates refuses an index that is damaged or signed with other key
   const { index } = await w.publish([build]);
   const file = path.join(w.source, 'stable.json');
   const good = readFileSync(file, 'utf8');
-  const { indexKey } = await readSourceKeys(w.keys, () => {});
+  const { indexKey } = await readSourceKeys(w.keys);
   await createKeyDirectory(w.at('others'), new Date());
-  const strange = await readSourceKeys(w.at('others'), () => {});
+  const strange = await readSourceKeys(w.at('others'));
   const cases: Readonly<Record<string, [text: string, message: RegExp]>> = {
     'an empty file': ['', /stable\.json is damaged\. Take it from the web server/],
     'half a file': [good.slice(0, 300), /stable\.json is damaged/],

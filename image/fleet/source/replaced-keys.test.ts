@@ -2,6 +2,7 @@
 import { cpSync, mkdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
+import { completeKeyDirectory } from '../../builder/signing/key-directory.ts';
 import { replaceKey } from '../../builder/signing/replace-key.ts';
 import { digestOfRoot } from '../../builder/signing/root-documents.ts';
 import { readSourceKeys } from '../../builder/signing/source-keys.ts';
@@ -26,7 +27,8 @@ t.test('after root.key was lost, an update can move machines to a source with ne
   const [keys, directory] = [w.at('new-keys'), w.at('new-updates')];
   cpSync(w.keys, keys, { recursive: true });
   for (const name of ['root.key', 'index.key', 'root']) rmSync(path.join(keys, name), { recursive: true });
-  const { roots } = await readSourceKeys(keys, () => {});
+  await completeKeyDirectory(keys);
+  const { roots } = await readSourceKeys(keys);
   const updates = {
     source: 'https://new.example/',
     channel: 'stable',

@@ -4,6 +4,7 @@ import {
   indexPath,
   maxVersions,
   readIndex,
+  storedIndex,
 } from '../../../runtime/machine/updates/source/channel-index.ts';
 import {
   maxDocumentBytes,
@@ -16,7 +17,7 @@ import type { SourceKeys } from '../../builder/signing/source-keys.ts';
 
 /** @throws `BuildError` if the index is too large for machines */
 export function signIndex(index: ChannelIndex, keys: SourceKeys): SignedDocument {
-  const document = signDocument(index, [keys.indexKey]);
+  const document = signDocument(storedIndex(index), [keys.indexKey]);
   if (index.versions.length > maxVersions || formatSigned(document).length > maxDocumentBytes) {
     throw new BuildError(
       'publish',

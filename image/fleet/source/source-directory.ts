@@ -87,7 +87,7 @@ export function requireSameRoots(directory: string, roots: RootDocuments): void 
   }
 }
 
-function signedTextOf(file: string): string | null {
+export function signedTextOf(file: string): string | null {
   try {
     return parseSignedDocument(readFileSync(file, 'utf8'), file).signed;
   } catch {

@@ -10,9 +10,19 @@ export async function makeEntry(
   share: number,
   options: PatchesOptions,
 ): Promise<VersionEntry> {
-  const { manifest, sizeBytes, sha256 } = update;
-  const { name, architecture, target, version } = manifest;
+  const { manifest, keyFingerprint, sizeBytes, sha256 } = update;
+  const { name, architecture, target, version, encryptedFor } = manifest;
   const file: FileEntry = { path: updatePath(sha256), sizeBytes, sha256 };
   const patches = await makePatches(update, options);
-  return { name, architecture, target, version, file, share, patches };
+  return {
+    name,
+    architecture,
+    target,
+    version,
+    file,
+    ...(encryptedFor && { encryptedFor }),
+    ...(keyFingerprint && { keyFingerprint }),
+    share,
+    patches,
+  };
 }

@@ -2,8 +2,11 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { BuildReport } from '../../builder/report.ts';
+import { fingerprintOfDirectory } from '../../builder/signing/find-keys.ts';
 import { signFile } from '../../builder/signing/image-keys.ts';
 import { readPrivateKey } from '../../builder/signing/key-files.ts';
+import { readUpdateKey } from '../../builder/signing/shared-secrets.ts';
+import { keyFingerprintLine } from '../../builder/updates/key-fingerprint.ts';
 import { type UpdateSource, writeUpdate } from '../../builder/updates/write-update.ts';
 
 export interface SmallBuild {
@@ -11,6 +14,10 @@ export interface SmallBuild {
   readonly name?: string;
   /** A text in the update: updates with different texts have different digests. */
   readonly content?: string;
+  /** The directory of the keys whose update key the version has. Default: none. */
+  readonly bringsKeyOf?: string;
+  /** Encrypt the update with the update key of the signing keys. */
+  readonly isEncrypted?: boolean;
   /** The field `updates` of `build.json`. Builds by older versions of Trivet do not have it. */
   readonly updates?: BuildReport['updates'];
 }
@@ -23,9 +30,13 @@ export async function makeBuild(directory: string, keys: string, build: SmallBui
   const { version, name = 'kitchen', content = '', updates } = build;
   const work = path.join(directory, 'work');
   mkdirSync(work, { recursive: true });
+  const fingerprint = build.bringsKeyOf && (await fingerprintOfDirectory(build.bringsKeyOf));
   const sources = (['root', 'verity', 'kernel'] as const).map((kind): UpdateSource => {
     const file = path.join(work, kind);
-    writeFileSync(file, `${kind} of ${name} ${version} ${content}`);
+    writeFileSync(
+      file,
+      `${kind} of ${name} ${version} ${content}${fingerprint ? `\n${keyFingerprintLine(fingerprint)}` : ''}`,
+    );
     return { kind, file };
   });
   const update = `trivet-${name}-${version}.update`;
@@ -36,6 +47,7 @@ export async function makeBuild(directory: string, keys: string, build: SmallBui
     workDirectory: work,
     manifest: { name, version, architecture: 'x86_64', target: 'cloud', rootHash: 'ab'.repeat(32) },
     sources,
+    updateKey: build.isEncrypted ? await readUpdateKey(keys) : undefined,
     sign: (bytes) => signFile({ filePrivateKey }, bytes),
   });
   const report = { name, version, files: { update }, updates };

@@ -47,7 +47,7 @@ export class Workshop {
       directory,
       images,
       channel,
-      keys: await readSourceKeys(keys, () => {}),
+      keys: await readSourceKeys(keys),
       indexOptions: { ...noIndexOptions, ...indexOptions },
       say: (text) => void this.said.push(text),
     });

@@ -20,7 +20,7 @@ async function rollOut(t: Test, fallsBack: (index: number) => boolean, breaksAft
   const options = {
     directory: w.source,
     channel: 'stable',
-    keys: await readSourceKeys(w.keys, say),
+    keys: await readSourceKeys(w.keys),
     isDryRun: false,
     say,
   };

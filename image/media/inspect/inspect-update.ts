@@ -4,15 +4,8 @@
  */
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
-import {
-  decodeHead,
-  decodeManifest,
-  headBytes,
-  isUpdate,
-  storedBytes,
-  type UpdateManifest,
-} from '../../../runtime/machine/updates/format.ts';
-import { readPatchStart } from '../../../runtime/machine/updates/patch-file.ts';
+import { isUpdate, storedBytes, type UpdateManifest } from '../../../runtime/machine/updates/format.ts';
+import { readUnverified } from '../../../runtime/machine/updates/open-update.ts';
 import { isPatch } from '../../../runtime/machine/updates/patch-format.ts';
 import { openSource, type UpdateSource } from '../../../runtime/machine/updates/update-file.ts';
 import { BuildError } from '../../base/build-error.ts';
@@ -26,6 +19,8 @@ export interface InspectedUpdate
   readonly sizeBytes: number;
   /** The version that a machine must run to install this patch. Null for a full update. */
   readonly from: { readonly version: string; readonly rootHash: string } | null;
+  /** The fingerprint of the keys that a machine must have to decrypt the file. Null for a plain file. */
+  readonly encryptedFor: string | null;
   /** Null if another key signed the manifest, or if the manifest was changed after signing. */
   readonly signedBy: 'image.pub' | 'the development keys' | null;
   readonly parts: readonly {
@@ -45,7 +40,7 @@ export async function inspectUpdate(file: string): Promise<InspectedUpdate | nul
   if (source === null) return null;
   try {
     const start = await source.read(0, 8).catch(() => Buffer.alloc(0));
-    return isPatch(start) || isUpdate(start) ? await describe(file, source, isPatch(start)) : null;
+    return isPatch(start) || isUpdate(start) ? await describe(file, source) : null;
   } catch (cause) {
     throw new BuildError('not-an-image', `${file} cannot be shown. ${(cause as Error).message}`, { cause });
   } finally {
@@ -53,13 +48,9 @@ export async function inspectUpdate(file: string): Promise<InspectedUpdate | nul
   }
 }
 
-async function describe(file: string, source: UpdateSource, isPatchFile: boolean): Promise<InspectedUpdate> {
-  const patch = isPatchFile ? await readPatchStart(source) : null;
-  const update = patch?.update ?? source;
-  const head = decodeHead(await update.read(0, headBytes));
-  const bytes = await update.read(headBytes, head.manifestBytes);
-  const { name, version, architecture, target, rootHash, parts } = decodeManifest(bytes);
-  const description = patch?.description;
+async function describe(file: string, source: UpdateSource): Promise<InspectedUpdate> {
+  const { manifest, signed, signature, patch: description } = await readUnverified(source);
+  const { name, version, architecture, target, rootHash, parts } = manifest;
   return {
     name,
     version,
@@ -68,7 +59,8 @@ async function describe(file: string, source: UpdateSource, isPatchFile: boolean
     rootHash,
     sizeBytes: (await stat(file)).size,
     from: description ? { version: description.fromVersion, rootHash: description.fromRootHash } : null,
-    signedBy: await findSigner(file, bytes, head.signature),
+    encryptedFor: manifest.encryptedFor ?? null,
+    signedBy: await findSigner(file, signed, signature),
     parts: parts.map((part, index) => ({
       name: part.kind === 'file' ? part.path : part.kind,
       sizeBytes: part.sizeBytes,

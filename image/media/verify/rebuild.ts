@@ -65,7 +65,6 @@ export async function checkRebuild(options: RebuildOptions): Promise<CheckResult
       signer,
       progress: options.progress,
       offline: false,
-      keysDirectory: null,
       formats: [],
       isQuick: true,
     });
@@ -105,12 +104,13 @@ async function commitOfReport(file: string): Promise<string | null> {
 }
 
 async function takeSigner({ image, tools, rootFile }: RebuildOptions, boot: BootPartition): Promise<Signer> {
-  const { updateRoot } = await readDescription(tools, rootFile);
+  const { updateRoot, updateKey } = await readDescription(tools, rootFile);
   const signature = await readOptional(path.join(image.directory, signatureName));
   const { kind } = await inspectKeys(image, boot);
   return reuseSignatures({
     kind: kind ?? 'operator',
     publicKeyPem: await readPublicKey(path.join(image.directory, publicKeyFile)),
+    updateKey: updateKey as string | undefined,
     enrolment: boot.enrolment!,
     programs: boot.programs.map(({ content }) => content),
     fileSignatures: signature === null ? [] : [signature],

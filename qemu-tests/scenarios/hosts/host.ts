@@ -41,7 +41,7 @@ export async function buildShop(t: Test, architecture: ArchitectureName, changes
     `extends: ${import.meta.dirname}/shop.yaml\narchitecture: ${architecture}\n${changes}`,
   );
   const { files }: PackageReport = JSON.parse(
-    await trivet(['build', recipe, '--quick', '--json', '--out', out]),
+    await trivet(['build', recipe, '--quick', '--development', '--json', '--out', out]),
   );
   const at = (name: string): string => path.join(out, name);
   return { run: at(files.run), deb: at(files.deb), rpm: at(files.rpm), update: at(files.update) };

@@ -12,8 +12,11 @@ export interface UpdateSource {
   /** The bytes that machines have downloaded since the last release, by the path of the file. */
   readonly downloadedBytes: ReadonlyMap<string, number>;
   readonly sizeOf: (file: string) => number;
-  /** Publishes a built image. Machines see it only after `release`. */
-  readonly publish: (imageFile: string) => Promise<PreparedVersion>;
+  /**
+   * Publishes a built image. Machines see it only after `release`.
+   * @param keyWords the options that choose the keys. Default: the development keys.
+   */
+  readonly publish: (imageFile: string, keyWords?: readonly string[]) => Promise<PreparedVersion>;
   /**
    * Builds the recipe with another version, and publishes it. Machines see the version only after `release`,
    * so that a test can build all versions before its machines need the processors.
@@ -68,8 +71,11 @@ export async function openUpdateSource(
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   t.teardown(() => server.close());
-  const publish = async (imageFile: string): Promise<PreparedVersion> => {
-    await trivet(['publish', site, path.dirname(imageFile), '--channel', 'stable']);
+  const publish = async (
+    imageFile: string,
+    keyWords: readonly string[] = ['--development'],
+  ): Promise<PreparedVersion> => {
+    await trivet(['publish', site, path.dirname(imageFile), '--channel', 'stable', ...keyWords]);
     const published = readFileSync(path.join(site, indexPath));
     const release = (): void => {
       index = published;

@@ -9,7 +9,6 @@ kernel: { moduleSets: [graphics] }
 
 cluster:
   name: kiosk
-  secret: change-me-before-anything-real # openssl rand -hex 16
   expect: 1
 
 devices:

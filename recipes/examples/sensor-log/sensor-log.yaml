@@ -6,5 +6,4 @@ images: [{ name: app, node: app }] # instead of the Dockerfile, so that the buil
 sizes: { slot: 2G }
 cluster:
   name: sensor-log
-  secret: change-me-before-anything-real # openssl rand -hex 16
   expect: 1

@@ -7,7 +7,6 @@ sizes: { slot: 1G }
 
 cluster:
   name: service-mesh
-  secret: change-me-before-anything-real # openssl rand -hex 16
   expect: 1
 
 addons:

@@ -32,9 +32,7 @@ const powerParams = z.object({
 });
 
 const developmentKeys =
-  'This image has development keys, which everybody has: create your own keys (trivet keys create), build the image again with them, and write it to the machine again.';
-const developmentKeysOfPackage =
-  'This package has development keys, which everybody has: create your own keys (trivet keys create), and build the package again with them. Then run "trivet uninstall --keep-data", and install the new package.';
+  'This system has development keys, which everybody has: create your own keys (trivet keys create), build a higher version with --keys keys --from-development --plain, and install that update.';
 
 interface MachineReporter extends Pick<ConfigReporter, 'report'> {
   readonly problems: () => readonly Problem[];
@@ -78,9 +76,7 @@ export class SystemMethods {
       ...problemIf(
         'DevelopmentKeys',
         'System',
-        system?.keys === 'development' &&
-          !isLocalNode &&
-          (system.target === packageTarget ? developmentKeysOfPackage : developmentKeys),
+        system?.keys === 'development' && !isLocalNode && developmentKeys,
       ),
       ...this.#config.problems(),
     ];

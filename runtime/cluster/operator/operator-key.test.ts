@@ -23,7 +23,7 @@ t.test('provideOperatorKey creates a private key once, and reads it afterwards',
 t.test('readOperatorKey names a missing or invalid file, and says what to do', async (t) => {
   const directory = t.testdir({});
   t.throws(() => readOperatorKey(directory), {
-    message: /operator\.key cannot be read: there is no such file; trivet build makes it/,
+    message: /operator\.key cannot be read: there is no such file; take it from your backup/,
   });
   writeFileSync(path.join(directory, 'operator.key'), 'no key');
   t.throws(() => readOperatorKey(directory), { message: /is not a P-256 key in PEM/ });

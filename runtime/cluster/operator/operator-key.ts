@@ -5,7 +5,7 @@
  */
 import * as crypto from 'node:crypto';
 import path from 'node:path';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from '../../base/host/files.ts';
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from '../../base/host/files.ts';
 import { generateKeyPairSync } from '../../base/host/random.ts';
 import { os } from '../../base/host/system.ts';
 import { messageOf } from '../../base/message-of.ts';
@@ -31,12 +31,30 @@ export function personalDirectory(environment: NodeJS.ProcessEnv = process.env):
   return path.join(environment.XDG_CONFIG_HOME || path.join(os.homedir(), '.config'), 'trivet');
 }
 
+/** The directory in which `trivet recipe new` makes a directory of keys for each recipe. */
+export function personalKeysDirectory(): string {
+  return path.join(personalDirectory(), 'keys');
+}
+
+export function keyDirectoriesIn(parent: string): string[] {
+  return existsSync(parent)
+    ? readdirSync(parent)
+        .toSorted()
+        .map((name) => path.join(parent, name))
+    : [];
+}
+
 /**
- * Returns the directory of the operator's key: `keys` in the working directory if it contains the key
- * (`trivet keys create` makes it), otherwise the user's personal directory.
+ * Returns the first directory that has an operator's key: `keys` in the working directory, the user's personal
+ * directory, or the keys of a recipe that were copied from another computer. Default: the personal directory.
  */
 export function operatorDirectory(): string {
-  return existsSync(path.join('keys', operatorKeyFile)) ? 'keys' : personalDirectory();
+  const hasKey = (directory: string): boolean => existsSync(path.join(directory, operatorKeyFile));
+  return (
+    ['keys', personalDirectory()].find(hasKey) ??
+    keyDirectoriesIn(personalKeysDirectory()).find(hasKey) ??
+    personalDirectory()
+  );
 }
 
 /**
@@ -79,7 +97,9 @@ export function readOperatorKey(directory: string): OperatorKey {
     text = readFileSync(file, 'utf8');
   } catch (error) {
     const missing = (error as NodeJS.ErrnoException).code === 'ENOENT';
-    const reason = missing ? 'there is no such file; trivet build makes it' : messageOf(error);
+    const reason = missing
+      ? 'there is no such file; take it from your backup of the keys, or name their directory with --keys'
+      : messageOf(error);
     throw new OperatorKeyError(`${file} cannot be read: ${reason}.`, { cause: error });
   }
   try {

@@ -33,6 +33,8 @@ const factsSchema = z.object({
   architecture: z.string(),
   target: z.string(),
   version: z.string(),
+  /** The fingerprint of the image's update key. Left out if the image has none. */
+  keyFingerprint: z.string().optional(),
   state: z.enum(['good', 'trial', 'unknown']),
   /**
    * The version in the inactive slot. State `trial`: it awaits its trial. State `failed`: its trial
@@ -74,7 +76,7 @@ export function factsOf(
     'problem' | 'holds' | 'source' | 'manifests' | 'canReturn' | 'noReturn' | 'isWitness' | 'fallback'
   >,
 ): SystemFacts {
-  const { name, architecture, target, version, state, other } = system;
+  const { name, architecture, target, version, keyFingerprint, state, other } = system;
   const isStaged = other?.state === 'staged';
   const slot = other === null ? null : { version: other.version, state: isStaged ? 'trial' : other.state };
   const arming = isStaged ? 'staged' : 'armed';
@@ -83,6 +85,7 @@ export function factsOf(
     architecture,
     target,
     version,
+    ...(keyFingerprint && { keyFingerprint }),
     state,
     other: slot,
     ...(other?.isOfRollout && { arming }),

@@ -52,6 +52,12 @@ t.test('readSource accepts a lower number if the index keys are new', async (t) 
   );
 });
 
+t.test('readSource keeps a root document that only the first updated machine has in its image', async (t) => {
+  const second = makeRoot(2, { ...keys, image: makeKey() });
+  const url = await serve(t, files({ 'stable.json': indexOf(1) }));
+  t.strictSame((await read(url, { firstRoot: second, knownRoots: [second] })).roots, [second]);
+});
+
 t.test('readSource drops stored root documents if a new image has other root keys', async (t) => {
   const others: RootKeys = { root: [makeKey()], index: makeKey(), image: makeKey() };
   const url = await serve(t, files({ 'stable.json': indexOf(1, others.index) }));

@@ -6,6 +6,7 @@ import { type ChannelIndex, indexPath, readIndex } from '../../machine/updates/s
 import { FleetError, TemporaryError } from '../../machine/updates/source/fleet-error.ts';
 import {
   followRoots,
+  numberOf,
   type RootContent,
   readNextRoot,
   rootPath,
@@ -19,7 +20,7 @@ const maxRoots = 100;
 
 export interface ReadSource {
   readonly index: ChannelIndex;
-  /** The root documents that are newer than the root document in the image. */
+  /** The root documents that lead from the oldest image in the cluster to the newest keys. */
   readonly roots: readonly SignedDocument[];
 }
 
@@ -40,7 +41,9 @@ export async function readSource(options: SourceOptions): Promise<ReadSource> {
   const { url, channel, firstRoot, knownRoots, indexNumber } = options;
   const known = followRoots(firstRoot, knownRoots);
   let { root } = known;
-  const roots = [...known.roots];
+  // Machines that are not updated yet have an earlier document in their image, and need the ones after it.
+  const earlier = knownRoots.filter((one) => Number(numberOf(one)) <= Number(numberOf(firstRoot)));
+  const roots = [...earlier, ...known.roots];
   while (roots.length < maxRoots) {
     const document = await readRoot(url, rootPath(root.number + 1));
     if (document === null) break;

@@ -12,6 +12,7 @@ import { compareVersions } from '../../base/version-order.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import type { ImageFacts } from '../../machine/updates/device.ts';
+import { explainOtherKey } from '../../machine/updates/encryption.ts';
 import { acceptedKeys, checkUpdateFile, readUpdateHead } from '../../machine/updates/open-update.ts';
 import { factsIn, type SystemFacts } from '../nodes/system-facts.ts';
 import { finishDownload, prepareDownload, unfinishedFile } from './download.ts';
@@ -60,7 +61,9 @@ export class Upload {
     const { items } = await client.list({ ...resources.nodes, namespace: '' });
     const systems = items.flatMap((node) => factsIn(node) ?? []);
     const objection =
-      objectionOfMachines(offered, fromVersion, systems) ?? objectionOfState(version, state, retry);
+      objectionOfMachines(offered, fromVersion, systems) ??
+      objectionOfKeys(offered, manifest.encryptedFor, systems) ??
+      objectionOfState(version, state, retry);
     if (objection !== null) throw new Error(objection);
     this.#open = { offered, retry, keys };
     return { version, presentBytes: await prepareDownload(directory, file) };
@@ -127,6 +130,15 @@ function objectionOfMachines(
   return other
     ? `It is a patch for version ${fromVersion}, but a machine runs ${other}: use the full update file.`
     : null;
+}
+
+function objectionOfKeys(
+  offered: Offered,
+  encryptedFor: string | undefined,
+  all: readonly SystemFacts[],
+): string | null {
+  const due = all.filter((one) => isFor(offered, one) && compareVersions(one.version, offered.version) < 0);
+  return due.map(({ keyFingerprint }) => explainOtherKey(encryptedFor, keyFingerprint)).find(Boolean) ?? null;
 }
 
 function objectionOfState(

@@ -27,7 +27,7 @@ export async function readFromSource(directory: string, slot: CheckedSlot): Prom
   if (file === undefined) return [];
   const place = await downloadUpdate(directory, file, (offset) => openDownload(url, file.path, offset));
   const update = await UpdateFile.open(place, ...acceptedKeys(image, roots));
-  return await pickBlocks(update, damaged).finally(() => update.close());
+  return await pickBlocks(update.withKey(image.updateKey), damaged).finally(() => update.close());
 }
 
 export async function pickBlocks(

@@ -8,6 +8,7 @@ import { readFileSync, writeFileSync } from '../../base/host/files.ts';
 import { spawnSync } from '../../base/host/programs.ts';
 import { fileSlots } from '../../base/local-node.ts';
 import { packageDirectory } from '../../base/package-version.ts';
+import { updateKeySchema } from './encryption.ts';
 import { signedDocumentSchema } from './source/signed-document.ts';
 import { UpdateError } from './update-error.ts';
 
@@ -21,6 +22,8 @@ const imageSchema = z.object({
   keys: z.enum(['development', 'operator']),
   /** An Ed25519 key in PEM. */
   publicKey: z.string(),
+  /** The secret key with which updates are encrypted. Images with development keys have none. */
+  updateKey: updateKeySchema.optional(),
   health: z.object({ seconds: z.int().min(1) }),
   /** The URL of the update source, and the root document with which its files are checked. */
   updateSource: z.string().optional(),

@@ -4,6 +4,7 @@
  * words. Pure.
  */
 import * as z from 'zod';
+import { keyFingerprintSchema } from './encryption.ts';
 import { UpdateError } from './update-error.ts';
 
 /** Offsets and sizes in bytes; numbers are little endian. */
@@ -50,7 +51,7 @@ const common = {
   /** Size of the unpacked content. */
   sizeBytes: size,
   sha256: digest,
-  /** The stored form: the sizes of the part's zstd frames, and one digest over all of them. */
+  /** The stored form: the sizes of the part's frames, and one digest over all of them. */
   frames: z.array(z.int().min(1).max(maxFrameBytes)),
   storedSha256: digest,
 };
@@ -79,6 +80,8 @@ const manifestSchema = z
     target: word,
     /** The root hash for dm-verity, in lower-case hexadecimal. */
     rootHash: digest,
+    /** The fingerprint of the update key with which each frame is encrypted. Left out in a plain update. */
+    encryptedFor: keyFingerprintSchema.optional(),
     parts: z.array(partSchema).max(1000),
   })
   .refine(

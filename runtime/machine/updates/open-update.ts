@@ -1,6 +1,8 @@
 /** Opens a full update or a patch. The first bytes of the file tell which of the two it is. */
 
 import type { Device, ImageFacts } from './device.ts';
+import { frameDecrypter } from './encryption.ts';
+import { decodeHead, decodeManifest, headBytes } from './format.ts';
 import { checkPieces, PatchFile, readPatchStart } from './patch-file.ts';
 import { isPatch } from './patch-format.ts';
 import { runningVersion } from './running-version.ts';
@@ -15,7 +17,7 @@ export type OpenedUpdate = Pick<UpdateFile, 'manifest' | 'checkWhole' | 'content
  * Opens the update and checks its signature. A patch contains the signed manifest of the full update.
  * @param place the path of a file or partition, or another source
  * @param publicKeys the keys in PEM, one of which must have signed the update
- * @throws `UpdateError` `notAnUpdate`, `damaged` or `signature`
+ * @throws `UpdateError` `notAnUpdate`, `damaged`, `signature` or `otherKey`
  */
 export async function openUpdate(
   place: string | UpdateSource,
@@ -26,7 +28,11 @@ export async function openUpdate(
   try {
     const patch = isPatch(await source.read(0, 8)) ? await readPatchStart(source) : null;
     const update = await UpdateFile.open(patch === null ? source : patch.update, ...publicKeys);
-    return patch === null ? update : new PatchFile(source, patch, update.manifest, runningVersion(device));
+    // Refuse an update for another key now, because its content is first read after the other slot is erased.
+    frameDecrypter(update.manifest.encryptedFor, device.image.updateKey);
+    return patch === null
+      ? update.withKey(device.image.updateKey)
+      : new PatchFile(source, patch, update.manifest, runningVersion(device));
   } catch (error) {
     await source.close();
     throw error;
@@ -59,6 +65,18 @@ export async function readUpdateHead(head: Buffer, publicKeys: readonly string[]
   const patch = isPatch(head.subarray(0, 8)) ? await readPatchStart(source) : null;
   const { manifest } = await UpdateFile.open(patch?.update ?? source, ...publicKeys);
   return { manifest, fromVersion: patch?.description.fromVersion ?? null };
+}
+
+/**
+ * Reads the start of an update or a patch, without a check of the signature. So the result is only for messages.
+ * @throws `UpdateError` `notAnUpdate` or `damaged`
+ */
+export async function readUnverified(source: UpdateSource) {
+  const patch = isPatch(await source.read(0, 8)) ? await readPatchStart(source) : null;
+  const update = patch?.update ?? source;
+  const { manifestBytes, signature } = decodeHead(await update.read(0, headBytes));
+  const signed = await update.read(headBytes, manifestBytes);
+  return { manifest: decodeManifest(signed), signed, signature, patch: patch?.description };
 }
 
 /**

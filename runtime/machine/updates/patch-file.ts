@@ -8,6 +8,7 @@ import { promisify } from 'node:util';
 import { zstdDecompress } from 'node:zlib';
 import { spentBuffers } from '../../base/spent-buffers.ts';
 import { requireOldVersion } from './decide.ts';
+import { type DecryptFrame, frameDecrypter } from './encryption.ts';
 import { partOf, type UpdateManifest, type UpdatePart } from './format.ts';
 import { buildTree, hashBlocks, saltOf } from './hash-tree.ts';
 import {
@@ -79,13 +80,14 @@ export class PatchFile {
   readonly #source: UpdateSource;
   readonly #start: PatchStart;
   readonly #running: RunningVersion;
+  readonly #decrypt: DecryptFrame;
   readonly #recipes: ReadonlyMap<UpdatePart, PartRecipe>;
   /** Caches the hash tree. Null until it was computed. */
   #tree: Buffer | null = null;
 
   /**
    * @param manifest the manifest in `start`, after its signature was checked
-   * @throws `UpdateError` `damaged`
+   * @throws `UpdateError` `damaged` or `otherKey`
    */
   constructor(source: UpdateSource, start: PatchStart, manifest: UpdateManifest, running: RunningVersion) {
     const { description } = start;
@@ -100,6 +102,7 @@ export class PatchFile {
     this.#source = source;
     this.#start = start;
     this.#running = running;
+    this.#decrypt = frameDecrypter(manifest.encryptedFor, running.updateKey);
     let next = start.piecesOffset;
     this.#recipes = new Map(
       parts.map(({ pieces, isHashTree }, index) => {
@@ -197,7 +200,11 @@ export class PatchFile {
   async #readStored({ offset, storedBytes }: PlacedPiece): Promise<Buffer> {
     const bytes = await this.#source.read(offset, storedBytes);
     if (bytes.length < storedBytes) throw damagedPatch();
-    return bytes;
+    try {
+      return this.#decrypt(bytes);
+    } catch (cause) {
+      throw damagedPatch(cause);
+    }
   }
 
   async #computeTree(superblock: Uint8Array): Promise<Buffer> {

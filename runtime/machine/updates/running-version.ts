@@ -13,6 +13,7 @@ export interface RunningVersion {
   readonly version: string;
   /** The root hash that dm-verity uses now. Null if the kernel's command line has none. */
   readonly rootHash: string | null;
+  readonly updateKey?: string | undefined;
   /**
    * Reads a range from the part of the running version that has the same kind and name as `part`. Returns
    * fewer than `length` bytes at the end of that part.
@@ -25,6 +26,7 @@ export function runningVersion(device: Device): RunningVersion {
   return {
     version: device.image.version,
     rootHash: /(?:^|\s)roothash=([0-9a-f]{64})(?:\s|$)/.exec(commandLine)?.[1] ?? null,
+    updateKey: device.image.updateKey,
     readPart: (part, offset, length) => readRange(fileOf(device, part), offset, length),
   };
 }

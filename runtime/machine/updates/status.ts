@@ -4,6 +4,7 @@
 import type { SystemStatus } from '../../admin/protocol.ts';
 import { readBootState } from './boot-state.ts';
 import { type DevicePaths, devicePaths, readDevice, readImageFacts } from './device.ts';
+import { keyFingerprintOf } from './encryption.ts';
 import { readBootLoaderOutcome, readOutcome } from './notes.ts';
 
 /** Null if the running system is not a Trivet image. `problem` names what could not be read. */
@@ -11,8 +12,16 @@ export function readSystemStatus(paths: DevicePaths = devicePaths): SystemStatus
   try {
     if (readImageFacts(paths) === null) return null;
     const device = readDevice(paths);
-    const { name, version, architecture, target, keys } = device.image;
-    const image = { name, version, architecture, target, keys, slot: device.slot };
+    const { name, version, architecture, target, keys, updateKey } = device.image;
+    const image = {
+      name,
+      version,
+      architecture,
+      target,
+      keys,
+      ...(updateKey && { keyFingerprint: keyFingerprintOf(updateKey) }),
+      slot: device.slot,
+    };
     const lastUpdate = readOutcome(paths);
     const bootLoader = readBootLoaderOutcome(paths);
     const outcomes = { lastUpdate, ...(bootLoader === null ? {} : { bootLoader }) };

@@ -6,6 +6,8 @@ export type UpdateErrorCode =
   /** The update is damaged or incomplete. */
   | 'damaged'
   | 'signature'
+  /** The update is encrypted with a key that this machine lacks. */
+  | 'otherKey'
   /** The update is for other machines. */
   | 'otherDevice'
   /** The file is a patch that does not fit the running version. The full update file can be installed. */

@@ -8,6 +8,7 @@ import type { FileHandle } from 'node:fs/promises';
 import { createZstdDecompress } from 'node:zlib';
 import { open } from '../../base/host/async-files.ts';
 import { spentBuffers } from '../../base/spent-buffers.ts';
+import { type DecryptFrame, frameDecrypter } from './encryption.ts';
 import {
   decodeHead,
   decodeManifest,
@@ -35,6 +36,7 @@ export class UpdateFile {
   readonly #source: UpdateSource;
   readonly #partsOffset: number;
   readonly #offsets: ReadonlyMap<UpdatePart, number>;
+  #updateKey: string | undefined;
 
   private constructor(source: UpdateSource, manifest: UpdateManifest, partsOffset: number) {
     this.#source = source;
@@ -75,6 +77,12 @@ export class UpdateFile {
     }
   }
 
+  /** Sets the key with which `content` decrypts. Nothing else needs it. */
+  withKey(updateKey: string | undefined): this {
+    this.#updateKey = updateKey;
+    return this;
+  }
+
   /**
    * Reads the whole file once and compares it with the signed digests.
    * @throws `UpdateError` `damaged`.
@@ -90,13 +98,14 @@ export class UpdateFile {
   /**
    * Yields the part's unpacked content. The digest is checked only after the last piece, so the caller may
    * receive damaged content before the error is thrown.
-   * @throws `UpdateError` `damaged`.
+   * @throws `UpdateError` `damaged` or `otherKey`.
    */
   async *content(part: UpdatePart): AsyncGenerator<Uint8Array> {
+    const decrypt = frameDecrypter(this.manifest.encryptedFor, this.#updateKey);
     const hash = createHash('sha256');
     let size = 0;
     for await (const frame of this.#stored(part)) {
-      for await (const piece of unpack(frame, part)) {
+      for await (const piece of unpack(frame, decrypt, part)) {
         size += piece.length;
         if (size > part.sizeBytes) throw damaged(part);
         hash.update(piece);
@@ -130,10 +139,10 @@ export class UpdateFile {
 }
 
 /** zstd keeps a whole frame as its window. Unpacking at once would need a second copy of it. */
-async function* unpack(frame: Buffer, part: UpdatePart): AsyncGenerator<Buffer> {
+async function* unpack(frame: Buffer, decrypt: DecryptFrame, part: UpdatePart): AsyncGenerator<Buffer> {
   const spend = spentBuffers('minor', 4 * pieceBytes);
   try {
-    for await (const piece of createZstdDecompress({ chunkSize: pieceBytes }).end(frame)) {
+    for await (const piece of createZstdDecompress({ chunkSize: pieceBytes }).end(decrypt(frame))) {
       spend((piece as Buffer).length);
       yield piece as Buffer;
     }

@@ -36,6 +36,10 @@ const versionSchema = z.object({
   target: word,
   version: word,
   file: fileSchema,
+  /** The fingerprint of the update key that a machine needs for this version. Left out for a plain update. */
+  encryptedFor: z.string().optional(),
+  /** The fingerprint of the update key that a machine has after it has installed this version. */
+  keyFingerprint: z.string().optional(),
   /** The fraction of all clusters that may install this version, from 0 to 1. It allows staged rollouts. */
   share: z.number().min(0).max(1).default(1),
   /**
@@ -51,7 +55,7 @@ const versionSchema = z.object({
 });
 export type VersionEntry = z.infer<typeof versionSchema>;
 
-export const indexSchema = z.object({
+const storedSchema = z.object({
   format: z.literal('trivet-index-1'),
   channel: channelSchema,
   /** The index's serial number. It grows with every change. */
@@ -66,12 +70,30 @@ export const indexSchema = z.object({
   /** Versions that no machine installs any more. */
   withdrawn: z.array(word).max(1_000).default([]),
   versions: z.array(versionSchema).max(maxVersions),
+  /**
+   * Encrypted versions have their own list. A machine that knows no encryption then chooses the plain version
+   * that brings the key, and not the newest one, which it would refuse for ever.
+   */
+  encryptedVersions: z.array(versionSchema).max(maxVersions).default([]),
   /** The state of `trivet fleet rollout`. Machines do not use it, so an unknown form must not stop them. */
   rollouts: z.array(waveRolloutSchema).optional().catch(undefined),
 });
+/** Reads an index into one list of versions. */
+export const indexSchema = storedSchema.transform(({ encryptedVersions, ...index }) => ({
+  ...index,
+  versions: [...index.versions, ...encryptedVersions],
+}));
 export type ChannelIndex = z.infer<typeof indexSchema>;
 /** The form in which a new index is written. */
 export type NewChannelIndex = z.input<typeof indexSchema>;
+
+export function storedIndex(index: ChannelIndex): NewChannelIndex {
+  return {
+    ...index,
+    versions: index.versions.filter(({ encryptedFor }) => encryptedFor === undefined),
+    encryptedVersions: index.versions.filter(({ encryptedFor }) => encryptedFor !== undefined),
+  };
+}
 
 export function indexPath(channel: string): string {
   return `${channel}.json`;

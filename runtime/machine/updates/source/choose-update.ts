@@ -10,6 +10,8 @@ export interface RunningImage {
   readonly architecture: string;
   readonly target: string;
   readonly version: string;
+  /** The fingerprint of the image's update key. Left out if the image has none. */
+  readonly keyFingerprint?: string | undefined;
 }
 
 /** The name and labels of a cluster in a fleet. */
@@ -41,10 +43,11 @@ export function chooseUpdate(
   if (index.paused) return null;
   const sorted = index.versions
     .filter(
-      ({ name, architecture, target, version }) =>
+      ({ name, architecture, target, version, encryptedFor }) =>
         name === image.name &&
         architecture === image.architecture &&
         target === image.target &&
+        (encryptedFor === undefined || encryptedFor === image.keyFingerprint) &&
         !index.withdrawn.includes(version) &&
         !failed.includes(version) &&
         (pin === null || compareVersions(version, pin) <= 0),

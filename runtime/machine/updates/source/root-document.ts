@@ -81,7 +81,7 @@ export function followRoots(
   }
 }
 
-function numberOf({ signed }: SignedDocument): unknown {
+export function numberOf({ signed }: SignedDocument): unknown {
   return (JSON.parse(signed) as { readonly number?: unknown }).number;
 }
 

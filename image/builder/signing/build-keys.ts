@@ -1,0 +1,72 @@
+/** Chooses the keys of a build, and the keys for its update file. A build never makes signing keys. */
+import { BuildError } from '../../base/build-error.ts';
+import type { LocatedRecipe } from '../recipe/parse.ts';
+import { addUpdateRoot } from './add-update-root.ts';
+import { completeRecipe, refuseExampleSecret } from './complete-recipe.ts';
+import { developmentKeys } from './development-keys.ts';
+import { explainMissingKeys, findKeys } from './find-keys.ts';
+import { readKeyDirectory } from './key-directory.ts';
+import { type Signer, signerOf } from './signer.ts';
+
+/** A directory of keys, relative to the working directory, or the development keys. */
+export type KeyPlace = { readonly directory: string } | 'development';
+
+export interface KeyOptions {
+  /** Default: the keys that the recipe names. */
+  readonly keys?: KeyPlace | undefined;
+  /** The keys that the machines have now, if the update is to replace them. */
+  readonly fromKeys?: KeyPlace | undefined;
+  /** Do not encrypt the update file. */
+  readonly isPlain?: boolean | undefined;
+}
+
+export interface BuildKeys {
+  /** The recipe, with what it takes from the keys. */
+  readonly located: LocatedRecipe;
+  readonly signer: Signer;
+  /** Signs and encrypts the update file. */
+  readonly updateSigner: Pick<Signer, 'signFile' | 'updateKey'>;
+}
+
+/**
+ * @param say prints a sentence for the user
+ * @throws BuildError `keys` if a key is missing, unreadable, expired or of the wrong kind
+ */
+export async function chooseBuildKeys(
+  located: LocatedRecipe,
+  recipeFile: string,
+  { keys, fromKeys, isPlain }: KeyOptions,
+  say: (text: string) => void,
+): Promise<BuildKeys> {
+  const directory = await chooseDirectory(located, recipeFile, keys);
+  const plain = await readSigner(directory === null ? 'development' : { directory });
+  const signer = located.recipe.update.source === undefined ? plain : await addUpdateRoot(plain, directory);
+  const { signFile, updateKey } = fromKeys === undefined ? signer : await readSigner(fromKeys);
+  return {
+    located: await completeRecipe(located, directory, say),
+    signer,
+    updateSigner: { signFile, updateKey: isPlain ? undefined : updateKey },
+  };
+}
+
+/**
+ * Returns the directory of the keys; null for the development keys.
+ * @throws BuildError if there are no keys, or the recipe has the example secret
+ */
+export async function chooseDirectory(
+  located: LocatedRecipe,
+  recipeFile: string,
+  keys: KeyPlace | undefined,
+): Promise<string | null> {
+  if (keys === 'development') return null;
+  const directory = await findKeys(located.recipe, recipeFile, keys?.directory);
+  if (directory === null) throw new BuildError('keys', explainMissingKeys(located.recipe, recipeFile));
+  refuseExampleSecret(located, recipeFile);
+  return directory;
+}
+
+async function readSigner(place: KeyPlace): Promise<Signer> {
+  return signerOf(
+    place === 'development' ? await developmentKeys() : await readKeyDirectory(place.directory, new Date()),
+  );
+}
