@@ -13,7 +13,7 @@ import { type ApiAccess, ask, requireSuccess } from '../../runtime/cluster/opera
 import { publishDashboardPorts } from '../../runtime/cluster/operator/dashboard-addresses.ts';
 import { formatKubeconfig } from '../../runtime/cluster/operator/kubeconfig.ts';
 import { writePrivate } from '../../runtime/cluster/operator/merge-kubeconfig.ts';
-import { operatorDirectory, operatorKeyFile } from '../../runtime/cluster/operator/operator-key.ts';
+import { operatorKeyFile } from '../../runtime/cluster/operator/operator-key.ts';
 import type { MachineView } from '../local/qemu/lab/cluster-watch.ts';
 import { findForward } from '../local/qemu/lab/find-forward.ts';
 import type { Forward, Gateway } from '../local/qemu/lab/gateway.ts';
@@ -26,6 +26,8 @@ const againMilliseconds = 2_000;
 const laterMilliseconds = 30_000;
 
 export interface AccessOptions {
+  /** The directory with the key of the image's operator. */
+  readonly keys: string;
   /** The name for `--cluster`; null if commands cannot find the cluster. */
   readonly name: string | null;
   /** The port that leads to the API of any machine; null if the recipe switches the API off. */
@@ -65,7 +67,7 @@ export class BootAccess {
   async open(signal: AbortSignal): Promise<string> {
     try {
       mkdirSync(this.#keys, { recursive: true, mode: 0o700 });
-      copyFileSync(path.join(operatorDirectory(), operatorKeyFile), path.join(this.#keys, operatorKeyFile));
+      copyFileSync(path.join(this.#options.keys, operatorKeyFile), path.join(this.#keys, operatorKeyFile));
     } catch (error) {
       return `kubectl cannot be used, because this computer has no operator's key: ${messageOf(error)}`;
     }

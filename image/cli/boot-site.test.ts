@@ -36,7 +36,7 @@ for (const [what, keyOwner] of [
     });
     chownSync(provideOperatorKey(personalDirectory()).file, keyOwner, keyOwner);
 
-    const parts = { lab: { machines: [], directory }, published: { apiPort: 1 } };
+    const parts = { lab: { machines: [], directory }, published: { apiPort: 1 }, keys: personalDirectory() };
     await using site = new BootSite(parts as unknown as SiteParts);
     await site.announce('shop');
     const hasKey = (running: string) => existsSync(path.join(running, 'shop.boot', operatorKeyFile));

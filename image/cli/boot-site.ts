@@ -6,11 +6,7 @@ import { statSync } from 'node:fs';
 import path from 'node:path';
 import { messageOf } from '../../runtime/base/message-of.ts';
 import { listRunning } from '../../runtime/cli/clusters/running-clusters.ts';
-import {
-  type OperatorKey,
-  operatorDirectory,
-  readOperatorKey,
-} from '../../runtime/cluster/operator/operator-key.ts';
+import { type OperatorKey, readOperatorKey } from '../../runtime/cluster/operator/operator-key.ts';
 import { sudoUser, type User } from '../base/process/sudo-user.ts';
 import { ClusterWatch, type MachineView } from '../local/qemu/lab/cluster-watch.ts';
 import { chooseEntrance } from '../local/qemu/lab/entrance.ts';
@@ -27,6 +23,8 @@ export interface SiteParts {
   readonly lab: Lab;
   readonly gateway: Gateway;
   readonly published: OpenPorts;
+  /** The directory with the key of the image's operator. */
+  readonly keys: string;
   /** Starts a further machine with a blank disk. */
   readonly addMachine: (imageFile: string | null) => Promise<Machine>;
 }
@@ -60,7 +58,7 @@ export class BootSite implements AsyncDisposable {
       useOwnState();
       await using _lock = await lockClusters();
       const name = freeName(clusterName);
-      const key = readKey();
+      const key = readKey(this.#parts.keys);
       this.#announcement = this.#closing.use(
         new Announcement(name, key?.privateKey ?? null, recipientOf(key)),
       );
@@ -144,9 +142,9 @@ function freeName(clusterName: string): string {
 }
 
 /** The power switches work without a key. `BootAccess` tells the user that the key is missing. */
-function readKey(): OperatorKey | null {
+function readKey(directory: string): OperatorKey | null {
   try {
-    return readOperatorKey(operatorDirectory());
+    return readOperatorKey(directory);
   } catch {
     return null;
   }

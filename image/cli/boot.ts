@@ -4,6 +4,7 @@
  */
 
 import { readFileSync } from 'node:fs';
+import { directoryOfOperators } from '../../runtime/cluster/operator/operator-key.ts';
 import { dnsLabelSchema } from '../../runtime/config/schema.ts';
 import { BuildError } from '../base/build-error.ts';
 import { readRecipeBeside } from '../builder/recipe/recipe-beside.ts';
@@ -107,10 +108,11 @@ export async function bootCommand(options: BootCommandOptions): Promise<void> {
     const gateway = await lab.addGateway(maxNodes, null, plan.gateway);
     await using published = await publishPorts(plan.published, gateway, lab.directory);
     while (lab.machines.length < nodes) await start(images[lab.machines.length]?.file ?? image.file, nodes);
-    await using machines = new BootSite({ lab, gateway, published, addMachine });
+    const keys = directoryOfOperators((recipe?.operators ?? []).map(({ key }) => key));
+    await using machines = new BootSite({ lab, gateway, published, keys, addMachine });
     await machines.announce(dnsLabelSchema.safeParse(recipe?.cluster?.name).data ?? 'local');
     const apiPort = recipe?.agent?.api?.enabled === false ? null : published.apiPort;
-    const access = new BootAccess(lab, gateway, { name: machines.name, apiPort });
+    const access = new BootAccess(lab, gateway, { name: machines.name, apiPort, keys });
     const floating = { address: floatingAddress, ...gateway.floating };
     const site = { lab, machines, access, floating, ports: published.ports };
     (options.json ? process.stderr : process.stdout).write(`${[...resumed, ...plan.notices].join('\n')}\n\n`);

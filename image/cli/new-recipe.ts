@@ -1,7 +1,7 @@
 /** `trivet recipe new NAME`: writes a small recipe without secrets, and makes its keys outside of the project. */
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { operatorDirectory, personalKeysDirectory } from '../../runtime/cluster/operator/operator-key.ts';
+import { personalKeysDirectory } from '../../runtime/cluster/operator/operator-key.ts';
 import { newestEdition } from '../../runtime/config/release-schema.ts';
 import { BuildError } from '../base/build-error.ts';
 import { findComposeFiles } from '../builder/application/compose/load/load-project.ts';
@@ -32,8 +32,7 @@ export async function newRecipe(name: string, base: string): Promise<void> {
       ? ''
       : `# Its services run on the cluster (docs/compose.md).\ncompose: ${compose}\n`;
   const keys = unusedDirectory(name);
-  // With the user's usual operator key, commands reach the machines without --keys.
-  await createKeyDirectory(keys, new Date(), operatorDirectory());
+  await createKeyDirectory(keys, new Date());
   const text = `# Build it: trivet build ${file}
 # Its settings, with the inherited ones: trivet recipe show ${file}
 # All fields: docs/recipe-fields.md in Trivet's package or sources.

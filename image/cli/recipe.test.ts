@@ -137,7 +137,6 @@ t.test(
     );
     t.match(readKey('secret'), /^[0-9a-f]{32}$/);
     t.notOk(read().includes(readKey('secret')));
-    t.equal(readKey('operator.key'), readKey('../../operator.key'), 'remote commands need no --keys');
     t.match(read(), /^sizes: \{ esp: 512M, slot: 1G \}$/m);
     t.match(again('check', 'kitchen.yaml', 'cloud-arm64'), {
       code: 0,
@@ -147,6 +146,11 @@ t.test(
     t.match(read(), keyFingerprint);
     t.match(again('new', '007', '--extends', 'linux'), { code: 0, out: /^007\.yaml is ready/ });
     t.match(again('check', '007.yaml'), { code: 0 });
+    t.not(
+      readKey('../007/operator.key'),
+      readKey('operator.key'),
+      'the keys of one recipe open no site of another',
+    );
     t.match(again('new', 'Küche'), { code: 2, err: /lower-case letters/ });
     t.match(again('new', 'x', '--extends', 'factori'), { code: 2, err: /Did you mean factory\?/ });
     const checked = again('check', 'bad.yaml', 'good.yaml');

@@ -2,12 +2,12 @@
 import { AdminError } from '../admin/client.ts';
 import type { ClusterStatus } from '../admin/protocol.ts';
 import { isForwarded } from '../cluster/operator/forwarded-port.ts';
-import { operatorDirectory, readOperatorKey } from '../cluster/operator/operator-key.ts';
-import { type Answerer, askNode, type SessionOptions } from '../cluster/operator/session.ts';
+import { operatorDirectories, personalDirectory, readOperatorKey } from '../cluster/operator/operator-key.ts';
+import { type Answerer, askNode, openNode, type SessionOptions } from '../cluster/operator/session.ts';
 import { defaultPeerPort, parseEndpoint } from '../peers/address-book.ts';
 import { type Endpoint, formatEndpoint } from '../peers/endpoint.ts';
 import { nodeAddresses, serverAddresses } from '../peers/node-addresses.ts';
-import { readCandidates } from './clusters/candidates.ts';
+import { keysOfSite, readCandidates } from './clusters/candidates.ts';
 import { chooseCluster } from './clusters/choose-cluster.ts';
 import { findLocalServer, findSiteServer } from './clusters/find-server.ts';
 import { localClusterAt, type RunningCluster } from './clusters/running-clusters.ts';
@@ -42,14 +42,31 @@ let announcedMachine: string | undefined;
 /** Throws `CommandError` or `OperatorKeyError`, or `AdminError` if another attempt may succeed. */
 export async function openSession(options: RemoteOptions): Promise<Session> {
   if (options.server === undefined) return await findSession(options);
-  const session: SessionOptions = {
-    ...(await openOperator(options.keys ?? operatorDirectory())),
+  const session = await withKnownKey(options.keys === undefined ? operatorDirectories() : [options.keys], {
     server: readServer(options.server),
     cluster: readCluster(options.cluster),
     fingerprint: readFingerprint(options.fingerprint),
-  };
+  });
   const target = options.node === undefined ? session : await findMember(session, options.node);
   return { ...target, isForOneMachine: options.isForOneMachine };
+}
+
+/** Tries the user's keys in order, as ssh does. If the node knows none, the request reports the first one. */
+async function withKnownKey(
+  directories: readonly string[],
+  node: Pick<SessionOptions, 'server' | 'cluster' | 'fingerprint'>,
+): Promise<SessionOptions> {
+  const sessionWith = async (directory: string) => ({ ...(await openOperator(directory)), ...node });
+  for (const directory of directories.length > 1 ? directories : []) {
+    const session = await sessionWith(directory);
+    try {
+      (await openNode(session)).close();
+      return session;
+    } catch (error) {
+      if ((error as { code?: string }).code !== 'unknownOperator') throw failureOf(error as Error, session);
+    }
+  }
+  return await sessionWith(directories[0] ?? personalDirectory());
 }
 
 async function findSession(options: RemoteOptions): Promise<Session> {
@@ -60,7 +77,7 @@ async function findSession(options: RemoteOptions): Promise<Session> {
   const local = candidates.running.find((one) => one.name === name);
   if (named === undefined) say(`using the ${local ? 'local cluster' : 'site'} ${name}`);
   chosenCluster = name;
-  const operator = await openOperator(local?.keys ?? candidates.keys);
+  const operator = await openOperator(local?.keys ?? keysOfSite(candidates, name));
   const { session, machine } = local
     ? await findLocalServer(local, operator, options)
     : await findSiteServer(name, operator, options);
@@ -143,7 +160,11 @@ export async function ask(
   try {
     return await askNode(method, session, params);
   } catch (error) {
-    const explained = explain(error as Error, session);
-    throw isTemporary(error as Error) ? new AdminError('unreachable', explained.message) : explained;
+    throw failureOf(error as Error, session);
   }
+}
+
+function failureOf(error: Error, session: SessionOptions): Error {
+  const explained = explain(error, session);
+  return isTemporary(error) ? new AdminError('unreachable', explained.message) : explained;
 }

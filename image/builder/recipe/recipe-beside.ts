@@ -11,6 +11,7 @@ export interface RecipeBeside {
     readonly expect?: number;
     readonly enrolment?: { readonly nodes?: number; readonly serials?: readonly unknown[] };
   };
+  readonly operators?: readonly { readonly key: string }[];
   readonly agent?: Readonly<
     Partial<Record<'api' | 'peers', { readonly port?: number; readonly enabled?: boolean }>>
   > & {

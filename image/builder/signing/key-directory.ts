@@ -3,12 +3,8 @@ import { generateKeyPairSync } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { lstat, mkdir, open, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { syncDirectory, writeFileDurably } from '../../../runtime/base/files/durable.ts';
-import {
-  operatorKeyFile,
-  operatorPublicFile,
-  provideOperatorKey,
-} from '../../../runtime/cluster/operator/operator-key.ts';
+import { syncDirectory } from '../../../runtime/base/files/durable.ts';
+import { operatorPublicFile, provideOperatorKey } from '../../../runtime/cluster/operator/operator-key.ts';
 import type { SigningIdentity } from '../../../runtime/machine/updates/boot-loader/signed-data.ts';
 import { BuildError } from '../../base/build-error.ts';
 import { lockDirectory } from '../../base/process/directory-lock.ts';
@@ -31,15 +27,8 @@ const yearsValid = 30;
 /** Certificates are backdated by one day, because a machine's clock can be behind the clock of this host. */
 const dayMilliseconds = 24 * 60 * 60 * 1000;
 
-/**
- * @param operator a directory whose operator's key the new one gets. Default: a new key.
- * @throws BuildError when the directory exists already or cannot be written.
- */
-export async function createKeyDirectory(
-  directory: string,
-  now: Date,
-  operator?: string,
-): Promise<ImageKeys> {
+/** @throws BuildError when the directory exists already or cannot be written. */
+export async function createKeyDirectory(directory: string, now: Date): Promise<ImageKeys> {
   if (await exists(directory)) {
     throw new BuildError(
       'keys',
@@ -53,11 +42,6 @@ export async function createKeyDirectory(
     const { privateKey } = generateKeyPairSync('ed25519');
     await writePrivate(path.join(unfinished, imageKeyFile), privateKey);
     await writeFile(path.join(unfinished, publicKeyFile), publicKeyPemOf(privateKey));
-    if (operator !== undefined) {
-      const { privateKey: text, publicKey } = provideOperatorKey(operator);
-      writeFileDurably(path.join(unfinished, operatorKeyFile), text);
-      writeFileDurably(path.join(unfinished, operatorPublicFile), `${publicKey}\n`, 0o644);
-    }
     await addLaterFiles(unfinished);
     // After a power cut, machines must not have keys that this disk has lost.
     for (const name of await readdir(unfinished)) {

@@ -3,8 +3,9 @@ import { createHmac, randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { writeFileDurably } from '../../../runtime/base/files/durable.ts';
+import { fingerprintFile } from '../../../runtime/cluster/operator/operator-key.ts';
 import { secretMinimumLength } from '../../../runtime/config/schema.ts';
-import { updateKeySchema } from '../../../runtime/machine/updates/encryption.ts';
+import { keyFingerprintOf, updateKeySchema } from '../../../runtime/machine/updates/encryption.ts';
 import { BuildError } from '../../base/build-error.ts';
 import { readKeyFile, readPrivateKey } from './key-files.ts';
 
@@ -31,10 +32,12 @@ export async function readSecret(directory: string): Promise<string | undefined>
   return await readLine(file, (text) => text.length >= secretMinimumLength && /^[^\p{Cc}]+$/u.test(text));
 }
 
-/** Writes those of the two files that the directory lacks. The directory must have `db.key`. */
+/** Writes the two files and the fingerprint, unless the directory has them. The directory must have `db.key`. */
 export async function addSharedSecrets(directory: string): Promise<void> {
+  const updateKey = (await readUpdateKey(directory))!;
   const texts = {
-    [updateKeyFile]: await readUpdateKey(directory),
+    [updateKeyFile]: updateKey,
+    [fingerprintFile]: keyFingerprintOf(updateKey),
     [secretFile]: randomBytes(secretBytes).toString('hex'),
   };
   for (const [name, text] of Object.entries(texts))

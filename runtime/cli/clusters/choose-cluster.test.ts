@@ -8,7 +8,13 @@ import type { RunningCluster } from './running-clusters.ts';
 
 function among(names: readonly string[], preferred: string | null = null): Candidates {
   const running = names.filter((name) => name.includes('.')).map((name) => ({ name }) as RunningCluster);
-  return { running, sites: names.filter((name) => !name.includes('.')), keys: 'keys', preferred };
+  return {
+    running,
+    sites: names.filter((name) => !name.includes('.')),
+    keys: 'keys',
+    allKeys: [],
+    preferred,
+  };
 }
 
 t.test('chooseCluster prefers a name, then local clusters, and never guesses', async (t) => {

@@ -5,7 +5,7 @@ import { KnownClusters } from '../../cluster/operator/known-clusters.ts';
 import { alignColumns } from '../align-columns.ts';
 import type { Input } from '../words/command.ts';
 import { usageError } from '../words/command-error.ts';
-import { type Candidates, preferenceFile, readCandidates } from './candidates.ts';
+import { type Candidates, keysOfSite, preferenceFile, readCandidates } from './candidates.ts';
 import { chooseCluster, defaultCluster } from './choose-cluster.ts';
 
 /** @param override what commands use before any of these clusters; null if there is nothing */
@@ -34,7 +34,7 @@ function forget(candidates: Candidates, name: string): void {
     throw usageError(
       `${name} runs on this computer: end it with "trivet down", or with Ctrl-C in "trivet boot".`,
     );
-  rmSync(new KnownClusters(candidates.keys).fileOf(name));
+  rmSync(new KnownClusters(keysOfSite(candidates, name)).fileOf(name));
   if (candidates.preferred === name) rmSync(preferenceFile(candidates.keys));
 }
 
@@ -45,11 +45,13 @@ function list(candidates: Candidates, json: boolean): void {
       kind: 'local',
       addresses: machines.flatMap(({ ports }) => (ports ? `127.0.0.1:${ports.peerPort}` : [])),
     })),
-    ...new KnownClusters(candidates.keys).list().map(({ name, servers, members = [] }) => ({
-      name,
-      kind: 'site',
-      addresses: [...new Set([...reachableMembers({ members, servers }), ...servers])],
-    })),
+    ...candidates.allKeys
+      .flatMap((keys) => new KnownClusters(keys).list())
+      .map(({ name, servers, members = [] }) => ({
+        name,
+        kind: 'site',
+        addresses: [...new Set([...reachableMembers({ members, servers }), ...servers])],
+      })),
   ].map((cluster) => ({ ...cluster, isDefault: cluster.name === defaultCluster(candidates) }));
   const rows = clusters.map((one) => [
     one.name,

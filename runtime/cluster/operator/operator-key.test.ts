@@ -3,6 +3,8 @@ import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
 import {
+  directoryOfOperators,
+  operatorDirectories,
   operatorFingerprint,
   personalDirectory,
   provideOperatorKey,
@@ -35,4 +37,21 @@ t.test('readOperatorKey names a missing or invalid file, and says what to do', a
 t.test('personalDirectory follows XDG_CONFIG_HOME', async (t) => {
   t.equal(personalDirectory({ XDG_CONFIG_HOME: '/c' }), '/c/trivet');
   t.match(personalDirectory({}), /\/\.config\/trivet$/);
+});
+
+t.test('operatorDirectories prefers the keys of the recipe in the working directory', async (t) => {
+  const base = t.testdir({
+    project: { 'shop.yaml': 'keyFingerprint: SHA256:22\n', 'folder.yaml': {} },
+    trivet: {
+      keys: { bakery: { fingerprint: 'SHA256:11\n' }, shop: { fingerprint: 'SHA256:22\n' }, public: {} },
+    },
+  });
+  const [personal, bakery, shop] = ['', 'keys/bakery', 'keys/shop'].map((name) =>
+    path.join(base, 'trivet', name),
+  );
+  const [, ofBakery] = [personal!, bakery!, shop!].map(provideOperatorKey);
+  t.intercept(process, 'env', { value: { XDG_CONFIG_HOME: base } });
+  t.chdir(path.join(base, 'project'));
+  t.strictSame(operatorDirectories(), [shop, personal, bakery]);
+  t.equal(directoryOfOperators([ofBakery!.publicKey]), bakery);
 });

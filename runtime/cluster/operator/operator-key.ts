@@ -12,6 +12,8 @@ import { messageOf } from '../../base/message-of.ts';
 
 export const operatorKeyFile = 'operator.key';
 export const operatorPublicFile = 'operator.pub';
+/** Has the `keyFingerprint` by which recipes name a directory of keys. */
+export const fingerprintFile = 'fingerprint';
 
 export interface OperatorKey {
   readonly file: string;
@@ -45,16 +47,48 @@ export function keyDirectoriesIn(parent: string): string[] {
 }
 
 /**
- * Returns the first directory that has an operator's key: `keys` in the working directory, the user's personal
- * directory, or the keys of a recipe that were copied from another computer. Default: the personal directory.
+ * Returns the directories that have an operator's key, the most likely one first: `keys` in the working
+ * directory, the keys of the recipes there, the user's personal directory, and the keys of other recipes.
  */
-export function operatorDirectory(): string {
+export function operatorDirectories(): string[] {
   const hasKey = (directory: string): boolean => existsSync(path.join(directory, operatorKeyFile));
-  return (
-    ['keys', personalDirectory()].find(hasKey) ??
-    keyDirectoriesIn(personalKeysDirectory()).find(hasKey) ??
-    personalDirectory()
+  const ofRecipes = keyDirectoriesIn(personalKeysDirectory()).filter(hasKey);
+  const recipes = ofRecipes.length === 0 ? '' : readProjectRecipes();
+  const isOfProject = (directory: string): boolean => {
+    const fingerprint = readIfPossible(path.join(directory, fingerprintFile)).trim();
+    return fingerprint !== '' && recipes.includes(fingerprint);
+  };
+  return [...new Set(['keys', ...ofRecipes.filter(isOfProject), personalDirectory(), ...ofRecipes])].filter(
+    hasKey,
   );
+}
+
+/** Returns the first of `operatorDirectories`, or else the personal directory. */
+export function operatorDirectory(): string {
+  return operatorDirectories()[0] ?? personalDirectory();
+}
+
+/** Returns the directory that has the private half of one of these keys. Default: `operatorDirectory`. */
+export function directoryOfOperators(publicKeys: readonly string[]): string {
+  const isNamed = (directory: string): boolean =>
+    publicKeys.includes(readIfPossible(path.join(directory, operatorPublicFile)).trim());
+  return operatorDirectories().find(isNamed) ?? operatorDirectory();
+}
+
+function readProjectRecipes(): string {
+  return readdirSync('.')
+    .filter((name) => /\.ya?ml$/.test(name))
+    .map(readIfPossible)
+    .join('\n');
+}
+
+/** These files only decide which key is tried first, so an unreadable one counts as empty. */
+function readIfPossible(file: string): string {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch {
+    return '';
+  }
 }
 
 /**

@@ -1,8 +1,9 @@
 /** Runs the commands for nodes from another computer, with an operator's key. */
 import { spawn } from 'node:child_process';
-import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
+import { provideOperatorKey } from '../../cluster/operator/operator-key.ts';
 import type { Output } from '../../testing/command.ts';
 import { kubectlCommand } from '../../testing/commands.ts';
 import { mainFile } from '../../testing/program.ts';
@@ -68,6 +69,24 @@ t.test('an operator uses the commands of a node from another computer', async (t
   t.match(logged[0], 'operator=ada request=kv.put key=a');
   t.notMatch(logged.join('\n'), /007|t1-/, 'values and tokens are not logged');
   t.ok(logged.some((line) => line.includes('request=token action=create')));
+});
+
+t.test('a command finds the right one among the keys of several recipes, in any folder', async (t) => {
+  const { home, member, run } = await start(t);
+  const [personal, own] = [path.join(home, 'trivet'), path.join(home, 'trivet/keys/shop')];
+  mkdirSync(own, { recursive: true });
+  for (const name of ['operator.key', 'operator.pub'])
+    renameSync(path.join(personal, name), path.join(own, name));
+  rmSync(path.join(personal, 'known-clusters'), { recursive: true, force: true });
+  for (const other of [personal, path.join(home, 'trivet/keys/bakery')]) provideOperatorKey(other);
+  t.match(await run(member, 'kv', 'put', 'a', 'b'), { code: 0 });
+  t.match(
+    await trivet(home, 'kv', 'get', 'a', '--cluster', 'test'),
+    { code: 0, out: /^b$/m },
+    'the site is remembered',
+  );
+  rmSync(own, { recursive: true });
+  t.match(await run(member, 'status'), { code: 1, err: /knows no operator with this key/ });
 });
 
 t.test('an operator watches keys, and gives a colleague access that can be revoked', async (t) => {
