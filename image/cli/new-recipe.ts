@@ -1,6 +1,7 @@
-/** `trivet recipe new NAME`: writes a small recipe without secrets, and makes its keys outside of the project. */
+/** `trivet recipe new NAME`: writes a recipe without secrets, and makes its keys outside of the project. */
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { stringify } from 'yaml';
 import { personalKeysDirectory } from '../../runtime/cluster/operator/operator-key.ts';
 import { newestEdition } from '../../runtime/config/release-schema.ts';
 import { BuildError } from '../base/build-error.ts';
@@ -33,11 +34,13 @@ export async function newRecipe(name: string, base: string): Promise<void> {
       : `# Its services run on the cluster (docs/compose.md).\ncompose: ${compose}\n`;
   const keys = unusedDirectory(name);
   await createKeyDirectory(keys, new Date());
+  // A name such as 007 needs quotes.
+  const quoted = stringify(name).trim();
   const text = `# Build it: trivet build ${file}
 # Its settings, with the inherited ones: trivet recipe show ${file}
 # All fields: docs/recipe-fields.md in Trivet's package or sources.
 extends: ${base}
-name: ${name}
+name: ${quoted}
 ${application}# Names the keys and the cluster's secret, which are outside of this folder: trivet keys show
 keyFingerprint: ${await fingerprintOfDirectory(keys)}
 # The newest defaults for workloads.
@@ -46,7 +49,7 @@ edition: ${newestEdition}
 strict: true
 ${base === 'linux' ? '' : sizes}
 cluster:
-  name: ${name}
+  name: ${quoted}
   # New machines start the cluster when this many have found each other. Use 1 for a single machine.
   expect: 3
 `;

@@ -10,8 +10,9 @@ t.test('a new recipe takes the folder’s Compose file, and its printed objects 
     'docker-compose.yml': 'services: { web: { image: web:1, ports: ["81:80"], environment: { PIN: hush } } }',
   });
   const recipe = path.join(cwd, 'shop.yaml');
-  const trivet = (...words: string[]) => builderCommand.with({ cwd }).runSync(['recipe', ...words]);
-  t.match(trivet('new', 'shop'), { code: 0, out: /and docker-compose.yml/ });
+  const env = { ...process.env, XDG_CONFIG_HOME: path.join(cwd, '.config') };
+  const trivet = (...words: string[]) => builderCommand.with({ cwd, env }).runSync(['recipe', ...words]);
+  t.match(trivet('new', 'shop'), { code: 0, out: /with docker-compose.yml/ });
   appendFileSync(recipe, 'pullImages: false\nrelease: { trialSeconds: 100 }\n');
   const hidden = trivet('render', 'shop.yaml');
   t.match(hidden, { code: 0, out: /^# +load-balancer: \{\}$.*kind: Deployment/ms });

@@ -76,7 +76,7 @@ export function developmentSource(): SourceKeys {
   };
 }
 
-/** Adds the signature of the development keys' root key, so that machines with those keys accept a root document. */
+/** Signs a root document with the development keys too, so that machines with those keys accept it. */
 export function endorseAsDevelopment({ signed, signatures }: SignedDocument): SignedDocument {
   const endorsed = signDocument(JSON.parse(signed), [makeEd25519Key('root')]);
   return { signed, signatures: [...signatures, ...endorsed.signatures] };

@@ -50,7 +50,7 @@ export function explainMissingKeys({ keyFingerprint }: KeyFields, recipeFile: st
 }
 
 /**
- * Returns the keys for a command without a recipe: `./keys`, or those of the recipes in the working directory.
+ * Returns the keys for a command without a recipe: `./keys`, or those of the working directory's recipes.
  * @param option the command's option that names a directory
  * @throws BuildError `keys` unless there is exactly one such directory
  */

@@ -32,7 +32,7 @@ export async function readSecret(directory: string): Promise<string | undefined>
   return await readLine(file, (text) => text.length >= secretMinimumLength && /^[^\p{Cc}]+$/u.test(text));
 }
 
-/** Writes the two files and the fingerprint, unless the directory has them. The directory must have `db.key`. */
+/** Writes the two files and the fingerprint, unless the directory has them. It must have `db.key`. */
 export async function addSharedSecrets(directory: string): Promise<void> {
   const updateKey = (await readUpdateKey(directory))!;
   const texts = {

@@ -70,7 +70,7 @@ async function patch(name: string, ...files: string[]): Promise<string> {
   return output;
 }
 
-/** Unpacks each zstd frame in the file. Zeros stand in for the old version, which a stranger does not have. */
+/** Unpacks each zstd frame in the file. Zeros stand in for the old version, which a stranger lacks. */
 function reveals(file: string): boolean {
   const bytes = readFileSync(file);
   const [magic, dictionary] = [Buffer.from('28b52ffd', 'hex'), Buffer.alloc(4 * 2 ** 20)];

@@ -107,8 +107,8 @@ export function newestVersions({ versions, withdrawn }: ChannelIndex): readonly 
 /**
  * Keeps the newest `keptVersions` versions of each image. If none of them is released to all clusters, also
  * keeps older versions, down to the newest fully released one. Without that version, a cluster that is not
- * included in any partial rollout would find no update. Also keeps the newest version that brings a new update
- * key, because a late machine can read no other.
+ * included in any partial rollout would find no update. Also keeps the newest version that brings a new
+ * update key, because a late machine can read no other.
  */
 function keepNewest(versions: readonly VersionEntry[], withdrawn: readonly string[]): VersionEntry[] {
   const offered = newestFirst(versions.filter(({ version }) => !withdrawn.includes(version)));

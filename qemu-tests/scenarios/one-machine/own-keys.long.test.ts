@@ -13,7 +13,6 @@ import { getKey, putKey, waitForCluster } from '../../../image/local/qemu/lab/ob
 import { waitUntil } from '../../../image/local/qemu/lab/wait.ts';
 import type { Machine } from '../../../image/local/qemu/machine/machine.ts';
 import type { SystemStatus } from '../../../runtime/admin/protocol.ts';
-import { personalDirectory } from '../../../runtime/cluster/operator/operator-key.ts';
 import { buildRecipe, trivet } from '../../trivet-command.ts';
 import { buildRelease, needsHistory } from '../testing/released-image.ts';
 import { formingLimitSeconds, stageDirectory, stageLab } from '../testing/stage.ts';
@@ -25,8 +24,10 @@ t.setTimeout(timeout);
 
 t.test('machines of 0.5.0 leave the development keys', { ...needsHistory, timeout }, async (t) => {
   const directory = stageDirectory(t);
-  const keys = path.join(directory, 'keys');
-  await createKeyDirectory(keys, new Date(), personalDirectory());
+  // Commands must find the operator key of the machine, which changes with the update.
+  process.env.XDG_CONFIG_HOME = directory;
+  const keys = path.join(directory, 'trivet/keys/shop');
+  await createKeyDirectory(keys, new Date());
   const keyFingerprint = await fingerprintOfDirectory(keys);
   const writeRecipe = (version: string): string => {
     const file = path.join(directory, `${version}.yaml`);
@@ -99,8 +100,7 @@ t.test('machines of 0.5.0 leave the development keys', { ...needsHistory, timeou
   await t.test('from the operator’s computer', { timeout }, async (t) => {
     const { machine, gateway, expectOwnKeys } = await boot(t);
     const server = `127.0.0.1:${(await findForward(gateway, machine)).peerPort}`;
-    const install = (image: string) =>
-      trivet(['update', 'install', updateOf(image), '--server', server, '--keys', keys]);
+    const install = (image: string) => trivet(['update', 'install', updateOf(image), '--server', server]);
     await t.rejects(install(encrypted), { message: /no update key yet\. Build it with --plain/ });
     await install(handover);
     await expectOwnKeys('2');

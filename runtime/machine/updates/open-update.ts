@@ -68,7 +68,7 @@ export async function readUpdateHead(head: Buffer, publicKeys: readonly string[]
 }
 
 /**
- * Reads the start of an update or a patch, without a check of the signature. So the result is only for messages.
+ * Reads the start of an update or a patch, without checking the signature. The result is only for messages.
  * @throws `UpdateError` `notAnUpdate` or `damaged`
  */
 export async function readUnverified(source: UpdateSource) {
