@@ -48,7 +48,6 @@ t.test('machines of 0.5.0 leave the development keys', { ...needsHistory, timeou
   const handover = await build('2', '--keys', keys, '--plain', '--from-development');
   const plain = await build('2.1', '--keys', keys, '--plain');
   const encrypted = await build('3', '--keys', keys);
-  const forged = await build('4', '--development');
   const updateOf = (image: string): string => image.replace(/\.raw$/, '.update');
 
   const boot = async (t: Test, webPort?: number) => {
@@ -74,7 +73,8 @@ t.test('machines of 0.5.0 leave the development keys', { ...needsHistory, timeou
     return { machine, gateway, patiently, expectOwnKeys };
   };
 
-  await t.test('from an update source, also if the machine is late', { timeout }, async (t) => {
+  t.jobs = 2;
+  t.test('from an update source, also if the machine is late', { timeout }, async (t) => {
     const source = await openUpdateSource(t, directory);
     await source.publish(old.file);
     await source.publish(plain, ['--keys', keys, '--from-development']);
@@ -97,14 +97,14 @@ t.test('machines of 0.5.0 leave the development keys', { ...needsHistory, timeou
     );
   });
 
-  await t.test('from the operator’s computer', { timeout }, async (t) => {
+  t.test('from the operator’s computer', { timeout }, async (t) => {
     const { machine, gateway, expectOwnKeys } = await boot(t);
     const server = `127.0.0.1:${(await findForward(gateway, machine)).peerPort}`;
     const install = (image: string) => trivet(['update', 'install', updateOf(image), '--server', server]);
     await t.rejects(install(encrypted), { message: /no update key yet\. Build it with --plain/ });
     await install(handover);
     await expectOwnKeys('2');
-    await t.rejects(install(forged), { message: /not signed with the key that this machine accepts/ });
+    await t.rejects(install(handover), { message: /not signed with the key that this machine accepts/ });
     await install(encrypted);
     await expectOwnKeys('3');
   });
