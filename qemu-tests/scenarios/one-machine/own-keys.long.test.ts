@@ -2,7 +2,7 @@
  * A machine with Trivet 0.5.0 and the development keys moves to its owner's keys, and then takes an encrypted
  * update. One machine does that from its update source, and another from the operator's computer.
  */
-import { writeFileSync } from 'node:fs';
+import { cpSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import { fingerprintOfDirectory } from '../../../image/builder/signing/find-keys.ts';
@@ -13,6 +13,7 @@ import { getKey, putKey, waitForCluster } from '../../../image/local/qemu/lab/ob
 import { waitUntil } from '../../../image/local/qemu/lab/wait.ts';
 import type { Machine } from '../../../image/local/qemu/machine/machine.ts';
 import type { SystemStatus } from '../../../runtime/admin/protocol.ts';
+import { personalDirectory } from '../../../runtime/cluster/operator/operator-key.ts';
 import { buildRecipe, trivet } from '../../trivet-command.ts';
 import { buildRelease, needsHistory } from '../testing/released-image.ts';
 import { formingLimitSeconds, stageDirectory, stageLab } from '../testing/stage.ts';
@@ -24,9 +25,11 @@ t.setTimeout(timeout);
 
 t.test('machines of 0.5.0 leave the development keys', { ...needsHistory, timeout }, async (t) => {
   const directory = stageDirectory(t);
+  const old = await buildRelease(releasedCommits['0.5.0'], recipe);
   // Commands must find the operator key of the machine, which changes with the update.
+  cpSync(personalDirectory(), path.join(directory, 'trivet'), { recursive: true });
   process.env.XDG_CONFIG_HOME = directory;
-  const keys = path.join(directory, 'trivet/keys/shop');
+  const keys = path.join(directory, 'trivet/keys/own-keys');
   await createKeyDirectory(keys, new Date());
   const keyFingerprint = await fingerprintOfDirectory(keys);
   const writeRecipe = (version: string): string => {
@@ -44,7 +47,6 @@ t.test('machines of 0.5.0 leave the development keys', { ...needsHistory, timeou
       quiet: true,
       keyWords,
     });
-  const old = await buildRelease(releasedCommits['0.5.0'], recipe);
   const handover = await build('2', '--keys', keys, '--plain', '--from-development');
   const plain = await build('2.1', '--keys', keys, '--plain');
   const encrypted = await build('3', '--keys', keys);
