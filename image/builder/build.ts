@@ -87,7 +87,8 @@ export async function buildImage(options: BuildOptions): Promise<BuildReport | P
   const previous = await (options.previousFile === undefined
     ? findPrevious(options.outputDirectory, imageNameOf(located.recipe, builderVersion, architecture), access)
     : readPrevious(options.previousFile, access));
-  const resolve = () => resolveApplication(located, recipeFile, { ...access, architecture, lock, previous });
+  const application = { ...access, architecture, lock, previous, keyDirectory: options.keysDirectory };
+  const resolve = () => resolveApplication(located, recipeFile, application);
   const { pins, removals, ...resolved } = await (fetchesApplication(located.recipe)
     ? progress.stage('application', resolve)
     : resolve());

@@ -76,7 +76,7 @@ async function resolveImage(image: RecipeImage, file: string, keys?: string): Pr
     kind: 'archive' | 'folder',
     name: string,
     required: string | undefined,
-    digestAt = kind === 'archive' ? archiveDigest : folderDigest,
+    digestAt = archiveDigest,
   ): Promise<string> => {
     const digest = await digestAt(path.resolve(directory, name));
     if (required !== undefined && required !== digest)
@@ -99,7 +99,10 @@ async function resolveImage(image: RecipeImage, file: string, keys?: string): Pr
     ...(files && { files: await Promise.all(files.map((one) => withContent(one, directory))) }),
     ...(folders && {
       folders: await Promise.all(
-        folders.map(async (one) => ({ ...one, digest: await pin('folder', one.source, one.digest) })),
+        folders.map(async (one) => ({
+          ...one,
+          digest: await pin('folder', one.source, one.digest, (at) => folderDigest(at, one.exclude)),
+        })),
       ),
     }),
   };

@@ -25,7 +25,7 @@ import { chartsSchema, kustomizeSchema } from './charts-schema.ts';
 import { composeSchema } from './compose-schema.ts';
 import { fileSchema } from './file-schema.ts';
 import { guestAgentNames } from './guest-agents.ts';
-import { imageSchema } from './images-schema.ts';
+import { imageSchema, shipSchema } from './images-schema.ts';
 import { manifestsSchema } from './manifests-schema.ts';
 import { moduleSetNames } from './module-sets.ts';
 import { packageName } from './package-name.ts';
@@ -324,6 +324,7 @@ export const recipeFields = z.strictObject({
     .describe(
       'Also writes an ISO that installs the image on a machine’s inner disk. `{}` takes the only inner disk, if it is empty.',
     ),
+  ship: shipSchema,
   keys: z
     .string()
     .min(1)

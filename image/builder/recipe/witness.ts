@@ -5,7 +5,7 @@ import type { Recipe } from './schema.ts';
 type Fields = Readonly<Record<string, unknown>>;
 
 const applicationLists = ['images', 'manifests', 'charts', 'kustomize'] as const;
-const ofApplication = [...applicationLists, 'compose', 'secrets', 'release', 'pullImages'];
+const ofApplication = [...applicationLists, 'compose', 'secrets', 'release', 'pullImages', 'ship'];
 /** `data` and `secureBoot` are inherited, so that no protection of the cluster's keys ends unnoticed. */
 const ofTarget = ['installer', 'formats', 'guestAgents', 'board', 'kernel', 'console', 'sizes'];
 
