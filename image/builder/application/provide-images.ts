@@ -1,4 +1,5 @@
 /** Provides the images of a recipe and, on request, those that its objects name. */
+import path from 'node:path';
 import type { ParsedManifest } from '../../../runtime/components/manifests/parse/parse-manifests.ts';
 import {
   completeName,
@@ -8,12 +9,17 @@ import {
 } from '../../../runtime/kubernetes/node/registries/reference.ts';
 import { type Architecture, architectureOf } from '../../base/architecture.ts';
 import { BuildError } from '../../base/build-error.ts';
+import { openLayout } from '../containers/oci-layout.ts';
+import { openPulledImage } from '../containers/pulled-image.ts';
 import type { ApplicationLock } from '../packages/lock.ts';
 import { imageSchema, type RecipeImage } from '../recipe/images-schema.ts';
 import type { LocatedRecipe } from '../recipe/parse.ts';
+import type { OwnerSecrets } from '../secrets/owner-secrets.ts';
+import { Project } from '../secrets/project.ts';
+import { requireNoSecretsInImage } from '../secrets/search-layers.ts';
 import { type ApplicationContext, atPlace } from './context.ts';
 import { findUnnamedImages, type NamedImage, namedImages } from './named-images.ts';
-import { provideOwnImage } from './provide-own-image.ts';
+import { provideOwnImage, type Targets } from './provide-own-image.ts';
 import { pullImage } from './pull-image.ts';
 
 const localHost = 'trivet.local';
@@ -25,18 +31,22 @@ const localHost = 'trivet.local';
 export async function provideImages(
   { recipe, placeOf }: LocatedRecipe,
   manifests: readonly ParsedManifest[],
-  architecture: Architecture | null,
+  { architecture, secrets }: { readonly architecture: Architecture | null; readonly secrets: OwnerSecrets },
   context: ApplicationContext,
 ): Promise<RecipeImage[]> {
   const images: RecipeImage[] = [];
   const covered = new Set<string>();
-  const targets = { made: architecture, ofRecipe: recipe.architecture.map(architectureOf) };
+  const project = new Project(context.directory, recipe.ship);
+  const targets = { made: architecture, ofRecipe: recipe.architecture.map(architectureOf), secrets, project };
+  const accept = async (image: RecipeImage, place: string): Promise<void> => {
+    await atPlace(place, context, (own) => searchLayers(image, targets, own));
+    images.push(image);
+  };
   const add = async (image: RecipeImage, place: string): Promise<void> => {
     const { pull } = image;
     if (pull === undefined) {
       covered.add(image.reference);
-      images.push(await atPlace(place, context, (own) => provideOwnImage(image, targets, own)));
-      return;
+      return accept(await atPlace(place, context, (own) => provideOwnImage(image, targets, own)), place);
     }
     const digests =
       architecture === null
@@ -47,7 +57,7 @@ export async function provideImages(
     covered.add(image.reference);
     for (const digest of [...digests, image.digest, parseReference(pull).digest])
       if (digest) covered.add(nameWithDigest(image.reference, digest));
-    images.push(digests.length === 0 ? image : { ...image, digest: digests[0] });
+    await accept(digests.length === 0 ? image : { ...image, digest: digests[0] }, place);
   };
   for (const [index, image] of recipe.images.entries()) await add(image, placeOf('images', index));
   const platforms = architecture === null ? targets.ofRecipe : [architecture];
@@ -84,6 +94,24 @@ export async function provideImages(
   );
   for (const sentence of findUnnamedImages(manifests)) context.warn(sentence);
   return images;
+}
+
+/** Searches an archive, a pulled image or a base for the owner's secrets. */
+async function searchLayers(
+  { archive, pull, from, digest }: RecipeImage,
+  { made, ofRecipe, secrets }: Targets,
+  { cache, directory }: ApplicationContext,
+): Promise<void> {
+  const pulled = pull ?? from;
+  await using stack = new AsyncDisposableStack();
+  if (archive !== undefined) {
+    const layout = await openLayout(path.resolve(directory, archive), stack);
+    for (const architecture of made === null ? ofRecipe : [made])
+      await requireNoSecretsInImage(layout, { secrets, architecture, cache });
+  } else if (pulled !== undefined && made !== null) {
+    const { layout } = await openPulledImage(pulled, digest!, { cache, architecture: made });
+    await requireNoSecretsInImage(layout, { secrets, architecture: made, cache });
+  }
 }
 
 /** Returns the entries of the lock file for the result of `provideImages`. */

@@ -1,6 +1,8 @@
 /** Fetches, installs or builds what an image with the user's own code needs, and checks that code. */
+import { createReadStream } from 'node:fs';
 import path from 'node:path';
 import type { Architecture } from '../../base/architecture.ts';
+import { BuildError } from '../../base/build-error.ts';
 import {
   checkOwnCommand,
   checkOwnFiles,
@@ -10,6 +12,7 @@ import {
 import { type Finding, reportFindings } from '../containers/checks/findings.ts';
 import { findForeign, nameBinaries } from '../containers/checks/foreign-programs.ts';
 import { buildArchive } from '../containers/engine/build-archive.ts';
+import { type PrivateContext, surveyContext } from '../containers/engine/private-context.ts';
 import { findDockerfile, findMissingEngine } from '../containers/engine/run-engine.ts';
 import { inspectImage, type Libc } from '../containers/inspect-image.ts';
 import { checkNodeVersion, warnAboutScripts } from '../containers/node/check-packages.ts';
@@ -22,6 +25,9 @@ import {
 import { type NodeProject, readProject } from '../containers/node/read-project.ts';
 import { releaseNodeMajor } from '../packages/mirrors/release.ts';
 import type { BuildSource, RecipeImage } from '../recipe/images-schema.ts';
+import type { OwnerSecrets } from '../secrets/owner-secrets.ts';
+import type { Project } from '../secrets/project.ts';
+import { findInStream, requireNoSecrets, requireNoSecretsInValue } from '../secrets/require-no-secrets.ts';
 import { type ApplicationContext, atPlace } from './context.ts';
 import { pullImage } from './pull-image.ts';
 
@@ -30,6 +36,8 @@ export interface Targets {
   readonly made: Architecture | null;
   /** The architectures of the devices. `trivet up` makes images for the computer instead. */
   readonly ofRecipe: readonly Architecture[];
+  readonly secrets: OwnerSecrets;
+  readonly project: Project;
 }
 
 /** Returns the image with everything that `makeImages` needs. */
@@ -39,7 +47,7 @@ export async function provideOwnImage(
   context: ApplicationContext,
 ): Promise<RecipeImage> {
   if (given.archive !== undefined) return given;
-  if (given.build !== undefined) return provideBuilt(given, given.build, targets.made, context);
+  if (given.build !== undefined) return provideBuilt(given, given.build, targets, context);
   return provideComposed(await withBase(given, targets, context), targets, context);
 }
 
@@ -58,7 +66,11 @@ async function provideComposed(
     const platform = { architecture, libc: libc ?? 'glibc' };
     const installed = project?.lockFile ? await providePackages(project, platform, made, context) : null;
     const options = { cache: context.cache, recipeDirectory: context.directory };
-    return readOwnFiles({ ...image, ...(installed && { installed }) }, options);
+    const own = await readOwnFiles({ ...image, ...(installed && { installed }) }, options);
+    // A base from Debian has nothing of the user, and `provideImages` searches a pulled one.
+    await requireNoSecrets(targets.secrets.all, own.root, `the image ${image.name}`);
+    requireNoSecretsInValue(targets.secrets.all, own.settings, `the command or environment of ${image.name}`);
+    return own;
   };
   const findings: Finding[] = [];
   let result: OwnFiles | undefined;
@@ -120,13 +132,18 @@ async function libcOf(
 async function provideBuilt(
   image: RecipeImage,
   source: BuildSource,
-  architecture: Architecture | null,
+  { made: architecture, project }: Targets,
   { directory, environment, cache, warn, onStep }: ApplicationContext,
 ): Promise<RecipeImage> {
   const build = { ...source, context: path.resolve(directory, source.context) };
   if (architecture !== null) {
     onStep?.(`Building the image ${image.name}.`);
-    const built = await buildArchive({ name: image.name, build, architecture, environment }, cache);
+    const context = surveyContext(build, project);
+    const job = { name: image.name, build, architecture, environment };
+    const { removed, ...built } = await buildArchive(job, context, cache);
+    const variables = removed.filter((file) => !/\/\.(git|npmrc)$/.test(file));
+    if (variables.length > 0) warn(project.describeLeftOut(variables));
+    await requireNoKeys(built.archive, context, project);
     return { ...image, ...built, build: { context: source.context } };
   }
   findDockerfile(build);
@@ -134,6 +151,13 @@ async function provideBuilt(
   const missing = findMissingEngine(environment);
   if (missing !== null) warn(missing);
   return image;
+}
+
+/** Only the keys of the context count, because base images and packages bring keys of their own. */
+async function requireNoKeys(archive: string, { keys }: PrivateContext, project: Project): Promise<void> {
+  const file = keys.isEmpty ? undefined : await findInStream(keys, createReadStream(archive));
+  if (file !== undefined)
+    throw new BuildError('recipe', `${project.findKeys([file], 'Leave that out with ".dockerignore"')}.`);
 }
 
 async function withBase(

@@ -15,9 +15,16 @@ import { deviceObject } from '../../../runtime/config/devices-schema.ts';
 import type { Architecture } from '../../base/architecture.ts';
 import { BuildError } from '../../base/build-error.ts';
 import type { ApplicationLock } from '../packages/lock.ts';
+import { contentOf } from '../recipe/file-schema.ts';
 import type { LocatedRecipe, ParsedRecipe } from '../recipe/parse.ts';
 import { readManifests } from '../recipe/read-manifests.ts';
 import { resolveRecipe, withImages } from '../recipe/resolve.ts';
+import { type OwnerSecrets, readOwnerSecrets } from '../secrets/owner-secrets.ts';
+import {
+  requireNoSecrets,
+  requireNoSecretsInObjects,
+  requireNoSecretsInValue,
+} from '../secrets/require-no-secrets.ts';
 import { askForUndo } from './ask-for-undo.ts';
 import type { Composed } from './compose/with-compose.ts';
 import { checkApplication } from './consistency/check-application.ts';
@@ -31,6 +38,7 @@ import { withReleaseRules } from './release-rules.ts';
 import { checkUnlessPassed } from './remember-check.ts';
 import { titleOf } from './render/chart-objects.ts';
 import { renderAll } from './render/render.ts';
+import { chooseShipped } from './shipped-folders.ts';
 
 export interface ApplicationOptions
   extends Pick<ApplicationContext, 'cache' | 'offline' | 'lock' | 'warn' | 'environment' | 'onStep'> {
@@ -39,6 +47,10 @@ export interface ApplicationOptions
   /** Identifies the code of the API. With it, objects that this code has accepted are not checked again. */
   readonly codeKey?: string;
   readonly previous?: PreviousVersion | undefined;
+  /** The directory of the signing keys, if the recipe's `keys` does not name it. */
+  readonly keyDirectory?: string | null | undefined;
+  /** Whether the recipe is only read for a comparison. Nobody can correct what a released version has shipped. */
+  readonly isReleased?: boolean;
 }
 
 export interface ResolvedApplication extends ParsedRecipe {
@@ -60,7 +72,9 @@ export async function resolveApplication(
   // Charts and checks follow this release.
   serveRelease(located.recipe.agent.api?.version ?? newestRelease);
   const composed = await composeRecipe(located, file, options);
-  const resolved = { ...composed.located, ...(await resolveRecipe(composed.located, file)) };
+  const chosen = chooseShipped(composed.located, file, options.warn);
+  const resolved = { ...chosen, ...(await resolveRecipe(chosen, file)) };
+  const secrets = readOwnerSecrets({ ...options, directory: path.dirname(file), recipe: resolved.recipe });
   const { certificates, registries, strict } = resolved.recipe;
   const faults: string[] = [];
   const fault = strict ? (text: string): void => void faults.push(text) : options.warn;
@@ -81,6 +95,7 @@ export async function resolveApplication(
   // Recipes without an edition have built with a wrong annotation, also with `strict`.
   const complete = applyDefaults(merged, { warn, fault: edition ? fault : warn }, edition);
   const manifests = withReleaseRules(complete, release, file);
+  if (!options.isReleased) await requireNoSecretsInRecipe(secrets, resolved, manifests, file);
   const aboutUndo = askForUndo(complete, located.written);
   if (aboutUndo !== null) warn(aboutUndo);
   const forms = manifests.flatMap(({ object, placeOf }) =>
@@ -107,7 +122,12 @@ export async function resolveApplication(
     (await (
       await import('./previous/compare-versions.ts')
     ).compareWithPrevious(manifests, options.previous, options));
-  const images = await provideImages(resolved, forms, options.architecture, context);
+  const images = await provideImages(
+    resolved,
+    forms,
+    { architecture: options.architecture, secrets },
+    context,
+  );
   requireNone(faults, file);
   const tagged = located.recipe.compose
     ? (await import('./compose/tag-own-images.ts')).tagOwnImages(resolved.recipe, images, manifests)
@@ -117,6 +137,21 @@ export async function resolveApplication(
     removals,
     pins: { ...rendered.pins, ...pinsOf(images) },
   };
+}
+
+/** The other fields become the configuration of machines, where the cluster's secret belongs. */
+async function requireNoSecretsInRecipe(
+  { all, keys }: OwnerSecrets,
+  { recipe, placeOf }: LocatedRecipe,
+  manifests: readonly ParsedManifest[],
+  file: string,
+): Promise<void> {
+  requireNoSecretsInObjects(all, manifests);
+  for (const [index, one] of recipe.files.entries())
+    await requireNoSecrets(all, { bytes: contentOf(one) }, `${placeOf('files', index)}: ${one.path}`);
+  // `provideImages` searches the results of the images, and the arguments of a build do not ship.
+  for (const [field, value] of Object.entries(recipe))
+    if (field !== 'images') requireNoSecretsInValue(keys, value, `${file}: ${field}`);
 }
 
 function requireNone(faults: readonly string[], file: string): void {
@@ -155,6 +190,7 @@ function withManifests({ recipe, written }: ParsedRecipe, found: readonly Parsed
     release: _release,
     secrets: _secrets,
     devices: _devices,
+    ship: _ship,
     ...rest
   } = written;
   const manifests = found.length === 0 ? [] : [{ content: formatList(found.map(({ object }) => object)) }];

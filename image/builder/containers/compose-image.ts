@@ -28,7 +28,12 @@ export async function composeImage(
   const { node, user, workingDirectory } = image;
   const defaults = node ? await addNodeProject(base, { ...image, node }, options) : base.settings;
   for (const folder of image.folders ?? [])
-    await placeFolder(root, folder.path, path.resolve(options.recipeDirectory, folder.source));
+    await placeFolder(
+      root,
+      folder.path,
+      path.resolve(options.recipeDirectory, folder.source),
+      folder.exclude,
+    );
   for (const file of image.files ?? [])
     placeFile(root, file.path, contentOf(file), Number.parseInt(file.mode, 8));
   // An account changes HOME and the default group, so the images of released recipes get none.

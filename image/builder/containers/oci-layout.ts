@@ -118,13 +118,13 @@ function addingTo(hash: Hash) {
   };
 }
 
-function decompressorOf(layer: Content): Duplex {
+export function decompressorOf(layer: Content): Duplex {
   const format = layerCompressionOf(layer);
   if (format === null) return new PassThrough();
   return format === 'gzip' ? createGunzip() : Duplex.from(unpackZstd);
 }
 
-function partOf({ path, find }: OciLayout, digest: string): Content {
+export function partOf({ path, find }: OciLayout, digest: string): Content {
   const content = find(digest);
   if (content === null) throw problem(path, `it lacks the part ${blobName(digest)}`);
   return content;

@@ -15,19 +15,37 @@ import {
   walk,
 } from '../../base/file-tree/file-tree.ts';
 import { sha256OfFile } from '../disk/write-disk.ts';
+import { isDependencyFolder, privateKindOf } from '../secrets/private-files.ts';
+import { type FolderFilter, filterOf, patternFor } from './node/ignore-patterns.ts';
 import { digestOf } from './write-image.ts';
 
-/** Decides about the entries of a folder, by their paths relative to it. */
-export interface FolderFilter {
-  /** Whether the entry is read at all. */
-  readonly visits: (name: string) => boolean;
-  /** Whether a visited entry is kept. A directory with kept entries always stays. */
-  readonly keeps: (name: string) => boolean;
+/** Adds the folder's content to the directory `target`, which keeps its other files. */
+export async function placeFolder(
+  root: DirectoryNode,
+  target: string,
+  folder: string,
+  exclude: readonly string[] = [],
+): Promise<void> {
+  placeTree(root, target, await readFolder(folder, folderFilter(folder, exclude)));
 }
 
-/** Adds the folder's content to the directory `target`, which keeps its other files. */
-export async function placeFolder(root: DirectoryNode, target: string, folder: string): Promise<void> {
-  placeTree(root, target, await readFolder(folder));
+/**
+ * Leaves out what the patterns match, and the private files, unless an exception in `exclude` names one.
+ * @param before patterns that `exclude` overrides
+ */
+export function folderFilter(
+  folder: string,
+  exclude: readonly string[],
+  before: readonly string[] = [],
+): FolderFilter {
+  const { keeps, visits } = filterOf([...before, ...exclude]);
+  const isOwn = (name: string): boolean =>
+    !`${path.basename(folder)}/${name}`.split('/').some(isDependencyFolder);
+  const isPrivate = (name: string): boolean =>
+    isOwn(name) &&
+    privateKindOf(path.join(folder, name)) !== null &&
+    !exclude.includes(`!${patternFor(name)}`);
+  return { keeps, visits: (name) => visits(name) && !isPrivate(name) };
 }
 
 export function placeTree(root: DirectoryNode, target: string, tree: DirectoryNode): void {
@@ -39,9 +57,9 @@ export function placeTree(root: DirectoryNode, target: string, tree: DirectoryNo
 }
 
 /** @throws BuildError if the folder cannot be read */
-export async function folderDigest(folder: string): Promise<string> {
+export async function folderDigest(folder: string, exclude: readonly string[] = []): Promise<string> {
   try {
-    return await treeDigest(await readFolder(folder), folder);
+    return await treeDigest(await readFolder(folder, folderFilter(folder, exclude)), folder);
   } catch (error) {
     throw new BuildError(
       'recipe',

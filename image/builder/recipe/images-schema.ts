@@ -41,6 +41,10 @@ const digestSchema = z.string().regex(/^sha256:[0-9a-f]{64}$/, 'must be sha256: 
 const folderSchema = z.strictObject({
   path: containerPath.describe('The absolute path in the container.'),
   source: z.string().min(1).describe('The folder, relative to the recipe.'),
+  exclude: z
+    .array(z.string().min(1))
+    .optional()
+    .describe('Further files to leave out, as patterns like those of `.dockerignore`.'),
   digest: digestSchema
     .optional()
     .describe(
@@ -50,10 +54,7 @@ const folderSchema = z.strictObject({
 
 const nodeSchema = z.strictObject({
   source: z.string().min(1).describe('The folder with package.json, relative to the recipe.'),
-  exclude: z
-    .array(z.string().min(1))
-    .optional()
-    .describe('Further files to leave out, as patterns like those of `.dockerignore`.'),
+  exclude: folderSchema.shape.exclude,
   digest: folderSchema.shape.digest,
 });
 
@@ -76,8 +77,18 @@ const buildSchema = z
     message: 'has both "dockerfile" and "dockerfileInline": remove one',
   });
 
+export const shipSchema = z
+  .array(z.string().min(1))
+  .default([])
+  .describe(
+    'Files and folders that may ship, although they have a private key, are outside of the project’s repository, or are left out by default, like `.env`. Relative to the recipe. Trivet’s own keys and the cluster’s secret never ship.',
+  );
+
 export type NodeSource = z.infer<typeof nodeSchema>;
-export type BuildSource = z.infer<typeof buildSchema>;
+export type BuildSource = z.infer<typeof buildSchema> & {
+  /** The absolute paths of a Compose project's secrets and env files. It is no field of a recipe. */
+  readonly privateFiles?: readonly string[];
+};
 
 /** The facts that resolving adds to an image. They are not fields of a recipe. */
 interface Resolved {

@@ -6,7 +6,7 @@ import { composeOptionsOf, type RecipeCompose } from './compose-schema.ts';
 type Written = Readonly<Record<string, unknown>>;
 
 /** Fields that contain a path or a list of paths. */
-const pathFields = ['certificates', 'keys', 'manifests', 'kustomize'];
+const pathFields = ['certificates', 'keys', 'manifests', 'kustomize', 'ship'];
 
 export function relocate(written: Written, from: string, to: string): Written {
   const move = (value: unknown): unknown => {

@@ -2,7 +2,9 @@
 import { createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { lstat, writeFile } from 'node:fs/promises';
 import { BuildError } from '../../base/build-error.ts';
-import { readPrivateKey, writePrivate } from '../../builder/signing/key-files.ts';
+import { keepOutOfGit } from '../../builder/secrets/keep-out-of-git.ts';
+import { ownKeyHeading } from '../../builder/secrets/private-files.ts';
+import { readPrivateKey } from '../../builder/signing/key-files.ts';
 
 export interface BatchKey {
   readonly file: string;
@@ -26,7 +28,9 @@ export async function provideBatchKey(file: string): Promise<BatchKey> {
   if (isThere) return { file, privateKey: await readPrivateKey(file, 'ed25519'), isNew: false };
   const { privateKey, publicKey } = generateKeyPairSync('ed25519');
   try {
-    await writePrivate(file, privateKey);
+    const text = ownKeyHeading + privateKey.export({ type: 'pkcs8', format: 'pem' });
+    await writeFile(file, text, { mode: 0o600, flag: 'wx' });
+    keepOutOfGit(file);
     await writeFile(publicFileOf(file), publicKey.export({ type: 'spki', format: 'pem' }));
   } catch (cause) {
     const reason =

@@ -17,6 +17,7 @@ import { issueVoucher } from '../../../runtime/cluster/vouchers/format/voucher.t
 import { readSettings } from '../../../runtime/config/machine/read-settings.ts';
 import { checkPartialConfig } from '../../../runtime/config/partial.ts';
 import { BuildError } from '../../base/build-error.ts';
+import { keepOutOfGit } from '../../builder/secrets/keep-out-of-git.ts';
 import { bundleText, type ClusterSection, csvText, jsonText, machineText, names } from './batch-files.ts';
 import type { BatchKey } from './key-file.ts';
 import { drawLabel } from './label.ts';
@@ -58,6 +59,7 @@ export async function writeWhole<Result>(
   const unfinished = `${path.resolve(directory)}.${process.pid}`;
   try {
     await mkdir(unfinished, { recursive: true, mode: 0o700 });
+    keepOutOfGit(unfinished);
     const result = await write(unfinished);
     await rename(unfinished, directory);
     return result;

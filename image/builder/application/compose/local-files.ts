@@ -1,9 +1,11 @@
 /** Reads the files and folders that a Compose project mounts. */
 import { lstatSync, readdirSync, readFileSync, realpathSync, type Stats, statSync } from 'node:fs';
 import path from 'node:path';
-import { isSecretRecipe, isTrivetFolder } from '../../containers/node/project-files.ts';
+import { isRecipe, isSecretFolder } from '../../secrets/private-files.ts';
+import { isInside, type Project } from '../../secrets/project.ts';
+import { surveyFolder } from '../../secrets/survey-folder.ts';
 import type { LocalFile } from './convert/shipped.ts';
-import { isInside, type LocalKind } from './convert/sources.ts';
+import type { LocalKind } from './convert/sources.ts';
 
 /** A ConfigMap has a key and an item for each file. */
 const maxFiles = 200;
@@ -30,27 +32,27 @@ function statOf(localPath: string): Stats | undefined {
   }
 }
 
-/**
- * Returns the paths in a folder that must not leave this computer: signing keys, recipes, files of variables,
- * links to the outside, and those in `named`.
- */
-export function findPrivate(folder: string, named: ReadonlySet<string>): readonly string[] {
+export interface PrivateContent {
+  /** What is left out: private files, links to the outside, and the paths in `named`. */
+  readonly hidden: readonly string[];
+  /** The other files that have private keys. */
+  readonly keys: readonly string[];
+}
+
+/** A file that is mounted by itself is wanted, unless it is Trivet's. */
+export function findPrivate(folder: string, named: ReadonlySet<string>, project: Project): PrivateContent {
   const top = realpathSync(folder);
-  if (!statSync(top).isDirectory()) return isSecretRecipe(top) ? [folder] : [];
-  if (isTrivetFolder(top)) return [folder];
-  const isOwn = (one: string) =>
-    named.has(one) || (/\.env$|^\.env\./.test(path.basename(one)) && kindOf(one) === 'file');
-  const search = (place: string): readonly string[] =>
-    readdirSync(place, { withFileTypes: true }).flatMap((entry) => {
-      const inner = path.join(place, entry.name);
-      if (entry.isSymbolicLink()) {
-        const target = statOf(inner) && realpathSync(inner);
-        return target === undefined || isInside(target, top) ? [] : [inner];
-      }
-      if (isOwn(inner) || isSecretRecipe(inner) || isTrivetFolder(inner)) return [inner];
-      return entry.isDirectory() && entry.name !== '.git' ? search(inner) : [];
-    });
-  return search(folder);
+  if (!statSync(top).isDirectory()) return { hidden: isRecipe(top) ? [folder] : [], keys: [] };
+  if (isSecretFolder(top)) return { hidden: [folder], keys: [] };
+  const skipped: string[] = [];
+  const { trivet, login, key, link } = surveyFolder(folder, (name) => {
+    const isNamed = named.has(path.join(folder, name));
+    if (isNamed) skipped.push(path.join(folder, name));
+    return !isNamed && path.basename(name) !== '.git';
+  });
+  const outward = link.filter((one) => statOf(one) && !isInside(realpathSync(one), top));
+  const unwanted = [...skipped, ...trivet, ...login].filter((one) => !project.named.includes(one));
+  return { hidden: [...unwanted, ...outward].sort(), keys: key };
 }
 
 /**

@@ -26,6 +26,7 @@ const tools = { name: 'compose-tools', debian: ['busybox-static'], command: ['/u
 
 export class RecipeImages implements ImageSupply {
   readonly toolsImage = localReference(tools.name);
+  readonly buildsImages = true;
   /** The manifests of an image should stay below 1 MB (docs/manifests.md). */
   readonly inlineBytes = 512 * 1024;
   /** The recipe's own images come first. */
@@ -67,6 +68,11 @@ export class RecipeImages implements ImageSupply {
       // The start script is the image's entrypoint, which a `command` would otherwise not replace.
       if (service.command?.length) return { entrypoint: [], ...service, image: reference };
     }
+    if (entry?.image.build)
+      entry.image = {
+        ...entry.image,
+        build: { ...entry.image.build, privateFiles: secretFiles(conversion) },
+      };
     const pull = entry?.image.pull;
     if (entry === null || pull === undefined) return { ...service, image: reference };
     const architecture = this.#architecture;
@@ -135,13 +141,18 @@ export class RecipeImages implements ImageSupply {
 }
 
 /** A writable folder may have a test database. */
-function privateFiles({ project }: Conversion): readonly string[] {
-  const written = Object.values(project.services)
+function privateFiles(conversion: Conversion): readonly string[] {
+  const written = Object.values(conversion.project.services)
     .flatMap(({ volumes = [] }) => volumes)
     .flatMap(({ type, source, read_only: isReadOnly }) =>
       type === 'bind' && source && !isReadOnly && kindOf(source) !== 'file' ? source : [],
     );
-  return [...written, ...Object.values(project.secrets).flatMap(({ file }) => file ?? [])];
+  return [...written, ...secretFiles(conversion)];
+}
+
+/** Services get these files as Secrets, so no image needs them. */
+function secretFiles({ project, loaded }: Conversion): readonly string[] {
+  return [...Object.values(project.secrets), ...loaded.envFiles].flatMap(({ file }) => file ?? []);
 }
 
 /** A Node project without a Dockerfile needs no container engine. */

@@ -5,6 +5,7 @@ import { messageOf } from '../../../../runtime/base/message-of.ts';
 import type { ParsedManifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
 import { BuildError } from '../../../base/build-error.ts';
 import { composeOptionsOf, type RecipeCompose } from '../../recipe/compose-schema.ts';
+import { Project } from '../../secrets/project.ts';
 import { missingNamespaces } from '../render/chart-objects.ts';
 import { fillersOf } from './convert/claims.ts';
 import { type ComposeSite, Conversion } from './convert/conversion.ts';
@@ -26,6 +27,8 @@ export interface ImageSupply {
     key: string,
     service: ComposeService,
   ) => Promise<ComposeService>;
+  /** Whether the key `build` of a service has an effect. */
+  readonly buildsImages: boolean;
   /** An image with a static BusyBox. */
   readonly toolsImage: string;
   /** Returns an image that has a file or folder. Null if there can be none. */
@@ -46,6 +49,10 @@ export interface ComposeRendering {
   readonly shell: Readonly<Record<string, string | undefined>>;
   /** Files and folders that must not be shipped as part of a folder, such as signing keys. */
   readonly privatePaths: readonly string[];
+  /** A fleet's directory is one project, also outside of a repository. */
+  readonly fleetDirectory?: string;
+  /** The field `ship`. */
+  readonly ship: readonly string[];
   readonly warn: (text: string) => void;
 }
 
@@ -71,14 +78,23 @@ export async function renderCompose(rendering: ComposeRendering): Promise<readon
       `${place}: these variables come from your shell: ${fromShell.join(', ')}. For the same result everywhere, set them under "variables".`,
     );
   const conversion = new Conversion(loaded, { ...rendering.site, namespace }, warn);
+  const roots = [rendering.fleetDirectory ?? [], files.map(path.dirname)].flat();
+  const allowed = new Project(rendering.directory, rendering.ship, roots);
   const services = Object.entries(loaded.project.services);
+  const refuseOutside = (at: KeyPath, localPath: string): void => {
+    const fault = allowed.findOutside(localPath);
+    if (fault !== null) conversion.refuse(at, `${fault}.`);
+  };
+  for (const [key, { build }] of services)
+    if (build && images.buildsImages) refuseOutside(['services', key, 'build'], build.context);
+  for (const { file, service } of loaded.envFiles) if (service) refuseOutside(['services', service], file);
   if (services.length === 0)
     conversion.refuse(['services'], 'no service would run. Add one, or name a profile under "profiles".');
   for (const [key, service] of services)
     conversion.replaceService(key, await images.ofService(conversion, key, service));
   const mounts = planMounts(conversion, { kindOf, home: shell.HOME ?? homedir() });
-  const privatePaths = [...rendering.privatePaths, ...(envFiles ?? [])];
-  const contents = readContents(conversion, [...mounts.values()].flat(), { ...rendering, privatePaths });
+  const privatePaths = [...rendering.privatePaths, ...loaded.envFiles.map(({ file }) => file)];
+  const contents = readContents(conversion, [...mounts.values()].flat(), { images, privatePaths, allowed });
   convertProject({
     conversion,
     mounts,
@@ -104,7 +120,7 @@ async function filesAt(localPath: string, place: string): Promise<readonly strin
 function readContents(
   conversion: Conversion,
   mounts: readonly Mount[],
-  { images, privatePaths }: ComposeRendering,
+  { images, privatePaths, allowed }: Pick<ComposeRendering, 'images' | 'privatePaths'> & { allowed: Project },
 ): ReadonlyMap<string, LocalContent> {
   const { project, loaded } = conversion;
   const defined = (section: 'secrets' | 'configs') =>
@@ -128,7 +144,14 @@ function readContents(
   const contents = new Map<string, LocalContent>();
   let leftBytes = images.inlineBytes;
   const read = (at: KeyPath, localPath: string): LocalContent => {
-    const hidden = findPrivate(localPath, excluded);
+    const outside = allowed.findOutside(localPath);
+    if (outside !== null) {
+      conversion.refuse(at, `${outside}.`);
+      return { files: [] };
+    }
+    const { hidden, keys } = findPrivate(localPath, excluded, allowed);
+    const aboutKeys = allowed.findKeys(keys, 'Mount only what the service needs');
+    if (aboutKeys !== null) conversion.refuse(at, `${aboutKeys}.`);
     if (hidden[0] === localPath)
       conversion.refuse(at, 'this has the keys or the secret of your site. Remove the mount.');
     const unexpected = hidden

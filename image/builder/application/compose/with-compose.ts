@@ -38,6 +38,7 @@ export async function withCompose(
     privatePaths: [path.basename(file), 'out', recipe.keys ?? []]
       .flat()
       .map((one) => path.resolve(directory, one)),
+    ship: recipe.ship,
     warn,
   });
   if (manifests.some(({ object }) => JSON.stringify(object).includes(images.toolsImage)))

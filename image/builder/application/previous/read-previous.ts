@@ -33,10 +33,11 @@ export async function readPrevious(name: string, options: ReadOptions): Promise<
 
 /** The archives and files of the earlier recipe may be gone, and its objects do not depend on them. */
 function render(located: LocatedRecipe, file: string, options: ReadOptions) {
-  const recipe = { ...located.recipe, images: [], files: [], strict: false };
+  const recipe = { ...located.recipe, images: [], files: [], strict: false, ship: ['/'] };
   return resolveApplication({ ...located, recipe }, file, {
     ...options,
     ...silent,
+    isReleased: true,
     lock: null,
     architecture: null,
   });

@@ -2,7 +2,7 @@
  * Turns the image that an engine has built into an archive with one layer. The engine's own archive is not
  * kept, because its history has the values of `args`, and the dates of the run.
  */
-import { mkdir, readdir, readFile, stat } from 'node:fs/promises';
+import { mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { blobName } from '../../../../runtime/base/image-archive/image-archive.ts';
 import { type Cache, cached, cacheKey } from '../../../base/cache/cache.ts';
@@ -13,26 +13,43 @@ import { archiveDigest } from '../archive-digest.ts';
 import { readArchiveImage } from '../archive-image.ts';
 import { placeFile } from '../debian-image.ts';
 import { imageFiles, writeImage } from '../write-image.ts';
+import { type PrivateContext, removeLogins } from './private-context.ts';
 import { type EngineJob, runEngine } from './run-engine.ts';
 
-/** Returns the archive's path in the cache, and its digest. The engine runs each time, with its own cache. */
+const removedFile = 'removed.json';
+
+export interface BuiltArchive {
+  /** A path in the cache. */
+  readonly archive: string;
+  readonly digest: string;
+  /** The logins of the context whose copies were removed from the image. */
+  readonly removed: readonly string[];
+}
+
+/** The engine runs each time, with its own cache. */
 export async function buildArchive(
-  job: Omit<EngineJob, 'workDirectory'>,
+  job: Omit<EngineJob, 'workDirectory' | 'hidden'>,
+  context: PrivateContext,
   cache: Cache,
-): Promise<{ readonly archive: string; readonly digest: string }> {
+): Promise<BuiltArchive> {
   await using work = await temporaryDirectory(cache, 'building');
   const { name, architecture } = job;
-  const file = await runEngine({ ...job, workDirectory: work.directory });
-  const key = cacheKey([name, await archiveDigest(file)]);
+  const file = await runEngine({ ...job, hidden: context.hidden, workDirectory: work.directory });
+  const key = cacheKey([name, await archiveDigest(file), context.logins]);
   const directory = await cached(cache, 'built-images', key, async (result) => {
     const output = path.join(work.directory, 'merged');
     await mkdir(output);
     const content = await readArchiveImage({ file, architecture, workDirectory: work.directory });
+    await writeFile(
+      path.join(result, removedFile),
+      JSON.stringify(await removeLogins(content.root, context)),
+    );
     await writeImage(content, { reference: name, architecture, sourceDateEpoch: 0, output });
     await packLayout(output, path.join(result, name));
   });
-  const archive = path.join(directory, (await readdir(directory))[0]!);
-  return { archive, digest: await archiveDigest(archive) };
+  const archive = path.join(directory, (await readdir(directory)).find((one) => one !== removedFile)!);
+  const removed = JSON.parse(await readFile(path.join(directory, removedFile), 'utf8'));
+  return { archive, digest: await archiveDigest(archive), removed };
 }
 
 /**

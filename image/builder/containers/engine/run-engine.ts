@@ -1,6 +1,6 @@
 /** Builds a Dockerfile with the user's Docker, Podman or Buildah, and saves the image as an archive. */
 import { existsSync, statSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Architecture } from '../../../base/architecture.ts';
 import { BuildError } from '../../../base/build-error.ts';
@@ -17,6 +17,8 @@ export interface EngineJob {
   /** The user's environment, which tells the engine its daemon, proxy and logins. */
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly workDirectory: string;
+  /** Lines that are added to the context's `.dockerignore`. */
+  readonly hidden: readonly string[];
 }
 
 type Environment = Readonly<Record<string, string>>;
@@ -76,8 +78,6 @@ export function findMissingEngine(environment: EngineJob['environment']): string
  */
 export async function runEngine(job: EngineJob): Promise<string> {
   const { name, build, architecture, workDirectory } = job;
-  const dockerfile = findDockerfile(build) ?? path.join(workDirectory, 'Dockerfile');
-  if (build.dockerfileInline !== undefined) await writeFile(dockerfile, build.dockerfileInline);
   const env = Object.fromEntries(
     Object.entries(job.environment).filter(([, value]) => value !== undefined),
   ) as Environment;
@@ -88,7 +88,7 @@ export async function runEngine(job: EngineJob): Promise<string> {
   const archive = path.join(workDirectory, 'built.tar');
   const { words, variables } = passArguments(build.args ?? {}, env);
   const target = build.target === undefined ? [] : [`--target=${build.target}`];
-  const usual = [`--platform=${platform}`, `--tag=${tag}`, `--file=${dockerfile}`];
+  const usual = [`--platform=${platform}`, `--tag=${tag}`, ...(await provideFiles(job, program))];
   try {
     await run(program, ['build', ...options, ...usual, ...target, ...words, build.context], {
       env: { ...env, ...variables },
@@ -98,7 +98,7 @@ export async function runEngine(job: EngineJob): Promise<string> {
     const output = hideValues(outputOf(error), build.args ?? {});
     const advice = /exec format error/i.test(output)
       ? `Its RUN steps need an emulator for ${platform}: install qemu-user-static with binfmt support.`
-      : 'Correct the cause above.';
+      : `Correct the cause above.${job.hidden.length > 0 ? ` The engine did not get ${job.hidden.join(', ')}.` : ''}`;
     // The error has no cause, because the cause has the values of `args`.
     throw new BuildError(
       'command-failed',
@@ -106,6 +106,34 @@ export async function runEngine(job: EngineJob): Promise<string> {
     );
   }
   return archive;
+}
+
+/** The files that can list what the engine leaves out. The first one that exists counts. */
+export function ignoreFilesOf(context: string, dockerfile: string | null): readonly string[] {
+  return [dockerfile ?? [], `${context}${path.sep}`]
+    .flat()
+    .flatMap((start) => [`${start}.containerignore`, `${start}.dockerignore`]);
+}
+
+/**
+ * Returns the options that name the Dockerfile and the ignore file. Docker has no option for the latter, but
+ * reads the one beside the Dockerfile. So both are copied, and the user's folder stays unchanged.
+ */
+async function provideFiles({ build, hidden, workDirectory }: EngineJob, program: string): Promise<string[]> {
+  const dockerfile = findDockerfile(build);
+  if (dockerfile !== null && hidden.length === 0) return [`--file=${dockerfile}`];
+  const copy = path.join(workDirectory, 'Dockerfile');
+  await writeFile(copy, build.dockerfileInline ?? (await readFile(dockerfile!)));
+  if (hidden.length === 0) return [`--file=${copy}`];
+  const own = ignoreFilesOf(build.context, dockerfile).find(
+    (file) => existsSync(file) && (program !== 'docker' || file.endsWith('.dockerignore')),
+  );
+  const ignoreFile = `${copy}.dockerignore`;
+  await writeFile(
+    ignoreFile,
+    [own === undefined ? '' : await readFile(own, 'utf8'), ...hidden, ''].join('\n'),
+  );
+  return [`--file=${copy}`, ...(program === 'docker' ? [] : [`--ignorefile=${ignoreFile}`])];
 }
 
 /**

@@ -1,6 +1,13 @@
 /** Matches paths against patterns in the format of `.dockerignore`. Pure. */
 import path from 'node:path';
-import type { FolderFilter } from '../read-folder.ts';
+
+/** Decides about the entries of a folder, by their paths relative to it. */
+export interface FolderFilter {
+  /** Whether the entry is read at all. */
+  readonly visits: (name: string) => boolean;
+  /** Whether a visited entry is kept. A directory with kept entries always stays. */
+  readonly keeps: (name: string) => boolean;
+}
 
 interface Rule {
   readonly isException: boolean;

@@ -14,6 +14,9 @@ import {
 } from '../../../../runtime/components/fleet/format/images.ts';
 import { type Blob, blobOf, distinct, totalBytes } from '../../../../runtime/components/images/manifest.ts';
 import { BuildError } from '../../../base/build-error.ts';
+import { openCache } from '../../../base/cache/cache.ts';
+import { readOwnerSecrets } from '../../../builder/secrets/owner-secrets.ts';
+import { requireNoSecretsInPart } from '../../../builder/secrets/search-layers.ts';
 import { lockFleet } from '../change-fleet.ts';
 import { type FleetAccess, requireRight } from '../order-files.ts';
 import { bucketsOf, findPart, forEachAtOnce } from './bucket-parts.ts';
@@ -37,6 +40,10 @@ export async function addImages(access: FleetAccess, source: string, options: Ad
   await using stack = new AsyncDisposableStack();
   const images = await readSource(source, options, stack);
   for (const image of images) othersThan(directory, image);
+  const [{ all }, cache] = [readOwnerSecrets({ directory, environment: process.env }), openCache()];
+  for (const { name, variants, contentOf } of images)
+    for (const blob of distinct(variants.flatMap(({ blobs }) => blobs)))
+      await requireNoSecretsInPart(all, await contentOf(blob), { name, cache });
   const upload = { ...options, bucket, uploadedBytes: 0 };
   const added: ListedImage[] = [];
   for (const image of images) {

@@ -7,6 +7,8 @@ import { owner, type Signer } from '../../../../runtime/components/fleet/format/
 import { type Person, personSchema, type Trust } from '../../../../runtime/components/fleet/format/trust.ts';
 import { publicKeyOf } from '../../../../runtime/machine/updates/source/signed-document.ts';
 import { BuildError } from '../../../base/build-error.ts';
+import { keepOutOfGit } from '../../../builder/secrets/keep-out-of-git.ts';
+import { readText } from '../../../builder/secrets/private-files.ts';
 import { keyFiles, readerOf, readKey, readKeys, replaceKey } from './key-files.ts';
 
 export interface OwnKey {
@@ -42,8 +44,10 @@ function explainMissingKey(directory: string): string {
 /** Makes `personal.key` unless it exists. Returns its public halves and a checksum, as one word. */
 export function makePersonalKey(directory: string): string {
   const file = path.join(directory, keyFiles.personalKey);
-  if (!existsSync(file))
+  if (!existsSync(file)) {
     replaceKey(directory, keyFiles.personalKey, generateKeyPairSync('ed25519').privateKey);
+    if (!readText(path.join(directory, '.gitignore'))?.includes('*.key')) keepOutOfGit(file);
+  }
   const key = readKey(file);
   return formatPublicKey({ signingKey: publicKeyOf(key), readerKey: readerOf(key).publicKey });
 }

@@ -8,11 +8,13 @@ export interface FleetCompose {
   readonly compose: RecipeCompose;
   readonly place: string;
   readonly directory: string;
+  readonly ship: readonly string[];
 }
 
 const images: ImageSupply = {
   // This variant is linked statically.
   toolsImage: 'docker.io/library/busybox:1.37.0-musl',
+  buildsImages: false,
   inlineBytes: 700 * 1024,
   ofContent: () => null,
   ofService: async (conversion, key, service) => {
@@ -40,8 +42,9 @@ const images: ImageSupply = {
 export function renderForFleet(
   named: FleetCompose,
   site: Omit<ComposeSite, 'namespace'>,
-  warn: (text: string) => void,
+  { warn, directory }: { readonly warn: (text: string) => void; readonly directory: string },
 ): Promise<readonly ParsedManifest[]> {
   // Colleagues and CI jobs must publish the same objects, so the shell has no say.
-  return renderCompose({ ...named, name: 'fleet', site, images, shell: {}, privatePaths: [], warn });
+  const fixed = { name: 'fleet', images, shell: {}, privatePaths: [], fleetDirectory: directory };
+  return renderCompose({ ...named, ...fixed, site, warn });
 }

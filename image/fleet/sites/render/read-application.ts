@@ -7,6 +7,7 @@ import { listAt, objectAt } from '../../../../runtime/kubernetes/api/objects/rea
 import { BuildError } from '../../../base/build-error.ts';
 import { chartsSchema, kustomizeSchema, sourceOf } from '../../../builder/recipe/charts-schema.ts';
 import { composeSchema } from '../../../builder/recipe/compose-schema.ts';
+import { shipSchema } from '../../../builder/recipe/images-schema.ts';
 import type { OpenDataKey } from '../sops/age-keys.ts';
 import { type FleetFile, readFleetFile, valuesIn } from './read-file.ts';
 import { isMap, mergeValues, type Scope, substitute, type Values } from './substitute.ts';
@@ -16,6 +17,7 @@ const schema = z.strictObject({
   charts: chartsSchema,
   kustomize: kustomizeSchema,
   secrets: recipeSecretsSchema.default([]),
+  ship: shipSchema,
 });
 
 export interface Application {
@@ -48,7 +50,7 @@ export function applicationFor({ file, fields }: Application, scope: Scope) {
   const { data, error } = schema.safeParse(substitute(fields, scope, placeOf));
   if (error) {
     const { path: field, message } = error.issues[0]!;
-    const advice = field.length === 0 ? ' The fields are compose, charts, kustomize and secrets.' : '';
+    const advice = field.length === 0 ? ' The fields are compose, charts, kustomize, secrets and ship.' : '';
     throw new BuildError(
       'recipe',
       `${[placeOf(field), field.join('.') || [], message].flat().join(': ')}.${advice}`,
@@ -60,6 +62,7 @@ export function applicationFor({ file, fields }: Application, scope: Scope) {
       place: `${file.name}: compose`,
       directory: absolute('.'),
       compose: data.compose,
+      ship: data.ship,
     },
     charts: data.charts.map((chart, index) => ({
       place: `${file.name}: charts[${index}]`,

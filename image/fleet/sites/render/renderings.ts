@@ -92,7 +92,7 @@ export class Renderings implements Disposable {
 
   ofCompose(named: FleetCompose, site: Parameters<typeof renderForFleet>[1]): Promise<Rendering> {
     return this.#once(keyOf([named, site]), async () =>
-      (await import('./fleet-compose.ts')).renderForFleet(named, site, this.#context.warn),
+      (await import('./fleet-compose.ts')).renderForFleet(named, site, this.#context),
     );
   }
 

@@ -26,6 +26,11 @@ import { checkApplication } from '../../../builder/application/consistency/check
 import type { DryApi } from '../../../builder/application/dry-api.ts';
 import { withRecipeSecrets } from '../../../builder/application/recipe-secrets.ts';
 import { missingNamespaces } from '../../../builder/application/render/chart-objects.ts';
+import { type OwnerSecrets, readOwnerSecrets } from '../../../builder/secrets/owner-secrets.ts';
+import {
+  requireNoSecretsInObjects,
+  requireNoSecretsInValue,
+} from '../../../builder/secrets/require-no-secrets.ts';
 import type { Fleet, SiteEntry } from '../fleet-directory.ts';
 import { openImageChoice } from '../images/image-list.ts';
 import { type Content, foldersOf, mergeSettings, planConfiguration } from '../plan-configuration.ts';
@@ -62,6 +67,7 @@ export class SiteRenderer implements Disposable {
   readonly #folders: ReadonlyMap<string, Folder>;
   readonly #context: RenderContext;
   readonly #renderings: Renderings;
+  readonly #secrets: OwnerSecrets;
   readonly #imagesFor: ReturnType<typeof openImageChoice>;
   /** The served release of Kubernetes is global, so sites take turns. */
   readonly #inTurn = oneAtATime();
@@ -75,6 +81,7 @@ export class SiteRenderer implements Disposable {
     this.#fleet = fleet;
     this.#folders = folders;
     this.#context = context;
+    this.#secrets = readOwnerSecrets(context);
     this.#imagesFor = openImageChoice(context.directory);
     this.#renderings = new Renderings(context);
   }
@@ -177,6 +184,8 @@ export class SiteRenderer implements Disposable {
     );
     const isFresh = (key: string): boolean => !this.#checked.has(key) && Boolean(this.#checked.add(key));
     const fresh = new Set(objects.filter((_, index) => isFresh(keys[index]!)));
+    requireNoSecretsInObjects(this.#secrets.all, fresh);
+    requireNoSecretsInValue(this.#secrets.all, facts.settings, 'its settings.yaml');
     // Known objects can lack something in another combination.
     const addons = Object.entries(facts.settings).filter(([name]) => name.startsWith('addons.'));
     if (!isFresh(hash('sha256', JSON.stringify([keys, addons, facts.hasEdition]), 'base64'))) return;

@@ -1,5 +1,6 @@
 /** Decides what each mount of a project becomes: a claim, shipped files, or a plain volume. Pure. */
 import path from 'node:path';
+import { isInside } from '../../../secrets/project.ts';
 import type { ComposeMount, KeyPath } from '../load/model.ts';
 import type { Conversion } from './conversion.ts';
 import { type VolumeExtension, volumeExtensions } from './extensions.ts';
@@ -72,11 +73,6 @@ export function planMounts(conversion: Conversion, view: LocalView): ReadonlyMap
   for (const key of Object.keys(services)) mountsOf(key);
   planner.reportUnusedSettings();
   return mounts;
-}
-
-export function isInside(inner: string, outer: string): boolean {
-  const relative = path.relative(outer, inner);
-  return relative.split(path.sep)[0] !== '..' && !path.isAbsolute(relative);
 }
 
 class MountPlanner {

@@ -1,5 +1,6 @@
 /** The state that the steps of the loader share. */
 import type { Count } from './limits.ts';
+import type { EnvFile } from './model.ts';
 import type { Origin } from './tree.ts';
 
 /** Returns a variable's value; undefined if the variable is not set. */
@@ -16,4 +17,5 @@ export interface Context {
   readonly warn: (origin: Origin, problem: string) => void;
   /** The texts of the files that have been read, by absolute path. */
   readonly texts: Map<string, string>;
+  readonly envFiles: EnvFile[];
 }

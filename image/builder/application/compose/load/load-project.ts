@@ -71,6 +71,7 @@ export async function loadProject(options: LoadOptions): Promise<LoadedProject> 
     directory: context.directory,
     placeOf: (keys) => placeOf(tree, keys),
     shellVariables: [...shellVariables].sort(),
+    envFiles: context.envFiles,
   };
 }
 
@@ -106,6 +107,7 @@ async function openContext(
     directory: root,
     count: startCounting(),
     texts: new Map(),
+    envFiles: [],
     lookUp(name) {
       if (!variables.has(name) && shell.get(name) !== undefined) shellVariables.add(name);
       return variables.get(name) ?? shell.get(name);
@@ -118,6 +120,7 @@ async function openContext(
   };
   const files = options.envFiles?.map((file) => ({ file })) ?? (await findDotEnv(root));
   const values = await readEnvFiles(files, context);
+  context.envFiles.push(...files);
   return { ...context, lookUp: (name) => context.lookUp(name) ?? values.get(name)?.value };
 }
 
@@ -148,7 +151,7 @@ async function selectServices(project: Node, chosen: readonly string[], context:
   for (const [name, service] of all) {
     const own = itemsOf(nodeAt(service, 'profiles'));
     if (own.length === 0 || profiles.has('*') || own.some((profile) => profiles.has(textAt(profile))))
-      active.set(name, await addEnvFiles(completeService(service), context));
+      active.set(name, await addEnvFiles(name, completeService(service), context));
   }
   if (active.size === 0) context.warn(section.origin, 'no service is active: choose one of their profiles');
   checkServices(active, all);

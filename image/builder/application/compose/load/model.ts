@@ -15,6 +15,14 @@ export interface LoadedProject {
   readonly placeOf: (path: KeyPath) => string;
   /** The variables whose values came from the shell. */
   readonly shellVariables: readonly string[];
+  readonly envFiles: readonly EnvFile[];
+}
+
+export interface EnvFile {
+  /** An absolute path. */
+  readonly file: string;
+  /** The service that names it in `env_file`. Absent for the project's own files, such as `.env`. */
+  readonly service?: string;
 }
 
 type Extensible<Known> = Known & { readonly [other: string]: unknown };

@@ -3,11 +3,12 @@ import type { Context } from '../context.ts';
 import { isPresent, readEnvFiles } from '../read/read-files.ts';
 import { entriesOf, itemsOf, mapNode, type Node, nodeAt, textAt, valueAt, withEntries } from '../tree.ts';
 
-export async function addEnvFiles(service: Node, context: Context): Promise<Node> {
+export async function addEnvFiles(key: string, service: Node, context: Context): Promise<Node> {
   const envFiles = [];
   for (const item of itemsOf(nodeAt(service, 'env_file'))) {
     const file = textAt(item, 'path')!;
     if (valueAt(item, 'required') === false && !(await isPresent(file))) continue;
+    context.envFiles.push({ file, service: key });
     envFiles.push({ file, origin: nodeAt(item, 'path')!.origin, isRaw: textAt(item, 'format') === 'raw' });
   }
   const lookUp = (name: string) => context.lookUp(name) ?? textAt(service, 'environment', name);
@@ -15,8 +16,8 @@ export async function addEnvFiles(service: Node, context: Context): Promise<Node
     file: textAt(item)!,
     origin: item.origin,
   }));
-  const below = (key: string, values: ReadonlyMap<string, Node>): Node | undefined => {
-    const own = nodeAt(service, key);
+  const below = (field: string, values: ReadonlyMap<string, Node>): Node | undefined => {
+    const own = nodeAt(service, field);
     return values.size === 0 ? own : mapNode([...values, ...entriesOf(own)], (own ?? service).origin);
   };
   return withEntries(service, {

@@ -1,0 +1,38 @@
+/** Lists what a folder of the user has besides the application, before the folder is shipped. */
+import { type Dirent, readdirSync } from 'node:fs';
+import path from 'node:path';
+import { findKeyTexts } from './patterns.ts';
+import { isDependencyFolder, type PrivateKind, privateKindOf, readText } from './private-files.ts';
+
+/** Absolute paths. `key`: any other file with a private key. */
+export type Survey = Readonly<Record<PrivateKind | 'key' | 'link', readonly string[]>>;
+
+/** @param visits gets a path relative to the folder, and says whether it is shipped at all */
+export function surveyFolder(folder: string, visits: (name: string) => boolean = () => true): Survey {
+  const found = { trivet: [], login: [], key: [], link: [] } as Record<keyof Survey, string[]>;
+  const search = (above: string): void => {
+    for (const entry of entriesOf(path.join(folder, above))) {
+      const [name, file] = [above + entry.name, path.join(folder, above, entry.name)];
+      if (!visits(name)) continue;
+      const kind = entry.isSymbolicLink() ? 'link' : privateKindOf(file);
+      if (kind !== null) found[kind].push(file);
+      else if (!entry.isDirectory()) found.key.push(...(keysIn(file).length > 0 ? [file] : []));
+      else if (!isDependencyFolder(entry.name)) search(`${name}/`);
+    }
+  };
+  if (!isDependencyFolder(path.basename(folder))) search('');
+  return found;
+}
+
+export function keysIn(file: string): readonly string[] {
+  return findKeyTexts(readText(file) ?? '');
+}
+
+/** The code that ships a folder reports why it cannot be read. */
+export function entriesOf(folder: string): readonly Dirent[] {
+  try {
+    return readdirSync(folder, { withFileTypes: true }).sort((a, b) => (a.name < b.name ? -1 : 1));
+  } catch {
+    return [];
+  }
+}
