@@ -119,7 +119,7 @@ export class Core implements AdminTarget {
     this.#refusals = new RefusalLog(log);
     this.#externalStore = opened.externalStore;
     this.#send = opened.send;
-    this.upkeep = openUpkeep(this.#node);
+    this.upkeep = openUpkeep(this.#node, () => this.#operators.team);
   }
 
   get identity(): Identity {

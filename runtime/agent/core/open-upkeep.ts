@@ -1,6 +1,7 @@
 /** Connects `member/upkeep.ts` to the state of this node. */
 
 import { setTimeout } from '../../base/host/time.ts';
+import type { Team } from '../../config/team.ts';
 import { deriveSecretKeys } from '../../peers/secret.ts';
 import { Upkeep } from '../member/upkeep.ts';
 import type { CoreState } from './core-state.ts';
@@ -8,7 +9,7 @@ import type { CoreState } from './core-state.ts';
 /** The agent waits this long before it stops, so that its last answer can still be sent. */
 const restartMilliseconds = 300;
 
-export function openUpkeep(node: CoreState): Upkeep {
+export function openUpkeep(node: CoreState, team: () => Team): Upkeep {
   const { config, fail } = node;
   return new Upkeep({
     clusterName: config.cluster.name,
@@ -16,6 +17,7 @@ export function openUpkeep(node: CoreState): Upkeep {
     expectedNodes: config.cluster.expect,
     self: node.identity,
     member: () => node.member,
+    team,
     secretKeys: (clusterName) => {
       const { secret } = config.cluster;
       if (secret !== undefined) return deriveSecretKeys(clusterName, secret);

@@ -25,6 +25,10 @@ export class OperatorAccess {
     });
   }
 
+  get team(): Team {
+    return this.#team;
+  }
+
   /** Applies the cluster's settings, also to open connections. */
   update(team: Team, clusterAddress: string | undefined): void {
     this.#clusterAddress = clusterAddress;

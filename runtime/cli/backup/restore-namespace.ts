@@ -64,7 +64,8 @@ export async function restoreNamespace(
 }
 
 /** The node reads the objects, because only the site can open its Secrets. */
-async function uploadState(client: AdminClient, { header, read, archive }: OpenBackup, input: Input) {
+async function uploadState(client: AdminClient, backup: OpenBackup, input: Input) {
+  const { header, read, archive, operatorKeys } = backup;
   const { sizeBytes, digest, clusterName, apiKeys, madeAt } = header;
   const onProgress = percentOf(input, 'datastore', sizeBytes);
   const { root } = await client.request('restore.openUpload', { sizeBytes });
@@ -80,5 +81,13 @@ async function uploadState(client: AdminClient, { header, read, archive }: OpenB
     offset += piece.length;
     onProgress(offset);
   }
-  return { stateRoot: root, digest, clusterName, apiKeys, madeAt, manifest: archive?.manifest ?? null };
+  return {
+    stateRoot: root,
+    digest,
+    clusterName,
+    apiKeys,
+    operatorKeys,
+    madeAt,
+    manifest: archive?.manifest ?? null,
+  };
 }

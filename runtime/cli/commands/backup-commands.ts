@@ -3,7 +3,7 @@
 import type { Command, Option } from '../words/command.ts';
 import { onlyFor } from '../words/operations.ts';
 import { withRule } from '../words/option-rules.ts';
-import { agentOf, machineOf, nodeOptions, nodeOptionsUnless } from './reach-node.ts';
+import { agentOf, machineOf, nodeOptions } from './reach-node.ts';
 
 const json = ['--json', 'Print JSON'] as const;
 const repositoryOptions: readonly Option[] = [
@@ -24,13 +24,23 @@ export const backupCommands: readonly Command[] = [
     group: 'data',
     takes: '<file>',
     summary: 'Write one backup to FILE, with the datastore, the volumes and the loaded images',
-    details: 'Pods with volumes are frozen for a moment. Without a quorum, only the datastore is saved.',
+    details:
+      'FILE is encrypted to the keys of the site’s operators. Pods with volumes are frozen for a moment. Without a quorum, only the datastore is saved.',
     options: [
       ['--force', 'Replace FILE if it exists'],
-      withRule(['--encrypt-to <recipient>', 'Encrypt FILE with age for this key (age1…); may be repeated'], {
-        excludes: ['--passphrase-file'],
-      }),
-      ['--passphrase-file <file>', 'Encrypt FILE with age and this passphrase'],
+      withRule(
+        ['--encrypt-to <recipient>', 'Encrypt FILE for this key of age (age1…) instead; may be repeated'],
+        {
+          excludes: ['--passphrase-file'],
+        },
+      ),
+      ['--passphrase-file <file>', 'Encrypt FILE with this passphrase instead'],
+      withRule(
+        ['--unencrypted', 'Let everybody who gets FILE read its volumes and objects, except Secrets'],
+        {
+          excludes: ['--encrypt-to', '--passphrase-file'],
+        },
+      ),
       withRule(['--strict', 'Fail, and write nothing, if a volume cannot be saved'], {
         ignoredWith: ['--without-volumes'],
       }),
@@ -73,7 +83,7 @@ export const backupCommands: readonly Command[] = [
       withRule(['--confirm <name>', "The cluster's name (cluster.name), to confirm"], {
         ignoredWith: ['--check'],
       }),
-      withRule(['--check', 'Only check FILE and show its description; needs no agent'], {
+      withRule(['--check', 'Only check FILE and show its description'], {
         excludes: ['--from', '--claim', '--namespace'],
       }),
       withRule(['--dry-run', 'Show the plan, and change nothing'], { excludes: ['--check'] }),
@@ -100,10 +110,10 @@ export const backupCommands: readonly Command[] = [
       }),
       withRule(['--to-class <name>', 'Restore the PVC into this StorageClass'], { needs: ['--claim'] }),
       withRule(['--to-node <name>', 'Restore the PVC on this node'], { needs: ['--claim'] }),
-      withRule(['--identity <file>', 'Open an encrypted FILE with this key of age-keygen'], {
+      withRule(['--identity <file>', 'Open FILE with this operator.key, or this key of age-keygen'], {
         needs: ['FILE'],
       }),
-      withRule(['--passphrase-file <file>', 'Open an encrypted FILE with this passphrase'], {
+      withRule(['--passphrase-file <file>', 'Open FILE with this passphrase, or this enrolment secret'], {
         needs: ['FILE'],
       }),
       withRule(['--backup <id>', 'The backup in the repository (default: the newest)'], {
@@ -117,7 +127,7 @@ export const backupCommands: readonly Command[] = [
       withRule(
         [
           '--without-secrets',
-          'Restore without the Secrets, if the backup’s cluster had a different enrolment secret',
+          'Restore without the Secrets, if neither your key nor the enrolment secret opens them',
         ],
         { excludes: ['--claim', '--from'], ignoredWith: ['--check'] },
       ),
@@ -126,7 +136,7 @@ export const backupCommands: readonly Command[] = [
         ignoredWith: ['--check'],
       }),
       json,
-      ...nodeOptionsUnless(['--check']),
+      ...nodeOptions,
     ],
     examples: [
       'trivet restore monday.backup --check',
@@ -137,7 +147,7 @@ export const backupCommands: readonly Command[] = [
     ],
     place: 'node',
     run: async (input) => {
-      const agent =
+      const agent = () =>
         (input.text('claim') ?? input.text('namespace')) === undefined ? machineOf(input) : agentOf(input);
       return (await import('../backup.ts')).restoreCommand(agent, input);
     },

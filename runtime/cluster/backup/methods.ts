@@ -1,5 +1,5 @@
 /** The administration methods for backups with volumes. */
-import type { BackupHeader } from './backup-file.ts';
+import type { BackupHeader, OpenBackup } from './backup-file.ts';
 import type { Manifest, SavedVolume, SourceFacts } from './manifest.ts';
 import type { FileAnswer, FileRequest, Repository, StoredBackup } from './repository.ts';
 import type { PlanItem } from './restore-plan.ts';
@@ -32,12 +32,20 @@ export type NamespaceSource =
   | { repository: Repository | 'addon'; id: string }
   | {
       file: Pick<BackupHeader, 'digest' | 'clusterName' | 'apiKeys' | 'madeAt'> & {
+        operatorKeys?: OpenBackup['operatorKeys'];
         stateRoot: string;
         volumesRoot?: string;
         manifest: Manifest | null;
       };
     };
 type Progress = { text: string };
+
+/** Who opens a backup file by default. Nodes of version 0.5.0 do not say. */
+export interface FileRecipients {
+  readonly operators: readonly { readonly name: string; readonly key: string }[];
+  /** From the enrolment secret. Only a site without a permanent operator has it. */
+  readonly siteKey: string | null;
+}
 
 declare module '../../admin/methods.ts' {
   interface AdminMethods {
@@ -48,7 +56,7 @@ declare module '../../admin/methods.ts' {
        * `claims` counts the claims and loaded images. It is missing without a quorum, and before version
        * 0.3.0.
        */
-      result: { id: number; header: BackupHeader; claims?: number };
+      result: { id: number; header: BackupHeader; claims?: number; recipients?: FileRecipients };
     };
     'backup.volumes': { params: Empty; result: Manifest; event: BackupEvent };
     'backup.answer': { params: { id: string; answer: FileAnswer }; result: Empty };
@@ -107,6 +115,8 @@ declare module '../../admin/methods.ts' {
       params: { apiKeys: string | null; from: string; password: string };
       result: { sealed: string | null };
     };
+    /** Returns the `siteKey` of the cluster with this name, or null without its enrolment secret. */
+    'restore.siteKey': { params: { from: string }; result: { siteKey: string | null } };
     'volumes.move': {
       params: Destination & { claim: string };
       result: { notes: readonly string[] };

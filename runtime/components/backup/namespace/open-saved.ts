@@ -35,6 +35,7 @@ export const fileSchema = z.object({
   digest: z.string().regex(/^[0-9a-f]{64}$/),
   clusterName: z.string().max(256),
   apiKeys: z.base64().nullable(),
+  operatorKeys: z.object({ apiKeys: z.base64(), password: z.string() }).optional(),
   madeAt: z.string(),
   manifest: manifestSchema.nullable(),
 });
@@ -66,8 +67,9 @@ export async function openSavedFile(
 /** Only the core thread has the keys of the enrolment secret. */
 async function openKeys(
   { config }: BackupContext,
-  { apiKeys, clusterName: from }: z.infer<typeof fileSchema>,
+  { apiKeys, clusterName: from, operatorKeys }: z.infer<typeof fileSchema>,
 ): Promise<ApiKeys | null> {
+  if (operatorKeys) return openFromBackup(operatorKeys.apiKeys, operatorKeys.password);
   const password = randomUUID();
   const caller = { socket: config().admin.socket, operator: 'the restore of a namespace' };
   const { sealed } = await asOperator(caller, (agent) =>
