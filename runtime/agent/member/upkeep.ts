@@ -17,9 +17,10 @@ import { manifestSchema } from '../../cluster/backup/manifest.ts';
 import { repositorySchema } from '../../cluster/backup/repository.ts';
 import { editionToKeep, settingsToRestore } from '../../cluster/edition-record.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
-import { openFromBackup, sealForBackup } from '../../cluster/keys/backup-keys.ts';
+import { openFromBackup, sealForBackup, siteKeyOf } from '../../cluster/keys/backup-keys.ts';
 import { readPredecessors, readRoster } from '../../cluster/members/roster.ts';
 import { loadedPrefix } from '../../components/images/store/record.ts';
+import type { Team } from '../../config/team.ts';
 import { prefixEnd } from '../../datastore/state-machine/model.ts';
 import { StoreError } from '../../datastore/store.ts';
 import type { OpenedSnapshot } from '../../datastore/store-core.ts';
@@ -41,6 +42,7 @@ export interface UpkeepParts {
   readonly expectedNodes: number;
   readonly self: { readonly id: string; readonly name: string };
   member(): MemberNode | null;
+  team(): Team;
   /**
    * The enrolment keys that this machine has for a cluster with this name; null if it has none. With an
    * enrolment secret, it can derive the keys for any name. Without a secret, it has keys only for the cluster
@@ -120,6 +122,10 @@ export class Upkeep {
       this.#takePiece(Buffer.from(checkParams(writeParams, params).data, 'base64')),
     'restore.finish': (params) => this.#finishRestore(checkParams(finishParams, params)),
     'restore.secretKeys': (params) => this.#resealKeys(checkParams(keysParams, params)),
+    'restore.siteKey': (params) => {
+      const keys = this.#parts.secretKeys(checkParams(restoreParams.pick({ from: true }), params).from);
+      return { siteKey: keys && siteKeyOf(keys) };
+    },
     recover: (params) => this.#recover(checkParams(recoverParams, params).confirm ?? null),
   };
 
@@ -128,12 +134,15 @@ export class Upkeep {
     const claims = await countClaims(member);
     const status = await member.storeCore.status();
     const { readStoredReleases } = await import('../../components/manifests/trial/applied-releases.ts');
+    const { recipientsOf, sealForOperators } = await import('./backup-recipients.ts');
+    const team = this.#parts.team();
     const opened: OpenedSnapshot = await member.storeCore.openSnapshot();
     const releases = await readStoredReleases(member.store);
     const { id, ...copied } = opened;
     return {
       id,
       ...(claims !== null && { claims }),
+      recipients: recipientsOf(team, member),
       header: {
         clusterName: this.#parts.clusterName,
         clusterId: status.clusterId,
@@ -142,6 +151,7 @@ export class Upkeep {
         quorum: claims !== null,
         ...copied,
         apiKeys: sealedKeysOf(member.apiKeys, password ?? member.enrolmentKeys),
+        operatorKeys: password === undefined ? sealForOperators(team, member) : undefined,
         madeAt: new Date(dateNow()).toISOString(),
         releases,
       },
@@ -312,7 +322,7 @@ function requireNoSecrets(dataDirectory: string, hasKeys: boolean): void {
   if (encrypted === 0) return;
   beginRenewal(dataDirectory);
   const why = hasKeys
-    ? `The backup has ${encrypted} Secrets that this machine cannot read: their keys are sealed with the enrolment secret that the cluster had. Give this machine that secret (cluster.secret)`
+    ? `The backup has ${encrypted} Secrets that this machine cannot read: their keys are sealed for the full operators, and with the enrolment secret that the cluster had. Use such an operator’s key, or give this machine that secret (cluster.secret)`
     : `The backup has ${encrypted} Secrets, but not the keys to read them. Restore a backup that was made on a voter`;
   throw new AdminRefusal(
     'secrets',

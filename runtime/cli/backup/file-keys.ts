@@ -1,11 +1,39 @@
-/** Reads the options that encrypt and decrypt a backup file. Each function returns null without them. */
+/** Chooses the keys that encrypt and decrypt a backup file. */
 
+import { existsSync, globSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import { type AgentAddress, isAdminError } from '../../admin/client.ts';
+import type { AdminResult } from '../../admin/methods.ts';
 import type { AgeKeys } from '../../cluster/backup/age/header.ts';
 import { parseAgeKey } from '../../cluster/backup/age/parse-key.ts';
+import type { ReadingKeys } from '../../cluster/backup/age/payload.ts';
+import { type BackupHeader, openOperatorKeys } from '../../cluster/backup/backup-file.ts';
+import type { FileRecipients } from '../../cluster/backup/methods.ts';
+import { sealForOperator } from '../../cluster/backup/operator-copies.ts';
+import { siteKeyOf } from '../../cluster/keys/backup-keys.ts';
+import {
+  operatorDirectory,
+  operatorKeyFile,
+  personalDirectory,
+  provideOperatorKey,
+  readOperatorKey,
+} from '../../cluster/operator/operator-key.ts';
+import { deriveSecretKeys } from '../../peers/secret.ts';
+import { listRunning } from '../clusters/running-clusters.ts';
+import { localClusterBehind, remoteOf } from '../commands/reach-node.ts';
 import type { Input } from '../words/command.ts';
-import { usageError } from '../words/command-error.ts';
+import { CommandError, usageError } from '../words/command-error.ts';
+import { withAgent } from './connection.ts';
 import { readOption } from './open-repository.ts';
 
+interface Encryption {
+  readonly header: BackupHeader;
+  readonly encryptFor: AgeKeys | null;
+  /** For the report. */
+  readonly opensWith: string;
+}
+
+/** Returns null without the options that replace the operators' keys. */
 export function recipientsOf(input: Input): AgeKeys | null {
   const passphrase = readOption(input, 'passphraseFile');
   const keys = input.texts('encryptTo').map((text) => {
@@ -18,13 +46,88 @@ export function recipientsOf(input: Input): AgeKeys | null {
   return passphrase !== '' || keys.length > 0 ? { keys, passphrase } : null;
 }
 
-export function identitiesOf(input: Input): AgeKeys | null {
+/** @param chosen the result of `recipientsOf` */
+export function chooseEncryption(
+  { header, recipients }: AdminResult<'backup.open'>,
+  chosen: AgeKeys | null,
+  input: Input,
+): Encryption {
+  if (input.flag('unencrypted'))
+    return { header, encryptFor: null, opensWith: 'no key: everybody can read it' };
+  if (chosen !== null)
+    return {
+      header,
+      encryptFor: chosen,
+      opensWith: chosen.passphrase ? 'the passphrase' : 'a key of --encrypt-to',
+    };
+  const local = localClusterBehind(input);
+  if (local !== undefined) return forLocalCluster(header, local.keys);
+  const { operators, siteKey } = recipients ?? ownKeyOf(input);
+  if (operators.length === 0 && siteKey === null)
+    throw new CommandError(
+      'The node names no key for the file: add --encrypt-to age1… or --passphrase-file FILE.',
+    );
+  const site = siteKey === null ? undefined : { name: header.clusterName, key: siteKey };
+  const holders = [
+    ...operators.map(({ name }) => `the key of ${name}`),
+    ...(site ? ['the cluster’s enrolment secret'] : []),
+  ];
+  const encryptFor = { keys: [], passphrase: '', operators: operators.map(({ key }) => key), site };
+  return { header, encryptFor, opensWith: holders.join(', or ') };
+}
+
+/** The key of a local cluster's operator ends with the cluster, so the user's own key takes its place. */
+function forLocalCluster(header: BackupHeader, keys: string): Encryption {
+  const [own, local] = [provideOperatorKey(personalDirectory()), readOperatorKey(keys)];
+  const opened = openOperatorKeys(header, [local.privateKey]);
+  const operatorKeys = opened && {
+    apiKeys: opened.apiKeys,
+    copies: [...header.operatorKeys!.copies, sealForOperator(opened.password, own.publicKey)],
+  };
+  const encryptFor = { keys: [], passphrase: '', operators: [own.publicKey, local.publicKey] };
+  return { header: { ...header, operatorKeys }, encryptFor, opensWith: own.file };
+}
+
+/** For the backup before an update from version 0.5.0, whose nodes name no recipients. Remove it in 0.7.0. */
+function ownKeyOf(input: Input): FileRecipients {
+  const remote = remoteOf(input);
+  const own = remote && readOperatorKey(remote.keys ?? operatorDirectory());
+  return {
+    operators: own ? [{ name: `this operator (${own.file})`, key: own.publicKey }] : [],
+    siteKey: null,
+  };
+}
+
+/** Without options, every operator's key on this computer is tried. */
+export function identitiesOf(input: Input, agent: () => AgentAddress): ReadingKeys {
   const passphrase = readOption(input, 'passphraseFile');
   const text = readOption(input, 'identity');
   const keys = text.split(/\s+/).flatMap((word) => parseAgeKey(word, 'age-secret-key-') ?? []);
-  if (text !== '' && keys.length === 0)
+  const isOperatorKey = text.includes('PRIVATE KEY-----');
+  if (text !== '' && keys.length === 0 && !isOperatorKey)
     throw usageError(
-      '--identity must name a file of age-keygen (AGE-SECRET-KEY-1…). For other keys, use "age --decrypt" first.',
+      '--identity must name an operator.key, or a file of age-keygen (AGE-SECRET-KEY-1…). For other keys, use "age --decrypt" first.',
     );
-  return passphrase !== '' || keys.length > 0 ? { keys, passphrase } : null;
+  const findSiteKey = async (from: string): Promise<string | null> => {
+    if (passphrase !== '') return siteKeyOf(deriveSecretKeys(from, passphrase));
+    return await withAgent(agent(), (client) => client.request('restore.siteKey', { from })).then(
+      ({ siteKey }) => siteKey,
+      // The message about the file says what is needed, also if no agent answers.
+      (error: unknown) => (isAdminError(error) ? null : Promise.reject(error)),
+    );
+  };
+  return { keys, passphrase, operators: isOperatorKey ? [text] : findOperatorKeys(input), findSiteKey };
+}
+
+function findOperatorKeys(input: Input): readonly string[] {
+  const personal = personalDirectory();
+  const folders = [
+    input.text('keys') ?? process.env.TRIVET_KEYS ?? [],
+    operatorDirectory(),
+    globSync(`**/${operatorKeyFile}`, { cwd: personal }).map((file) => path.join(personal, file, '..')),
+    listRunning().map(({ keys }) => keys),
+  ];
+  return [...new Set(folders.flat())]
+    .filter((folder) => existsSync(path.join(folder, operatorKeyFile)))
+    .map((folder) => readFileSync(path.join(folder, operatorKeyFile), 'utf8'));
 }

@@ -21,15 +21,17 @@ export function reportFile(
   file: string,
   header: BackupHeader,
   manifest: Manifest | null,
+  opensWith?: string,
 ): void {
   const { clusterName, clusterId, node, version, revision, index, madeAt, quorum, apiKeys } = header;
   const complete = manifest === null || faultsOf(manifest).length === 0;
   const verdict = `${manifest === null ? 'datastore ' : ''}${complete ? 'complete and verified' : 'verified, but INCOMPLETE'}`;
-  print(input, { file, ...shownHeader(header), complete, ...manifest }, [
+  print(input, { file, ...shownHeader(header), complete, opensWith, ...manifest }, [
     `${file}  ${megabytes(statSync(file).size)}, ${verdict}`,
     `cluster:   ${clusterName} (${clusterId})`,
     `made:      ${madeAt} by the clock of ${node}, with version ${version}`,
     `contains:  the datastore up to revision ${revision} (log entry ${index})`,
+    ...(opensWith === undefined ? [] : [`opens with: ${opensWith}`]),
     ...releaseLines(header.releases),
     ...manifestLines(manifest),
     ...(quorum ? [] : ['warning:   made without a quorum: the newest writes may be missing']),
@@ -42,7 +44,7 @@ export function reportFile(
 }
 
 /** `secrets` says whether the backup has the sealed keys of the API, which are of no use to a person. */
-export function shownHeader({ apiKeys, ...header }: BackupHeader) {
+export function shownHeader({ apiKeys, operatorKeys: _, ...header }: BackupHeader) {
   return { ...header, secrets: apiKeys !== null };
 }
 

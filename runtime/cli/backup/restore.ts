@@ -11,7 +11,7 @@ import { claimOf, restoreClaim } from './restore-claim.ts';
 import { namespaceOf, restoreNamespace } from './restore-namespace.ts';
 import { restoreSiteFromFile, restoreSiteFromRepository } from './restore-site.ts';
 
-export async function restoreCommand(agent: AgentAddress, input: Input): Promise<void> {
+export async function restoreCommand(agent: () => AgentAddress, input: Input): Promise<void> {
   const [path] = input.args;
   if ((path ?? input.text('from') ?? input.text('claim') ?? input.text('namespace')) === undefined)
     throw usageError(
@@ -20,11 +20,11 @@ export async function restoreCommand(agent: AgentAddress, input: Input): Promise
   const from = repositoryOf(input);
   const claim = claimOf(input);
   const namespace = namespaceOf(input);
-  const file = path === undefined ? null : await openBackup(path, identitiesOf(input));
+  const file = path === undefined ? null : await openBackup(path, identitiesOf(input, agent));
   try {
     if (file && input.flag('check'))
       return reportFile(input, path!, file.header, file.archive?.manifest ?? null);
-    await withAgent(agent, (client) => {
+    await withAgent(agent(), (client) => {
       if (claim !== null) return restoreClaim(client, claim, { file, from }, input);
       if (namespace !== null) return restoreNamespace(client, namespace, { file, from }, input);
       return file

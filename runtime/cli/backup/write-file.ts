@@ -7,33 +7,42 @@ import { saveState } from '../../cluster/backup/transfer-state.ts';
 import type { Input } from '../words/command.ts';
 import { CommandError } from '../words/command-error.ts';
 import { noLimit, withAgent } from './connection.ts';
-import { recipientsOf } from './file-keys.ts';
+import { chooseEncryption, recipientsOf } from './file-keys.ts';
 import { percentOf, reportFile, showProgress } from './report.ts';
 
 export async function backupCommand(agent: AgentAddress, input: Input): Promise<void> {
   const [file = ''] = input.args;
-  const encryptFor = recipientsOf(input);
+  const chosen = recipientsOf(input);
+  let opensWith = '';
   const { header, manifest } = await withAgent(agent, (client) =>
-    saveState(client, file, {}, ({ header: { sizeBytes, quorum }, claims }) => ({
-      overwrite: input.flag('force'),
-      encryptFor,
-      onProgress: percentOf(input, 'datastore', sizeBytes),
-      addVolumes:
-        claims === 0 || input.flag('withoutVolumes')
-          ? undefined
-          : async (files) => {
-              const made = quorum
-                ? await receiveVolumes(client, files, input)
-                : noVolumes('that needs a quorum');
-              const faults = faultsOf(made);
-              if (faults.length === 0 || !input.flag('strict')) return made;
-              throw new CommandError(
-                `${file} was not written, because it would be incomplete: ${faults.join('; ')}.`,
-              );
-            },
-    })),
+    saveState(client, file, {}, (opened) => {
+      const {
+        header: { sizeBytes, quorum },
+        claims,
+      } = opened;
+      const encryption = chooseEncryption(opened, chosen, input);
+      opensWith = encryption.opensWith;
+      return {
+        ...encryption,
+        overwrite: input.flag('force'),
+        onProgress: percentOf(input, 'datastore', sizeBytes),
+        addVolumes:
+          claims === 0 || input.flag('withoutVolumes')
+            ? undefined
+            : async (files) => {
+                const made = quorum
+                  ? await receiveVolumes(client, files, input)
+                  : noVolumes('that needs a quorum');
+                const faults = faultsOf(made);
+                if (faults.length === 0 || !input.flag('strict')) return made;
+                throw new CommandError(
+                  `${file} was not written, because it would be incomplete: ${faults.join('; ')}.`,
+                );
+              },
+      };
+    }),
   );
-  reportFile(input, file, header, manifest);
+  reportFile(input, file, header, manifest, opensWith);
 }
 
 async function receiveVolumes(client: AdminClient, files: RepositoryFiles, input: Input): Promise<Manifest> {

@@ -1,7 +1,7 @@
 /**
  * The format of a backup file. The first line names the format. The second line is the header in JSON,
  * followed by the header's digest. Then comes the datastore's state. The header has the size and the digest
- * of this state. `head -2 FILE` shows it to a person. In format 2, the volumes follow (`volume-archive.ts`).
+ * of this state. In format 2, the volumes follow (`volume-archive.ts`). `age/` encrypts all of this.
  */
 
 import { createHash } from 'node:crypto';
@@ -11,10 +11,11 @@ import { syncDirectorySoon } from '../../base/files/durable.ts';
 import { open, rename, rm, stat } from '../../base/host/async-files.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { AgeKeys } from './age/header.ts';
-import { decrypting, encrypting } from './age/payload.ts';
+import { decrypting, encrypting, type ReadingKeys } from './age/payload.ts';
 import type { ByteSource } from './byte-file.ts';
 import { plainBytes } from './byte-file.ts';
 import type { Manifest } from './manifest.ts';
+import { openAsOperator } from './operator-copies.ts';
 import type { RepositoryFiles } from './repository.ts';
 import { savedReleaseSchema } from './saved-release.ts';
 import { type Archive, ArchiveWriter, openArchive } from './volume-archive.ts';
@@ -47,6 +48,8 @@ const headerSchema = z.object({
    * know them.
    */
   apiKeys: z.base64().nullable().default(null),
+  /** The same keys, sealed with a password, of which each permanent operator has a copy. Since 0.6.0. */
+  operatorKeys: z.object({ apiKeys: z.base64(), copies: z.array(z.string()) }).optional(),
   /** When the backup was made, according to the node's clock. That clock may be wrong. */
   madeAt: z.string(),
   /** The releases that the state has applied. Missing up to version 0.4.0. */
@@ -132,6 +135,8 @@ export async function writeBackup(
 
 export interface OpenBackup {
   readonly header: BackupHeader;
+  /** The keys of the API, if one of the operators' keys that were given opens their password. */
+  readonly operatorKeys: { readonly apiKeys: string; readonly password: string } | undefined;
   /** Null if the file has only the datastore. */
   readonly archive: Archive | null;
   /** Returns the next bytes of the state from `offset` on; empty at the end. */
@@ -140,7 +145,7 @@ export interface OpenBackup {
 }
 
 /** Opens a backup and verifies all of it. Throws a `BackupError` if the file cannot be used. */
-export async function openBackup(file: string, keys: AgeKeys | null = null): Promise<OpenBackup> {
+export async function openBackup(file: string, keys: ReadingKeys | null = null): Promise<OpenBackup> {
   const handle = await orSay(file, open(file, 'r'));
   try {
     const content = await orSay(file, decrypting(plainBytes(handle), keys));
@@ -157,6 +162,7 @@ export async function openBackup(file: string, keys: AgeKeys | null = null): Pro
       );
     return {
       header,
+      operatorKeys: openOperatorKeys(header, keys?.operators ?? []),
       archive,
       read,
       close: () => handle.close(),
@@ -165,6 +171,14 @@ export async function openBackup(file: string, keys: AgeKeys | null = null): Pro
     await handle.close();
     throw error;
   }
+}
+
+export function openOperatorKeys(
+  { operatorKeys }: BackupHeader,
+  privateKeys: readonly string[],
+): OpenBackup['operatorKeys'] {
+  const password = privateKeys.map((key) => openAsOperator(operatorKeys?.copies ?? [], key)).find(Boolean);
+  return operatorKeys && password ? { apiKeys: operatorKeys.apiKeys, password } : undefined;
 }
 
 async function readHead(file: string, content: ByteSource) {

@@ -1,7 +1,8 @@
 /**
  * Seals the keys of the Kubernetes API for a backup, with a key that is derived from the enrolment secret. So
- * the backup file alone reveals no Secret. A machine with the enrolment secret of the old cluster can restore
- * the keys. A backup never contains the cluster's CA.
+ * whoever only makes a backup reads no Secret. A machine with the enrolment secret of the old cluster can
+ * restore the keys. A second copy is sealed with a password, for the operators.
+ * A backup never contains the cluster's CA.
  */
 import { hkdfSync } from 'node:crypto';
 import type { SecretKeys } from '../../peers/secret.ts';
@@ -22,6 +23,11 @@ export function openFromBackup(sealed: string, secret: SecretKeys | string): Api
   } catch {
     return null;
   }
+}
+
+/** Returns the key that encrypts the backup files of a site without operators, in Base64. */
+export function siteKeyOf({ preSharedKey }: SecretKeys): string {
+  return Buffer.from(hkdfSync('sha256', preSharedKey, '', 'trivet backup file v1', 32)).toString('base64');
 }
 
 /** @param secret a text is the password of the repository that stores the backup */

@@ -22,7 +22,7 @@ const [recipient = '', other = ''] = [readFileSync(identity), age('age-keygen', 
   String(age('age-keygen', ['-y'], key)).trim(),
 );
 const recipients = recipientsOf(new Input([], { encryptTo: [other, recipient] }))!;
-const identities = identitiesOf(new Input([], { identity }));
+const identities = identitiesOf(new Input([], { identity }), () => 'no agent is asked');
 
 async function read(sealed: Buffer): Promise<Buffer> {
   writeFileSync(file, sealed);

@@ -2,10 +2,11 @@
  * Runs agents as processes, and checks that Secrets survive a backup and a recovery, and that a backup does
  * not contain them in plain text.
  */
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
-import { trivetAt } from '../../testing/commands.ts';
+import { provideOperatorKey } from '../../cluster/operator/operator-key.ts';
+import { homeEnvironment, trivetAt } from '../../testing/commands.ts';
 import { until } from '../../testing/until.ts';
 import { makeOperator, type Operator } from './testing/kubectl.ts';
 import { makeNodes, type TestNode, untilHighlyAvailable } from './testing/test-cluster.ts';
@@ -45,7 +46,7 @@ function readSecret({ kubectl }: Operator, node: TestNode) {
 }
 
 t.test(
-  'a backup contains Secrets only in encrypted form, and a machine with the same enrolment secret restores them',
+  'an unencrypted backup contains Secrets only in encrypted form, and a machine with the same enrolment secret restores them',
   async (t) => {
     const { before, after, more } = operatorsOf(t as Test);
     const [source] = (await makeNodes(t as Test, { size: 1, expect: 1, api: true, more })) as [TestNode];
@@ -57,7 +58,7 @@ t.test(
       return said.code === 0 ? said.out.trim() : null;
     });
     const file = path.join(source.directory, 'backup');
-    const made = await trivetAt(source).run(['backup', file]);
+    const made = await trivetAt(source).run(['backup', file, '--unencrypted']);
     t.match(made, { code: 0, out: /complete and verified/ });
     t.notMatch(made.out, /warning/);
     t.match(JSON.parse((await trivetAt(source).run(['restore', file, '--check', '--json'])).out), {
@@ -109,7 +110,7 @@ t.test('a machine with another enrolment secret can restore a backup only withou
   source.start();
   await makeSecret(before, source);
   const file = path.join(source.directory, 'backup');
-  t.match(await trivetAt(source).run(['backup', file]), { code: 0 });
+  t.match(await trivetAt(source).run(['backup', file, '--unencrypted']), { code: 0 });
   await source.stop('SIGKILL');
 
   const cluster = { name: 'test', secret: 'another secret, which is long enough', expect: 3 };
@@ -137,6 +138,65 @@ t.test('a machine with another enrolment secret can restore a backup only withou
   t.match(await kubectl(first, ['get', 'secrets', '-n', 'default', '-o', 'name']), { code: 0, out: '' });
   await kubectl(first, ['create', 'secret', 'generic', 'door', `--from-literal=password=${password}`]);
   t.match(await readSecret(after, first), { code: 0, out: inBase64 });
+});
+
+t.test(
+  'a backup reveals nothing without a key, and one operator’s key restores it with its Secrets',
+  async (t) => {
+    const { before, after, more } = operatorsOf(t as Test);
+    const [source] = (await makeNodes(t as Test, { size: 1, expect: 1, api: true, more })) as [TestNode];
+    source.start();
+    await makeSecret(before, source);
+    const [limited, reader] = ['backup', 'read'].map((name) =>
+      provideOperatorKey(path.join(source.directory, name)),
+    );
+    await source.request('team', { action: 'add', name: 'cron', key: limited!.publicKey, role: 'backup' });
+    await source.request('team', { action: 'add', name: 'eve', key: reader!.publicKey, role: 'read' });
+    const file = path.join(source.directory, 'site.backup');
+    const report = await trivetAt(source).output(['backup', file]);
+    await source.stop('SIGKILL');
+    const bytes = readFileSync(file);
+    for (const text of [password, inBase64, '"name":"sign"', 'SQLite format', 'clusterName'])
+      t.notOk(bytes.includes(text), `${text} is not readable`);
+    t.match(report, /opens with: the key of ada, .*bea, .*cron\n/);
+
+    const cluster = { name: 'test', secret: 'another secret, which is long enough', expect: 3 };
+    const [first] = (await makeNodes(t as Test, { size: 1, api: true, more, clusterOf: () => cluster })) as [
+      TestNode,
+    ];
+    first.start();
+    await until('the new agent answers', async () => (await first.status()).self.state === 'blank');
+    const restore = (home: string, ...words: string[]) =>
+      trivetAt(first)
+        .with({ env: homeEnvironment(home) })
+        .run(['restore', file, '--confirm', 'test', ...words]);
+    for (const words of [[], ['--identity', reader!.file]])
+      t.match(await restore(first.directory, ...words), { code: 1, err: /encrypted to the operators/ });
+    t.match(await restore(first.directory, '--identity', limited!.file), {
+      code: 1,
+      err: /Secrets that this/,
+    });
+    t.match(await restore(path.join(t.testdirName, 'after/operator')), { code: 0 });
+    await until('the agent has stopped', async () => !first.running);
+    first.start();
+    await until('the Secret can be read', async () => (await readSecret(after, first)).out === inBase64);
+  },
+);
+
+t.test('the backup of a site without operators needs its enrolment secret', async (t) => {
+  const cluster = { name: 'test', secret: 'the secret of a site without operators', expect: 1 };
+  const [node] = (await makeNodes(t as Test, { size: 1, clusterOf: () => cluster })) as [TestNode];
+  node.start();
+  await until('the node takes a write', () => node.put('door', password));
+  const [file, words] = [path.join(node.directory, 'backup'), path.join(node.directory, 'words')];
+  t.match(await trivetAt(node).output(['backup', file]), /opens with: the cluster’s enrolment secret/);
+  t.notOk(readFileSync(file).includes(password));
+  const check = (...more: string[]) => trivetAt(node).run(['restore', file, '--check', ...more]);
+  t.match(await check(), { code: 0 });
+  await node.stop('SIGKILL');
+  t.match(await check(), { code: 1, err: /enrolment secret of the cluster test/ });
+  writeFileSync(words, cluster.secret);
+  t.match(await check('--passphrase-file', words), { code: 0, out: /complete and verified/ });
 });
 
 t.test('a recovered cluster keeps its Secrets, and a node that joins it can read them', async (t) => {

@@ -1,6 +1,7 @@
 /**
  * The header of a file in the format age, version 1, for X25519 keys and passphrases. It holds the file's
- * key, wrapped for each recipient. (c2sp.org/age)
+ * key, wrapped for each recipient. (c2sp.org/age) Two further types of recipients are Trivet's own, and the
+ * program age skips them: an operator, and the machines of a site without operators.
  */
 import {
   createCipheriv,
@@ -13,11 +14,16 @@ import {
   scryptSync,
 } from 'node:crypto';
 import { randomBytes } from '../../../base/host/random.ts';
+import { openAsOperator, sealForOperator } from '../operator-copies.ts';
 
 /** `keys` are X25519 keys: public ones to write, and private ones to read. A passphrase excludes them. */
 export interface AgeKeys {
   readonly keys: readonly Buffer[];
   readonly passphrase: string;
+  /** Operators' keys: as in a configuration to write, and in PEM to read. */
+  readonly operators?: readonly string[];
+  /** The key is the result of `siteKeyOf` in `keys/backup-keys.ts`. */
+  readonly site?: { readonly name: string; readonly key: string } | undefined;
 }
 
 export const ageMagic = 'age-encryption.org/v1';
@@ -27,7 +33,7 @@ const [workFactor, maxWorkFactor] = [18, 20];
 const zeroNonce = Buffer.alloc(12);
 const basePoint = Buffer.concat([Buffer.of(9), Buffer.alloc(31)]);
 
-export function writeHeader(fileKey: Buffer, { keys, passphrase }: AgeKeys): string {
+export function writeHeader(fileKey: Buffer, { keys, passphrase, operators = [], site }: AgeKeys): string {
   const stanza = (words: string, key: Buffer) => `-> ${words}\n${encode(seal(key, zeroNonce, fileKey))}\n`;
   const stanzas = keys.map((recipient) => {
     const secret = randomBytes(32);
@@ -35,12 +41,22 @@ export function writeHeader(fileKey: Buffer, { keys, passphrase }: AgeKeys): str
     return stanza(`X25519 ${encode(share)}`, keyFromShare(multiply(secret, recipient), share, recipient));
   });
   const salt = randomBytes(16);
+  for (const operator of operators) {
+    const key = randomBytes(32);
+    stanzas.push(stanza(`trivet-operator ${sealForOperator(encode(key), operator)}`, key));
+  }
+  if (site) stanzas.push(stanza(`trivet-site ${encode(salt)} ${site.name}`, keyFromSite(site.key, salt)));
   if (passphrase !== '')
     stanzas.push(
       stanza(`scrypt ${encode(salt)} ${workFactor}`, keyFromPassphrase(passphrase, salt, workFactor)),
     );
   const text = `${ageMagic}\n${stanzas.join('')}---`;
   return `${text} ${macOf(text, fileKey)}\n`;
+}
+
+/** Returns the name of the cluster whose enrolment secret opens the file, if there is one. */
+export function siteOf(start: Buffer): string | undefined {
+  return /^-> trivet-site \S+ ([a-z0-9-]+)$/m.exec(start.toString('latin1').split('\n---')[0]!)?.[1];
 }
 
 /** @param start the first bytes of the file */
@@ -62,10 +78,15 @@ export function readHeader(
 
 function wrappingKeys(
   [type, argument = '', factor]: readonly string[],
-  { keys, passphrase }: AgeKeys,
+  { keys, passphrase, operators = [], site }: AgeKeys,
   isAlone: boolean,
 ): readonly Buffer[] {
   const bytes = Buffer.from(argument, 'base64');
+  if (type === 'trivet-site') return site ? [keyFromSite(site.key, bytes)] : [];
+  if (type === 'trivet-operator')
+    return operators
+      .map((privateKey) => Buffer.from(openAsOperator([argument], privateKey) ?? '', 'base64'))
+      .filter(({ length }) => length === 32);
   if (type === 'X25519' && bytes.length === 32)
     return keys.map((secret) => keyFromShare(multiply(secret, bytes), bytes, multiply(secret, basePoint)));
   const isUsable = type === 'scrypt' && isAlone && passphrase !== '' && Number(factor) <= maxWorkFactor;
@@ -74,6 +95,10 @@ function wrappingKeys(
 
 function keyFromShare(shared: Buffer, share: Buffer, recipient: Buffer): Buffer {
   return deriveKey(shared, Buffer.concat([share, recipient]), `${ageMagic}/X25519`);
+}
+
+function keyFromSite(key: string, salt: Buffer): Buffer {
+  return deriveKey(Buffer.from(key, 'base64'), salt, `${ageMagic}/trivet-site`);
 }
 
 function keyFromPassphrase(passphrase: string, salt: Buffer, factor: number): Buffer {

@@ -11,6 +11,7 @@ import {
   deriveKey,
   readHeader,
   seal,
+  siteOf,
   tagBytes,
   unseal,
   writeHeader,
@@ -48,17 +49,26 @@ export async function encrypting(file: ByteSink, keys: AgeKeys): Promise<ByteSin
   };
 }
 
-/** Returns a file that is not encrypted as it is, unless keys are given. Rejects with a clause. */
-export async function decrypting(file: ByteSource, keys: AgeKeys | null): Promise<ByteSource> {
+export interface ReadingKeys extends AgeKeys {
+  /** Is asked only for the file of a site without operators. */
+  readonly findSiteKey?: (clusterName: string) => Promise<string | null>;
+}
+
+/** Returns a file that is not encrypted as it is, unless keys of age are given. Rejects with a clause. */
+export async function decrypting(file: ByteSource, given: ReadingKeys | null): Promise<ByteSource> {
   const start = await file.readAt(0, maxHeaderBytes);
+  const keys = given ?? { keys: [], passphrase: '' };
+  const isExplicit = keys.keys.length > 0 || keys.passphrase !== '';
   if (start.toString('latin1', 0, ageMagic.length) !== ageMagic) {
-    if (keys === null) return file;
+    if (!isExplicit) return file;
     throw new Error('it is not encrypted. If you expect that, leave out --identity and --passphrase-file');
   }
-  if (keys === null) throw new Error('it is encrypted: add --identity FILE or --passphrase-file FILE');
-  const header = readHeader(start, keys);
+  let header = readHeader(start, keys);
+  const name = siteOf(start);
+  const siteKey = header === 'wrongKey' && name !== undefined && (await keys.findSiteKey?.(name));
+  if (siteKey) header = readHeader(start, { ...keys, site: { name, key: siteKey } });
   if (header === 'damaged') throw new Error(damaged);
-  if (header === 'wrongKey') throw new Error('it is encrypted for another key or passphrase: use that one');
+  if (header === 'wrongKey') throw new Error(explainWrongKey(start, isExplicit));
   const key = deriveKey(header.fileKey, await file.readAt(header.bytes, saltBytes), 'payload');
   const readChunk = chunkReader(file, key, header.bytes + saltBytes);
   const payloadBytes = (await file.size()) - header.bytes - saltBytes;
@@ -69,6 +79,17 @@ export async function decrypting(file: ByteSource, keys: AgeKeys | null): Promis
     readAt: (position, length) =>
       readRange(position, length, count, (index) => readChunk(index, index === count - 1)),
   };
+}
+
+function explainWrongKey(start: Buffer, isExplicit: boolean): string {
+  const site = siteOf(start);
+  if (site !== undefined)
+    return `it is encrypted with the enrolment secret of the cluster ${site}: use a machine that has this secret, or give it with --passphrase-file FILE`;
+  if (start.includes('\n-> trivet-operator '))
+    return 'it is encrypted to the operators of its site, and none of their keys is here: add --identity DIRECTORY/operator.key, or run this on an operator’s computer';
+  return isExplicit
+    ? 'it is encrypted for another key or passphrase: use that one'
+    : 'it is encrypted: add --identity FILE or --passphrase-file FILE';
 }
 
 function chunkReader({ readAt }: Pick<ByteSource, 'readAt'>, key: Buffer, start: number) {
