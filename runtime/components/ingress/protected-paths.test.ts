@@ -16,7 +16,13 @@ import {
   ruleOf,
 } from './testing/objects.ts';
 import { openProxy } from './testing/open-proxy.ts';
-import { type ModelRequest, matchesHost, matchesPath, routeRequest } from './testing/route-model.ts';
+import {
+  isRespelled,
+  type ModelRequest,
+  matchesHost,
+  matchesPath,
+  routeRequest,
+} from './testing/route-model.ts';
 
 t.setTimeout(300_000);
 
@@ -166,7 +172,8 @@ t.test('HAProxy routes as the model does', async (t) => {
       const found = routeRequest(routes, { host, path });
       const isRefused = found && (has(found.target, 'plant') || has(found.target, 'certificate'));
       const served = found?.target.upstream ? found.route.owner.metadata.name : 503;
-      const expected = found === null ? 404 : isRefused ? 403 : served;
+      const answer = isRefused ? 403 : served;
+      const expected = found === null ? 404 : isRespelled(found.target, { host, path }) ? 307 : answer;
       const { status, sent } = await get(host + path);
       seen.add(status);
       if ((sent?.host ?? status) !== expected)
@@ -213,6 +220,51 @@ t.test('an open pattern leaves a protected path alone, and exceptions stay open'
     [],
     'an update is not rolled back for this',
   );
+});
+
+t.test('no other spelling of a protected path reaches the pod of an open route', async (t) => {
+  const { serve, get } = await openProxy(t);
+  const of = (kind: PathMatch['kind'], value: string): Rule => ({
+    ...at('', 'plant'),
+    path: { kind, value },
+  });
+  const groups = [
+    [at('', 'none'), at('/admin', 'plant'), at('/admin/public', 'none'), at('/admin/public/keys', 'plant')],
+    [of('exact', '/metrics'), of('start', '/tools/'), of('start', '/.git'), at('/%C3%BCber', 'plant')],
+    [at('', 'none', 'b.test'), at('/ops(/|$)(.*)', 'plant', 'b.test'), at('/(v1)/key$', 'plant', 'b.test')],
+    [at('', 'none', ''), at('/admin', 'plant', 'c.test')],
+  ];
+  await serve(objectsFor(groups.flat()));
+  const ambiguous =
+    `/admin;x /admin;x/users /ADMIN%3Bx /admin. /admin%2e%20/x /admin%09 /admin%00.css /admin%3F
+    /admin::$DATA /admin%5Cx /admin\\x /%2561dmin /x/..%252Fadmin /x/..%20/admin /x/..;/admin /;x/admin /admin%23
+    /%20/admin /adm%C4%B1n /metric%C5%BF /metrics;x /tools;x/a /%C3%9Cber /admin/public/keys;x`.split(/\s+/);
+  const open =
+    '/ /administration /admin.css /Shop;id=1/a. /100%25 /a%252Fb /admin/public/X /metrics/x /toolset';
+  for (const [status, urls] of [
+    [
+      400,
+      [...ambiguous.map((path) => `a.test${path}`), 'b.test/OPS;x/a', 'b.test/v1/key/', 'c.test/admin;x'],
+    ],
+    [
+      403,
+      ['/%61dmin', '//admin', '/x/../admin', '/./admin', '/x/%2e%2e/admin'].map((path) => `a.test${path}`),
+    ],
+    [200, [...open.split(' ').map((path) => `a.test${path}`), 'b.test/opsx', 'd.test/ADMIN']],
+  ] as const)
+    for (const url of urls) t.equal((await get(url)).status, status, url);
+  for (const [path, location] of [
+    ['/ADMIN', '/admin'],
+    ['/%41dmin/Users?Name=A', '/admin/Users?Name=A'],
+    ['/admin/public/KEYS', '/admin/public/keys'],
+    ['/metrics/?a', '/metrics?a'],
+    ['/tools', '/tools/'],
+    ['/.GIT/config', '/.git/config'],
+  ]) {
+    const { status, headers } = await get(`a.test${path}`);
+    t.strictSame([status, headers.location], [307, location], path);
+    t.equal((await get(`a.test${location}`)).status, 403);
+  }
 });
 
 t.test('an older route does not take the path of one that demands more of a certificate', async (t) => {

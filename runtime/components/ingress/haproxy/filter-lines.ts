@@ -4,6 +4,7 @@ import { standardPorts } from '../../ingress-api/serving-nodes.ts';
 import type { AffinityFilter, CorsFilter, Filter, Target } from '../routes/route.ts';
 import { escapeRegex } from '../routes/values.ts';
 import { accessLines } from './access-lines.ts';
+import { spellingLines } from './spelling-lines.ts';
 import { answer, type Definitions, hostSample, literal, regex, word } from './words.ts';
 
 /** HAProxy's longest timeout is a little more: 2^31 milliseconds. */
@@ -36,9 +37,7 @@ function filterLines(filter: Filter, define: Definitions): readonly string[] {
     case 'clientCertificate':
       return accessLines(filter, define);
     case 'guardPath':
-      return [
-        `${answer(400, 'The path is ambiguous.')} if { path -i -m sub %2f %5c ${word('\\')} /..; /.; } || { path -m reg ${regex('/;.*/')} }`,
-      ];
+      return spellingLines(filter);
     case 'requireHttps':
       return [`http-request redirect code 308 location https://%[${hostSample}]%[pathq] unless ${isHttps}`];
     case 'bodyLimit':

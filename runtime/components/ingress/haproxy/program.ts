@@ -64,7 +64,10 @@ function ownPart(route: Route): Route {
     match: { scheme, host },
     targets,
   } = route;
-  if (owner === undefined) return { ...route, yieldsTo: [], refuses: [] };
+  if (owner === undefined)
+    return withFilters({ ...route, yieldsTo: [], refuses: [] }, (filters) =>
+      filters.filter(({ kind }) => kind !== 'guardPath'),
+    );
   return withFilters(
     { owner, match: { scheme, host, path: { kind: 'prefix', value: '' } }, targets },
     (filters) => filters.filter(({ kind }) => kind === 'clientCertificate'),

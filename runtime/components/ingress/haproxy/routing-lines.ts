@@ -127,13 +127,13 @@ function testsOf(match: Match): readonly string[] {
   ];
 }
 
-function hostTest(host: string): string {
+export function hostTest(host: string): string {
   if (host.startsWith('**')) return `-m end -- ${word(host.slice(2))}`;
   if (host.startsWith('*')) return `-m reg -- ${regex(`^[^.]+${escapeRegex(host.slice(1))}$`)}`;
   return `-m str -- ${word(host)}`;
 }
 
-function pathTest({ kind, value }: PathMatch): string {
+export function pathTest({ kind, value }: PathMatch): string {
   switch (kind) {
     case 'exact':
     case 'regex':

@@ -4,9 +4,19 @@ import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts'
 import type { Ingress } from '../../../kubernetes/api/schemas/generated/types/api-networking-v1.ts';
 import { accessKinds, type ClientCheck } from './access.ts';
 import type { Annotations } from './annotation-values.ts';
+import { startOf } from './compare-paths.ts';
 import { hostsOf } from './ingress-paths.ts';
 import { controllerAnnotations, mayRestrict } from './protections.ts';
-import { failing, filtersOf, type Problem, type Route, titleOf, withFilters } from './route.ts';
+import {
+  failing,
+  filtersOf,
+  type PathGuard,
+  type PathMatch,
+  type Problem,
+  type Route,
+  titleOf,
+  withFilters,
+} from './route.ts';
 import { type IsKept, unprotected } from './served-before.ts';
 
 export interface ClientDemand {
@@ -101,21 +111,70 @@ export function closeHosts(
 export function guardPaths(routes: readonly Route[]): readonly Route[] {
   const servicesOf = ({ targets }: Route) => targets.flatMap(({ upstream }) => upstream?.service ?? []);
   const protections = new Map<string, Set<string>>();
-  for (const route of routes.filter(({ isProtected }) => isProtected))
-    for (const key of [route.match.host, ...servicesOf(route)])
+  const parts = new Map<string, ProtectedPart[]>();
+  for (const route of routes.filter(({ isProtected }) => isProtected)) {
+    const part = { route, start: looseStartOf(route.match.path), checks: checksOf(route) };
+    for (const key of [route.match.host, ...servicesOf(route)]) {
       protections.set(key, (protections.get(key) ?? new Set<string>()).add(protectionOf(route)));
+      if (!parts.has(key)) parts.set(key, []);
+      if (route.match.path.value.length > 1) parts.get(key)!.push(part);
+    }
+  }
   return routes.flatMap((route) => {
     const [{ host }, services] = [route.match, servicesOf(route)];
-    const isWeaker = [host, ...(/^\w/.test(host) ? [] : services)].some((key) => {
+    const keys = [host, ...(/^\w/.test(host) ? [] : services)];
+    const isWeaker = keys.some((key) => {
       const found = protections.get(key);
       return found !== undefined && (found.size > 1 || !route.isProtected || !found.has(protectionOf(route)));
     });
     const guarded =
       isWeaker && services.length > 0
-        ? withFilters(route, (filters) => [{ kind: 'guardPath' }, ...filters])
+        ? withFilters(route, (filters) => [
+            guardOf(
+              route,
+              keys.flatMap((key) => parts.get(key) ?? []),
+            ),
+            ...filters,
+          ])
         : route;
     return route.isProtected ? [guarded, ...otherSpellings(guarded)] : guarded;
   });
+}
+
+interface ProtectedPart {
+  readonly route: Route;
+  readonly start: string;
+  readonly checks: readonly string[];
+}
+
+/** A route for one exact path is a deliberate exception. So is a protected one that differs only in case. */
+function guardOf(route: Route, parts: readonly ProtectedPart[]): PathGuard {
+  const { address, scheme, path } = route.match;
+  const [start, checks] = [looseStartOf(path), checksOf(route)];
+  const isTwin = (other: PathMatch) =>
+    route.isProtected && other.value.toLowerCase() === path.value.toLowerCase();
+  const found = (path.kind === 'exact' ? [] : parts)
+    .filter((other) => other.start.startsWith(start) || start.startsWith(other.start))
+    .filter((other) => other.checks.length === 0 || other.checks.some((one) => !checks.includes(one)))
+    .map((other) => other.route)
+    .filter(({ match }) => match.address === address && match.scheme === scheme && !isTwin(match.path))
+    .map((other) => ({
+      host: other.match.host,
+      path: other.match.path,
+      exactly: (otherSpellings(other)[0] ?? other).match.path,
+    }));
+  return {
+    kind: 'guardPath',
+    protectedPaths: [...new Map(found.map((one) => [JSON.stringify(one), one])).values()],
+  };
+}
+
+/** Returns the text with which all spellings of a path begin, apart from their case. */
+function looseStartOf(path: PathMatch): string {
+  return startOf(path)
+    .replace(/[^\w/-].*/s, '')
+    .replace(/\/$/, '')
+    .toLowerCase();
 }
 
 /** Equal for routes that admit the same visitors. A host has only one CA. */

@@ -83,7 +83,7 @@ export interface Target {
 
 export type Filter =
   | { readonly kind: 'fail'; readonly status: 500 | 503 }
-  | { readonly kind: 'guardPath' }
+  | PathGuard
   | { readonly kind: 'requireHttps' }
   | { readonly kind: 'bodyLimit'; readonly bytes: number }
   | { readonly kind: 'timeout'; readonly of: 'connect' | 'server'; readonly milliseconds: number }
@@ -95,6 +95,17 @@ export type Filter =
   | RewriteFilter
   | RedirectFilter
   | CorsFilter;
+
+/** Keeps paths from the pod that it may read as protected ones. */
+export interface PathGuard {
+  readonly kind: 'guardPath';
+  /** The protected paths that the route could get in another spelling. `exactly` is what their routes match. */
+  readonly protectedPaths: readonly {
+    readonly host: string;
+    readonly path: PathMatch;
+    readonly exactly: PathMatch;
+  }[];
+}
 
 export interface AffinityFilter {
   readonly kind: 'affinity';

@@ -40,3 +40,15 @@ export function routeRequest(
   }
   return null;
 }
+
+/** Whether the target redirects the request to the spelling of a protected path. Knows only plain paths. */
+export function isRespelled({ filters }: Target, { host, path }: ModelRequest): boolean {
+  const stem = (text: string): string => text.toLowerCase().replace(/\/$/, '');
+  return filters
+    .flatMap((filter) => (filter.kind === 'guardPath' ? filter.protectedPaths : []))
+    .filter((one) => matchesHost(one.host, host) && !matchesPath(one.exactly, path))
+    .some(({ path: { kind, value } }) => {
+      const loose = kind === 'start' && value.endsWith('/') ? 'prefix' : kind;
+      return !kind.startsWith('regex') && matchesPath({ kind: loose, value: stem(value) }, stem(path));
+    });
+}
