@@ -2,6 +2,7 @@
 import { formatEndpoint } from '../../peers/endpoint.ts';
 import { listenersOf } from './listeners.ts';
 
+const configFile = '/etc/ssh/sshd_config.d/trivet.conf';
 const keysFile = '/etc/ssh/trivet-sites';
 
 export interface RelaySite {
@@ -12,9 +13,13 @@ export interface RelaySite {
 /** @param user matches `accountPattern` */
 export function formatServerConfig(user: string): string {
   return `# The relay of Trivet's addon remote-access, for OpenSSH 7.8 or later on Linux.
-# Save this as /etc/ssh/sshd_config.d/trivet.conf, or append it to /etc/ssh/sshd_config. Then:
-#   useradd --system --shell /usr/sbin/nologin --password '*' ${user}
-#   sshd -t && systemctl reload ssh
+# Save this as trivet.conf, and run these commands as root. They install nothing if the account exists,
+# because its owner would lose the shell, and they remove the file if sshd refuses it.
+#   useradd --system --shell /usr/sbin/nologin --password '*' ${user} && cp trivet.conf ${configFile}
+#   sshd -t || rm ${configFile}
+#   systemctl try-reload-or-restart ssh || systemctl try-reload-or-restart sshd
+# If your sshd has no such directory, append the file to /etc/ssh/sshd_config.
+# Add no line "Port" anywhere: it would replace port 22. Trivet's manual shows how to add a port.
 Match User ${user}
 	# Each line of this file names the only listeners that its key may open.
 	AuthorizedKeysFile ${keysFile}
