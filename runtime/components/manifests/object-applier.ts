@@ -16,6 +16,7 @@ import type { Refusal } from './inventory.ts';
 import { isFinished, runOf } from './job-runs.ts';
 import { keepAnnotation, keepingFields, keptFieldsOf } from './kept-fields.ts';
 import type { Apply } from './plan-manifests.ts';
+import { withoutQueries } from './trial/read-rules.ts';
 
 interface ApplierOptions {
   readonly client: ApiClient;
@@ -79,7 +80,7 @@ export class ObjectApplier {
    */
   async #withSiteFields(apply: Apply, values: ObjectValues | undefined): Promise<Apply | null> {
     if (values?.fault) throw new Error(values.fault);
-    const filled = values ? withValues(apply.body, values) : apply.body;
+    const filled = withoutQueries(values ? withValues(apply.body, values) : apply.body);
     const adopts = values !== undefined && isSecret(filled);
     if (apply.job || !(adopts || keptFieldsOf(filled).length > 0)) return { ...apply, body: filled };
     const live = await this.#options.client.find(apply.place);

@@ -20,6 +20,19 @@ export function isRules(object: unknown): boolean {
   return stringAt(object, 'kind') === 'ConfigMap' && rulesLabel in objectAt(object, 'metadata', 'labels');
 }
 
+/**
+ * Returns the object as the cluster gets it. Every reader sees a ConfigMap, and the query of a check may have a
+ * token. The trial needs no ConfigMap, because it reads the rules from the release itself.
+ */
+export function withoutQueries<Value extends object>(object: Value): Value {
+  if (!isRules(object)) return object;
+  const { rules, fault } = readRules([object]);
+  if (fault === null && !rules.checks.some(({ url }) => url.includes('?'))) return object;
+  const checks = rules.checks.map((check) => ({ ...check, url: check.url.replace(/\?.*/s, '?(removed)') }));
+  const text = fault === null ? JSON.stringify({ ...rules, checks }) : '(invalid)';
+  return { ...object, data: { ...objectAt(object, 'data'), rules: text } };
+}
+
 export function readRules(objects: readonly unknown[]): FoundRules {
   const [map, second] = objects.filter(isRules);
   const defaults = releaseSchema.parse({});
