@@ -3,7 +3,8 @@ import { listAt, objectAt } from '../../../../../runtime/kubernetes/api/objects/
 import type { ComposeService } from '../load/model.ts';
 import { type Conversion, unlessEmpty } from './conversion.ts';
 import { addDevices } from './devices.ts';
-import { literal, objectName, shortHash } from './names.ts';
+import { HiddenWords } from './hidden-words.ts';
+import { objectName, shortHash } from './names.ts';
 import { reportIgnored } from './other-keys.ts';
 import type { Member, PodGroup } from './pod-groups.ts';
 import type { PodInputs, PodVolumes } from './pod-volumes.ts';
@@ -28,18 +29,19 @@ export function containerOf(member: Member, group: PodGroup, volumes: PodVolumes
     ...(service.ports ?? []).flatMap(({ protocol, target }) => (protocol === 'tcp' ? target : [])),
     ...[httpsOf(member)?.port ?? []].flat(),
   ];
-  const readiness = group.runsOnce ? null : readinessOf(member, [...new Set(tcpPorts)]);
+  const hidden = new HiddenWords(conversion.loaded);
+  const readiness = group.runsOnce ? null : readinessOf(member, [...new Set(tcpPorts)], hidden);
   const signal = stopSignalOf(conversion, member, group);
   const preStop =
-    hookOf(conversion, member, 'pre_stop') ?? (signal && { exec: { command: stopWith(signal) } });
-  const lifecycle = { postStart: hookOf(conversion, member, 'post_start'), preStop };
+    hookOf(conversion, member, 'pre_stop', hidden) ?? (signal && { exec: { command: stopWith(signal) } });
+  const lifecycle = { postStart: hookOf(conversion, member, 'post_start', hidden), preStop };
   return {
     name: objectName(key),
     image: service.image,
     imagePullPolicy: 'IfNotPresent',
-    ...commandOf(conversion, member),
+    ...commandOf(conversion, member, hidden),
     workingDir: service.working_dir,
-    ...environmentOf(conversion, member),
+    ...environmentOf(conversion, member, hidden),
     ports: conversion.site.publishing === 'none' ? unlessEmpty(hostPorts(member, group)) : undefined,
     readinessProbe: readiness?.probe,
     lifecycle: lifecycle.postStart || lifecycle.preStop ? lifecycle : undefined,
@@ -47,27 +49,41 @@ export function containerOf(member: Member, group: PodGroup, volumes: PodVolumes
     securityContext: { runAsUser, runAsGroup, ...securityOf(conversion, member) },
     stdin: service.stdin_open || undefined,
     tty: service.tty || undefined,
-    volumeMounts: unlessEmpty([...mounts, ...(readiness?.needsTools || signal ? [volumes.tools()] : [])]),
+    volumeMounts: unlessEmpty([
+      ...mounts,
+      ...(readiness?.needsTools || hidden.needsTools || signal ? [volumes.tools()] : []),
+    ]),
   };
 }
 
 /** An empty entrypoint switches the image's own off, so the command is then the program. */
-function commandOf(conversion: Conversion, { at, service: { entrypoint, command } }: Member): object {
-  const args = unlessEmpty(command?.map(literal));
+function commandOf(
+  conversion: Conversion,
+  { at, service: { entrypoint, command } }: Member,
+  hidden: HiddenWords,
+): object {
+  const args = unlessEmpty(hidden.ofArguments([...at, 'command'], command ?? []));
   if (entrypoint === undefined) return { args };
-  if (entrypoint.some((word) => word !== '')) return { command: entrypoint.map(literal), args };
+  if (entrypoint.some((word) => word !== ''))
+    return { command: hidden.ofArguments([...at, 'entrypoint'], entrypoint), args };
   if (args === undefined) conversion.refuse([...at, 'entrypoint'], 'it is empty, so add a "command".');
   return { command: args };
 }
 
 /** Variables often have passwords, so they are in a Secret. Kubernetes does not interpret its values. */
-function environmentOf(conversion: Conversion, { key, at, service }: Member): object {
+function environmentOf(conversion: Conversion, { key, at, service }: Member, hidden: HiddenWords): object {
   const all = Object.entries(service.environment ?? {}).filter(
     (entry): entry is [string, string] => entry[1] !== null,
   );
-  const { usual = [], odd = [] } = Object.groupBy(all, ([name]) =>
+  const { usual: own = [], odd = [] } = Object.groupBy(all, ([name]) =>
     /^[A-Za-z_][\w.-]*$/.test(name) ? 'usual' : 'odd',
   );
+  // The key of a Secret cannot have such a name.
+  const env = odd.map(([variable, value]) => ({
+    name: variable,
+    value: hidden.ofWord([...at, 'environment', variable], value),
+  }));
+  const usual = [...own, ...hidden.variables];
   // A pod of the previous version that restarts during a release must get its own variables.
   const name = `${objectName(key)}-environment-${shortHash(JSON.stringify(usual))}`;
   if (usual.length > 0)
@@ -80,7 +96,7 @@ function environmentOf(conversion: Conversion, { key, at, service }: Member): ob
     );
   return {
     envFrom: usual.length > 0 ? [{ secretRef: { name } }] : undefined,
-    env: unlessEmpty(odd.map(([variable, value]) => ({ name: variable, value: literal(value) }))),
+    env: unlessEmpty(env),
   };
 }
 
@@ -166,6 +182,7 @@ function hookOf(
   conversion: Conversion,
   { at, service }: Member,
   key: 'post_start' | 'pre_stop',
+  hidden: HiddenWords,
 ): object | undefined {
   const [first, ...others] = listAt(service, key);
   if (first === undefined) return undefined;
@@ -179,5 +196,17 @@ function hookOf(
     'The hook runs like the service’s own program.',
   );
   const { command } = objectAt(first);
-  return { exec: { command: typeof command === 'string' ? ['/bin/sh', '-c', command] : command } };
+  const place = [...at, key, 0, 'command'];
+  if (typeof command === 'string')
+    return { exec: { command: hidden.ofScript([place], command) ?? ['/bin/sh', '-c', command] } };
+  const words = listAt(first, 'command').map(String);
+  return {
+    exec: {
+      command:
+        hidden.ofProgram(
+          words.map((_, index) => [...place, index]),
+          words,
+        ) ?? command,
+    },
+  };
 }

@@ -50,7 +50,8 @@ export class Shipping {
         ? { secret: { secretName: objectName(name), items } }
         : { configMap: { name: objectName(name), items } };
     }
-    const inline = { files: [{ path: '', bytes: Buffer.from(content), isExecutable, isPrivate: false }] };
+    const isPrivate = this.#conversion.loaded.isFromVariable([...at, 'content']);
+    const inline = { files: [{ path: '', bytes: Buffer.from(content), isExecutable, isPrivate }] };
     const found = file === undefined ? inline : (this.#contents.get(file) ?? inline);
     if ('image' in found) this.#conversion.refuse(at, 'the file is too large. Use a read-only bind mount.');
     const files =

@@ -70,6 +70,7 @@ export async function loadProject(options: LoadOptions): Promise<LoadedProject> 
     project: toPlain(tree) as ComposeProject,
     directory: context.directory,
     placeOf: (keys) => placeOf(tree, keys),
+    isFromVariable: (keys) => isFromVariable(nodeAt(tree, ...keys)),
     shellVariables: [...shellVariables].sort(),
     envFiles: context.envFiles,
   };
@@ -163,6 +164,16 @@ function toPlain(node: Node): unknown {
   if (node.kind === 'scalar') return node.value;
   // `fromEntries` makes `__proto__` an ordinary key.
   return Object.fromEntries([...node.entries].map(([name, value]) => [name, toPlain(value)]));
+}
+
+/** The words of a command share one template, and only some of them differ from it. */
+function isFromVariable(node: Node | undefined): boolean {
+  const template = node?.origin.template;
+  return (
+    template !== undefined &&
+    node?.kind === 'scalar' &&
+    !template.split(/[\s"']+/).includes(String(node.value))
+  );
 }
 
 function placeOf(tree: Node, keys: KeyPath): string {

@@ -13,6 +13,8 @@ export interface LoadedProject {
   readonly directory: string;
   /** Names the origin of a key, or of its nearest parent: `compose.yaml, line 7: services.db.ports[0]`. */
   readonly placeOf: (path: KeyPath) => string;
+  /** Whether a variable has added something to the text at this key. It may then have a password. */
+  readonly isFromVariable: (path: KeyPath) => boolean;
   /** The variables whose values came from the shell. */
   readonly shellVariables: readonly string[];
   readonly envFiles: readonly EnvFile[];

@@ -13,6 +13,8 @@ export interface Origin {
   readonly key?: string;
   /** Whether the value may contain a variable's value. Messages do not show such a value. */
   readonly hasVariables?: boolean;
+  /** The text as it was written. Set only if a variable has added something to it. */
+  readonly template?: string;
 }
 
 interface BaseNode {

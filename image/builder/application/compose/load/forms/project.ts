@@ -90,7 +90,9 @@ const fileWithContent: Rule = (written, context) => {
   const variable = textAt(node, 'environment');
   const content = variable === undefined ? undefined : context.lookUp(variable);
   if (content === undefined) return node;
-  return withEntries(node, { content: scalarNode(content, nodeAt(node, 'environment')!.origin) });
+  return withEntries(node, {
+    content: scalarNode(content, { ...nodeAt(node, 'environment')!.origin, template: '' }),
+  });
 };
 
 const projectFields = fields({

@@ -19,8 +19,15 @@ export function interpolateTree(node: Node, context: InterpolationContext): Node
   if (node.kind === 'list')
     return { ...node, items: node.items.map((item) => interpolateTree(item, context)) };
   if (typeof node.value !== 'string' || !node.value.includes('$')) return node;
-  const value = interpolate(node.value, node.origin, context);
-  return { ...node, value, origin: { ...node.origin, hasVariables: true } };
+  let isFilled = false;
+  const lookUp = (name: string): string | undefined => {
+    const found = context.lookUp(name);
+    isFilled ||= Boolean(found);
+    return found;
+  };
+  const value = interpolate(node.value, node.origin, { ...context, lookUp });
+  const origin = { ...node.origin, hasVariables: true, ...(isFilled && { template: node.value }) };
+  return { ...node, value, origin };
 }
 
 export function interpolate(text: string, origin: Origin, context: InterpolationContext, depth = 0): string {
