@@ -139,7 +139,7 @@ t.test(
     t.match(file.err, /site\.yaml exists already/);
     t.same(
       readdirSync(at()).sort(),
-      ['b1', 'b2', 'factory.key', 'factory.pub', ...Object.keys(recipes)].sort(),
+      ['.gitignore', 'b1', 'b2', 'factory.key', 'factory.pub', ...Object.keys(recipes)].sort(),
     );
   },
 );

@@ -8,7 +8,7 @@ import { run } from '../../base/process/run.ts';
 import { resolveApplication } from '../application/resolve-application.ts';
 import { objectsOf, openProject } from '../application/testing/open-project.ts';
 import { nodeAt } from '../containers/read-tree.ts';
-import { openImages } from '../containers/testing/own-images.ts';
+import { elfFor, openImages } from '../containers/testing/own-images.ts';
 import { addImage, tarOf, writeIndex } from '../containers/testing/write-layout.ts';
 import { readRecipe } from '../recipe/parse.ts';
 
@@ -62,7 +62,7 @@ await t.test('"folders" and "node" leave out keys, logins, recipes and output', 
   t.strictSame((await namesIn(`ship: [web/.env]\n${folders}`, '/app')).names, ['.env', ...shipped]);
   const node = image('node: web').replace(
     from,
-    push('2', [{ name: 'usr/bin/node', content: Buffer.from('#!/usr/bin/node'), mode: 0o755 }]),
+    push('2', [{ name: 'usr/bin/node', content: elfFor('x86_64') }]),
   );
   t.strictSame((await namesIn(node, '/app')).names, shipped);
 });
@@ -109,7 +109,7 @@ await t.test('an object is refused with a secret, also in Base64', async (t) => 
 
 await t.test('an archive or a pulled image is refused if any layer has a key', async (t) => {
   const { at, check, make, push } = await openOwner(t);
-  const layers = [[{ name: 'app/k', content: Buffer.from(ownKey) }], [{ name: 'app/.wh.k', content: '' }]];
+  const layers = [[{ name: 'app/k', content: Buffer.from(ownKey) }], ['app/.wh.k']];
   writeIndex(at('saved'), [
     addImage(
       at('saved'),
