@@ -31,7 +31,7 @@ for (const [name, text] of Object.entries({ ...application, ...logins, productio
   write({ [`shop/${name}`]: text });
 git('init', '--quiet');
 for (const words of [
-  'recipe new shop.yaml',
+  'recipe new shop',
   'keys create',
   'fleet create s3:https://s3.example.net/fleet',
   'fleet keygen',
