@@ -88,7 +88,8 @@ export async function buildImage(options: BuildOptions): Promise<BuildReport | P
   const previous = await (options.previousFile === undefined
     ? findPrevious(options.outputDirectory, imageNameOf(located.recipe, builderVersion, architecture), access)
     : readPrevious(options.previousFile, access));
-  const application = { ...access, architecture, lock, previous, keyDirectory: options.keysDirectory };
+  const keyDirectory = typeof options.keys === 'object' ? options.keys?.directory : null;
+  const application = { ...access, architecture, lock, previous, keyDirectory };
   const resolve = () => resolveApplication(located, recipeFile, application);
   const { pins, removals, ...parsed } = await (fetchesApplication(located.recipe)
     ? progress.stage('application', resolve)

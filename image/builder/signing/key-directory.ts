@@ -8,6 +8,7 @@ import { operatorPublicFile, provideOperatorKey } from '../../../runtime/cluster
 import type { SigningIdentity } from '../../../runtime/machine/updates/boot-loader/signed-data.ts';
 import { BuildError } from '../../base/build-error.ts';
 import { lockDirectory } from '../../base/process/directory-lock.ts';
+import { keepOutOfGit } from '../secrets/keep-out-of-git.ts';
 import { makeCertificate } from './certificate.ts';
 import { type EnrolmentName, enrolmentNames } from './enrolment.ts';
 import { type ImageKeys, publicKeyPemOf } from './image-keys.ts';
@@ -43,6 +44,7 @@ export async function createKeyDirectory(directory: string, now: Date): Promise<
     await writePrivate(path.join(unfinished, imageKeyFile), privateKey);
     await writeFile(path.join(unfinished, publicKeyFile), publicKeyPemOf(privateKey));
     await addLaterFiles(unfinished);
+    keepOutOfGit(unfinished);
     // After a power cut, machines must not have keys that this disk has lost.
     for (const name of await readdir(unfinished)) {
       await using file = await open(path.join(unfinished, name));
