@@ -14,7 +14,7 @@ import { objectsOf } from '../builder/application/testing/open-project.ts';
 import { nodeAt } from '../builder/containers/read-tree.ts';
 import { elfFor, openImages } from '../builder/containers/testing/own-images.ts';
 
-t.setTimeout(600_000);
+t.setTimeout(900_000);
 
 const { directory, at, write, make, resolve, push } = await openImages(t);
 const home = homeEnvironment(at('home'));
@@ -98,7 +98,7 @@ await t.test('a Dockerfile with "COPY . /app"', { skip: !hasBuildah && 'needs bu
 });
 
 await t.test('a copy of any key is refused in each way', async (t) => {
-  const keys = globSync('{shop,home}/**/*.key', { cwd: directory });
+  const keys = globSync('{shop,home}/**/{*.key,site-key.yaml,secret}', { cwd: directory });
   for (const name of [
     'image',
     'db',
@@ -116,7 +116,7 @@ await t.test('a copy of any key is refused in each way', async (t) => {
     );
   const allowed = 'ship: [shop/notes]';
   const message = /which Trivet never ships/;
-  for (const file of [...keys, 'shop/site-oslo/site-key.yaml']) {
+  for (const file of keys) {
     write({ 'shop/notes': readFileSync(at(file)) });
     await t.rejects(resolve(`${allowed}\ncompose: shop`, { environment, architecture: null }), message, file);
   }

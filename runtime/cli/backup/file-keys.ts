@@ -1,6 +1,6 @@
 /** Chooses the keys that encrypt and decrypt a backup file. */
 
-import { existsSync, globSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { type AgentAddress, isAdminError } from '../../admin/client.ts';
 import type { AdminResult } from '../../admin/methods.ts';
@@ -12,6 +12,7 @@ import type { FileRecipients } from '../../cluster/backup/methods.ts';
 import { sealForOperator } from '../../cluster/backup/operator-copies.ts';
 import { siteKeyOf } from '../../cluster/keys/backup-keys.ts';
 import {
+  operatorDirectories,
   operatorDirectory,
   operatorKeyFile,
   personalDirectory,
@@ -120,11 +121,9 @@ export function identitiesOf(input: Input, agent: () => AgentAddress): ReadingKe
 }
 
 function findOperatorKeys(input: Input): readonly string[] {
-  const personal = personalDirectory();
   const folders = [
     input.text('keys') ?? process.env.TRIVET_KEYS ?? [],
-    operatorDirectory(),
-    globSync(`**/${operatorKeyFile}`, { cwd: personal }).map((file) => path.join(personal, file, '..')),
+    operatorDirectories(),
     listRunning().map(({ keys }) => keys),
   ];
   return [...new Set(folders.flat())]
