@@ -13,6 +13,7 @@ import { isInstalled } from '../base/process/is-installed.ts';
 import { objectsOf } from '../builder/application/testing/open-project.ts';
 import { nodeAt } from '../builder/containers/read-tree.ts';
 import { elfFor, openImages } from '../builder/containers/testing/own-images.ts';
+import { addImage, tarOf, writeIndex } from '../builder/containers/testing/write-layout.ts';
 
 t.setTimeout(900_000);
 
@@ -30,10 +31,12 @@ const logins = { '.env': 'PIN=marked', '.npmrc': '_authToken=marked' };
 for (const [name, text] of Object.entries({ ...application, ...logins, production: 'A=1' }))
   write({ [`shop/${name}`]: text });
 git('init', '--quiet');
+// No command asks the bucket, so the mock registry's address stands in for it.
+const bucketHost = push('0', []).split('/')[0];
 for (const words of [
   'recipe new shop',
   'keys create',
-  'fleet create s3:https://s3.example.net/fleet',
+  `fleet create s3:https://${bucketHost}/fleet`,
   'fleet keygen',
   'fleet add oslo',
   'factory batch shop.yaml --count 2 --out batch-1',
@@ -134,4 +137,11 @@ await t.test('a fleet publishes no key', async (t) => {
     code: 1,
     err: /Secret a has the private key \S+recovery\.key/,
   });
+  const layer = { tar: tarOf([{ name: 'app/k', content: readFileSync(at('shop/fleet/fleet.key')) }]) };
+  writeIndex(at('saved'), [addImage(at('saved'), [layer])]);
+  execFileSync('tar', ['-C', at('saved'), '-cf', at('saved.tar'), '.']);
+  // The refusal comes before the first request to the bucket.
+  const env = { ...home, AWS_ACCESS_KEY_ID: 'a', AWS_SECRET_ACCESS_KEY: 'b' };
+  const added = await trivet.with({ env }).run(['fleet', 'image', 'add', at('saved.tar'), '--name', 'a:1']);
+  t.match(added, { code: 1, err: /fleet\.key in \/app\/k, which Trivet never ships/ });
 });

@@ -49,7 +49,9 @@ export interface ApplicationOptions
   readonly previous?: PreviousVersion | undefined;
   /** The directory of the signing keys, if the recipe's `keys` does not name it. */
   readonly keyDirectory?: string | null | undefined;
-  /** Whether the recipe is only read for a comparison. Nobody can correct what a released version has shipped. */
+  /**
+   * Whether the recipe is only read for a comparison. Nobody can correct what a released version has shipped.
+   */
   readonly isReleased?: boolean;
 }
 

@@ -3,7 +3,9 @@ import { appendFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { readText } from './private-files.ts';
 
-/** @param secret an existing file, or a folder whose whole content is secret. Throws like `appendFileSync`. */
+/**
+ * @param secret an existing file, or a folder whose whole content is secret. Throws like `appendFileSync`.
+ */
 export function keepOutOfGit(secret: string): void {
   const isFolder = statSync(secret).isDirectory();
   const file = path.join(isFolder ? secret : path.dirname(secret), '.gitignore');

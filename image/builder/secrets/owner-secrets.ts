@@ -1,5 +1,8 @@
-/** Collects the owner's private keys and the cluster's secret on this computer, to search results for them. */
+/**
+ * Collects the owner's private keys and the cluster's secret on this computer, to search results for them.
+ */
 import { createHash, createPublicKey } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import path from 'node:path';
 import { constants, gunzipSync, inflateRawSync } from 'node:zlib';
@@ -48,6 +51,8 @@ export interface SecretSources {
 
 /** A search for keys enters this many folders, the nearest first. A recipe may lie in a huge repository. */
 const maxFolders = 2000;
+/** Deeper folders of a directory of keys are not read, so that a circle of links ends. */
+const maxKeyDepth = 5;
 /** Larger archives are no backups of keys. */
 const maxArchiveBytes = 2 ** 20;
 /** All site keys begin with the same field. */
@@ -108,15 +113,15 @@ function listProject(directory: string): { files: string[]; secretFolders: strin
 }
 
 /** With `keys: .`, the subfolders are the application's. The bundles of a batch repeat the secret. */
-function filesBelow(folder: string, projectDirectory: string): readonly string[] {
+function filesBelow(folder: string, projectDirectory: string, depth = 0): readonly string[] {
   const isShared = [path.resolve(projectDirectory), homedir()].includes(folder);
-  const isBatch = readText(path.join(folder, 'credentials.csv'), Number.POSITIVE_INFINITY) !== null;
+  const enters = !isShared && depth < maxKeyDepth && !existsSync(path.join(folder, 'credentials.csv'));
   return entriesOf(folder).flatMap((entry) => {
     const file = path.join(folder, entry.name);
-    if (!entry.isDirectory()) return file;
-    return isShared || isBatch || /^(bundles|labels)$/.test(entry.name)
-      ? []
-      : filesBelow(file, projectDirectory);
+    if (entry.isFile()) return file;
+    // A link can lead to a file or to a folder.
+    const isEntered = enters && !/^(bundles|labels)$/.test(entry.name);
+    return [file, ...(isEntered ? filesBelow(file, projectDirectory, depth + 1) : [])];
   });
 }
 

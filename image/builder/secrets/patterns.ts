@@ -1,4 +1,6 @@
-/** Finds private keys in a text, and derives the bytes by which a copy in any usual encoding is found. Pure. */
+/**
+ * Finds private keys in a text, and derives the bytes by which a copy in any usual encoding is found. Pure.
+ */
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { minPatternBytes } from './byte-search.ts';
 
@@ -50,7 +52,9 @@ export function patternsOfText(text: string): readonly Buffer[] {
     .filter(({ length }) => length >= minPatternBytes);
 }
 
-/** Base64 depends on the position of the bytes, modulo 3. Each form has the characters that they determine. */
+/**
+ * Base64 depends on the position of the bytes, modulo 3. Each form has the characters that they determine.
+ */
 function base64Forms(bytes: Buffer): readonly string[] {
   return [0, 1, 2].map((before) =>
     Buffer.concat([Buffer.alloc(before), bytes])

@@ -43,7 +43,9 @@ export function isVariablesFile(file: string): boolean {
   return variablesName.test(name) && (/^\.|\.sw.$/.test(name) || readText(file)?.includes('\0') === false);
 }
 
-/** Recognizes a directory of keys, a factory's batch and the keys of sites, which options can put anywhere. */
+/**
+ * Recognizes a directory of keys, a factory's batch and the keys of sites, which options can put anywhere.
+ */
 export function isSecretFolder(folder: string): boolean {
   const names = namesIn(folder);
   if (names.includes(publicKeyFile) && names.some((name) => name.endsWith('.key'))) return true;

@@ -8,7 +8,9 @@ export function isInside(inner: string, outer: string): boolean {
   return relative.split(path.sep)[0] !== '..' && !path.isAbsolute(relative);
 }
 
-/** Returns the Git repository that has the folder, or else the folder. A repository of dotfiles is no project. */
+/**
+ * Returns the Git repository that has the folder, or else the folder. A repository of dotfiles is no project.
+ */
 export function repositoryOf(folder: string): string {
   const start = realPathOf(folder);
   for (let at = start; at !== path.dirname(at) && at !== homedir(); at = path.dirname(at))

@@ -29,8 +29,10 @@ async function openOwner(t: Test) {
     'web/signing/image.key': ownKey,
     'web/signing/image.pub': '',
     'web/signing/update.key': `${updateKey}\n`,
-    '.config/trivet/keys/shop/any-name': personalKey,
+    '.config/stick/any-name': personalKey,
   });
+  mkdirSync(at('.config/trivet/keys'), { recursive: true });
+  symlinkSync('../../stick', at('.config/trivet/keys/shop'));
   const environment = { ...project.environment, XDG_CONFIG_HOME: at('.config') };
   const check = (fields: string) => project.resolve(fields, { architecture: null, environment });
   const namesIn = async (fields: string, folder: string) => {

@@ -8,7 +8,10 @@ import { sealForBackup, siteKeyOf } from '../../cluster/keys/backup-keys.ts';
 import { permanentOperators, type Team, unexpired } from '../../config/team.ts';
 import type { MemberNode } from './member-node.ts';
 
-/** Whoever may make a backup may open it. A site that has only temporary operators must not depend on them. */
+/**
+ * The roles that make backups also open them. A site that has only temporary operators must not depend on
+ * them.
+ */
 export function recipientsOf(team: Team, { enrolmentKeys }: MemberNode): FileRecipients {
   const saving = unexpired(team, dateNow()).filter(({ role }) => role !== 'read');
   return {

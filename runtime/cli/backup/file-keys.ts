@@ -13,13 +13,13 @@ import { sealForOperator } from '../../cluster/backup/operator-copies.ts';
 import { siteKeyOf } from '../../cluster/keys/backup-keys.ts';
 import {
   operatorDirectories,
-  operatorDirectory,
   operatorKeyFile,
   personalDirectory,
   provideOperatorKey,
   readOperatorKey,
 } from '../../cluster/operator/operator-key.ts';
 import { deriveSecretKeys } from '../../peers/secret.ts';
+import { keysOfSite, readCandidates } from '../clusters/candidates.ts';
 import { listRunning } from '../clusters/running-clusters.ts';
 import { localClusterBehind, remoteOf } from '../commands/reach-node.ts';
 import type { Input } from '../words/command.ts';
@@ -62,8 +62,8 @@ export function chooseEncryption(
       opensWith: chosen.passphrase ? 'the passphrase' : 'a key of --encrypt-to',
     };
   const local = localClusterBehind(input);
-  if (local !== undefined) return forLocalCluster(header, local.keys);
-  const { operators, siteKey } = recipients ?? ownKeyOf(input);
+  if (local && existsSync(path.join(local.keys, operatorKeyFile))) return forLocalCluster(header, local.keys);
+  const { operators, siteKey } = recipients ?? ownKeyOf(input, header.clusterName);
   if (operators.length === 0 && siteKey === null)
     throw new CommandError(
       'The node names no key for the file: add --encrypt-to age1… or --passphrase-file FILE.',
@@ -90,9 +90,10 @@ function forLocalCluster(header: BackupHeader, keys: string): Encryption {
 }
 
 /** For the backup before an update from version 0.5.0, whose nodes name no recipients. Remove it in 0.7.0. */
-function ownKeyOf(input: Input): FileRecipients {
+function ownKeyOf(input: Input, clusterName: string): FileRecipients {
   const remote = remoteOf(input);
-  const own = remote && readOperatorKey(remote.keys ?? operatorDirectory());
+  const own =
+    remote && readOperatorKey(keysOfSite(readCandidates(remote.keys), remote.cluster ?? clusterName));
   return {
     operators: own ? [{ name: `this operator (${own.file})`, key: own.publicKey }] : [],
     siteKey: null,

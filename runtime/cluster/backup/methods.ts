@@ -40,7 +40,7 @@ export type NamespaceSource =
     };
 type Progress = { text: string };
 
-/** Who opens a backup file by default. Nodes of version 0.5.0 do not say. */
+/** The keys that open a backup file by default. Nodes of version 0.5.0 name none. */
 export interface FileRecipients {
   readonly operators: readonly { readonly name: string; readonly key: string }[];
   /** From the enrolment secret. Only a site without a permanent operator has it. */

@@ -260,7 +260,7 @@ t.test('no other spelling of a protected path reaches the pod of an open route',
     ['/metrics/?a', '/metrics?a'],
     ['/tools', '/tools/'],
     ['/.GIT/config', '/.git/config'],
-  ]) {
+  ] as const) {
     const { status, headers } = await get(`a.test${path}`);
     t.strictSame([status, headers.location], [307, location], path);
     t.equal((await get(`a.test${location}`)).status, 403);

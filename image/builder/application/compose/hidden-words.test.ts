@@ -47,7 +47,7 @@ configs: { one: { content: "pin $PIN" }, two: { environment: PIN } }
     t.equal(execute('a', 'readinessProbe'), `a b|${password}|`);
     t.equal(execute('a', 'lifecycle', 'postStart'), 'pin=sesame');
     t.equal(execute('b', 'readinessProbe'), 'sesame /bin/sh\n');
-    t.match(container('a').volumeMounts, [{}, {}, { mountPath: toolsFolder }]);
+    t.has(listAt(container('a'), 'volumeMounts').at(-1), { mountPath: toolsFolder });
     t.hasStrict(container('c'), {
       args: ['echo', 'default'],
       readinessProbe: { exec: { command: ['echo', '$HOME'] } },

@@ -33,7 +33,7 @@ function statOf(localPath: string): Stats | undefined {
 }
 
 export interface PrivateContent {
-  /** What is left out: private files, links to the outside, and the paths in `named`. */
+  /** The paths that are left out: private files, links to the outside, and the paths in `named`. */
   readonly hidden: readonly string[];
   /** The other files that have private keys. */
   readonly keys: readonly string[];

@@ -52,6 +52,15 @@ for (const program of ['docker', 'podman', 'buildah'])
     t.equal((await make(beside, options)).description, description, 'a rebuild needs no engine');
   });
 
+await t.test('Docker gets an ignore file with the keys beside a copy of the Dockerfile', async (t) => {
+  const { install, make, options, log, at, write } = await openEngines(t);
+  write({ 'app/.dockerignore': '*.log', 'app/k/image.key': '', 'app/k/image.pub': '' });
+  install('docker', `build) /bin/cat "\${4#--file=}" "\${4#--file=}.dockerignore" >> '${at('log')}';;`);
+  await make(recipe, options);
+  t.match(log(), 'FROM scratch*.log\nk\n');
+  t.equal(readFileSync(at('app/.dockerignore'), 'utf8'), '*.log');
+});
+
 await t.test('"build" says what to do without a working engine', async (t) => {
   const { install, make, options } = await openEngines(t);
   await t.rejects(make(recipe, options), { message: /none is on the PATH.*"node".*"from".*"archive"/ });

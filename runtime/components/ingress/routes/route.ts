@@ -99,7 +99,9 @@ export type Filter =
 /** Keeps paths from the pod that it may read as protected ones. */
 export interface PathGuard {
   readonly kind: 'guardPath';
-  /** The protected paths that the route could get in another spelling. `exactly` is what their routes match. */
+  /**
+   * The protected paths that the route could get in another spelling. `exactly` is what their routes match.
+   */
   readonly protectedPaths: readonly {
     readonly host: string;
     readonly path: PathMatch;

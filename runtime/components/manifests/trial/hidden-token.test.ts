@@ -10,10 +10,11 @@ t.test('no ConfigMap and no event has the token of a release’s check', async (
   const checks = [{ url: 'http://web.default.svc:80/health?token=sesame' }];
   site.offer(2, [workloadOf('Deployment', 'web', 'web:2')], { checks, undo: 'never' });
   await site.wait(100);
-  const places = ['default', 'kube-system'].flatMap((namespace) =>
-    [resources.configMaps, resources.events].map((resource) => ({ ...resource, namespace })),
-  );
-  const readable = JSON.stringify(await Promise.all(places.map((place) => site.client.list(place))));
+  const lists = ['default', 'kube-system'].flatMap((namespace) => [
+    site.client.list({ ...resources.configMaps, namespace }),
+    site.client.list({ ...resources.events, namespace }),
+  ]);
+  const readable = JSON.stringify(await Promise.all(lists));
   t.match(readable, 'http://web.default.svc:80/health?');
   t.notMatch(readable, 'sesame');
   const writes = site.writes;

@@ -21,8 +21,8 @@ export function isRules(object: unknown): boolean {
 }
 
 /**
- * Returns the object as the cluster gets it. Every reader sees a ConfigMap, and the query of a check may have a
- * token. The trial needs no ConfigMap, because it reads the rules from the release itself.
+ * Returns the object as the cluster gets it. Every reader sees a ConfigMap, and the query of a check may have
+ * a token. The trial needs no ConfigMap, because it reads the rules from the release itself.
  */
 export function withoutQueries<Value extends object>(object: Value): Value {
   if (!isRules(object)) return object;

@@ -29,7 +29,9 @@ export class HiddenWords {
     return this.#loaded.isFromVariable(at) ? `$(${this.#hide(word)})` : literal(word);
   }
 
-  /** For a script of a probe or hook, in which Kubernetes replaces nothing from a Secret. Null if it can stay. */
+  /**
+   * For a script of a probe or hook, in which Kubernetes replaces nothing from a Secret. Null if it can stay.
+   */
   ofScript(parts: readonly KeyPath[], script: string): readonly string[] | null {
     if (!parts.some((at) => this.#loaded.isFromVariable(at))) return null;
     return ['/bin/sh', '-c', `eval "$${this.#hide(script)}"`];

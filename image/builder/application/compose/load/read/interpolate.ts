@@ -19,14 +19,17 @@ export function interpolateTree(node: Node, context: InterpolationContext): Node
   if (node.kind === 'list')
     return { ...node, items: node.items.map((item) => interpolateTree(item, context)) };
   if (typeof node.value !== 'string' || !node.value.includes('$')) return node;
-  let isFilled = false;
+  const values: (string | undefined)[] = [];
   const lookUp = (name: string): string | undefined => {
-    const found = context.lookUp(name);
-    isFilled ||= Boolean(found);
-    return found;
+    values.push(context.lookUp(name));
+    return values.at(-1);
   };
   const value = interpolate(node.value, node.origin, { ...context, lookUp });
-  const origin = { ...node.origin, hasVariables: true, ...(isFilled && { template: node.value }) };
+  const origin = {
+    ...node.origin,
+    hasVariables: true,
+    ...(values.some(Boolean) && { template: node.value }),
+  };
   return { ...node, value, origin };
 }
 
