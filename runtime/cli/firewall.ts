@@ -4,9 +4,10 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { readTextIfPresent } from '../base/files/durable.ts';
 import { messageOf } from '../base/message-of.ts';
+import { forwardingTable } from '../kubernetes/network/boundary/forwarding-rules.ts';
 import { firewallFiles, readNeeds } from '../machine/install/firewall/firewall-files.ts';
 import { updateFirewall } from '../machine/install/firewall/update-firewall.ts';
-import { dropUnreadableTables } from '../machine/install/own-tables.ts';
+import { dropUnreadableTables, listOwnTables } from '../machine/install/own-tables.ts';
 import { readRecord } from '../machine/install/record.ts';
 import { thisMachine } from '../machine/install/this-machine.ts';
 import { CommandError } from './words/command-error.ts';
@@ -29,8 +30,9 @@ export function firewallCommand(): void {
     throw new CommandError(`${firewallFiles.needs} is missing or damaged: repeat trivet install.`);
   try {
     dropUnreadableTables(machine);
-    if (needs.podRange !== null && readTextIfPresent(forwarding)?.trim() === '0')
-      writeFileSync(forwarding, '1');
+    const isOff = needs.podRange !== null && readTextIfPresent(forwarding)?.trim() === '0';
+    // At boot, this runs before the agent has written the rules that keep the host from being a router.
+    if (isOff && listOwnTables(machine).includes(forwardingTable)) writeFileSync(forwarding, '1');
     process.stdout.write(`${updateFirewall(machine, needs, record.firewall ?? 'pods').join('\n')}\n`);
     rmSync(firewallFiles.failure, { force: true });
   } catch (error) {

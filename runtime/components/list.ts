@@ -9,6 +9,7 @@ import { isAddonEnabled } from './needs.ts';
 import { hasCopies } from './storage/node/folders.ts';
 
 export const components: readonly Component[] = [
+  { name: 'forwarding', load: () => import('./forwarding/start.ts') },
   { name: 'containers', load: () => import('./containers/start.ts') },
   {
     name: 'images',

@@ -59,6 +59,7 @@ export const settableFields: Readonly<Record<string, 'now' | 'nextStart'>> = {
   'scheduler.percentageOfNodesToScore': 'now',
   'scheduler.profiles': 'now',
   'node.addQuotas': 'now',
+  'node.forwarding': 'now',
   'node.syslog': 'now',
   'node.timeZone': 'now',
   'node.disks': 'nextStart',

@@ -5,6 +5,7 @@
 
 import { isIP } from 'node:net';
 import * as z from 'zod';
+import { forwardingSchema, managementFromSchema } from './boundary-schema.ts';
 import { disksSchema, sizeWithUnit } from './disks-schema.ts';
 import { nodeSyslogSchema } from './syslog-schema.ts';
 import { isTimeZone } from './updates-schema.ts';
@@ -108,6 +109,14 @@ export const nodeSettingsSchema = z.strictObject({
     .optional()
     .describe(
       'The address of kube-proxy’s health check, on port 10256. Use `::` for a load balancer outside of the machine. Default: 127.0.0.1.',
+    ),
+  forwarding: forwardingSchema
+    .optional()
+    .describe('Connections that the machine routes, besides those of pods and to published ports.'),
+  managementFrom: managementFromSchema
+    .optional()
+    .describe(
+      'The cards and ranges that reach the management ports, besides members and pods. Default: all.',
     ),
   timeZone: z
     .string()

@@ -6,6 +6,7 @@
 import { isIP } from 'node:net';
 import type { ClusterStatus } from '../../admin/protocol.ts';
 import type { AdminCall } from '../../admin/server.ts';
+import { realClock } from '../../base/clock.ts';
 import { os } from '../../base/host/system.ts';
 import { clearInterval, monotonicNow, setInterval } from '../../base/host/time.ts';
 import { type Release, servedRelease, serveRelease } from '../../base/kubernetes-release.ts';
@@ -29,6 +30,7 @@ import { ApiListener } from './api-listener.ts';
 import { ApiProblems } from './api-problems.ts';
 import { AuditSyslog } from './audit/audit-syslog.ts';
 import { ApiCertificate } from './certificate.ts';
+import { limitManagementClients, type ManagementClients } from './management-clients.ts';
 import { MetricsPort } from './metrics-port.ts';
 import type { NodeComponents } from './node-components.ts';
 import { preloadCode } from './preload.ts';
@@ -78,6 +80,9 @@ export class ApiPort {
   readonly #cluster: ApiCluster;
   readonly #certificate: ApiCertificate;
   readonly #metricsPort: MetricsPort;
+  readonly #clients: ManagementClients;
+  /** Whether the rules for `node.managementFrom` allow the ports to open. */
+  #mayOpen: boolean;
   readonly #closed = new AbortController();
   /** Replaces the running service by one for another release. */
   #reopen: ((release: Release) => Promise<ApiService>) | null = null;
@@ -97,8 +102,16 @@ export class ApiPort {
       service: () => this.#running,
       hasQuorum: () => cluster.serving.obstacle === null,
     };
+    const { signal } = this.#closed;
+    this.#clients = limitManagementClients({ ...node, view: cluster.view, clock: realClock, log, signal });
+    this.#mayOpen = this.#clients.ready === null;
+    void this.#clients.ready?.then(() => {
+      this.#mayOpen = true;
+      if (this.#credentials) this.use(this.#credentials);
+    });
     this.#administration = new ApiAdministration(node);
     this.#problems = new ApiProblems(node, () => [
+      ...this.#clients.problems(),
       ...this.#metricsPort.warnings().map((text) => problemOf('MetricsPortClosed', thisNode, text)),
       ...this.#auditSyslog.warnings().map((text) => problemOf('LogNotForwarded', 'Log audit', text)),
     ]);
@@ -156,7 +169,7 @@ export class ApiPort {
   use(credentials: Credentials): void {
     this.#credentials = credentials;
     this.#endRevoked();
-    if (this.#isClosed || !this.#config.api.enabled) return;
+    if (this.#isClosed || !this.#mayOpen || !this.#config.api.enabled) return;
     const certificate = this.#certificate.use(credentials);
     this.#listener.open(certificate);
     this.#renew(certificate);
@@ -202,7 +215,7 @@ export class ApiPort {
    * for the first request, because this node's controllers must take part in their leader election.
    */
   #beginWhenReady(): void {
-    const isReady = this.#credentials !== null && this.#latestRanges !== null;
+    const isReady = this.#mayOpen && this.#credentials !== null && this.#latestRanges !== null;
     if (!isReady || this.#isClosed || !this.#config.api.enabled) return;
     this.#load().catch((error: unknown) => {
       if (!this.#isClosed) this.#log.error(`The Kubernetes API cannot be served: ${String(error)}`);

@@ -1,8 +1,7 @@
 /** Decides whether this machine runs containers, and starts the node agent if it does. */
 
 import path from 'node:path';
-import { minDiskMegabytes, minMemoryMegabytes } from '../../base/container-needs.ts';
-import { existsSync, statfsSync } from '../../base/host/files.ts';
+import { existsSync } from '../../base/host/files.ts';
 import { os } from '../../base/host/system.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { Problem } from '../../base/problems/problem.ts';
@@ -11,7 +10,6 @@ import { listedProblems } from '../../base/problems/sentences.ts';
 import { floatingAddresses } from '../../config/addons/address-pool.ts';
 import { type Destination, readDestinations } from '../../config/blocked-destinations.ts';
 import type { LiveConfig } from '../../config/live-config.ts';
-import type { Config } from '../../config/schema.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
 import { type NodeObservation, quantitiesOf } from '../../kubernetes/controllers/nodes/node-object.ts';
@@ -20,11 +18,11 @@ import { CopyFiles } from '../../kubernetes/node/local-copy/copy-files.ts';
 import type { NodeOptions, ObservedNode, RunningNode } from '../../kubernetes/node/start-node.ts';
 import { diskWarnings, requestDisks, requestQuotas } from '../../machine/disks/request-disks.ts';
 import { requestFirewallUpdate } from '../../machine/install/firewall/firewall-files.ts';
+import { installPaths } from '../../machine/install/paths.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
 import type { FollowedMembers } from '../nodes/members.ts';
 import { unfitWarnings } from './unfit-nodes.ts';
-
-const megabyte = 1_000_000;
+import { whyNoContainers } from './why-no-containers.ts';
 
 declare module '../component.ts' {
   interface UsableComponents {
@@ -40,14 +38,14 @@ export interface Containers extends RunningComponent {
 }
 
 export async function preload(config: LiveConfig): Promise<void> {
-  if (whyNot(config) !== null) return;
+  if (whyNoContainers(config) !== null) return;
   await import('../../kubernetes/node/start-node.ts');
   await import('@grpc/grpc-js');
 }
 
 export async function start(context: ComponentContext): Promise<Containers> {
   const { config, log } = context;
-  const why = whyNot(config());
+  const why = whyNoContainers(config());
   if (why !== null) {
     log.info(`this node runs no containers: ${why}`);
     copyFilesOf(context)
@@ -65,6 +63,9 @@ export async function start(context: ComponentContext): Promise<Containers> {
   };
   pass(requestDisks);
   pass(requestQuotas);
+  // The engine's unit switches forwarding on. Only an image has rules for that from its boot.
+  if (existsSync(installPaths.record) && !existsSync(config().containers.request))
+    await (await context.use('forwarding')).closed;
   const node = startNode(nodeOptionsOf(context));
   return {
     node,
@@ -148,19 +149,4 @@ function nodeOf(observation: NodeObservation | null): ObservedNode | null {
   if (observation === null) return null;
   const { name, addresses, bootId, capacity, allocatable = capacity } = observation;
   return { name, addresses, bootId, allocatable: quantitiesOf(allocatable) };
-}
-
-/** Returns the reason why this machine cannot run containers, or null. `unfit-nodes.ts` reads the words. */
-function whyNot({ node, containers, dataDirectory }: Config): string | null {
-  if (node.witness) return 'this machine is a witness (node.witness)';
-  if (node.containers === 'off') return 'they are switched off (node.containers)';
-  if (!existsSync(containers.images)) return 'this system has no container engine';
-  const memory = Math.floor(os.totalmem() / megabyte);
-  if (memory < minMemoryMegabytes)
-    return `the machine has ${memory} MB of memory, and containers need ${minMemoryMegabytes} MB`;
-  const { blocks, bsize } = statfsSync(dataDirectory);
-  const disk = Math.floor((blocks * bsize) / megabyte);
-  if (disk < minDiskMegabytes)
-    return `the data partition has ${disk} MB, and containers need ${minDiskMegabytes} MB`;
-  return null;
 }

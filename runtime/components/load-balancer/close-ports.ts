@@ -1,14 +1,13 @@
 /** Keeps the kernel's rules in step with the setting `managementPorts`. */
 
-import { pause } from '../../base/clock.ts';
 import { derived } from '../../base/derived.ts';
 import { type AskHelper, askHelper } from '../../base/helper.ts';
-import { messageOf } from '../../base/message-of.ts';
 import { poolEntries } from '../../config/addons/address-pool.ts';
 import { addonSettings } from '../../config/addons/list.ts';
+import { keepRules } from '../../kubernetes/network/keep-rules.ts';
 import { keepTables } from '../../kubernetes/network/kept-tables.ts';
 import type { ComponentContext } from '../component.ts';
-import { noVisitorRules, tablesIn, visitorRules } from './machine-ports.ts';
+import { noVisitorRules, visitorRules } from './machine-ports.ts';
 
 export interface ClosedPorts {
   /** False while ports are open that must be closed. The node must then take no address. */
@@ -17,30 +16,20 @@ export interface ClosedPorts {
   readonly remove: () => Promise<unknown>;
 }
 
-const everyMilliseconds = 1_000;
-
 export function closePorts({ config, reservedPorts, clock, log, signal }: ComponentContext): ClosedPorts {
   const wanted = derived(
     () => [config()],
     (now) => visitorRules(now, reservedPorts().keys()),
   );
   const ask: AskHelper = (request) => askHelper(request, config().containers.helper);
-  let written = { rules: '', isLost: false };
-  const send = keepTables({ ask, clock, log, signal }).keep('visitors', () => {
-    written.isLost = true;
+  const tables = keepTables({ ask, clock, log, signal });
+  const { written, failure } = keepRules({ tables, clock, signal }, 'visitors', wanted);
+  let isWritten = false;
+  void written.then(() => {
+    isWritten = true;
   });
-  const write = (rules: string) => send(rules, tablesIn(rules));
-  let problem = '';
-  void (async () => {
-    for (; !signal.aborted; await pause(clock, problem ? 5 * everyMilliseconds : everyMilliseconds, signal)) {
-      const rules = wanted();
-      if (rules === written.rules && !written.isLost) continue;
-      problem = await write(rules).then(() => '', messageOf);
-      if (problem === '') written = { rules, isLost: false };
-    }
-  })();
   return {
-    isReady: () => wanted() === noVisitorRules || written.rules !== '',
+    isReady: () => wanted() === noVisitorRules || isWritten,
     warnings: () => {
       const { managementPorts, ...settings } = addonSettings(config(), 'load-balancer');
       if (managementPorts === 'open') return [];
@@ -48,10 +37,10 @@ export function closePorts({ config, reservedPorts, clock, log, signal }: Compon
         return [
           'managementPorts=closed has no effect at the nodes’ own addresses: also set addresses=FIRST-LAST.',
         ];
-      return problem
-        ? [`managementPorts=closed is not in force on this node (${problem}): see trivet logs system.`]
+      return failure()
+        ? [`managementPorts=closed is not in force on this node (${failure()}): see trivet logs system.`]
         : [];
     },
-    remove: () => write(noVisitorRules).catch(() => null),
+    remove: () => ask({ operation: 'nft', input: noVisitorRules }).catch(() => null),
   };
 }

@@ -3,12 +3,13 @@ import { poolEntries, poolOf } from '../../config/addons/address-pool.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import type { LiveConfig } from '../../config/live-config.ts';
 import { byFamily } from '../../kubernetes/network/addresses.ts';
+import { managementPortsOf } from '../needs.ts';
 
 const table = 'trivet-visitors';
 
-/** The TCP ports for administration. */
-export function managementPortsOf({ api, peers, datastore }: LiveConfig): readonly number[] {
-  return [22, api.metricsPort ?? 10_250, api.port, peers.port, datastore.etcdApi.port ?? 0];
+/** The TCP ports for administration, with that of a host's SSH server. */
+export function machinePortsOf(config: LiveConfig): readonly number[] {
+  return [22, ...managementPortsOf(config)];
 }
 
 export const noVisitorRules = ['ip', 'ip6']
@@ -20,7 +21,7 @@ export function visitorRules(config: LiveConfig, addonPorts: Iterable<number>): 
   const { managementPorts, ...settings } = addonSettings(config, 'load-balancer');
   const pool = poolOf(poolEntries(settings)).filter((address) => address !== config.cluster.address);
   if (managementPorts === 'open' || pool.length === 0) return noVisitorRules;
-  const ports = new Set([...managementPortsOf(config), ...addonPorts]);
+  const ports = new Set([...machinePortsOf(config), ...addonPorts]);
   const tables = byFamily(pool).map(
     ([family, addresses]) => `table ${family} ${table} {
   chain incoming {
@@ -31,9 +32,4 @@ export function visitorRules(config: LiveConfig, addonPorts: Iterable<number>): 
 `,
   );
   return noVisitorRules + tables.join('');
-}
-
-/** Returns the tables that these rules fill. */
-export function tablesIn(rules: string): readonly string[] {
-  return rules.match(/(?<=^table ).*(?= \{$)/gm) ?? [];
 }

@@ -22,7 +22,7 @@ import { openServiceIndex } from '../../kubernetes/network/service-index.ts';
 import { isOfGateway, isServedByHost } from '../../kubernetes/network/services/service-elements.ts';
 import type { NodeServices } from '../component.ts';
 import { isMarked, isReady } from '../ingress-api/serving-nodes.ts';
-import { managementPortsOf } from './machine-ports.ts';
+import { machinePortsOf } from './machine-ports.ts';
 import {
   type Assignment,
   addressesOf,
@@ -173,7 +173,7 @@ function usersOf({ cluster }: LiveConfig, nodes: readonly Typed<Node>[], others:
 
 /** A Service at one of these ports would cut the machines off: 22 is SSH, 68 DHCP, and 5353 multicast DNS. */
 function hostPortsOf(config: LiveConfig): ReadonlyMap<string, string> {
-  const tcp = managementPortsOf(config).map((port) => `${port}/TCP`);
+  const tcp = machinePortsOf(config).map((port) => `${port}/TCP`);
   const udp = [68, 5353, tunnelPort].map((port) => `${port}/UDP`);
   return new Map([...tcp, ...udp].map((port) => [port, 'the machines themselves']));
 }

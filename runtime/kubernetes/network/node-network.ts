@@ -25,6 +25,9 @@ export const heartbeatPort = 9;
  */
 export const toIngressMark = 0x54;
 
+/** The conntrack mark of a connection that `node.forwarding` lets reach a cluster IP from outside. */
+export const routedMark = 0x55;
+
 /** One address family of this node's pods. */
 export interface NodeRange {
   readonly family: Family;

@@ -1,6 +1,7 @@
 /** Rules with the features of nftables that a node uses, for a trial of a host. Pure. */
 import { tunnelNames } from '../../base/cluster-network.ts';
 import { blockingRules } from './blocking/blocking-rules.ts';
+import { forwardingRules } from './boundary/forwarding-rules.ts';
 import { dnsListener } from './node-network.ts';
 import { rememberingChain, serviceRules } from './services/service-rules.ts';
 
@@ -19,5 +20,6 @@ export function sampleRules(): string {
     }),
     rememberingChain('ip', 60),
     blockingRules([{ hosts: 'nodes', port: 7443 }], [nodeAddress]),
+    forwardingRules({ tunnel: tunnelNames.current, exceptions: [], ownFamilies: [] }),
   ].join('\n');
 }

@@ -1,14 +1,22 @@
-/** Deletes Trivet's tables in nftables. */
+/** Lists and deletes Trivet's tables in nftables. */
 import { existsSync } from 'node:fs';
 import { findProgram, type Machine } from './machine.ts';
 import { installPaths } from './paths.ts';
 
 const engineNft = `${installPaths.engine}/bin/nft`;
 
+const nftOf = (machine: Machine): string => (existsSync(machine.at(engineNft)) ? engineNft : 'nft');
+
+/** Returns names such as `ip trivet-services`. */
+export function listOwnTables(machine: Machine): readonly string[] {
+  return (
+    machine.run(nftOf(machine), ['list', 'tables']).output.match(/(?<=^table )\w+ trivet-[\w-]+$/gm) ?? []
+  );
+}
+
 export function deleteOwnTables(machine: Machine): void {
-  const nft = existsSync(machine.at(engineNft)) ? engineNft : 'nft';
-  for (const table of machine.run(nft, ['list', 'tables']).output.match(/^table \w+ trivet-[\w-]+$/gm) ?? [])
-    machine.run(nft, ['delete', ...table.split(' ')]);
+  for (const table of listOwnTables(machine))
+    machine.run(nftOf(machine), ['delete', 'table', ...table.split(' ')]);
 }
 
 /**

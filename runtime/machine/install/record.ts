@@ -40,7 +40,7 @@ export type InstallationRecord = z.infer<typeof recordSchema>;
  * Returns null if Trivet is not installed.
  * @throws Error if the list is damaged
  */
-export function readRecord(machine: Machine): InstallationRecord | null {
+export function readRecord(machine: Pick<Machine, 'at'>): InstallationRecord | null {
   let text: string;
   try {
     text = readFileSync(machine.at(installPaths.record), 'utf8');
@@ -55,7 +55,7 @@ export function readRecord(machine: Machine): InstallationRecord | null {
 }
 
 /** Returns null also if the record is damaged. An installation then writes a new one, with the same paths. */
-export function readRecordOrNull(machine: Machine): InstallationRecord | null {
+export function readRecordOrNull(machine: Pick<Machine, 'at'>): InstallationRecord | null {
   try {
     return readRecord(machine);
   } catch {

@@ -93,6 +93,11 @@ export const machineCodes = {
     delaySeconds: 60,
     help: 'The kernel or `nft` refuses the rules for Services. See [what a host needs](linux-hosts.md#what-a-host-needs).',
   },
+  ForwardingRulesRefused: {
+    severity: 'critical',
+    delaySeconds: 30,
+    help: 'The kernel or `nft` refuses the rules for [forwarded packets](firewall.md). After a boot, pods have no network until it accepts them.',
+  },
   FirewallNotUpdated: {
     command: 'trivet firewall',
     help: "Trivet could not change [its entries in the host's firewall](linux-hosts.md#firewalls). The message has the cause.",

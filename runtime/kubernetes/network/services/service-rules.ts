@@ -10,7 +10,7 @@
 import { ipv6Ranges, tunnelPort } from '../../../base/cluster-network.ts';
 import type { Family } from '../addresses.ts';
 import { forOutside, fromPod, toPod } from '../link-matches.ts';
-import { toIngressMark } from '../node-network.ts';
+import { routedMark, toIngressMark } from '../node-network.ts';
 import { type DnsAddresses, dnsRules } from './dns-rules.ts';
 import { firstOutsidePosition, maxSinglePositions, sharedPositions } from './service-elements.ts';
 
@@ -210,9 +210,15 @@ ${dns.translated}
     ${isNodePort} meta l4proto . th dport vmap @node-services
     dnat to ${family} daddr map @other-ports
   }
+  chain from-outside {
+    ${family} daddr { ${nodeAddress}, ${ingressSource} } drop
+    ${family} daddr @service-ranges fib daddr type != local ct mark != ${routedMark} drop
+  }
   chain sources {
     ${family === 'ip6' ? `ip6 daddr ${ipv6Ranges.gatewayAliases} drop` : ''}
     ${forOutside(tunnel, `${family} saddr @pod-ranges drop`)}
+    ${forOutside(tunnel, 'ct state new jump from-outside')}
+    iifname != "lo" ${family} daddr ${loopback} ct state new drop
     ${spareOwnPorts}
     ct state new ${service} @restricted ${source} != @allowed-sources drop
     ct state new ${service} @ingress-ports ${fromPod} fib daddr type != local ct mark set ${toIngressMark}

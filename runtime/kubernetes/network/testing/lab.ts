@@ -5,6 +5,7 @@ import type { Test } from 'tap';
 import { realClock } from '../../../base/clock.ts';
 import { ipv6Ranges, usualRanges } from '../../../base/cluster-network.ts';
 import { tunnelKeyFile } from '../../../base/files/tunnel-files.ts';
+import type { AskHelper } from '../../../base/helper.ts';
 import { createLog } from '../../../base/logging/log.ts';
 import { readDestinations } from '../../../config/blocked-destinations.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
@@ -12,6 +13,7 @@ import type { ApiClient } from '../../client/api-client.ts';
 import { openInformers } from '../../client/machinery/informers.ts';
 import { resources } from '../../client/object-ref.ts';
 import { openCluster } from '../../controllers/testing/open-cluster.ts';
+import { forwardingRules } from '../boundary/forwarding-rules.ts';
 import { dnsListener, rangesOfNode } from '../node-network.ts';
 import { type NetworkOptions, type RunningNetwork, runNetwork } from '../run-network.ts';
 import { readLinks } from '../tunnel/mtu.ts';
@@ -101,7 +103,8 @@ export async function startLab(t: Test, options: LabOptions = {}): Promise<Lab> 
     );
     // The second node was installed by version 0.2.0.
     if (number === 2) writeFileSync(tunnelKeyFile(machine.directory), '');
-    await machine.provideTunnel(number === 2 ? 'wg0' : 'trivet0');
+    const tunnel = number === 2 ? 'wg0' : 'trivet0';
+    await machine.provideTunnel(tunnel);
     const informers = openInformers({
       client,
       clock: realClock,
@@ -110,6 +113,11 @@ export async function startLab(t: Test, options: LabOptions = {}): Promise<Lab> 
       signal: ending.signal,
     });
     await options.prepareMachine?.(machine);
+    const ask: AskHelper = (request) =>
+      options.nft && request.operation === 'nft'
+        ? machine.runInNetwork(options.nft, ['-f', '-'], request.input).then(() => ({}))
+        : machine.ask(request);
+    await ask({ operation: 'nft', input: forwardingRules({ tunnel, exceptions: [], ownFamilies: [] }) });
     const dnsPorts = Promise.withResolvers<readonly number[]>();
     networks[index] = runNetwork({
       nodeName: name,
@@ -126,10 +134,7 @@ export async function startLab(t: Test, options: LabOptions = {}): Promise<Lab> 
         isOnline: (other) => !lost.includes(other),
         listen: (listener) => void listeners.push(listener),
       },
-      ask: (request) =>
-        options.nft && request.operation === 'nft'
-          ? machine.runInNetwork(options.nft, ['-f', '-'], request.input).then(() => ({}))
-          : machine.ask(request),
+      ask,
       hasIPv6: () => machine.hasIPv6,
       // This process is outside of the machines' network, so it cannot probe them. Nodes that have never
       // answered a probe count as online.

@@ -7,8 +7,8 @@ import { components } from '../../../../components/list.ts';
 import { webcrypto } from '../host/async-crypto.ts';
 import { thisMachine } from './site.ts';
 
-/** These need containerd, restic, real partitions or real statistics. */
-const leftOut = ['images', 'volume-backups', 'slots', 'autoscaler'];
+/** These need containerd, restic, nftables, real partitions or real statistics. */
+const leftOut = ['forwarding', 'images', 'volume-backups', 'slots', 'autoscaler'];
 /** These get the clock of `Pace`. */
 const paced = ['rollout', 'manifests'];
 
