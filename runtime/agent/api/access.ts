@@ -78,6 +78,8 @@ export interface ApiAccessOptions {
   readonly hasLoadBalancer?: (() => boolean) | undefined;
   /** The addresses of the addon `load-balancer`. Default: none. */
   readonly addressPool?: (() => readonly string[]) | undefined;
+  /** The TCP ports of addons, with their names. Default: none. */
+  readonly reservedPorts?: (() => ReadonlyMap<number, string>) | undefined;
   readonly config: () => Config['api'];
   /** Milliseconds since 1970. */
   readonly nowMilliseconds: () => number;
@@ -143,6 +145,7 @@ export function openApiAccess(options: ApiAccessOptions): ApiAccess {
     hasLoadBalancer: options.hasLoadBalancer,
     evictAfterSeconds: options.evictAfterSeconds,
     addressPool: options.addressPool,
+    reservedPorts: options.reservedPorts,
     deniesExternalIPs: () => options.config().denyServiceExternalIPs === true,
     podSecurity: () => options.config().podSecurity,
     more: [

@@ -40,6 +40,8 @@ export interface ApiAdmissionOptions {
   readonly hasLoadBalancer?: (() => boolean) | undefined;
   /** The addresses of the addon `load-balancer`. Default: none. */
   readonly addressPool?: (() => readonly string[]) | undefined;
+  /** The TCP ports of addons, with their names. Default: none. */
+  readonly reservedPorts?: (() => ReadonlyMap<number, string>) | undefined;
   readonly deniesExternalIPs?: (() => boolean) | undefined;
   readonly podSecurity?: DefaultLevels | undefined;
   /** Admission plugins that run before the webhooks. */
@@ -64,7 +66,7 @@ export function openApiAdmission(options: ApiAdmissionOptions): {
     more: [
       ...more,
       paramAccess({ reads, kinds, authorizer }),
-      admitAddresses(reads, options.addressPool ?? (() => [])),
+      admitAddresses(reads, { ...options, pool: options.addressPool ?? (() => []) }),
     ],
     quotas: quotaStore(kinds),
     findParams: findParams(kinds),

@@ -52,6 +52,7 @@ export function openServer(components: NodeComponents, keys: () => ApiKeys, serv
     team: () => services.config().team,
     hasLoadBalancer: () => services.config().addons['load-balancer']?.enabled === true,
     addressPool: () => floatingAddresses(services.config()).pool,
+    reservedPorts: services.reservedPorts,
     evictAfterSeconds: () => services.config().cluster.evictAfterSeconds,
     config: () => services.config().api,
     nodeName: members.nodeName,

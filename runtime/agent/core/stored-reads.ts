@@ -22,7 +22,16 @@ interface Followed {
 }
 
 /** These resources are not mirrored in memory, because they have many objects and are rarely needed. */
-const notFollowed: ReadonlySet<ReadResource> = new Set(['pods', 'nodes', 'services', 'claims', 'volumes']);
+const notFollowed: ReadonlySet<ReadResource> = new Set([
+  'pods',
+  'nodes',
+  'services',
+  'claims',
+  'volumes',
+  'deployments',
+  'daemonSets',
+  'statefulSets',
+]);
 
 export function readStored(store: Store, kinds: Kinds): StoredReads {
   const followed = new Map<ReadResource, Followed>();

@@ -2,9 +2,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Typed } from '../../kubernetes/api/objects/object-bytes.ts';
 import type { Node, Service } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { balancerClass } from '../../kubernetes/network/service-annotations.ts';
 import { isServedByHost } from '../../kubernetes/network/services/service-elements.ts';
 
-export const className = 'trivet/load-balancer';
+export const className = balancerClass;
 /** This condition marks the Services of the addon. Its message lists their addresses, if they have any. */
 const conditionType = 'trivet/AddressAssigned';
 
@@ -80,7 +81,10 @@ export function withStatus(
   const message = addresses.join(', ') || (problem ?? '');
   const isSame = before?.reason === reason && before.message === message;
   if (isSame && isDeepStrictEqual(ingress, service.status?.loadBalancer?.ingress ?? [])) return null;
-  const lastTransitionTime = before?.status === status ? before.lastTransitionTime : time;
+  // The time tells which of the Services at a floating address had it first.
+  const hasMoved =
+    reason === 'Floating' && !floatingAddressesOf(service).some((one) => addresses.includes(one));
+  const lastTransitionTime = before?.status === status && !hasMoved ? before.lastTransitionTime : time;
   const condition = { type: conditionType, status, reason, message, lastTransitionTime };
   return { ...service, status: { loadBalancer: { ingress }, conditions: [...others, condition] } };
 }

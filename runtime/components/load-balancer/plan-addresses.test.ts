@@ -2,6 +2,7 @@ import t from 'tap';
 import { poolOf, validatePool } from '../../config/addons/address-pool.ts';
 import type { Typed } from '../../kubernetes/api/objects/object-bytes.ts';
 import type { Service } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { AddressOwners } from '../../kubernetes/network/services/address-owners.ts';
 import { canHandOver, canServe } from './can-serve.ts';
 import { place } from './floating/site-links.ts';
 import { addressesOf, chooseOwn, className, withStatus } from './own-services.ts';
@@ -94,6 +95,54 @@ t.test('sharing needs one key, different ports, and the same pods for the policy
 t.test('without a range, each port of the nodes has one user', async (t) => {
   const all = [service('a'), service('b'), service('c', { ports: [{ port: 6443 }] })];
   t.strictSame(plan(all, { pool: [] }), [node, 'PortInUse', 'PortInUse']);
+});
+
+t.test('Services of two namespaces share an address only if each names the other', async (t) => {
+  const sharer = (namespace: string, port: number, others?: string) =>
+    service(
+      'web',
+      { ports: [{ port }] },
+      { 'trivet/shared-address': 'compose', ...(others !== undefined && { 'trivet/shared-with': others }) },
+      namespace,
+    );
+  const guestAt = (ofOwner?: string, ofGuest?: string) =>
+    plan([at(high, sharer('shop', 8080, ofOwner)), sharer('guest', 80, ofGuest)])[1];
+  t.strictSame(
+    [
+      guestAt(),
+      guestAt(undefined, 'shop'),
+      guestAt('guest'),
+      guestAt('other', 'shop'),
+      guestAt('a, guest', 'shop'),
+    ],
+    [low, low, low, low, high],
+  );
+  const since = (time: string, one: Own) => withStatus(one, { addresses: [high], reason: 'Floating' }, time)!;
+  const guest = since('2026', at(low, sharer('guest', 80)));
+  t.strictSame(plan([since('2025', sharer('shop', 8080)), guest]), [high, high], 'earlier sharing stays');
+  t.strictSame(
+    plan([since('2025', sharer('shop', 8080, '')), guest]),
+    [high, low],
+    'until the first ends it',
+  );
+});
+
+t.test('a new Service gets no node port or host port of another namespace', async (t) => {
+  const owners = new AddressOwners(
+    () => false,
+    () => new Set([node]),
+  );
+  owners.update([['plant/scales', { spec: { type: 'NodePort', ports: [{ port: 80, nodePort: 30_900 }] } }]]);
+  const spec = { containers: [{ name: 'a', ports: [{ containerPort: 80, hostPort: 502 }] }] };
+  const pod = { metadata: { namespace: 'plant', name: 'modbus' }, spec };
+  owners.putHostPorts('pod', [pod]);
+  const planIn = (namespace: string) =>
+    plan(
+      [30_900, 502, 503].map((port) => service(`p${port}`, { ports: [{ port }] }, {}, namespace)),
+      { pool: [], owners },
+    );
+  t.strictSame(planIn('tenant'), ['PortInUse', 'PortInUse', node]);
+  t.strictSame(planIn('plant'), [node, node, node]);
 });
 
 t.test('beside another load balancer, only the own class gets addresses', async (t) => {

@@ -5,6 +5,8 @@ import { poolCommand } from '../../config/addons/address-pool.ts';
 import type { Typed } from '../../kubernetes/api/objects/object-bytes.ts';
 import type { Service } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { keyOf } from '../../kubernetes/client/object-ref.ts';
+import type { AddressOwners } from '../../kubernetes/network/services/address-owners.ts';
+import { portKey } from '../../kubernetes/network/services/host-claims.ts';
 import { isOfGateway, isServedByHost } from '../../kubernetes/network/services/service-elements.ts';
 import type { Verdict } from './floating/address-checks.ts';
 import { type Assignment, conditionOf, floatingAddressesOf } from './own-services.ts';
@@ -24,6 +26,8 @@ export interface ObservedServices {
   readonly hostPorts: ReadonlyMap<string, string>;
   /** Like `hostPorts`, but a Service that is served already keeps such a port. */
   readonly addonPorts?: ReadonlyMap<string, string>;
+  /** The other claims to the nodes' ports. A Service that is served already keeps its ports against them too. */
+  readonly owners?: Pick<AddressOwners, 'rivalsAt'>;
 }
 
 /** Null for a Service that waits for the check of an address. */
@@ -98,7 +102,8 @@ function planFloating(services: readonly Own[], observed: ObservedFamily): Plan 
       verdict.kind === 'checking' ? null : { addresses: [address], reason: 'Floating', ...warning },
     );
   };
-  for (const service of services) {
+  const since = (service: Own) => conditionOf(service)?.lastTransitionTime ?? '';
+  for (const service of services.toSorted((one, other) => since(one).localeCompare(since(other)))) {
     const address = floatingAddressesOf(service).find((one) => familyOf(one) === family);
     if (address === undefined || address !== (requestedAddress(service, family) ?? address)) continue;
     if (obstacle(service, address, users, observed) === null) give(service, address, { kind: 'free' });
@@ -155,7 +160,11 @@ function obstacle(
   const user = userOf(address);
   if (user !== undefined) return `${address} belongs to ${user}: request another address.`;
   for (const other of users.get(address) ?? []) {
-    const remedy = obstacleToSharing(service, other);
+    const remedy = obstacleToSharing(
+      service,
+      other,
+      [service, other].every((one) => floatingAddressesOf(one).includes(address)),
+    );
     if (remedy)
       return `${address} belongs to the Service ${keyOf(other)}: request another address, or ${remedy}.`;
   }
@@ -164,12 +173,13 @@ function obstacle(
 
 function planOnNodes(
   services: readonly Own[],
-  { hostPorts, addonPorts, nodeAddresses }: ObservedServices,
+  { hostPorts, addonPorts, owners, nodeAddresses }: ObservedServices,
 ): Plan {
   const users = new Map(hostPorts);
   const assign = (service: Own): Assignment => {
     const isServed = conditionOf(service)?.reason === 'NodeAddresses';
-    const userOf = (one: string) => users.get(one) ?? (isServed ? undefined : addonPorts?.get(one));
+    const userOf = (one: string) =>
+      users.get(one) ?? (isServed ? undefined : (addonPorts?.get(one) ?? rivalAtNodes(service, one, owners)));
     const port = portsOf(service).find(userOf);
     if (port !== undefined && !isServedByHost(service)) {
       const problem = `At the nodes’ addresses, the port ${port} belongs to ${userOf(port)}: choose another port, or run "${poolCommand(familiesOf(service)[0]!)}".`;
@@ -189,6 +199,17 @@ function planOnNodes(
   };
   const served = firstThose(services, (one) => conditionOf(one)?.reason === 'NodeAddresses');
   return new Map(firstThose(served, isServedByHost).map((service) => [service, assign(service)]));
+}
+
+/** Within a namespace, charts often lead several ways to one program. `planOnNodes` knows its own Services. */
+function rivalAtNodes(service: Own, port: string, owners: ObservedServices['owners']): string | undefined {
+  const [number, protocol] = port.split('/');
+  return owners
+    ?.rivalsAt(null, portKey(Number(number), protocol))
+    .find(
+      ({ namespace, way }) =>
+        namespace !== service.metadata.namespace && way !== 'status' && way !== 'ingress',
+    )?.title;
 }
 
 function notInPool(address: string): string {

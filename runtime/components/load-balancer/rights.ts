@@ -6,7 +6,7 @@ import type { AddonRights } from '../component.ts';
 export function rights(): AddonRights {
   return {
     everywhere: [
-      rule(read, '-', 'services nodes'),
+      rule(read, '-', 'services nodes pods'),
       rule('update', '-', 'services/status'),
       rule(read, 'discovery.k8s.io', 'endpointslices'),
       rule(read, 'apiextensions.k8s.io', 'customresourcedefinitions'),

@@ -9,7 +9,7 @@ import { problemOf } from '../../base/problems/problem.ts';
 import { poolEntries, poolOf } from '../../config/addons/address-pool.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import type { LiveConfig } from '../../config/live-config.ts';
-import type { Typed } from '../../kubernetes/api/objects/object-bytes.ts';
+import type { ApiObject, Typed } from '../../kubernetes/api/objects/object-bytes.ts';
 import type { Node, Service } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { EndpointSlice } from '../../kubernetes/api/schemas/generated/types/api-discovery-v1.ts';
 import { ApiError } from '../../kubernetes/api/status.ts';
@@ -19,6 +19,9 @@ import { runController } from '../../kubernetes/client/machinery/controller.ts';
 import { eventRecorder } from '../../kubernetes/client/machinery/record-events.ts';
 import { keyOf, resources } from '../../kubernetes/client/object-ref.ts';
 import { openServiceIndex } from '../../kubernetes/network/service-index.ts';
+import { AddressOwners } from '../../kubernetes/network/services/address-owners.ts';
+import { hostClaimsOf } from '../../kubernetes/network/services/host-claims.ts';
+import { addressesOfNodes } from '../../kubernetes/network/services/management-ports.ts';
 import { isOfGateway, isServedByHost } from '../../kubernetes/network/services/service-elements.ts';
 import type { NodeServices } from '../component.ts';
 import { isMarked, isReady } from '../ingress-api/serving-nodes.ts';
@@ -57,6 +60,7 @@ export function runAssignment(context: ControllerContext, options: AssignmentOpt
   const { client, config, ranges, reservedPorts, check } = options;
   const services = informers.of(resources.services);
   const nodes = informers.of(resources.nodes);
+  const pods = informers.of(resources.pods, { keep: withHostPortsOnly });
   const types = informers.of(resources.customResourceDefinitions, { metadataOnly: true });
   const index = openServiceIndex(informers);
   const tell = eventRecorder({ client, component: 'trivet-load-balancer', clock, log });
@@ -70,7 +74,15 @@ export function runAssignment(context: ControllerContext, options: AssignmentOpt
     const own = new Set(chooseOwn(all, withoutClass, hasRival));
     const others = all.filter((service) => !own.has(service));
     const users = usersOf(config(), nodes.lister.all(), others);
+    const ofNodes = new Set(addressesOfNodes(nodes.lister.all()));
+    const owners = new AddressOwners(
+      () => false,
+      () => ofNodes,
+    );
+    owners.update(all.filter(isPublished).map((service) => [keyOf(service), service]));
+    owners.putHostPorts('pod', pods.lister.all());
     const plan = planAddresses({
+      owners,
       services: [...own],
       pool: poolOf(poolEntries(settings)),
       check,
@@ -118,7 +130,7 @@ export function runAssignment(context: ControllerContext, options: AssignmentOpt
         { informer: services, keysOf: (service) => (isRelevant(service as Service) ? [key] : []) },
         ...[nodes, types].map((informer) => ({ informer, keysOf: () => [key] })),
       ],
-      reads: [informers.of(resources.endpointSlices)],
+      reads: [informers.of(resources.endpointSlices), pods],
       isCurrent: () => !services.lister.all().some((service) => outdated.has(service)),
       observe,
       plan: ({ plan, dropped }) => [
@@ -136,6 +148,21 @@ export function runAssignment(context: ControllerContext, options: AssignmentOpt
   const wake = (): void => queue.add(key);
   index.listen((changed) => isLocal(index.service(changed) ?? {}) && wake());
   return { wake, problems: () => problems.slice(0, maxProblems) };
+}
+
+function isPublished({ spec }: Service): boolean {
+  return spec?.type === 'NodePort' || spec?.type === 'LoadBalancer' || Boolean(spec?.externalIPs?.length);
+}
+
+/** Few pods have host ports, and the others would only cost memory. */
+function withHostPortsOnly(pod: ApiObject): ApiObject {
+  if (hostClaimsOf(pod).length > 0) return pod;
+  const { namespace, name, uid, resourceVersion } = pod.metadata;
+  return {
+    kind: pod.kind,
+    apiVersion: pod.apiVersion,
+    metadata: { namespace, name, uid, resourceVersion },
+  } as ApiObject;
 }
 
 function withoutAddress(service: Typed<Service>, why: string): Problem {

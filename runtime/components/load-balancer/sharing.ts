@@ -7,6 +7,7 @@ import type { Service } from '../../kubernetes/api/schemas/generated/types/api-c
 
 const kubeVipAnnotation = 'kube-vip.io/loadbalancerIPs';
 const sharingAnnotation = 'trivet/shared-address';
+const consentAnnotation = 'trivet/shared-with';
 
 /** Returns the address without which the Service stays pending. */
 export function requestedAddress(service: Service, family = familiesOf(service)[0]): string | undefined {
@@ -82,10 +83,16 @@ export function isLocal({ spec }: Service): boolean {
   return spec?.externalTrafficPolicy === 'Local';
 }
 
-/** Returns what the user must do so that both can share an address; null if they can. */
-export function obstacleToSharing(one: Service, other: Service): string | null {
+/**
+ * Returns what the user must do so that both can share an address; null if they can.
+ * @param isShared whether both have the address already. Then only a list without the other's namespace parts
+ * them, because version 0.5.0 has asked for no consent.
+ */
+export function obstacleToSharing(one: Service, other: Service, isShared = false): string | null {
   if (sharingKey(one) === undefined || sharingKey(one) !== sharingKey(other))
     return `give both the same annotation ${sharingAnnotation}`;
+  if (!consents(one, other, isShared) || !consents(other, one, isShared))
+    return `let each name the other’s namespace in the annotation ${consentAnnotation}`;
   const port = portsOf(one).find((each) => portsOf(other).includes(each));
   if (port !== undefined) return `use the port ${port} in only one of them`;
   const haveSamePods =
@@ -93,6 +100,12 @@ export function obstacleToSharing(one: Service, other: Service): string | null {
     isDeepStrictEqual(one.spec?.selector, other.spec?.selector);
   if (haveSamePods || !(isLocal(one) || isLocal(other))) return null;
   return 'give both the same selector, or the externalTrafficPolicy Cluster';
+}
+
+function consents({ metadata }: Service, other: Service, byDefault: boolean): boolean {
+  const [listed, namespace = ''] = [metadata?.annotations?.[consentAnnotation], other.metadata?.namespace];
+  if (metadata?.namespace === other.metadata?.namespace) return true;
+  return listed === undefined ? byDefault : listed.split(/[\s,]+/).includes(namespace);
 }
 
 /** Many charts set MetalLB's annotations, so these count too. */

@@ -5,7 +5,7 @@ import { setImmediate } from '../../base/host/time.ts';
 import { MdnsSocket } from '../../cluster/discovery/mdns-socket.ts';
 import { ownNetworks } from '../../cluster/discovery/own-networks.ts';
 import type { LocalName } from './plan-names.ts';
-import { Responder } from './responder.ts';
+import { type NameOwner, Responder } from './responder.ts';
 
 export class Links {
   /** By this machine's address with its prefix length. */
@@ -23,6 +23,13 @@ export class Links {
     for (const { responder } of this.#open.values()) responder.tick(names);
     this.#keep(names.size === 0 ? [] : ownNetworks());
   }
+
+  /** A device on any link has the name for the pods too. Without links, the cluster has all names. */
+  readonly ownerOf = (name: string): NameOwner => {
+    const owners = [...this.#open.values()].map(({ responder }) => responder.ownerOf(name));
+    if (owners.includes('device')) return 'device';
+    return owners.includes(null) ? null : 'cluster';
+  };
 
   warnings(): readonly string[] {
     return [...new Set([...this.#open.values()].flatMap(({ responder }) => responder.warnings()))];

@@ -1,7 +1,7 @@
 import { decode, encode, type StringAnswer } from 'dns-packet';
 import t from 'tap';
 import { fakeClock } from '../../testing/fake-clock.ts';
-import { planNames, planPodNames, withFallback } from './plan-names.ts';
+import { ownedNames, planNames, planPodNames, withFallback, withProbed } from './plan-names.ts';
 import { Responder } from './responder.ts';
 
 const names = new Map([['shop.local', { addresses: ['192.0.2.200'], isShared: false }]]);
@@ -106,4 +106,24 @@ t.test('pods get the cluster address of the ingress, unless the name leads elsew
     [own, '10.96.0.80', other, foreign],
   );
   t.strictSame(resolve(own, own), ['10.96.0.80']);
+});
+
+t.test('pods get a new name after its probes, and never the name of a device', async (t) => {
+  const { responder, run } = open();
+  const all = ['scales.local', 'shop.local'];
+  let owned: ReadonlySet<string> = new Set();
+  const step = (): string => {
+    responder.tick(withProbed(new Map(), all));
+    owned = ownedNames(all, owned, (name) => responder.ownerOf(name));
+    return [...owned].join();
+  };
+  const answerOf = (name: string) =>
+    encode({ type: 'response', answers: [{ name, type: 'A', ttl: 120, data: '192.0.2.9' }] });
+  t.equal(step(), '');
+  responder.receive(answerOf('scales.local'), false, null);
+  t.strictSame([step(), step(), step()], ['', 'shop.local', 'shop.local']);
+  t.notMatch((await run(0)).join(), /response/, 'a node without an address for the name only probes');
+  responder.receive(answerOf('shop.local'), false, null);
+  t.equal(step(), '');
+  t.strictSame([...ownedNames(all, null, () => null)], all, 'a restart of the agent takes no name away');
 });

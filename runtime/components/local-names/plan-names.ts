@@ -84,3 +84,25 @@ export function planPodNames(
     ]),
   );
 }
+
+/** Adds the names that this node only probes, because its pods get them. */
+export function withProbed(
+  names: ReadonlyMap<string, LocalName>,
+  ofPods: Iterable<string>,
+): ReadonlyMap<string, LocalName> {
+  const probed = [...ofPods].map((name): [string, LocalName] => [name, { addresses: [], isShared: true }]);
+  return new Map([...probed, ...names]);
+}
+
+/**
+ * Returns the names that pods get: a new one only after no device has answered for it.
+ * @param before null when the agent starts. Running pods then keep their names during the probes.
+ */
+export function ownedNames(
+  names: readonly string[],
+  before: ReadonlySet<string> | null,
+  ownerOf: (name: string) => 'cluster' | 'device' | null,
+): ReadonlySet<string> {
+  const wasOwned = (name: string) => before?.has(name) ?? true;
+  return new Set(names.filter((name) => (ownerOf(name) ?? (wasOwned(name) && 'cluster')) === 'cluster'));
+}

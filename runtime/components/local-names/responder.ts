@@ -6,6 +6,8 @@ import type { LocalName } from './plan-names.ts';
 
 type Send = (bytes: Uint8Array) => void;
 
+export type NameOwner = 'cluster' | 'device' | null;
+
 interface Entry {
   readonly value: LocalName;
   /** How many probes and announcements were sent. */
@@ -34,7 +36,7 @@ export class Responder {
   tick(names: ReadonlyMap<string, LocalName>): void {
     for (const [name, entry] of this.#entries) {
       if (isDeepStrictEqual(names.get(name), entry.value)) continue;
-      if (isHeld(entry)) this.#send(response({ answers: addressRecords(name, entry.value, 0, false) }));
+      if (isAnswered(entry)) this.#send(response({ answers: addressRecords(name, entry.value, 0, false) }));
       this.#entries.delete(name);
     }
     for (const [name, value] of names) {
@@ -63,13 +65,20 @@ export class Responder {
     for (const question of reply === null ? questions : questions.slice(0, 1)) {
       const name = question.name.toLowerCase();
       const entry = this.#entries.get(name);
-      if (entry === undefined || !isHeld(entry)) continue;
+      if (entry === undefined || !isAnswered(entry)) continue;
       const found = ['A', 'ANY'].includes(question.type)
         ? addressRecords(name, entry.value, ttlSeconds.oneShot, false)
         : [];
       if (reply !== null) reply(response({ id, questions: [question], answers: found }));
       else if (this.#clock.now() - entry.sentMilliseconds >= 1_000) this.#announce(name, entry);
     }
+  }
+
+  /** Tells who has the name on this link. Null while that is not known. */
+  ownerOf(name: string): NameOwner {
+    const entry = this.#entries.get(name);
+    if (entry?.rival) return 'device';
+    return entry && isHeld(entry) ? 'cluster' : null;
   }
 
   warnings(): readonly string[] {
@@ -94,6 +103,8 @@ export class Responder {
   }
 
   #announce(name: string, entry: Entry): void {
+    entry.rival = null;
+    if (!isAnswered(entry)) return;
     const { isShared } = entry.value;
     const ttl = isShared ? ttlSeconds.shared : ttlSeconds.unique;
     // Without this record, clients wait seconds for an IPv6 address (6.1).
@@ -102,12 +113,16 @@ export class Responder {
       response({ answers: addressRecords(name, entry.value, ttl, !isShared), additionals: [onlyA] }),
     );
     entry.sentMilliseconds = this.#clock.now();
-    entry.rival = null;
   }
 }
 
 function isHeld({ steps }: Entry): boolean {
   return steps > probes;
+}
+
+/** A name without addresses is only probed: other nodes answer for it. */
+function isAnswered(entry: Entry): boolean {
+  return isHeld(entry) && entry.value.addresses.length > 0;
 }
 
 function addressRecords(name: string, { addresses }: LocalName, ttl: number, flush: boolean): Answer[] {

@@ -16,7 +16,16 @@ import type { NodeNetwork } from '../../kubernetes/node/network/node-network.ts'
 import type { AddonRights, ComponentContext, RunningComponent } from '../component.ts';
 import { ingressResources, ingressService } from '../ingress-api/classes.ts';
 import { Links } from './links.ts';
-import { type ObservedNames, planNames, planPodNames, withFallback } from './plan-names.ts';
+import {
+  type ObservedNames,
+  ownedNames,
+  planNames,
+  planPodNames,
+  withFallback,
+  withProbed,
+} from './plan-names.ts';
+
+type Observed = Omit<ObservedNames, 'cluster'> & { readonly isComplete: boolean };
 
 const recordName = 'local-names';
 
@@ -26,7 +35,8 @@ export const rights = (): AddonRights => ({});
 export function start({ config, use, clock, signal }: ComponentContext): RunningComponent {
   let network: NodeNetwork | undefined;
   // A node without containers has no network, and answers only for the cluster's address.
-  let observe = (): Omit<ObservedNames, 'cluster'> => ({
+  let observe = (): Observed => ({
+    isComplete: false,
     ingresses: [],
     nodeAddresses: new Set(),
     ownAddresses: [],
@@ -45,11 +55,17 @@ export function start({ config, use, clock, signal }: ComponentContext): Running
     () => [inputs(), network?.services.service(keyOf({ metadata: ingressService })) ?? null],
     planPodNames,
   );
+  /** The names that the pods have. Null until the Ingresses are known. */
+  let owned: ReadonlySet<string> | null = null;
   void repeat({ clock, signal, everyMilliseconds: 1_000 }, () => {
     observed = observe();
     const names = planned();
-    links.tick(names.size === 0 ? names : answered());
-    if (network) tellPods(network, ofPods());
+    links.tick(withProbed(names.size === 0 ? names : answered(), ofPods().keys()));
+    if (!network) return;
+    const own = ownedNames([...ofPods().keys()], owned, links.ownerOf);
+    if (observed.isComplete) owned = own;
+    network.siteNames.clear();
+    for (const name of own) network.siteNames.set(name, ofPods().get(name)!);
   });
   return {
     problems: () => listedProblems('LocalNameTaken', 'Cluster', links.warnings()),
@@ -64,20 +80,16 @@ export function start({ config, use, clock, signal }: ComponentContext): Running
   };
 }
 
-function tellPods({ siteNames }: NodeNetwork, names: ReadonlyMap<string, readonly string[]>): void {
-  siteNames.clear();
-  for (const entry of names) siteNames.set(...entry);
-}
-
 function floatingOf({ addons, cluster }: LiveConfig): ReadonlySet<string> {
   const balancer = addons['load-balancer'];
   return new Set(poolOf(balancer?.enabled ? balancer.addresses : []).concat(cluster.address ?? []));
 }
 
-function follow(network: NodeNetwork, signal: AbortSignal): () => Omit<ObservedNames, 'cluster'> {
+function follow(network: NodeNetwork, signal: AbortSignal): () => Observed {
   const ingresses = network.follow(recordName, ingressResources.ingresses, { trim: localPart }, signal);
   const nodes = network.informers.of(resources.nodes).lister;
   return () => ({
+    isComplete: ingresses.hasSynced(),
     ingresses: ingresses.lister.all(),
     nodeAddresses: new Set(nodes.all().flatMap(addressesOf)),
     ownAddresses: addressesOf(nodes.byKey(network.nodeName)),

@@ -12,6 +12,7 @@ import { type Blocking, type BlockingOptions, runBlocking } from './blocking/run
 import type { NetworkContext } from './context.ts';
 import { type BackupTransport, followBackupServer } from './dns/backup-server.ts';
 import type { DnsSocket } from './dns/dns-server.ts';
+import type { InternalPods } from './dns/internal-pods.ts';
 import type { NameServer } from './dns/machine-dns.ts';
 import { runDns } from './dns/run-dns.ts';
 import { type KeptTables, keepTables } from './kept-tables.ts';
@@ -36,6 +37,7 @@ export interface NetworkOptions
     readonly sockets: readonly DnsSocket[];
     /** The name servers for names outside of the cluster. Default: those of this machine. */
     readonly nameServers?: () => readonly NameServer[];
+    readonly isInternal?: InternalPods['has'];
     /** Default: UDP sockets. */
     readonly backup?: BackupTransport;
     /** Called once, when the server is ready, with the port of each socket. */

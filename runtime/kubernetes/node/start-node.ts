@@ -25,6 +25,7 @@ import { resources } from '../client/object-ref.ts';
 import type { CountedResources } from '../controllers/nodes/node-object.ts';
 import { conntrackProblems } from '../network/conntrack-problems.ts';
 import { inheritedSockets } from '../network/dns/inherited-sockets.ts';
+import { InternalPods } from '../network/dns/internal-pods.ts';
 import type { Members } from '../network/members.ts';
 import { probePaths } from '../network/paths/probe-paths.ts';
 import { Policies } from '../network/policies/run-policies.ts';
@@ -363,7 +364,7 @@ async function start(
     directories,
     csi,
     networkDirectory: paths.network,
-    policyGate: policyGate(policies),
+    policyGate: policyGate(policies, state.connected.internalPods),
     grantDevices: state.devices.grant,
     namedDevices: named,
     allowedSysctls: options.allowedSysctls,
@@ -420,6 +421,7 @@ async function connect(
     log,
     signal,
   });
+  const internalPods = new InternalPods(objects.forNetwork.follow, signal);
   const network = runNetwork({
     nodeName: own.name,
     podRanges,
@@ -434,7 +436,7 @@ async function connect(
     proxyHealthAddress: options.proxyHealthAddress,
     managementPorts: options.managementPorts,
     dataDirectory: path.dirname(paths.pods),
-    dns: { sockets: inheritedSockets(process.env, process.pid) },
+    dns: { sockets: inheritedSockets(process.env, process.pid), isInternal: internalPods.has },
     clock,
     log,
     signal,
@@ -475,7 +477,20 @@ async function connect(
     signal,
   });
   named.listen(options.onChange);
-  return { own, api, volumes, master, ask, objects, network, policies, probes, named, dnsAddress };
+  return {
+    own,
+    api,
+    volumes,
+    master,
+    ask,
+    objects,
+    network,
+    policies,
+    internalPods,
+    probes,
+    named,
+    dnsAddress,
+  };
 }
 
 /** A node without a replica learns its own name and addresses only from the leader. */

@@ -2,6 +2,7 @@
 import t from 'tap';
 import { devicesOfContainer } from '../../../../runtime/kubernetes/api/named-devices.ts';
 import { listAt, stringsAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
+import type { NetworkPolicy } from '../../../../runtime/kubernetes/api/schemas/generated/types/api-networking-v1.ts';
 import { expandAll } from '../../../../runtime/kubernetes/node/container/expansion.ts';
 import { openCompose } from './testing/open-compose.ts';
 
@@ -100,6 +101,28 @@ networks: { front: {}, back: { internal: true } }
     },
   });
   t.notMatch((await render('services: { a: { image: a:1 }, b: { image: a:1 } }')).titles.join(), 'Policy');
+});
+
+t.test('an internal network gets only the cluster’s names, and admits no other namespace', async (t) => {
+  const { find } = await openCompose(t).render(`
+services:
+  api: { image: a:1, networks: [default, back] }
+  db: { image: a:1, networks: [back] }
+networks: { back: { internal: true } }
+`);
+  const label = '"trivet/internal-dns":"true"';
+  t.match(JSON.stringify(find('Deployment db')), label);
+  t.notMatch(JSON.stringify(find('Deployment api')), label);
+  const { ingress, egress } = (find('NetworkPolicy db') as NetworkPolicy).spec ?? {};
+  t.notMatch(JSON.stringify([ingress, egress]), 'internal-dns', 'the label joins no networks');
+  t.strictSame(
+    ingress
+      ?.flatMap(({ from = [] }) => from.filter(({ namespaceSelector }) => namespaceSelector))
+      .map(({ namespaceSelector, podSelector }) =>
+        Object.values({ ...namespaceSelector?.matchLabels, ...podSelector?.matchLabels }).join('/'),
+      ),
+    ['kube-system/trivet-ingress', 'kube-system/trivet-monitoring'],
+  );
 });
 
 t.test('a one-time service runs after its database, and before those that wait for it', async (t) => {

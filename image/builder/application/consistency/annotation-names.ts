@@ -9,9 +9,10 @@ const wordsOf = (text: string): readonly string[] => text.trim().split(/\s+/);
 /** The names after `trivet/` that users write. Only these are suggested. */
 const ofUsers = wordsOf(`
   address addresses aliases all-ports backup backup-after backup-before backup-container backup-mode backup-on-error
-  backup-timeout device external fast-failover generate ignore-protections issuer keep monitoring-reader patch prune
-  release-rules renew replace-first restart-on-change run-each-version shared-address shares-claims
-  snapshot source-ranges start-without-quorum values
+  backup-timeout device external fast-failover generate ignore-protections internal-dns
+  issuer keep monitoring-reader patch prune release-rules
+  renew replace-first restart-on-change run-each-version shared-address shared-with
+  shares-claims snapshot source-ranges start-without-quorum values
 `);
 /** Trivet writes these itself, so objects that were exported from a cluster have them. */
 const ofTrivet = wordsOf(`

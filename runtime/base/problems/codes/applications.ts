@@ -69,6 +69,9 @@ export const applicationCodes = {
   ServiceAddressTaken: {
     help: 'A Service names a port of an address that [another one owns](applications.md#one-owner-for-each-address). Change the address or the port.',
   },
+  HostPortTaken: {
+    help: 'A Service of another namespace [owns the host port](applications.md#one-owner-for-each-address) of a pod. Change one of the ports.',
+  },
   ServiceLeftToRival: {
     help: 'Another load balancer is installed, but has given the Service no address. Set its `loadBalancerClass`.',
   },

@@ -25,6 +25,9 @@ export const readResources = {
   claims: { group: '', version: 'v1', resource: 'persistentvolumeclaims' },
   volumes: { group: '', version: 'v1', resource: 'persistentvolumes' },
   pods: { group: '', version: 'v1', resource: 'pods' },
+  deployments: { group: 'apps', version: 'v1', resource: 'deployments' },
+  daemonSets: { group: 'apps', version: 'v1', resource: 'daemonsets' },
+  statefulSets: { group: 'apps', version: 'v1', resource: 'statefulsets' },
   services: { group: '', version: 'v1', resource: 'services' },
   nodes: { group: '', version: 'v1', resource: 'nodes' },
 } as const satisfies Readonly<Record<string, ResourceName>>;

@@ -17,16 +17,27 @@ import {
 import type { Upstream } from './upstream.ts';
 import { startOfAuthority, ttlSeconds } from './zone.ts';
 
-/** Returns null if the message must not be answered. */
-export type AnswerQuestion = (message: Buffer, isTcp: boolean) => Promise<Buffer | null>;
+/**
+ * Returns null if the message must not be answered.
+ * @param client the address of the sender
+ */
+export type AnswerQuestion = (message: Buffer, isTcp: boolean, client?: string) => Promise<Buffer | null>;
 
 const failure: Answer = { code: codes.failed, records: [] };
 const maxTcpBytes = 0xffff;
 /** A Service can be an alias of another Service. A longer chain of aliases is probably a loop. */
 const maxAliases = 8;
 
-export function answerFrom(cluster: ClusterNames, upstream: Upstream): AnswerQuestion {
-  return async (message, isTcp) => {
+/** @param isInternal whether a client gets only the cluster's own names */
+export function answerFrom(
+  cluster: ClusterNames,
+  servers: Upstream,
+  isInternal: (client: string) => Promise<boolean> = async () => false,
+): AnswerQuestion {
+  return async (message, isTcp, client = '') => {
+    const upstream: Upstream = {
+      ask: async (...words) => ((await isInternal(client)) ? deny(words[0]) : await servers.ask(...words)),
+    };
     const question = readQuestion(message);
     if (question === null) return null;
     if (typeof question === 'number') return writeError(message, question);
@@ -44,6 +55,13 @@ export function answerFrom(cluster: ClusterNames, upstream: Upstream): AnswerQue
     if (found.kind !== 'alias') return write(answerOf(found));
     return write(await followAlias(question, found.target, cluster, upstream));
   };
+}
+
+/** Says that the name does not exist. After any other error, a resolver would give up its search list. */
+function deny(message: Buffer): Buffer | null {
+  const question = readQuestion(message);
+  if (question === null || typeof question === 'number') return null;
+  return writeAnswer(question, { code: codes.missing, records: [] }, question.maxBytes);
 }
 
 function answerOf(found: Exclude<Found, { kind: 'alias' | 'foreign' }>): Answer {

@@ -57,7 +57,7 @@ async function serveUdp(place: DnsSocket, answer: AnswerQuestion, signal: AbortS
     if (total >= maxPending.total || (pending.get(address) ?? 0) >= maxPending.ofClient) return;
     count(address, 1);
     try {
-      const answered = await answer(message, false);
+      const answered = await answer(message, false, address);
       if (answered !== null && !signal.aborted)
         await new Promise((sent) => socket.send(answered, port, address, sent));
     } finally {
@@ -114,7 +114,7 @@ function answerConnection(connection: Socket, answer: AnswerQuestion): void {
       received = Buffer.concat([received, bytes as Buffer]);
       while (received.length >= 2 && received.length >= 2 + received.readUInt16BE(0)) {
         const end = 2 + received.readUInt16BE(0);
-        const answered = await answer(received.subarray(2, end), true);
+        const answered = await answer(received.subarray(2, end), true, connection.remoteAddress);
         if (answered === null) return void connection.destroy();
         // Wait for a client that reads slowly, or its answers would pile up in memory.
         await new Promise((sent) => connection.write(withLength(answered), sent));

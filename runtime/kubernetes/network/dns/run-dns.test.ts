@@ -11,12 +11,14 @@ import t, { type Test } from 'tap';
 import { realClock } from '../../../base/clock.ts';
 import { createLog } from '../../../base/logging/log.ts';
 import { until } from '../../../testing/until.ts';
+import { openInformer } from '../../client/machinery/informer.ts';
 import { openInformers } from '../../client/machinery/informers.ts';
 import { resources } from '../../client/object-ref.ts';
 import { openCluster } from '../../controllers/testing/open-cluster.ts';
 import { rangesOfNode } from '../node-network.ts';
 import { openServiceIndex } from '../service-index.ts';
 import { object } from '../testing/lab.ts';
+import { InternalPods } from './internal-pods.ts';
 import { runDns } from './run-dns.ts';
 
 /** Starts a name server that knows example.com. `asked` lists the questions that it has received. */
@@ -59,6 +61,18 @@ async function startServer(t: Test) {
     await client.create(resources.nodes, object('Node', `node-${number}`, { spec }));
   }
   await client.create(resources.namespaces, object('Namespace', 'default', {})).catch(() => {});
+  const internalPods = new InternalPods(
+    (_name, resource, { labelSelector = '' }) =>
+      openInformer({
+        client,
+        of: { ...resource, namespace: '', labelSelector },
+        clock: realClock,
+        random: Math.random,
+        log,
+        signal,
+      }) as never,
+    signal,
+  );
   const [udpPort = 0, tcpPort = 0] = await new Promise<readonly number[]>((onPorts) => {
     runDns({
       nodeName: 'node-1',
@@ -76,6 +90,7 @@ async function startServer(t: Test) {
         { protocol: 'tcp', address: '127.0.0.1', port: 0 },
       ],
       nameServers: () => [{ address: '127.0.0.1', port: outside.port }],
+      isInternal: internalPods.has,
       onPorts,
       clock: realClock,
       log,
@@ -86,7 +101,7 @@ async function startServer(t: Test) {
     lost = name;
     for (const listener of listeners) listener();
   };
-  return { client, outside, udpPort, tcpPort, lose };
+  return { client, outside, udpPort, tcpPort, lose, internalPods };
 }
 
 async function askUdp(port: number, question: Buffer): Promise<Buffer> {
@@ -219,4 +234,33 @@ t.test('runDns answers questions about the cluster, and forwards others', async 
   t.match(decode(await askUdp(udpPort, silent)), { id: 9, rcode: 'SERVFAIL' });
   const damaged = Buffer.from('000900000001000000000000ff', 'hex');
   t.match(decode(await askUdp(udpPort, damaged)), { id: 9, rcode: 'FORMERR' });
+});
+
+t.test('runDns asks nobody else for a pod with the label trivet/internal-dns', async (t) => {
+  const { client, outside, udpPort, tcpPort, internalPods } = await startServer(t);
+  const dig = async (name: string): Promise<string> => {
+    const question: Packet = { type: 'query', id: 7, flags: 0x100, questions: [{ type: 'A', name }] };
+    const overTcp = (await buffer(connect(tcpPort, '127.0.0.1').end(streamEncode(question)))).subarray(2);
+    const answers = [await askUdp(udpPort, encode(question)), overTcp].map((one) => describe(decode(one)));
+    return [...new Set(answers)].join(' | ');
+  };
+  const spec = { type: 'ExternalName', externalName: 'example.com' };
+  await client.create(resources.services, object('Service', 'alias', { spec }));
+  const metadata = { name: 'db', namespace: 'default', labels: { 'trivet/internal-dns': 'true' } };
+  const pod = await client.create(resources.pods, {
+    ...object('Pod', 'db', { spec: { nodeName: 'node-2', containers: [{ name: 'a', image: 'a' }] } }),
+    metadata,
+  });
+  await client.update(resources.pods, { ...pod, status: { podIPs: [{ ip: '127.0.0.1' }] } }, 'status');
+  await until('the pod of another node is known', () => internalPods.has('127.0.0.1'));
+  for (const name of ['secret.example.com', 'secret.local']) t.equal(await dig(name), 'NXDOMAIN');
+  t.equal(await dig('alias.default.svc.cluster.local'), 'alias.default.svc.cluster.local CNAME example.com');
+  t.equal(await dig('ns.dns.cluster.local'), 'ns.dns.cluster.local A 10.96.0.10');
+  t.strictSame(outside.asked, []);
+
+  internalPods.admit({ id: 'a', addresses: ['127.0.0.1'], pod: {} });
+  t.match(await dig('example.com'), /192\.0\.2\.7/, 'the next pod at the address is free');
+  await client.update(resources.pods, { ...pod, metadata, status: {} }, 'status');
+  internalPods.admit({ id: 'b', addresses: ['127.0.0.1'], pod: { metadata } });
+  t.equal(await dig('example.com'), 'NXDOMAIN', 'a new pod needs no status, and gets no cached answer');
 });

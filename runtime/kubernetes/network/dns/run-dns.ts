@@ -24,6 +24,8 @@ export interface DnsOptions extends Omit<NetworkContext, 'tables'>, Pick<Cluster
   readonly sockets: readonly DnsSocket[];
   /** The name servers for names outside of the cluster. Default: those of this machine. */
   readonly nameServers?: () => readonly NameServer[];
+  /** Whether the pod at this address gets only the cluster's own names. Default: no pod. */
+  readonly isInternal?: (address: string) => Promise<boolean>;
   readonly onPorts?: (ports: readonly number[]) => void;
 }
 
@@ -40,7 +42,7 @@ export function runDns(options: DnsOptions): void {
   const { sockets, serviceRanges, clock, signal, services } = options;
   const own = [dnsListener, ...dnsAddressesOf(serviceRanges)];
   const upstream = openUpstream(options.nameServers ?? followNameServers(own, clock), clock);
-  const answer = answerFrom(clusterNames(options), withDevices(upstream, clock));
+  const answer = answerFrom(clusterNames(options), withDevices(upstream, clock), options.isInternal);
   const listenAt = (all: readonly DnsSocket[]) =>
     Promise.all(all.map((socket) => listen(socket, answer, options)));
   void (async () => {

@@ -72,7 +72,7 @@ t.test('admitAddresses refuses new claims to the addresses of others', async (t)
     'services kube-system/ingress': ingressAt(floating),
     'services shop/mqtt': { ...given(ofNode, 1883), metadata: { namespace: 'shop' } },
   });
-  const { validate } = admitAddresses(reads, () => [floating, free]);
+  const { validate } = admitAddresses(reads, { pool: () => [floating, free] });
   const answer = (service: Service, more = {}, path = 'services') =>
     refusal(validate!(ask(path, service, more)));
   const balanced = { type: 'LoadBalancer' };
@@ -101,6 +101,52 @@ t.test('admitAddresses refuses new claims to the addresses of others', async (t)
   t.match(await answer(given(floating), updating({}), 'services/status'), /kube-system\/ingress/);
   t.equal(await answer(given(floating), { ...updating({}), user: masterUser }, 'services/status'), '');
   t.equal(await answer(given(free), updating({}), 'services/status'), '');
+});
+
+t.test('admitAddresses keeps node ports and host ports for their namespace', async (t) => {
+  const plant = { metadata: { namespace: 'plant' } };
+  const podSpec = (port: object, more = {}) => ({ containers: [{ ports: [port] }], ...more });
+  const reads = readsOf({
+    'nodes a': { status: { addresses: [{ address: ofNode }] } },
+    'services kube-system/ingress': ingressAt(ofNode),
+    'services plant/scales': { ...plant, spec: { type: 'NodePort', ports: [{ port: 1, nodePort: 30_900 }] } },
+    'services plant/high': { ...given(ofNode, 31_000), ...plant },
+    'pods plant/modbus': { ...plant, spec: podSpec({ hostPort: 502 }) },
+    'pods plant/done': { ...plant, spec: podSpec({ hostPort: 503 }), status: { phase: 'Succeeded' } },
+    'deployments plant/absent': {
+      ...plant,
+      spec: { template: { spec: podSpec({ containerPort: 31_001 }, { hostNetwork: true }) } },
+    },
+  });
+  const reservedPorts = () => new Map([[8443, 'dashboard']]);
+  const answer = (service: Service, more = {}, pool: readonly string[] = []) => {
+    const { validate } = admitAddresses(reads, {
+      pool: () => pool,
+      hasLoadBalancer: () => true,
+      reservedPorts,
+    });
+    return refusal(validate!(ask('services', service, more)));
+  };
+  const balanced = (port: number): Service => ({ spec: { type: 'LoadBalancer', ports: [{ port }] } });
+  const atNodePort = (nodePort: number): Service => ({
+    spec: { type: 'NodePort', ports: [{ port: 1, nodePort }] },
+  });
+  for (const [port, owner] of [
+    [30_900, 'Service plant/scales'],
+    [502, 'pod plant/modbus'],
+    [31_001, 'Deployment plant/absent'],
+  ] as const) {
+    for (const service of [balanced(port), naming(ofNode, port)])
+      t.match(await answer(service), `belongs to the ${owner};`);
+    t.equal(await answer(balanced(port), { namespace: 'plant' }), '');
+    t.equal(await answer(balanced(port), {}, [free]), '', 'a virtual IP has ports of its own');
+  }
+  t.equal(await answer(balanced(503)), '');
+  t.match(await answer(atNodePort(31_000)), /nodePort: .* belongs to the Service plant\/high/);
+  t.match(await answer(atNodePort(31_001)), /Deployment plant\/absent/);
+  const served = updating(given(ofNode, 81));
+  t.match(await answer(given(ofNode, 80), served), /kube-system\/ingress/);
+  t.match(await answer(given(ofNode, 8443), served), /addon dashboard/);
 });
 
 t.test('denyServiceExternalIPs refuses only addresses that are new', async (t) => {

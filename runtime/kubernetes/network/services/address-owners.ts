@@ -1,9 +1,11 @@
 /**
- * Decides which Service gets a port of an address that several of them name. Nodes forward only for that
- * owner, and the API refuses new rivals. Pure.
+ * The table of all claims to ports: addresses of Services, node ports and host ports. Nodes forward only for
+ * a port's owner, the API refuses new rivals, and the addon `load-balancer` gives them no address. Pure.
  */
-import type { Service } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { Pod, Service } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { normalAddress } from '../addresses.ts';
+import { hostClaimsOf, portKey } from './host-claims.ts';
 import { isForwarded, isServedByHost, loadBalancerAddresses, whyTooLarge } from './service-elements.ts';
 
 /** The ways to name an address, the strongest first. Within one of them, the oldest Service wins. */
@@ -14,7 +16,24 @@ export interface Claims {
   readonly addresses: ReadonlyMap<string, Source>;
   /** In the form of `nft`, such as `tcp . 80`. */
   readonly ports: ReadonlySet<string>;
+  /** In the same form. They are at all addresses of the nodes. */
+  readonly nodePorts: ReadonlySet<string>;
 }
+
+export interface Rival {
+  /** Such as `the Service shop/web`. */
+  readonly title: string;
+  readonly namespace: string;
+  readonly way: Source | 'nodePort' | 'hostPort';
+}
+
+interface HostClaim extends Rival {
+  /** '' for all addresses of a node. */
+  readonly address: string;
+}
+
+/** Lower ports cannot meet a node port. */
+const firstNodePort = 30_000;
 
 export interface Claimant extends Claims {
   /** `NAMESPACE/NAME`. */
@@ -37,7 +56,10 @@ export function claimsOf(service: Service): Claims {
       addresses.set(text, source);
   return {
     addresses,
-    ports: new Set(ports.map(({ port, protocol = 'TCP' }) => `${protocol.toLowerCase()} . ${port}`)),
+    ports: new Set(ports.map(({ port, protocol }) => portKey(port, protocol))),
+    nodePorts: new Set(
+      ports.flatMap(({ nodePort, protocol }) => (forwards && nodePort ? portKey(nodePort, protocol) : [])),
+    ),
   };
 }
 
@@ -46,9 +68,9 @@ export function statusAddresses({ status }: Service): readonly string[] {
   return (status?.loadBalancer?.ingress ?? []).flatMap(({ ip = '' }) => normalAddress(ip)?.text ?? []);
 }
 
-/** Such as `80/TCP of 192.0.2.1`. */
-export function describePort(address: string, port: string): string {
-  return `${port.toUpperCase().split(' . ').reverse().join('/')} of ${address}`;
+/** Such as `80/TCP of 192.0.2.1`. The address null stands for those of the nodes. */
+export function describePort(address: string | null, port: string): string {
+  return `${port.toUpperCase().split(' . ').reverse().join('/')} of ${address ?? 'the nodes'}`;
 }
 
 export class AddressOwners {
@@ -57,11 +79,36 @@ export class AddressOwners {
   readonly #byKey = new Map<string, Claimant>();
   /** The strongest first. */
   readonly #byAddress = new Map<string, readonly Claimant[]>();
+  /** The Services that have a port from `firstNodePort` on, as a node port or at an address. */
+  readonly #byHighPort = new Map<string, readonly Claimant[]>();
+  /** By the kind of their objects, and by port. */
+  readonly #hostClaims = new Map<string, ReadonlyMap<string, readonly HostClaim[]>>();
   readonly #isFloating: (address: string) => boolean;
+  readonly #nodeAddresses: () => ReadonlySet<string>;
 
-  /** The ingress owns only floating addresses. At a node's own address, an application may take its ports. */
-  constructor(isFloating: (address: string) => boolean) {
+  /**
+   * The ingress owns only floating addresses. At a node's own address, an application may take its ports.
+   * @param nodeAddresses update all Services after they have changed
+   */
+  constructor(
+    isFloating: (address: string) => boolean,
+    nodeAddresses = (): ReadonlySet<string> => new Set(),
+  ) {
     this.#isFloating = isFloating;
+    this.#nodeAddresses = nodeAddresses;
+  }
+
+  /** Replaces the host ports of all objects of a kind: pods, or workloads with a template for pods. */
+  putHostPorts(kind: string, objects: readonly Pick<ApiObject, 'metadata'>[]): void {
+    const claims = objects.flatMap((object) => {
+      const { namespace = '', name } = object.metadata;
+      const rival = { title: `the ${kind} ${namespace}/${name}`, namespace, way: 'hostPort' } as const;
+      return hostClaimsOf(object).map((claim) => ({ ...rival, ...claim }));
+    });
+    this.#hostClaims.set(
+      kind,
+      Map.groupBy(claims, ({ port }) => port),
+    );
   }
 
   /**
@@ -88,6 +135,13 @@ export class AddressOwners {
     else this.#byKey.set(key, next);
     const ports = new Set([...(before?.ports ?? []), ...(next?.ports ?? [])]);
     const rivals = new Set<string>();
+    for (const port of highPortsOf(before).union(highPortsOf(next))) {
+      const others = (this.#byHighPort.get(port) ?? []).filter((one) => one !== before);
+      for (const one of others) rivals.add(one.key);
+      const all = next && highPortsOf(next).has(port) ? [...others, next] : others;
+      if (all.length === 0) this.#byHighPort.delete(port);
+      else this.#byHighPort.set(port, all);
+    }
     for (const address of new Set([...(before?.addresses.keys() ?? []), ...(next?.addresses.keys() ?? [])])) {
       const all = this.at(address).filter((one) => one !== before);
       for (const one of all) if ([...one.ports].some((port) => ports.has(port))) rivals.add(one.key);
@@ -107,20 +161,93 @@ export class AddressOwners {
     return this.#byAddress.get(address) ?? [];
   }
 
-  ownerOf(address: string, port: string): Claimant | undefined {
-    return this.at(address).find(
-      (one) => one.ports.has(port) && (one.addresses.get(address) !== 'ingress' || this.#isFloating(address)),
-    );
+  isOfNode(address: string): boolean {
+    return this.#nodeAddresses().has(address);
   }
 
-  #explainLoss(key: string): string | null {
-    const { addresses = [], ports = [] } = this.#byKey.get(key) ?? {};
-    for (const [address, source] of addresses)
-      for (const port of source === 'ingress' ? [] : ports) {
+  /** Whether a host port must give way to a Service. The address '' stands for all addresses of a node. */
+  readonly isTaken = (address: string, port: string): boolean =>
+    (address === '' ? this.#nodePortOwner(port) : this.ownerOf(address, port)) !== undefined;
+
+  #nodePortOwner(port: string): Claimant | undefined {
+    return this.#byHighPort.get(port)?.find(({ nodePorts }) => nodePorts.has(port));
+  }
+
+  /** Returns the Service that gets the traffic. Only without one does a host port get it. */
+  ownerOf(address: string, port: string): Claimant | undefined {
+    const named = this.at(address).find(
+      (one) => one.ports.has(port) && (one.addresses.get(address) !== 'ingress' || this.#isFloating(address)),
+    );
+    const atNodes = this.isOfNode(address) ? this.#nodePortOwner(port) : undefined;
+    if (named === undefined || atNodes === undefined) return named ?? atNodes;
+    return named.addresses.get(address) === 'clusterIPs' || named.created < atNodes.created ? named : atNodes;
+  }
+
+  /**
+   * Returns all claims that a new one would meet. A host port counts on every node, because its pod can move.
+   * @param address null for all addresses of the nodes
+   */
+  rivalsAt(address: string | null, port: string): readonly Rival[] {
+    const addresses = address === null ? [...this.#nodeAddresses()] : [address];
+    const isAtNodes = address === null || this.isOfNode(address);
+    const named = addresses.flatMap((one) =>
+      this.at(one).flatMap((claimant) =>
+        claimant.ports.has(port) ? asRival(claimant, claimant.addresses.get(one)!) : [],
+      ),
+    );
+    const nodePort = isAtNodes ? this.#nodePortOwner(port) : undefined;
+    const ofPods = [...this.#hostClaims.values()]
+      .flatMap((byPort) => byPort.get(port) ?? [])
+      .filter((claim) => (claim.address === '' ? isAtNodes : addresses.includes(claim.address)));
+    return [...named, ...(nodePort ? [asRival(nodePort, 'nodePort')] : []), ...ofPods];
+  }
+
+  /**
+   * Returns full sentences if a Service of another namespace has a host port of the pod. Within a namespace,
+   * charts often declare both ways to one program.
+   * @param addresses those of the pod's node
+   */
+  explainLossOfPod(pod: Pod, addresses: readonly string[]): string | null {
+    const { namespace, name } = pod.metadata ?? {};
+    for (const { port, address: hostAddress } of hostClaimsOf(pod))
+      for (const address of hostAddress === '' ? addresses : [hostAddress]) {
         const owner = this.ownerOf(address, port)?.key;
-        if (owner !== key)
-          return `The port ${describePort(address, port)} belongs to the Service ${owner}, and is not forwarded to ${key}. Choose another address or port.`;
+        if (owner && !owner.startsWith(`${namespace}/`))
+          return explainLoss(address, port, owner, `the pod ${namespace}/${name}`);
       }
     return null;
   }
+
+  #explainLoss(key: string): string | null {
+    const { addresses = [], ports = [], nodePorts = [] } = this.#byKey.get(key) ?? {};
+    const wanted = [
+      ...[...addresses].flatMap(([address, source]) => (source === 'ingress' ? [] : { address, ports })),
+      ...[...nodePorts]
+        .filter((port) => (this.#byHighPort.get(port)?.length ?? 0) > 1)
+        .flatMap((port) => [...this.#nodeAddresses()].map((address) => ({ address, ports: [port] }))),
+    ];
+    for (const { address, ports: own } of wanted)
+      for (const port of own) {
+        const owner = this.ownerOf(address, port)?.key;
+        if (owner !== key) return explainLoss(address, port, owner, key);
+      }
+    return null;
+  }
+}
+
+function highPortsOf(claims: Claims | null | undefined): ReadonlySet<string> {
+  if (!claims) return new Set();
+  const isPublished = [...claims.addresses.values()].some((source) => source !== 'clusterIPs');
+  const high = [...claims.ports].filter(
+    (port) => isPublished && Number(port.split(' . ')[1]) >= firstNodePort,
+  );
+  return claims.nodePorts.union(new Set(high));
+}
+
+function asRival({ key }: Claimant, way: Rival['way']): Rival {
+  return { title: `the Service ${key}`, namespace: key.split('/')[0] ?? '', way };
+}
+
+function explainLoss(address: string, port: string, owner: string | undefined, loser: string): string {
+  return `The port ${describePort(address, port)} belongs to the Service ${owner}, and is not forwarded to ${loser}. Choose another address or port.`;
 }

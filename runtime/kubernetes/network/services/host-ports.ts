@@ -20,7 +20,7 @@ export const hostPortsOwner = '~host ports';
 /**
  * @param pods the pods of this node
  * @param clusterRanges a `hostIP` in these ranges would take the traffic of other pods, and is left out
- * @param isTaken whether a Service or a machine needs this port of the address
+ * @param isTaken whether a Service or a machine needs this port of the address; '' stands for a node port
  */
 export function hostPortElements(
   family: Family,
@@ -46,7 +46,9 @@ function elementsOfPod(
     const target = `${own} . ${containerPort}`;
     const loop: Entry = [`local-pairs ${own} . ${own}`, ''];
     if (['', '0.0.0.0', '::'].includes(hostIP))
-      return [[`node-services ${key}`, 'goto any-1'], [`node-endpoints ${key} . 0`, target], loop];
+      return isTaken('', key)
+        ? []
+        : [[`node-services ${key}`, 'goto any-1'], [`node-endpoints ${key} . 0`, target], loop];
     const host = normalAddress(hostIP);
     if (host?.family !== family) return [];
     if (isInRanges(host.text, clusterRanges) || isTaken(host.text, key)) return [];

@@ -17,7 +17,9 @@ export function managementKeys(addresses: readonly string[], ports: readonly num
 }
 
 export function addressesOfNodes(nodes: readonly ApiObject[]): readonly string[] {
-  return nodes.flatMap((node) => listAt(node, 'status', 'addresses').map((one) => stringAt(one, 'address')));
+  return nodes.flatMap((node) =>
+    listAt(node, 'status', 'addresses').flatMap((one) => normalAddress(stringAt(one, 'address'))?.text ?? []),
+  );
 }
 
 /** Returns a sentence if the Service names one of the keys, or an address in the ranges. */

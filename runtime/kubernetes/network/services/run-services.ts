@@ -66,7 +66,11 @@ export function runServices(options: ServicesOptions): { readonly problems: () =
   /** When each Service with outdated rules has changed. */
   const changedAt = new Map<string, number>();
   let view = viewOf(options, nodes.lister.all());
-  const owners = new AddressOwners((address) => view.floating.pool.includes(address));
+  const owners = new AddressOwners(
+    (address) => view.floating.pool.includes(address),
+    () => view.nodeAddresses,
+  );
+  let podLosses: readonly Problem[] = [];
   const isGateway = (key: string) => isOfGateway(services.service(key) ?? {});
   let writtenAtMilliseconds = Number.NEGATIVE_INFINITY;
   const age = () => clock.now() - writtenAtMilliseconds;
@@ -100,6 +104,10 @@ export function runServices(options: ServicesOptions): { readonly problems: () =
     const localPods = pods?.lister.all() ?? [];
     const keys = [...owners.update([...changed].map((key) => [key, services.service(key)]))];
     changed.clear();
+    const ownAddresses = addressesOfNodes(all.filter((node) => keyOf(node) === options.nodeName));
+    podLosses = localPods.flatMap((pod) =>
+      problemIf('HostPortTaken', `Pod ${keyOf(pod)}`, owners.explainLossOfPod(pod, ownAddresses)),
+    );
     tellConflicts(
       options,
       all,
@@ -118,8 +126,7 @@ export function runServices(options: ServicesOptions): { readonly problems: () =
           table.family,
           localPods,
           [...podRanges, ...serviceNetworks(options), `${dnsListener}/32`],
-          (address, port) =>
-            owners.ownerOf(address, port) !== undefined || view.managementKeys.has(`${address} . ${port}`),
+          (address, port) => owners.isTaken(address, port) || view.managementKeys.has(`${address} . ${port}`),
         ),
       );
       for (const key of keys)
@@ -175,6 +182,7 @@ export function runServices(options: ServicesOptions): { readonly problems: () =
       ...[...owners.losses]
         .slice(0, maxProblems)
         .map(([key, text]) => problemOf('ServiceAddressTaken', `Service ${key}`, text)),
+      ...podLosses.slice(0, maxProblems),
       ...problemIf(
         'ServiceRulesRefused',
         thisNode,
@@ -224,6 +232,7 @@ function openTable(
 
 interface View extends Required<Omit<Viewpoint, 'isTaken'>> {
   readonly floating: FloatingAddresses;
+  readonly nodeAddresses: ReadonlySet<string>;
   /** A text that changes whenever the zone, the lost machines or the machines' addresses change. */
   readonly key: string;
 }
@@ -243,7 +252,8 @@ function viewOf(
   const own = nodes.find((node) => keyOf(node) === nodeName);
   const zone = own?.metadata.labels?.[zoneLabel] ?? '';
   const floating = readFloating?.() ?? { pool: [] };
-  const keys = managementKeys(addressesOfNodes(nodes).concat(floating.cluster ?? []), managementPorts);
+  const addresses = addressesOfNodes(nodes);
+  const keys = managementKeys(addresses.concat(floating.cluster ?? []), managementPorts);
   const podRanges = nodes.flatMap((node) => stringsAt(node, 'spec', 'podCIDRs'));
   // In a shared range, an external address may really be one of the site's network.
   const clusterRanges = serviceRanges
@@ -257,8 +267,9 @@ function viewOf(
     clusterRanges,
     podRanges,
     floating,
+    nodeAddresses: new Set(addresses),
     ingressAddresses: stringsAt(own, 'spec', 'podCIDRs').flatMap((range) => ingressSourceOf(range) ?? []),
     managementKeys: keys,
-    key: `${zone} ${key} ${[...keys].sort()} ${clusterRanges} ${floating.pool}`,
+    key: `${zone} ${key} ${[...keys, ...addresses].sort()} ${clusterRanges} ${floating.pool}`,
   };
 }

@@ -176,7 +176,8 @@ function rules(facts: ServiceFacts): string {
   // In a set of ranges, nft 1.0.6 cannot look up `meta l4proto`.
   const source = `${family} daddr . ct protocol . th dport . ${family} saddr`;
   const loopback = family === 'ip' ? '127.0.0.0/8' : '::1';
-  const isNodePort = `fib daddr type local ${family} daddr != ${loopback}`;
+  // A Service keeps its port also while it has no endpoints.
+  const isNodePort = `fib daddr type local ${family} daddr != ${loopback} ${service} != @refused`;
   const isOutside = `${family} saddr != @pod-ranges`;
   const spareOwnPorts = [
     ...managementPorts.map((port) => `tcp dport ${port} fib daddr type local return`),

@@ -1,28 +1,42 @@
 /** Keeps services apart that have no network in common. Pure. */
+import {
+  nameLabel as monitoringLabel,
+  ownName as monitoringName,
+} from '../../../../../runtime/components/monitoring/names.ts';
+import { ingressPeer } from '../../../../../runtime/kubernetes/network/policies/peers.ts';
+import { internalDnsLabel } from '../../../../../runtime/kubernetes/network/service-annotations.ts';
 import type { Conversion } from './conversion.ts';
 import { nameLabel, objectName, projectLabel } from './names.ts';
 import { networksOf as networksOfService, type PodGroup } from './pod-groups.ts';
 import { isLoopback, publishedPorts } from './ports.ts';
 
+const ofSystem = (matchLabels: Readonly<Record<string, string>>) => ({
+  namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'kube-system' } },
+  podSelector: { matchLabels },
+});
+
 const dns = {
-  to: [
-    {
-      namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'kube-system' } },
-      podSelector: { matchLabels: { 'k8s-app': 'kube-dns' } },
-    },
-  ],
+  to: [ofSystem({ 'k8s-app': 'kube-dns' })],
   ports: ['UDP', 'TCP'].map((protocol) => ({ protocol, port: 53 })),
 };
 
 /** The ingress, and workloads from manifests, are what the host is for Docker: they reach every service. */
-const outsiders = {
-  namespaceSelector: {},
-  podSelector: { matchExpressions: [{ key: projectLabel, operator: 'DoesNotExist' }] },
-};
+const ofManifests = { podSelector: { matchExpressions: [{ key: projectLabel, operator: 'DoesNotExist' }] } };
+const outsiders = [{ namespaceSelector: {}, ...ofManifests }];
+/** An internal network admits only those of the project's namespace, the ingress and the addon `monitoring`. */
+const nearOutsiders = [
+  ofManifests,
+  ofSystem(ingressPeer.labels),
+  ofSystem({ [monitoringLabel]: monitoringName }),
+];
 
 const networksOf = ({ leader }: PodGroup) => networksOfService(leader.service);
 
 export function networkLabels(group: PodGroup): Readonly<Record<string, string>> {
+  return { ...memberLabels(group), ...(group.isInternal && { [internalDnsLabel]: 'true' }) };
+}
+
+function memberLabels(group: PodGroup): Readonly<Record<string, string>> {
   return Object.fromEntries(networksOf(group).map((name) => [`trivet/network-${objectName(name)}`, 'true']));
 }
 
@@ -34,7 +48,7 @@ export function addPolicies(conversion: Conversion, groups: readonly PodGroup[])
     const networks = networksOf(group);
     const { isInternal } = group;
     if (isOpen && !isInternal) continue;
-    const neighbours = Object.entries(networkLabels(group)).map(([key, value]) => ({
+    const neighbours = Object.entries(memberLabels(group)).map(([key, value]) => ({
       podSelector: { matchLabels: { [key]: value } },
     }));
     const ports = group.members
@@ -47,7 +61,10 @@ export function addPolicies(conversion: Conversion, groups: readonly PodGroup[])
       policyTypes: ['Ingress', ...(isInternal ? ['Egress'] : [])],
       ingress: isCutOff
         ? undefined
-        : [{ from: [...neighbours, outsiders] }, ...(ports.length > 0 ? [{ ports }] : [])],
+        : [
+            { from: [...neighbours, ...(isInternal ? nearOutsiders : outsiders)] },
+            ...(ports.length > 0 ? [{ ports }] : []),
+          ],
       egress: isCutOff ? [dns] : isInternal ? [{ to: neighbours }, dns] : undefined,
     };
     conversion.add(
