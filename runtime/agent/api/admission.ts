@@ -24,6 +24,7 @@ import {
 import type { Access } from '../../kubernetes/apiserver/http/api-server.ts';
 import { shapeOf } from '../../kubernetes/apiserver/managed-fields/shape.ts';
 import type { Resource } from '../../kubernetes/apiserver/resources/resource.ts';
+import { admitHosts } from '../../kubernetes/network/admit-hosts.ts';
 import { admitAddresses } from '../../kubernetes/network/services/admit-addresses.ts';
 import { readStored } from '../core/stored-reads.ts';
 import { resolveServices } from './service-addresses.ts';
@@ -67,6 +68,7 @@ export function openApiAdmission(options: ApiAdmissionOptions): {
       ...more,
       paramAccess({ reads, kinds, authorizer }),
       admitAddresses(reads, { ...options, pool: options.addressPool ?? (() => []) }),
+      admitHosts(reads),
     ],
     quotas: quotaStore(kinds),
     findParams: findParams(kinds),

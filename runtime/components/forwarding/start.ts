@@ -17,11 +17,13 @@ import { whyNoContainers } from '../containers/why-no-containers.ts';
 
 declare module '../component.ts' {
   interface UsableComponents {
-    readonly forwarding: RunningComponent & {
-      /** Resolves when the kernel may begin to forward. */
-      readonly closed: Promise<void>;
-    };
+    readonly forwarding: Forwarding;
   }
+}
+
+export interface Forwarding extends RunningComponent {
+  /** Resolves when the kernel may begin to forward. */
+  readonly closed: Promise<void>;
 }
 
 /** It sends no requests to the API. */
@@ -30,7 +32,7 @@ export const rights = (): AddonRights => ({});
 /** A host's administrator may switch forwarding on at any time. */
 const readHostMilliseconds = 20_000;
 
-export async function start({ config, clock, log, signal }: ComponentContext) {
+export async function start({ config, clock, log, signal }: ComponentContext): Promise<Forwarding> {
   const { containers, dataDirectory } = config();
   const isHost = existsSync(installPaths.record);
   const hasPods = whyNoContainers(config()) === null;
@@ -40,11 +42,11 @@ export async function start({ config, clock, log, signal }: ComponentContext) {
   const host = isHost ? await import('../../machine/install/own-forwarding.ts') : null;
   const ownFamilies = derived(
     () => [Math.floor(clock.now() / readHostMilliseconds)],
-    () => host?.readOwnForwarding() ?? [],
+    (_period) => host?.readOwnForwarding() ?? [],
   );
   const wanted = derived(
-    () => [config().node.forwarding, ownFamilies()],
-    (exceptions = [], own) =>
+    () => [config().node.forwarding ?? [], ownFamilies()],
+    (exceptions, own) =>
       hasPods || exceptions.length > 0
         ? forwardingRules({ tunnel, exceptions, ownFamilies: own })
         : noForwardingRules,

@@ -135,7 +135,7 @@ export class AddressOwners {
     else this.#byKey.set(key, next);
     const ports = new Set([...(before?.ports ?? []), ...(next?.ports ?? [])]);
     const rivals = new Set<string>();
-    for (const port of highPortsOf(before).union(highPortsOf(next))) {
+    for (const port of new Set([...highPortsOf(before), ...highPortsOf(next)])) {
       const others = (this.#byHighPort.get(port) ?? []).filter((one) => one !== before);
       for (const one of others) rivals.add(one.key);
       const all = next && highPortsOf(next).has(port) ? [...others, next] : others;
@@ -241,7 +241,7 @@ function highPortsOf(claims: Claims | null | undefined): ReadonlySet<string> {
   const high = [...claims.ports].filter(
     (port) => isPublished && Number(port.split(' . ')[1]) >= firstNodePort,
   );
-  return claims.nodePorts.union(new Set(high));
+  return new Set([...claims.nodePorts, ...high]);
 }
 
 function asRival({ key }: Claimant, way: Rival['way']): Rival {

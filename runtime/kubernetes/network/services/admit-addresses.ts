@@ -79,7 +79,8 @@ const workloads = [
 
 function addedPorts(old: Service, service: Service, settings: AddressSettings): readonly Added[] {
   const [before, next] = [claimsOf(old), claimsOf(service)];
-  const newIn = (ports: ReadonlySet<string>, known: ReadonlySet<string>) => [...ports.difference(known)];
+  const newIn = (ports: ReadonlySet<string>, known: ReadonlySet<string>) =>
+    [...ports].filter((port) => !known.has(port));
   const atAddresses = [...next.addresses]
     .filter(([address, source]) => source !== 'clusterIPs' || settings.pool().includes(address))
     .flatMap(([address, source]) =>
