@@ -32,6 +32,11 @@ t.test('a package works beside Docker and ufw', hostOptions, async (t) => {
   t.equal(await untilDocker(), 'docker\n', 'after a restart');
   t.notMatch(await run('trivet status --json || true'), /PodNetworkBlocked|FirewallNotUpdated/);
   t.match(await run('nft list ruleset | grep ^table'), /trivet-services/, 'the host’s nft reads all tables');
+  t.strictSame(
+    (await run('nft list table inet trivet-forwarding')).match(/nfproto \w+ accept/g),
+    ['nfproto ipv4 accept'],
+    'the host goes on forwarding IPv4 for Docker, and becomes no router for IPv6',
+  );
 
   await run('ufw deny 7443/tcp');
   await waitUntil({ what: 'the refusal comes first', limitSeconds: 300 }, async () =>
