@@ -8,7 +8,7 @@ t.setTimeout(600_000);
 
 t.test('pods cannot reach the listed destinations', { skip: whyNoMachines() }, async (t) => {
   let blocked: readonly string[] | null = null;
-  const { machines, outside, networks } = await startLab(t, { blocked: () => blocked });
+  const { machines, outside, networks } = await startLab(t, { blocked: () => blocked, routesToPods: true });
   const [node, other] = machines;
   const [pod] = await node.startPod('a');
   const mock = '192.0.2.254';

@@ -39,6 +39,8 @@ export interface LabOptions extends Pick<NetworkOptions, 'floating'> {
   readonly addressesOf?: (number: number) => readonly string[];
   /** The setting `cluster.blockedForPods`. Default: none. */
   readonly blocked?: () => readonly string[] | null;
+  /** Whether `node.forwarding` lets the switch's network reach the pods. Default: false. */
+  readonly routesToPods?: boolean;
   /** Tells a node whether the other one's DNS server can be its backup. */
   readonly dnsAnswers?: () => Promise<boolean>;
   /** Gets the nodes' heartbeats, which do not reach their kernels. */
@@ -117,7 +119,8 @@ export async function startLab(t: Test, options: LabOptions = {}): Promise<Lab> 
       options.nft && request.operation === 'nft'
         ? machine.runInNetwork(options.nft, ['-f', '-'], request.input).then(() => ({}))
         : machine.ask(request);
-    await ask({ operation: 'nft', input: forwardingRules({ tunnel, exceptions: [], ownFamilies: [] }) });
+    const exceptions = options.routesToPods ? [{ from: 'eth0', to: 'pods' }] : [];
+    await ask({ operation: 'nft', input: forwardingRules({ tunnel, exceptions, ownFamilies: [] }) });
     const dnsPorts = Promise.withResolvers<readonly number[]>();
     networks[index] = runNetwork({
       nodeName: name,

@@ -10,7 +10,7 @@ t.setTimeout(120_000);
 const skip = whyNoMachines();
 
 t.test('pods reach pods of other machines, and keep their own source addresses', { skip }, async (t) => {
-  const { client, machines, outside, warnings } = await startLab(t);
+  const { client, machines, outside, warnings } = await startLab(t, { routesToPods: true });
   const [first, second] = machines;
   const [a = '', a6 = ''] = await first.startPod('a');
   const [b = '', b6 = ''] = await second.startPod('b');

@@ -20,7 +20,8 @@ export const allPaths = 'dns nearPod farPod service nodePort outside';
 export type Site = Awaited<ReturnType<typeof startSite>>;
 
 export async function startSite(t: Test, options: LabOptions = {}) {
-  const lab = await startLab(t, options);
+  // Trivet's own rules would hide whether its entries in the host's firewall expose the pods.
+  const lab = await startLab(t, { ...options, routesToPods: true });
   const { client, outside } = lab;
   const [node, other] = lab.machines;
   await node.startPod('client');
