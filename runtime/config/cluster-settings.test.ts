@@ -40,6 +40,7 @@ t.test('settableFields contains only fields of the configuration', async (t) => 
     'cluster.enrolment.hours',
     'cluster.enrolment.serials',
     'node.addQuotas',
+    'node.forwarding',
     'node.syslog',
     'node.disks',
     'node.timeZone',
