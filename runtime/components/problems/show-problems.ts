@@ -9,7 +9,7 @@ import { membershipProblems } from './status-problems.ts';
 
 /** Whether every node shows it, and not only the one that has found it. */
 export function isShownEverywhere({ isHealth, code }: Problem): boolean {
-  return isHealth || code === 'CronJobFailed' || code === 'WritersOverlap' || code === 'RestoreIncomplete';
+  return isHealth || ['CronJobFailed', 'WritersOverlap', 'RestoreIncomplete', 'HostPortTaken'].includes(code);
 }
 
 /**
