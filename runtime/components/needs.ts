@@ -4,7 +4,6 @@
  */
 import { type AddonName, type AddonsConfig, addonNames } from '../config/addons/list.ts';
 import { type AddonNeeds, portNumberOf } from '../config/addons/needs.ts';
-import type { Config } from '../config/schema.ts';
 import { needs as alerts } from './alerts/needs.ts';
 import { needs as backup } from './backup/needs.ts';
 import { needs as certificates } from './certificates/needs.ts';
@@ -48,12 +47,6 @@ export const selfContainedComponents = addonNeeds.flatMap(({ selfContained = [] 
 
 export function isAddonEnabled(addons: AddonsConfig, name: AddonName): boolean {
   return (addons[name] ?? addons[byName[name].enabledBy ?? name])?.enabled === true;
-}
-
-/** Returns the TCP ports at which the agent itself is administered. */
-export function managementPortsOf({ api, peers, datastore }: Config): readonly number[] {
-  const ports = [api.metricsPort ?? 10_250, api.port, peers.port, datastore.etcdApi.port ?? 0];
-  return ports.filter((port) => port !== 0);
 }
 
 /** Returns the ports of the enabled addons that are not for visitors, with the addons' names. */

@@ -2,9 +2,10 @@
  * The files of the WireGuard interface in the data directory, which the agent and `trivet install` share.
  * Version 0.2.0 named the interface `wg0`. Its nodes keep that name, because firewalls may use it.
  */
-import { existsSync } from 'node:fs';
+
 import path from 'node:path';
 import { type TunnelName, tunnelNames } from '../cluster-network.ts';
+import { existsSync } from '../host/files.ts';
 import { makeDirectoryDurably, writeFileDurably } from './durable.ts';
 
 /** If this file exists, the interface has the current name. */

@@ -2,8 +2,8 @@
 import { poolEntries, poolOf } from '../../config/addons/address-pool.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import type { LiveConfig } from '../../config/live-config.ts';
+import { managementPortsOf } from '../../config/management-ports.ts';
 import { byFamily } from '../../kubernetes/network/addresses.ts';
-import { managementPortsOf } from '../needs.ts';
 
 const table = 'trivet-visitors';
 

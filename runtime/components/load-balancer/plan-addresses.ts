@@ -26,7 +26,7 @@ export interface ObservedServices {
   readonly hostPorts: ReadonlyMap<string, string>;
   /** Like `hostPorts`, but a Service that is served already keeps such a port. */
   readonly addonPorts?: ReadonlyMap<string, string>;
-  /** The other claims to the nodes' ports. A Service that is served already keeps its ports against them too. */
+  /** The other claims to the nodes' ports. They too count only for a Service that is not served yet. */
   readonly owners?: Pick<AddressOwners, 'rivalsAt'>;
 }
 
@@ -201,7 +201,7 @@ function planOnNodes(
   return new Map(firstThose(served, isServedByHost).map((service) => [service, assign(service)]));
 }
 
-/** Within a namespace, charts often lead several ways to one program. `planOnNodes` knows its own Services. */
+/** Within a namespace, charts often lead several ways to one program. The caller knows the addon's own. */
 function rivalAtNodes(service: Own, port: string, owners: ObservedServices['owners']): string | undefined {
   const [number, protocol] = port.split('/');
   return owners

@@ -2,8 +2,9 @@
  * Finds out whether a host forwards packets for purposes of its own. The kernel's setting cannot tell,
  * because Trivet switches it on too.
  */
-import { globSync, readFileSync } from 'node:fs';
+
 import path from 'node:path';
+import { readdirSync, readFileSync } from '../../base/host/files.ts';
 import type { Machine } from './machine.ts';
 import { readRecordOrNull } from './record.ts';
 
@@ -30,7 +31,7 @@ export function readOwnForwarding(machine: Pick<Machine, 'at'> = { at: (file) =>
 
 /** Returns names and values in the order in which they are applied. */
 function readSysctls(machine: Pick<Machine, 'at'>): readonly (readonly [string, string])[] {
-  const found = directories.flatMap((directory) => globSync(machine.at(`${directory}/*.conf`)));
+  const found = directories.flatMap((directory) => filesIn(machine.at(directory)));
   const byName = new Map(found.map((file) => [path.basename(file), file]));
   const files = [...byName.keys()].sort().map((name) => byName.get(name)!);
   return [...files, ...lastFiles.map((file) => machine.at(file))].flatMap((file) =>
@@ -38,6 +39,16 @@ function readSysctls(machine: Pick<Machine, 'at'>): readonly (readonly [string, 
       ([, name = '', value = '']) => [name.replaceAll('.', '/'), value] as const,
     ),
   );
+}
+
+function filesIn(directory: string): readonly string[] {
+  try {
+    return readdirSync(directory).flatMap((name) =>
+      name.endsWith('.conf') ? path.join(directory, name) : [],
+    );
+  } catch {
+    return [];
+  }
 }
 
 function readOrEmpty(file: string): string {

@@ -2,11 +2,12 @@
  * The list of everything that `trivet install` has created. It is written before the files themselves, so
  * that `trivet uninstall` also removes an installation that was interrupted.
  */
-import { readFileSync } from 'node:fs';
+
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { tunnelNames } from '../../base/cluster-network.ts';
 import { writeFileDurably } from '../../base/files/durable.ts';
+import { readFileSync } from '../../base/host/files.ts';
 import { firewallModes } from './firewall/entries.ts';
 import type { Machine } from './machine.ts';
 import { installPaths } from './paths.ts';

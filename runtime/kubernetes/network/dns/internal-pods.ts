@@ -10,7 +10,7 @@ import { type Sandbox, trimPod } from '../policies/peers.ts';
 import { internalDnsLabel } from '../service-annotations.ts';
 
 export class InternalPods {
-  /** Those of all nodes, because this node's server is the backup of others. */
+  /** The labelled pods of all nodes, because this node's server is the backup of others. */
   readonly #pods: Informer<Pod>;
   /** The latest sandbox at each address of this node. A pod asks before its status has the address. */
   readonly #started = new Map<string, boolean>();

@@ -23,7 +23,7 @@ const dns = {
 /** The ingress, and workloads from manifests, are what the host is for Docker: they reach every service. */
 const ofManifests = { podSelector: { matchExpressions: [{ key: projectLabel, operator: 'DoesNotExist' }] } };
 const outsiders = [{ namespaceSelector: {}, ...ofManifests }];
-/** An internal network admits only those of the project's namespace, the ingress and the addon `monitoring`. */
+/** An internal network admits only the project's namespace, the ingress and the addon `monitoring`. */
 const nearOutsiders = [
   ofManifests,
   ofSystem(ingressPeer.labels),
