@@ -24,6 +24,7 @@ import {
 import type { Access } from '../../kubernetes/apiserver/http/api-server.ts';
 import { shapeOf } from '../../kubernetes/apiserver/managed-fields/shape.ts';
 import type { Resource } from '../../kubernetes/apiserver/resources/resource.ts';
+import { admitHosts } from '../../kubernetes/network/admit-hosts.ts';
 import { admitAddresses } from '../../kubernetes/network/services/admit-addresses.ts';
 import { readStored } from '../core/stored-reads.ts';
 import { resolveServices } from './service-addresses.ts';
@@ -40,6 +41,8 @@ export interface ApiAdmissionOptions {
   readonly hasLoadBalancer?: (() => boolean) | undefined;
   /** The addresses of the addon `load-balancer`. Default: none. */
   readonly addressPool?: (() => readonly string[]) | undefined;
+  /** The TCP ports of addons, with their names. Default: none. */
+  readonly reservedPorts?: (() => ReadonlyMap<number, string>) | undefined;
   readonly deniesExternalIPs?: (() => boolean) | undefined;
   readonly podSecurity?: DefaultLevels | undefined;
   /** Admission plugins that run before the webhooks. */
@@ -64,7 +67,8 @@ export function openApiAdmission(options: ApiAdmissionOptions): {
     more: [
       ...more,
       paramAccess({ reads, kinds, authorizer }),
-      admitAddresses(reads, options.addressPool ?? (() => [])),
+      admitAddresses(reads, { ...options, pool: options.addressPool ?? (() => []) }),
+      admitHosts(reads),
     ],
     quotas: quotaStore(kinds),
     findParams: findParams(kinds),

@@ -2,11 +2,12 @@
  * The list of everything that `trivet install` has created. It is written before the files themselves, so
  * that `trivet uninstall` also removes an installation that was interrupted.
  */
-import { readFileSync } from 'node:fs';
+
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { tunnelNames } from '../../base/cluster-network.ts';
 import { writeFileDurably } from '../../base/files/durable.ts';
+import { readFileSync } from '../../base/host/files.ts';
 import { firewallModes } from './firewall/entries.ts';
 import type { Machine } from './machine.ts';
 import { installPaths } from './paths.ts';
@@ -40,7 +41,7 @@ export type InstallationRecord = z.infer<typeof recordSchema>;
  * Returns null if Trivet is not installed.
  * @throws Error if the list is damaged
  */
-export function readRecord(machine: Machine): InstallationRecord | null {
+export function readRecord(machine: Pick<Machine, 'at'>): InstallationRecord | null {
   let text: string;
   try {
     text = readFileSync(machine.at(installPaths.record), 'utf8');
@@ -55,7 +56,7 @@ export function readRecord(machine: Machine): InstallationRecord | null {
 }
 
 /** Returns null also if the record is damaged. An installation then writes a new one, with the same paths. */
-export function readRecordOrNull(machine: Machine): InstallationRecord | null {
+export function readRecordOrNull(machine: Pick<Machine, 'at'>): InstallationRecord | null {
   try {
     return readRecord(machine);
   } catch {

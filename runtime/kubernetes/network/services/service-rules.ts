@@ -10,7 +10,7 @@
 import { ipv6Ranges, tunnelPort } from '../../../base/cluster-network.ts';
 import type { Family } from '../addresses.ts';
 import { forOutside, fromPod, toPod } from '../link-matches.ts';
-import { toIngressMark } from '../node-network.ts';
+import { routedMark, toIngressMark } from '../node-network.ts';
 import { type DnsAddresses, dnsRules } from './dns-rules.ts';
 import { firstOutsidePosition, maxSinglePositions, sharedPositions } from './service-elements.ts';
 
@@ -176,7 +176,8 @@ function rules(facts: ServiceFacts): string {
   // In a set of ranges, nft 1.0.6 cannot look up `meta l4proto`.
   const source = `${family} daddr . ct protocol . th dport . ${family} saddr`;
   const loopback = family === 'ip' ? '127.0.0.0/8' : '::1';
-  const isNodePort = `fib daddr type local ${family} daddr != ${loopback}`;
+  // A Service keeps its port also while it has no endpoints.
+  const isNodePort = `fib daddr type local ${family} daddr != ${loopback} ${service} != @refused`;
   const isOutside = `${family} saddr != @pod-ranges`;
   const spareOwnPorts = [
     ...managementPorts.map((port) => `tcp dport ${port} fib daddr type local return`),
@@ -210,9 +211,15 @@ ${dns.translated}
     ${isNodePort} meta l4proto . th dport vmap @node-services
     dnat to ${family} daddr map @other-ports
   }
+  chain from-outside {
+    ${family} daddr { ${nodeAddress}, ${ingressSource} } drop
+    ${family} daddr @service-ranges fib daddr type != local ct mark != ${routedMark} drop
+  }
   chain sources {
     ${family === 'ip6' ? `ip6 daddr ${ipv6Ranges.gatewayAliases} drop` : ''}
     ${forOutside(tunnel, `${family} saddr @pod-ranges drop`)}
+    ${forOutside(tunnel, 'ct state new jump from-outside')}
+    iifname != "lo" ${family} daddr ${loopback} ct state new drop
     ${spareOwnPorts}
     ct state new ${service} @restricted ${source} != @allowed-sources drop
     ct state new ${service} @ingress-ports ${fromPod} fib daddr type != local ct mark set ${toIngressMark}
