@@ -9,9 +9,9 @@ import { makeDirectoryDurably, syncDirectory, writeFileDurably } from '../../bas
 import { existsSync, renameSync, rmSync } from '../../base/host/files.ts';
 import { sealText } from '../../cluster/certificates/authority.ts';
 import type { CertificateThread } from '../../cluster/certificates/thread.ts';
-import { editionToKeep } from '../../cluster/edition-record.ts';
 import { foundCluster } from '../../cluster/forming/founding.ts';
 import type { Identity } from '../../cluster/identity.ts';
+import { keptByRecovery } from '../../cluster/kept-records.ts';
 import { type ApiKeys, apiKeysKey } from '../../cluster/keys/api-keys.ts';
 import { createSealingKey, readSealingKey } from '../../cluster/keys/sealing-key.ts';
 import { type Membership, saveMembership } from '../../cluster/members/membership.ts';
@@ -65,7 +65,7 @@ export function beginRenewal(dataDirectory: string): string {
 export function prepareRenewal(
   dataDirectory: string,
   self: NodeId,
-  { predecessors, apiKeys, carryOver = editionToKeep }: RenewalOptions,
+  { predecessors, apiKeys, carryOver = keptByRecovery }: RenewalOptions,
 ): void {
   const at = files(dataDirectory);
   const sealed = apiKeys === null ? [] : [sealWith(at.sealingKey, apiKeys)];

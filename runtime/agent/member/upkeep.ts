@@ -15,7 +15,7 @@ import { messageOf } from '../../base/message-of.ts';
 import { version } from '../../base/version.ts';
 import { manifestSchema } from '../../cluster/backup/manifest.ts';
 import { repositorySchema } from '../../cluster/backup/repository.ts';
-import { editionToKeep, settingsToRestore } from '../../cluster/edition-record.ts';
+import { keptByRecovery, keptByRestore } from '../../cluster/kept-records.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import { openFromBackup, sealForBackup } from '../../cluster/keys/backup-keys.ts';
 import { readPredecessors, readRoster } from '../../cluster/members/roster.ts';
@@ -225,7 +225,7 @@ export class Upkeep {
     if (volumes) volumes.repository.address = volumes.repository.address.replace(/^:/, `${self.id}:`);
     const site = volumes && { ...volumes, self: self.name, expectedNodes, newUid: randomUUID };
     const carryOver: RenewalOptions['carryOver'] = (old) => [
-      ...settingsToRestore(old),
+      ...keptByRestore(old),
       ...siteChanges(old, site ?? null, apiKeys),
     ];
     prepareRenewal(dataDirectory, self.id as never, { predecessors: [], apiKeys, carryOver });
@@ -248,7 +248,7 @@ export class Upkeep {
     try {
       const { recoveryChanges } = await import('../../components/backup/restore/stored-changes.ts');
       const carryOver: RenewalOptions['carryOver'] = (old) => [
-        ...editionToKeep(old),
+        ...keptByRecovery(old),
         ...recoveryChanges(old),
       ];
       await copyOwnState(dataDirectory);

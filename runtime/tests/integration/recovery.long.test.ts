@@ -26,6 +26,8 @@ t.test('a survivor without a quorum starts a new cluster on request, and the oth
     err: /member of the cluster/,
   });
 
+  await a.request('settings', { action: 'set', key: 'updates.automatic', value: false });
+  t.match(await trivetAt(a).run(['nodes', 'close']), { code: 0 });
   await Promise.all([b.stop('SIGKILL'), c.stop('SIGKILL')]);
   await until('the remaining node has no leader', async () => (await a.status()).leader === null);
   const partial = await trivetAt(a).run(['backup', path.join(a.directory, 'partial'), '--json']);
@@ -54,6 +56,7 @@ t.test('a survivor without a quorum starts a new cluster on request, and the oth
   );
   for (let n = 0; n < 20; n += 1) t.equal(await a.get(`key-${n}`), `value-${n}`);
   await a.put('after', 'recovery');
+  t.match((await trivetAt(a).run(['config', 'settings'])).out, /updates\.automatic.*false/);
   t.ok(readdirSync(a.dataDirectory).includes('replaced-1'), 'the recovered node keeps its old data');
 
   // Start the old members one after the other. If they ran together, they would form a quorum and keep the
@@ -67,6 +70,11 @@ t.test('a survivor without a quorum starts a new cluster on request, and the oth
       'the old member keeps its old data',
     );
     old.start();
+    const { id } = await until(
+      'it waits, because enrolment is still closed',
+      async () => (await a.request('nodes.enrolment', { action: 'list' })).applicants[0],
+    );
+    await a.request('nodes.enrolment', { action: 'approve', node: id });
   }
   const healed = await untilHighlyAvailable(nodes);
   t.equal(healed.clusterId, alone.clusterId);

@@ -1,0 +1,47 @@
+/**
+ * The decisions of operators that stay when a new cluster continues with the data of an earlier one. All
+ * settings stay, so that a new setting needs no entry here. Only the exceptions are listed.
+ */
+import { encodeSettings, parseSettings } from '../config/cluster-settings.ts';
+import type { StateView } from '../datastore/state-machine/reading.ts';
+import { editionKey, type StoredRecord } from './edition-record.ts';
+import { firstRecord } from './enrolment/admission.ts';
+import { encodeEnrolment, enrolmentKey, readEnrolment } from './enrolment/records.ts';
+import { apiKeysDueKey } from './members/roster.ts';
+import { readSettings, settingsKeyOf } from './settings.ts';
+import { furtherParts } from './settings-keeper.ts';
+
+/** The new cluster's clock begins at zero, so an open window of enrolment is counted from there. */
+export function keptByRecovery(view: StateView): readonly StoredRecord[] {
+  return [
+    ...keptAlways(view),
+    ...[view.get(settingsKeyOf('settings')) ?? []].flat(),
+    { key: enrolmentKey, value: encodeEnrolment({ ...readEnrolment(view).record, openedAt: 0 }) },
+  ];
+}
+
+/**
+ * The limits of enrolment stay behind, because they may admit only the lost machines. So does the choice of
+ * disks, which may erase a disk of a new machine. An enrolment secret that was withdrawn stays withdrawn.
+ */
+export function keptByRestore(view: StateView): readonly StoredRecord[] {
+  const kept = Object.entries(parseSettings(readSettings(view).text) ?? {}).filter(
+    ([name]) => !name.startsWith('cluster.enrolment.') && name !== 'node.disks',
+  );
+  const { closed } = readEnrolment(view).record;
+  return [
+    ...keptAlways(view),
+    { key: settingsKeyOf('settings'), value: Buffer.from(encodeSettings(Object.fromEntries(kept))) },
+    {
+      key: enrolmentKey,
+      value: encodeEnrolment({ ...firstRecord, closed: closed === 'time' ? null : closed }),
+    },
+  ];
+}
+
+/** A removed node knows the keys of the API, so their replacement stays due. */
+function keptAlways(view: StateView): readonly StoredRecord[] {
+  return [editionKey, apiKeysDueKey, ...furtherParts.map(settingsKeyOf)].flatMap(
+    (key) => view.get(key) ?? [],
+  );
+}
