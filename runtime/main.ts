@@ -7,6 +7,7 @@ import { setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net';
 import { cac } from 'cac';
 import { messageOf } from './base/message-of.ts';
 import { tolerateMissingReader } from './base/missing-reader.ts';
+import { filterOutput } from './base/terminal-output.ts';
 import { deviceCommands } from './cli/commands/device-commands.ts';
 import { addCommands, setHelp } from './cli/words/add-commands.ts';
 import { exitCodeOf, usageError } from './cli/words/command-error.ts';
@@ -52,4 +53,5 @@ function fail(error: unknown): void {
 // Node. Its default gives up on each address before a slow link can answer.
 setDefaultAutoSelectFamilyAttemptTimeout(2_500);
 tolerateMissingReader();
+filterOutput();
 main().catch(fail);

@@ -15,6 +15,7 @@ import { checkLinksOf, readPages } from './links.ts';
 import { checkPauses } from './pauses.ts';
 import { readSources } from './sources.ts';
 import { checkTables } from './tables.ts';
+import { checkTerminalOutput } from './terminal-output.ts';
 
 const checkout = path.resolve(import.meta.dirname, '../..');
 
@@ -40,6 +41,10 @@ const gates: readonly Gate[] = [
   { name: 'assertions and seeds of tests', run: () => checkAssertions(readSources(checkout)).join('\n') },
   { name: 'only listed files erase data', run: () => checkErasing(readSources(checkout)).join('\n') },
   { name: 'one formula for growing pauses', run: () => checkPauses(readSources(checkout)).join('\n') },
+  {
+    name: 'one filter for terminal output',
+    run: () => checkTerminalOutput(readSources(checkout)).join('\n'),
+  },
   { name: 'comments', run: () => checkComments(readSources(checkout)).join('\n') },
   { name: 'links in Markdown files', run: () => checkLinksOf(checkout).join('\n') },
   { name: 'tables in Markdown files', run: () => checkTables(readPages(checkout)).join('\n') },

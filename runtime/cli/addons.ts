@@ -1,8 +1,10 @@
 /** `trivet addons`, `enable` and `disable`. They work on any member. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { AddonStatus, AddonsAnswer } from '../admin/addons.ts';
 import { type AgentAddress, askAgent, isAdminError } from '../admin/client.ts';
+import { textOfLines } from '../base/terminal-output.ts';
 import { type AddonName, addons, isAddonName } from '../config/addons/list.ts';
 import { readAddonName, readChanges } from './addon-words.ts';
 import { canAsk, confirm } from './ask-person.ts';
@@ -98,8 +100,5 @@ export function formatAddons(answer: AddonsAnswer): string {
       ),
     ];
   });
-  // Problems quote users' objects and other servers, whose text must not control the terminal.
-  return [...lines, ...answer.warnings.map((text) => `warning: ${text}`)]
-    .map((line) => `${line.replace(/\p{Cc}/gu, ' ')}\n`)
-    .join('');
+  return textOfLines([...lines, ...answer.warnings.map((text) => `warning: ${text}`)]);
 }

@@ -6,10 +6,9 @@ import { CommandError } from './words/command-error.ts';
 
 export async function alertsCommand(agent: AgentAddress, input: Input): Promise<void> {
   const [operation = 'list'] = input.args;
-  // Alerts quote users' objects, whose text must not control the terminal.
   const print = (answer: object, lines: readonly string[]) => {
     const shown = input.flag('json') ? [JSON.stringify(answer, null, 2)] : lines;
-    process.stdout.write(shown.map((line) => `${line.replace(/(?!\n)\p{Cc}/gu, ' ')}\n`).join(''));
+    process.stdout.write(shown.map((line) => `${line}\n`).join(''));
   };
   if (operation === 'list') {
     const answer = await askAgent(agent, 'alerts.list');

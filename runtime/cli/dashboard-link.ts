@@ -1,7 +1,9 @@
 /** Chooses the address of a sign-in link, and formats the link for a terminal. Pure. */
+
 import { isIPv6 } from 'node:net';
 import { renderUnicodeCompact } from 'uqr';
 import type { DashboardLinks } from '../admin/dashboard.ts';
+import { oneLine } from '../base/terminal-output.ts';
 import { parseEndpoint } from '../peers/address-book.ts';
 import type { Endpoint } from '../peers/endpoint.ts';
 
@@ -29,15 +31,17 @@ export function formatLinks(links: DashboardLinks, link: string, hasColours: boo
     .split('\n')
     .map((line) => (hasColours ? `  \x1b[97;40m${line}\x1b[0m` : `  ${line}`));
   return [
-    `The dashboard of ${node}, with the rights of ${user}:`.replace(/\p{Cc}/gu, ' '),
+    oneLine(`The dashboard of ${node}, with the rights of ${user}:`),
     '',
     ...code,
     '',
-    `  ${link}`,
+    `  ${oneLine(link)}`,
     '',
     `The link works once, within ${Math.round(expiresInSeconds / 60)} minutes.`,
     ...(link.startsWith('https://127.') ? ['Its address works only on this computer, not on a phone.'] : []),
-    ...(issuer === 'user' ? [] : [`${certificateNotes[issuer]} The certificate’s SHA-256:`, fingerprint]),
+    ...(issuer === 'user'
+      ? []
+      : [`${certificateNotes[issuer]} The certificate’s SHA-256:`, oneLine(fingerprint)]),
     '',
   ].join('\n');
 }

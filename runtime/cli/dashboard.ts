@@ -11,6 +11,7 @@ import { promisify } from 'node:util';
 import { type AgentAddress, askAgent, isAdminError } from '../admin/client.ts';
 import { type DashboardLinks, linksPath } from '../admin/dashboard.ts';
 import { messageOf } from '../base/message-of.ts';
+import { oneLine, writeUnfiltered } from '../base/terminal-output.ts';
 import { parseEndpoint } from '../peers/address-book.ts';
 import { type Endpoint, formatEndpoint } from '../peers/endpoint.ts';
 import { listRunning } from './clusters/running-clusters.ts';
@@ -39,7 +40,7 @@ export async function dashboardCommand(agent: AgentAddress, input: Input): Promi
     process.stdout.write(`${JSON.stringify({ link, node, user, expiresInSeconds, fingerprint }, null, 2)}\n`);
     return;
   }
-  process.stdout.write(formatLinks(links, link, process.stdout.isTTY === true));
+  writeUnfiltered(process.stdout, formatLinks(links, link, process.stdout.isTTY === true));
   if (problem === null && !input.flag('print')) await openBrowser(`${origin}/#open=${forBrowser}`);
 }
 
@@ -97,7 +98,7 @@ async function askWithKubectl(input: Input): Promise<DashboardLinks> {
     const { code, stderr = '' } = error as { readonly code?: unknown; readonly stderr?: string };
     const cause = code === 'ENOENT' ? 'kubectl is not installed' : stderr.trim() || messageOf(error);
     throw new CommandError(
-      `No link was issued for your kubeconfig: ${cause.replace(/\p{Cc}/gu, ' ')}\nAs an operator, name a node: trivet dashboard --server ADDRESS, or --cluster NAME`,
+      `No link was issued for your kubeconfig: ${oneLine(cause)}\nAs an operator, name a node: trivet dashboard --server ADDRESS, or --cluster NAME`,
     );
   }
 }

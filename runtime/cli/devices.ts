@@ -17,10 +17,8 @@ export function formatDevices({ devices }: SiteDevices): readonly string[] {
     const file = selector.path ?? files[0] ?? '-';
     return [node, title || '-', file, names.join(',') || '-', `{ ${fields.join(', ')} }`];
   });
-  // A device chooses its own texts, and a terminal will show them.
-  const shown = rows.map((row) => row.map((text) => text.replace(/[\p{Cc}\p{Cf}]/gu, '?')));
   return [
-    ...alignColumns([['NODE', 'DEVICE', 'FILE', 'NAME', 'IN A RECIPE'], ...shown]),
+    ...alignColumns([['NODE', 'DEVICE', 'FILE', 'NAME', 'IN A RECIPE'], ...rows]),
     '',
     'In a recipe: devices: { NAME: { … } }. In a container: resources: { limits: { devices.trivet/NAME: 1 } }',
   ];

@@ -2,6 +2,7 @@
 
 import { type AgentAddress, askAgent, isAdminError } from '../admin/client.ts';
 import { messageOf } from '../base/message-of.ts';
+import { oneLine } from '../base/terminal-output.ts';
 import { megabytes } from '../cluster/backup/manifest.ts';
 import type { ImageList } from '../components/images/protocol.ts';
 import { isReference } from '../kubernetes/node/registries/reference.ts';
@@ -60,7 +61,7 @@ async function load(agent: AgentAddress, input: Input, file: string): Promise<vo
     throw usageError('--name must be the name of an image, in lower case, such as shop:2.1.');
   await using stack = new AsyncDisposableStack();
   const images = await readImages(file, stack, name).catch((error: unknown) => {
-    throw new CommandError(`${file} cannot be loaded. ${messageOf(error).replace(/\p{Cc}/gu, '?')}`);
+    throw new CommandError(`${file} cannot be loaded. ${oneLine(messageOf(error))}`);
   });
   const sentBytes = await sendImages(agent, images, {
     force: input.flag('force'),
@@ -90,7 +91,5 @@ function formatList({ images, warnings }: ImageList): readonly string[] {
     ]),
   ];
   const table = images.length === 0 ? ['No images are loaded.'] : alignColumns(rows);
-  return [...table, ...warnings.map((text) => `warning: ${text}`)].map((line) =>
-    line.replace(/\p{Cc}/gu, '?'),
-  );
+  return [...table, ...warnings.map((text) => `warning: ${text}`)].map(oneLine);
 }

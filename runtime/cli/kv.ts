@@ -4,6 +4,7 @@ import { isUtf8 } from 'node:buffer';
 import { readFileSync } from 'node:fs';
 import { type AdminClient, type AgentAddress, connectAdmin } from '../admin/client.ts';
 import type { KeyEvent } from '../admin/protocol.ts';
+import { writeUnfiltered } from '../base/terminal-output.ts';
 import { CommandError, usageError } from './words/command-error.ts';
 
 export interface KvOptions {
@@ -52,12 +53,18 @@ async function getKeys(
   if (options.json) {
     process.stdout.write(`${JSON.stringify({ revision, items }, null, 2)}\n`);
   } else if (options.prefix) {
-    for (const item of items) process.stdout.write(`${item.key}\n${item.value}\n`);
+    for (const item of items) printStored(`${item.key}\n${item.value}\n`);
   } else if (items[0]) {
-    process.stdout.write(`${items[0].value}\n`);
+    printStored(`${items[0].value}\n`);
   }
   if (!options.prefix && items.length === 0)
     throw new CommandError(`There is no key "${key}" (revision ${revision}).`);
+}
+
+/** A script gets the values exactly as they are stored. */
+function printStored(text: string): void {
+  if (process.stdout.isTTY) process.stdout.write(text);
+  else writeUnfiltered(process.stdout, text);
 }
 
 async function putKey(
@@ -97,7 +104,7 @@ async function watchKeys(
   options: KvOptions,
 ): Promise<void> {
   const onEvent = (event: KeyEvent): void => {
-    process.stdout.write(options.json ? `${JSON.stringify(event)}\n` : formatWatchEvent(event));
+    printStored(options.json ? `${JSON.stringify(event)}\n` : formatWatchEvent(event));
   };
   const params = { key, prefix: options.prefix, revision: options.revision };
   // Stop when the reader closes the pipe. Otherwise `kv watch … | head -1` would never end.

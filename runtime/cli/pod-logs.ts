@@ -1,5 +1,4 @@
 /** `trivet logs pods` and `trivet logs pod`: the last logs of deleted pods. */
-import { stripVTControlCharacters } from 'node:util';
 import { type AdminClient, type AgentAddress, connectAdmin, isAdminError } from '../admin/client.ts';
 import type { DeletedLog, DeletedPod } from '../components/deleted-pods/site-logs.ts';
 import { alignColumns } from './align-columns.ts';
@@ -63,8 +62,7 @@ function formatLog({ pod, logs }: Pick<DeletedLog, 'pod' | 'logs'>): string {
     const facts = `container ${container}, run ${restarts + 1}, deleted ${timeOf(pod)} UTC on ${pod.node}`;
     return `==> ${pod.namespace}/${pod.name}, ${facts}\n${text.replace(/[^\n]$/, '$&\n')}`;
   });
-  // A container's output must not control the operator's terminal.
-  return stripVTControlCharacters(parts.join('')).replace(/[^\P{Cc}\n\t]/gu, ' ');
+  return parts.join('');
 }
 
 function timeOf({ deletedAt }: DeletedPod): string {

@@ -8,7 +8,7 @@ t.test('formatProblems adds code, time, command and log, without control charact
   t.same(formatProblems(statusOf('node-1', [problemOf('ApplicationDown', 'Pod a', fields), 'Old.'])), [
     'warning:   It is down.',
     '           ApplicationDown, critical, since 2001-09-09 01:46 UTC. See: kubectl logs a',
-    '           | one [2J',
+    '           | one\\u001b[2J',
     '           | two',
     'warning:   Old.',
   ]);

@@ -1,7 +1,9 @@
 /** Formats the problems of a status. Each is one line `warning:`, with indented details below it. */
+
 import type { ClusterStatus } from '../admin/protocol.ts';
 import type { Problem } from '../base/problems/problem.ts';
 import { sentencesOf } from '../base/problems/problem.ts';
+import { oneLine } from '../base/terminal-output.ts';
 
 /** Further warnings are only counted. */
 const maxShown = 40;
@@ -16,8 +18,8 @@ export function formatProblems({ warnings, problems = [], self }: ClusterStatus)
   });
   if (warnings.length > maxShown)
     lines.push(`warning:   And ${warnings.length - maxShown} more: trivet status --json`);
-  // Problems quote users' objects and logs, whose text must not control the terminal.
-  return lines.map((line) => line.replace(/(?!\n)\p{Cc}/gu, ' ').replaceAll('\n', `\n${indent}`));
+  // Further lines are indented, so that a quoted log cannot pass for a line of the status.
+  return lines.map((line) => line.split('\n').map(oneLine).join(`\n${indent}`));
 }
 
 function detailsOf(problem: Problem, self: string): readonly string[] {

@@ -29,7 +29,7 @@ t.test('the status says which workloads return, and what to do', async (t) => {
   ];
   t.strictSame(await linesFor(() => ({ stopped: 9, stayDown: 1, workloads, isComplete: true })), [
     'at risk:   9 workloads would stop with one lost machine, and 1 would stay down.',
-    '           Data base shop/db stays down without n1: its PVC data is only there.',
+    '           Data\\u001bbase shop/db stays down without n1: its PVC data is only there.',
     '             With the addon storage: trivet volumes move shop/data --to-class replicated',
     '           Deployment shop/web returns by itself without n1: all its 2 ready pods are there.',
     '             To spread them: kubectl -n shop rollout restart deployment/web',

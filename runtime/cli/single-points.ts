@@ -1,6 +1,8 @@
 /** The part of `trivet status` about the workloads that one lost machine would stop. */
+
 import { type AdminClient, isAdminError } from '../admin/client.ts';
 import type { ClusterStatus } from '../admin/protocol.ts';
+import { oneLine } from '../base/terminal-output.ts';
 import type { SinglePoints } from '../components/problems/describe-point.ts';
 
 export interface ShownStatus extends ClusterStatus {
@@ -40,10 +42,7 @@ export async function withSinglePoints(
 export function formatSinglePoints({ singlePoints, singlePointsError }: ShownStatus): readonly string[] {
   const lines = singlePoints ? linesOf(singlePoints) : [];
   if (singlePointsError) lines.push(`The workloads were not examined: ${singlePointsError}`);
-  // The kind of a pod's owner is a user's text, which must not control the terminal.
-  return lines.map(
-    (line, index) => (index === 0 ? label : ' '.repeat(label.length)) + line.replace(/\p{Cc}/gu, ' '),
-  );
+  return lines.map((line, index) => (index === 0 ? label : ' '.repeat(label.length)) + oneLine(line));
 }
 
 function linesOf({ stopped, stayDown, workloads, isComplete }: SinglePoints): string[] {

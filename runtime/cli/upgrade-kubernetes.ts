@@ -1,7 +1,9 @@
 /** `trivet upgrade-kubernetes`: lists what would stop working, and then sets `api.version`. */
+
 import { setTimeout as pause } from 'node:timers/promises';
 import { askAgent } from '../admin/client.ts';
 import type { UpgradeCheck } from '../agent/api/release/check-upgrade.ts';
+import { textOfLines } from '../base/terminal-output.ts';
 import { agentOf } from './commands/reach-node.ts';
 import type { Input } from './words/command.ts';
 import { CommandError, usageError } from './words/command-error.ts';
@@ -17,7 +19,7 @@ export async function upgradeKubernetes(input: Input): Promise<void> {
   const check = await askAgent(agent, 'kubernetes.check', {}, { timeoutMilliseconds: 300_000 });
   const { current, newest } = check;
   const lines = input.flag('json') ? JSON.stringify(check, null, 2).split('\n') : describe(check);
-  process.stdout.write(lines.map((line) => `${line.replace(/\p{Cc}/gu, ' ')}\n`).join(''));
+  process.stdout.write(textOfLines(lines));
   if (current === newest) return;
   if (confirm === undefined)
     throw new CommandError(

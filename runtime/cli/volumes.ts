@@ -6,6 +6,7 @@ import type { Acceptance } from '../components/storage/accept.ts';
 import type { StoredVolume } from '../components/volumes/disks/calls.ts';
 import type { ListedVolume, VolumesAnswer } from '../components/volumes/list-volumes.ts';
 import { alignColumns } from './align-columns.ts';
+import { print } from './backup/report.ts';
 import { agentOf } from './commands/reach-node.ts';
 import { formatStored, readStored, storedOperations } from './stored-volumes.ts';
 import type { Input } from './words/command.ts';
@@ -75,10 +76,4 @@ function adviceOf(volume: ListedVolume): string {
 
 function nameOf({ namespace, name }: ListedVolume): string {
   return namespace === '' ? `(volume ${name})` : `${namespace}/${name}`;
-}
-
-/** The lines quote annotations, whose text must not control the terminal. */
-function print(input: Input, answer: object, lines: readonly string[]): void {
-  const shown = input.flag('json') ? JSON.stringify(answer, null, 2).split('\n') : lines;
-  process.stdout.write(shown.map((line) => `${line.replace(/\p{Cc}/gu, ' ')}\n`).join(''));
 }

@@ -1,5 +1,7 @@
 /** Shows the plan of a restore, and checks that the operator has consented to its risks. */
+
 import { isAdminError } from '../../admin/client.ts';
+import { textOfLines } from '../../base/terminal-output.ts';
 import type { PlanItem } from '../../cluster/backup/restore-plan.ts';
 import type { Input } from '../words/command.ts';
 import { CommandError } from '../words/command-error.ts';
@@ -26,7 +28,7 @@ export function showPlan(input: Input, plan: readonly PlanItem[]): boolean {
     return false;
   }
   const missing = new Set(plan.flatMap(({ needs }) => (needs && !input.flag(keyOf(needs)) ? needs : [])));
-  if (!input.flag('json') || missing.size > 0) process.stderr.write(`${lines.join('\n')}\n`);
+  if (!input.flag('json') || missing.size > 0) process.stderr.write(textOfLines(lines));
   if (missing.size === 0) return true;
   throw new CommandError(`Nothing was changed. ${[...missing].map((one) => remedies[one]).join(' ')}`);
 }

@@ -108,7 +108,7 @@ async function verify({ cluster, fingerprints }: SiteToReach, session: SessionOp
   });
   close();
   if (answerer.cluster === null) throw new CommandError(`A machine answers, but is no member of ${cluster}.`);
-  return answerer.name.replace(/\p{Cc}/gu, ' ');
+  return answerer.name;
 }
 
 async function findMachine(site: SiteToReach, machines: SiteMachines): Promise<SiteMachine> {

@@ -66,12 +66,7 @@ async function logIn({ via, listeners, signal }: LinkOptions, ports: readonly nu
   ssh.stderr.setEncoding('utf8').on('data', (text: string) => (errors = (errors + text).slice(-2_000)));
   const ended = once(ssh, 'close')
     .then(
-      () =>
-        errors
-          .trim()
-          .split('\n')
-          .at(-1)
-          ?.replace(/\p{Cc}/gu, ' ') || 'ssh has ended',
+      () => errors.trim().split('\n').at(-1) || 'ssh has ended',
       () => 'the program ssh cannot be started. Install OpenSSH’s client.',
     )
     .finally(() => (hasEnded = true));

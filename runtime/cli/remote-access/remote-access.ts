@@ -1,6 +1,8 @@
 /** `trivet remote-access`. */
+
 import { type AgentAddress, askAgent, isAdminError } from '../../admin/client.ts';
 import { maxOpenMinutes, type RemoteAccessStatus } from '../../admin/remote-access.ts';
+import { textOfLines } from '../../base/terminal-output.ts';
 import { KnownClusters } from '../../cluster/operator/known-clusters.ts';
 import { listenerNameOfCluster } from '../../components/remote-access/listeners.ts';
 import { formatServerConfig, formatSiteKeys } from '../../components/remote-access/relay-config.ts';
@@ -12,7 +14,7 @@ export async function remoteAccessCommand(input: Input, agent: () => AgentAddres
   const [operation = 'status', ...words] = input.args;
   if (operation === 'connect') return await connect(input, words);
   const print = (status: RemoteAccessStatus) =>
-    input.flag('json') ? `${JSON.stringify(status, null, 2)}\n` : `${status.text.replace(/\p{Cc}/gu, ' ')}\n`;
+    input.flag('json') ? `${JSON.stringify(status, null, 2)}\n` : textOfLines([status.text]);
   const operations: Readonly<Record<string, () => Promise<string> | string>> = {
     status: () => askAgent(agent(), 'remote-access.status').then(print),
     open: () => askAgent(agent(), 'remote-access.open', { minutes: readMinutes(input) }).then(print),
