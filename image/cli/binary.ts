@@ -2,8 +2,10 @@
  * `trivet binary`: builds only the executable, for one or more architectures, and reports progress, sizes and
  * times.
  */
+
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
+import { oneLine, writeUnfiltered } from '../../runtime/base/terminal-output.ts';
 import {
   type ArchitectureName,
   architectureNames,
@@ -45,7 +47,9 @@ interface BuiltExecutable {
 /** Writes `OUT/trivet-ARCH` for each architecture, and prints path and size. */
 export async function binaryCommand(options: BinaryCommandOptions): Promise<void> {
   const names = parseArchitectures(options.arch ?? hostArchitecture.name);
-  const announce = process.stderr.isTTY ? (line: string) => process.stderr.write(`${line}\r`) : undefined;
+  const announce = process.stderr.isTTY
+    ? (line: string) => writeUnfiltered(process.stderr, `${oneLine(line)}\r`)
+    : undefined;
   const progress = new Progress((line) => process.stderr.write(`${line}\n`), announce);
   const cache = openCache();
   await sweepCache(cache);

@@ -3,6 +3,7 @@
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { type ExtraFormat, extraFormats } from '../../runtime/base/formats/names.ts';
+import { oneLine, writeUnfiltered } from '../../runtime/base/terminal-output.ts';
 import type { ArchitectureName } from '../base/architecture.ts';
 import { BuildError } from '../base/build-error.ts';
 import { openCache } from '../base/cache/cache.ts';
@@ -36,7 +37,9 @@ export async function buildCommand(words: BuildCommandOptions): Promise<void> {
   const outputDirectory = options.out ?? path.join('out', name);
   if (options.local) return await buildLocal(options, path.join(outputDirectory, 'local'));
   // Standard output is reserved for the report, so progress goes to standard error.
-  const announce = process.stderr.isTTY ? (line: string) => process.stderr.write(`${line}\r`) : undefined;
+  const announce = process.stderr.isTTY
+    ? (line: string) => writeUnfiltered(process.stderr, `${oneLine(line)}\r`)
+    : undefined;
   const formats = options.format === undefined ? null : parseFormats(options.format);
   const architectures = await chooseArchitectures(options);
   if (options.exportInputs !== undefined)

@@ -5,6 +5,7 @@
 
 import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
+import { redrawLine } from '../../runtime/base/terminal-output.ts';
 import { fingerprintOfKey } from '../../runtime/cluster/vouchers/format/batch-key.ts';
 import { type Manifest, maxDevices } from '../../runtime/cluster/vouchers/format/manifest.ts';
 import { BuildError } from '../base/build-error.ts';
@@ -241,7 +242,7 @@ function showProgress(what: string): { show(done: number, total: number): void; 
       if (!process.stderr.isTTY || (done < total && now - drawnAt < redrawMilliseconds)) return;
       drawnAt = now;
       isDrawn = true;
-      process.stderr.write(`\r${done} of ${total} ${what}\x1b[K`);
+      redrawLine(process.stderr, `${done} of ${total} ${what}`);
     },
     end: () => {
       if (isDrawn) process.stderr.write('\n');

@@ -1,3 +1,5 @@
+import { redrawLine } from '../../runtime/base/terminal-output.ts';
+
 /**
  * Shows the progress of flashing: on a terminal as a line that is redrawn, elsewhere as one line for each
  * phase.
@@ -38,13 +40,14 @@ export class FlashProgress {
     this.#last = progressLine(phase, doneBytes, totalBytes, (now - this.#startedAt) / 1000);
     if (!this.#output.isTTY || now - this.#drawnAt < redrawMilliseconds) return;
     this.#drawnAt = now;
-    this.#output.write(`\r${this.#last}\x1b[K`);
+    redrawLine(this.#output, this.#last);
   }
 
   /** Ends the phase and keeps its last line on the screen. */
   end(): void {
     if (this.#phase === null) return;
-    this.#output.write(this.#output.isTTY ? `\r${this.#last}\x1b[K\n` : `${this.#last}\n`);
+    if (this.#output.isTTY) redrawLine(this.#output, this.#last);
+    this.#output.write(this.#output.isTTY ? '\n' : `${this.#last}\n`);
     this.#phase = null;
   }
 }

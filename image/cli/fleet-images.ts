@@ -1,4 +1,5 @@
 /** Runs `trivet fleet image`. Each action returns the lines to print. */
+import { redrawLine } from '../../runtime/base/terminal-output.ts';
 import { alignColumns } from '../../runtime/cli/align-columns.ts';
 import type { Input } from '../../runtime/cli/words/command.ts';
 import { megabytes } from '../../runtime/cluster/backup/manifest.ts';
@@ -42,7 +43,7 @@ async function add(directory: string, input: Input, source: string): Promise<Lin
     throw new BuildError('usage', '--name must be the name of an image, such as till:2.1.');
   if (platforms.some((one) => !knownPlatforms.includes(one)))
     throw new BuildError('usage', `--platform must be ${knownPlatforms.join(' or ')}.`);
-  const show = (text: string) => void (process.stderr.isTTY && process.stderr.write(`\r\x1b[K${text}`));
+  const show = (text: string) => void (process.stderr.isTTY && redrawLine(process.stderr, text));
   const options = {
     name,
     platforms,

@@ -17,7 +17,7 @@ import { fetchBundle } from '../fleet/sites/requests/fetch-bundle.ts';
 import { openRequestOf, outcomesIn, titleOf } from '../fleet/sites/requests/plan-request.ts';
 import { sendRequest } from '../fleet/sites/requests/send-request.ts';
 import { SiteFiles } from '../fleet/sites/requests/site-files.ts';
-import { printable, printableLines, printableOutput } from '../fleet/status/printable.ts';
+import { printable, printableLines } from '../fleet/status/printable.ts';
 import { fleetDirectoryOf } from './fleet-operation.ts';
 import { readObjectRequest, readSiteRequest } from './request-words.ts';
 
@@ -59,7 +59,7 @@ async function ask(files: SiteFiles, options: WaitOptions): Promise<string> {
   if (archive !== '') return `The bundle is ready. Fetch it with: trivet fleet bundle ${files.site.name}\n`;
   if (!isReading(options)) return printableLines([text]);
   if (text !== '') options.note(text);
-  return printableOutput(output);
+  return output;
 }
 
 async function request(files: SiteFiles, input: Input, words: Words): Promise<string> {

@@ -1,9 +1,11 @@
 /**
  * Runs a command of the builder, which `builder-commands.ts` describes, or prints the help of all commands.
  */
+
 import { cac } from 'cac';
 import { messageOf } from '../../runtime/base/message-of.ts';
 import { tolerateMissingReader } from '../../runtime/base/missing-reader.ts';
+import { filterOutput } from '../../runtime/base/terminal-output.ts';
 import { deviceCommands } from '../../runtime/cli/commands/device-commands.ts';
 import { addCommands, setHelp } from '../../runtime/cli/words/add-commands.ts';
 import { exitCodeOf } from '../../runtime/cli/words/command-error.ts';
@@ -82,4 +84,5 @@ function fail(error: unknown): void {
 }
 
 tolerateMissingReader();
+filterOutput();
 main().catch(fail);

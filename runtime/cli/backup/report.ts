@@ -1,5 +1,7 @@
 /** Describes a backup: what it contains, and what it leaves out. */
+
 import { statSync } from 'node:fs';
+import { redrawLine, textOfLines } from '../../base/terminal-output.ts';
 import type { BackupHeader } from '../../cluster/backup/backup-file.ts';
 import {
   claimKey,
@@ -12,7 +14,7 @@ import type { SavedRelease } from '../../cluster/backup/saved-release.ts';
 import type { Input } from '../words/command.ts';
 
 export function print(input: Input, json: unknown, lines: readonly string[]): void {
-  process.stdout.write(`${input.flag('json') ? JSON.stringify(json, null, 2) : lines.join('\n')}\n`);
+  process.stdout.write(input.flag('json') ? `${JSON.stringify(json, null, 2)}\n` : textOfLines(lines));
 }
 
 /** @param manifest null if the file has only the datastore */
@@ -79,7 +81,7 @@ export function stepPrinter(input: Input): (event: { readonly text: string }) =>
 
 /** Overwrites one line of a terminal. '' clears it. */
 export function showProgress(input: Input, text: string): void {
-  if (!input.flag('json') && process.stderr.isTTY) process.stderr.write(`\r\x1b[K${text}`);
+  if (!input.flag('json') && process.stderr.isTTY) redrawLine(process.stderr, text);
 }
 
 export function percentOf(input: Input, what: string, sizeBytes: number): (doneBytes: number) => void {

@@ -1,6 +1,7 @@
 /** Runs the operator's side of requests against the whole addon on three machines. */
 import { cpSync } from 'node:fs';
 import t from 'tap';
+import { printable } from '../../../../runtime/base/terminal-output.ts';
 import { Input } from '../../../../runtime/cli/words/command.ts';
 import { servePuts } from '../../../../runtime/components/bucket/testing/put-server.ts';
 import { healthyReport } from '../../../../runtime/components/fleet/testing/reports.ts';
@@ -8,7 +9,6 @@ import { runSite } from '../../../../runtime/components/fleet/testing/run-site.t
 import { resources } from '../../../../runtime/kubernetes/client/object-ref.ts';
 import { until } from '../../../../runtime/testing/until.ts';
 import { readObjectRequest, readSiteRequest } from '../../../cli/request-words.ts';
-import { printableOutput } from '../../status/printable.ts';
 import { readFleet } from '../fleet-directory.ts';
 import { changeKeys } from '../keys/change-keys.ts';
 import { addPerson } from '../keys/change-people.ts';
@@ -135,7 +135,7 @@ t.test('answers are bounded, hide Secrets, and cannot control the terminal', asy
   t.match(await ask(ofObject('logs', 'till-a')), { output: /end$/, text: /Only the last 100 lines/ });
   for (const target of ['nodes/oslo-1/proxy', 'pods/..'])
     t.throws(() => ofObject('get', target), /Name one object|must be one name/);
-  t.equal(printableOutput('\x1b[31ma\tb\r\n\x1b]0;c\x07\x9b'), 'a\tb\n\\u001b]0;c\\u0007\\u009b');
+  t.equal(printable('\x1b[31ma\tb\r\n\x1b]0;c\x07\x9b'), 'a\tb\n\\u001b]0;c\\u0007\\u009b');
   t.throws(() => chooseMachine(healthyReport('oslo'), 'logs', undefined), /0\.3\.0.*update the site/);
 });
 

@@ -2,6 +2,7 @@
  * Shows how the cluster forms. On a terminal, a few lines are redrawn in place. Elsewhere, every change gets
  * a new line. Rendering is pure, and only `LiveView` writes.
  */
+import { oneLine, writeUnfiltered } from '../../../../runtime/base/terminal-output.ts';
 import { serverAddresses } from '../../../../runtime/peers/node-addresses.ts';
 import type { MachineView } from './cluster-watch.ts';
 
@@ -38,7 +39,7 @@ function renderCluster(machines: readonly MachineView[]): string {
 export interface Output {
   readonly isTTY?: boolean;
   readonly columns?: number;
-  write(text: string): unknown;
+  write(chunk: string | Uint8Array): unknown;
 }
 
 export class LiveView {
@@ -68,11 +69,11 @@ export class LiveView {
   #redraw(lines: readonly string[]): void {
     const width = (this.#output.columns ?? 80) - 1;
     const up = this.#shown.length > 0 ? `\x1b[${this.#shown.length}A` : '';
-    const body = lines.map((line, index) => {
+    const body = lines.map(oneLine).map((line, index) => {
       const isLast = index === lines.length - 1;
       return `${(isLast ? `${this.#time()}  ${line}` : `         ${line}`).slice(0, width)}\x1b[K\n`;
     });
-    this.#output.write(up + body.join(''));
+    writeUnfiltered(this.#output, up + body.join(''));
   }
 
   #time(): string {

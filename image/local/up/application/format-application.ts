@@ -1,4 +1,5 @@
 /** Words the application's state for the end of `trivet up`. Pure. */
+import { oneLine } from '../../../../runtime/base/terminal-output.ts';
 import { describeVerdict } from '../../../../runtime/components/manifests/trial/describe-verdict.ts';
 import type { ApplicationState } from './application-state.ts';
 
@@ -32,7 +33,5 @@ function columns(rows: readonly (readonly [string, string])[]): readonly string[
 
 /** The messages of pods can have control characters. */
 function paragraph(heading: string, lines: readonly string[]): readonly string[] {
-  return lines.length === 0
-    ? []
-    : ['', heading, ...lines.map((line) => `  ${line.replace(/\p{Cc}/gu, ' ')}`)];
+  return lines.length === 0 ? [] : ['', heading, ...lines.map((line) => `  ${oneLine(line)}`)];
 }
