@@ -38,7 +38,9 @@ export const releaseSchema = z
     backupFirst: z
       .boolean()
       .default(false)
-      .describe('`true`: the release waits until the addon `backup` has made a complete backup.'),
+      .describe(
+        '`true`: the release waits until the addon `backup` has saved all PVCs that the manifests use.',
+      ),
     // These two have no default, because version 0.4.0 refuses rules that have them.
     snapshotFirst: z
       .boolean()

@@ -316,7 +316,7 @@ const apiSchema = z.strictObject({
     .boolean()
     .optional()
     .describe(
-      'Refuses new addresses in the `externalIPs` of Services, as the admission plugin of this name does.',
+      'Whether new addresses in the `externalIPs` of Services are refused. Default: only to limited roles.',
     ),
   podSecurity: podSecuritySchema
     .optional()

@@ -79,6 +79,10 @@ function planData(manifest: Manifest | null, input: Input): readonly PlanItem[] 
   return [
     ...planCopies(manifest?.volumes ?? [], input.text('backup') !== undefined),
     ...planMissingData(manifest),
+    {
+      topic: 'note',
+      text: 'the original may still run, so CSI and NFS volumes wait for "trivet backups take-over". A bucket gets backups again after that command, or when the original has missed one',
+    },
   ];
 }
 
@@ -97,7 +101,7 @@ function reportSite(input: Input, source: string, facts: object, manifest: Manif
     print(input, null, [
       ...manifestLines(manifest),
       'left out:  the cluster’s settings for enrolment and node.disks, which describe the old machines',
-      `The agent starts again and begins a new cluster with the data of ${source}. Blank machines join it as usual; see trivet status.`,
+      `The agent starts again and begins a new cluster with the data of ${source}. Blank machines join it, or wait for "trivet nodes approve" if enrolment was closed; see trivet status.`,
       'The new cluster has a new CA, so trivet and kubectl refuse it at first: see docs/backup.md#after-a-restore-or-recovery.',
       ...(manifest?.volumes.length ? ['Each pod starts when its volumes are restored.'] : []),
     ]);

@@ -56,6 +56,8 @@ export const backupCommands: readonly Command[] = [
       'password [FILE]':
         'Print the password for plain restic, from --from or from restic’s list of the folder operators',
       'delete ID': 'Delete a backup',
+      'take-over':
+        'Let a restored site write to the repository, and to the CSI and NFS volumes, of its lost original',
     },
     options: [...onlyFor(['', 'list', 'password'], ...repositoryOptions), json, ...nodeOptions],
     examples: ['trivet backups run --server 192.0.2.11'],
@@ -93,6 +95,13 @@ export const backupCommands: readonly Command[] = [
           'Restore only this namespace, with its objects and PVCs, in the running cluster',
         ],
         { excludes: ['--claim'] },
+      ),
+      withRule(
+        [
+          '--with-access',
+          'Also bring back the backup’s role bindings, policies, quotas and Pod Security labels, even withdrawn ones',
+        ],
+        { needs: ['--namespace'] },
       ),
       ['--claim <namespace/name>', 'Restore only this PVC, in the running cluster'],
       withRule(['--as <name>', 'Restore the PVC under this NAME or NAMESPACE/NAME'], {

@@ -110,6 +110,13 @@ export function faultsOf({ volumes, leftOut, problems }: Manifest): readonly str
   ].map((text) => text.replace(/\.$/, ''));
 }
 
+/** Like `faultsOf`, but only for the chosen claims. @param isChosen gets `NAMESPACE/NAME` */
+export function faultsOfClaims(manifest: Manifest, isChosen: (key: string) => boolean): readonly string[] {
+  const volumes = manifest.volumes.filter((one) => isChosen(claimKey(one)));
+  const leftOut = manifest.leftOut.filter((one) => isChosen(claimKey(one)));
+  return faultsOf({ volumes, leftOut, images: [], problems: [] });
+}
+
 /** Throws an error that says why the backup lacks the claim. */
 export function findSavedVolume({ volumes, leftOut }: Manifest, key: string): SavedVolume {
   const found = volumes.find((one) => claimKey(one) === key);

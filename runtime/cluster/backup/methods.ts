@@ -62,6 +62,9 @@ declare module '../../admin/methods.ts' {
     'backups.run': { params: Empty; result: { id: string; manifest: Manifest } };
     'backups.check': { params: Empty; result: Empty };
     'backups.delete': { params: { id: string }; result: Empty };
+    /** The first lets a restored site write to its repository, the second lets it use outside volumes. */
+    'backups.takeOver': { params: Empty; result: Empty };
+    'volumes.takeOver': { params: Empty; result: { volumes: readonly string[] } };
     'backups.restoreClaim': {
       params: ClaimChoices & { id: string; claim: string };
       result: RestoredClaim;
@@ -87,6 +90,7 @@ declare module '../../admin/methods.ts' {
         namespace: string;
         source: NamespaceSource;
         withoutSecrets: boolean;
+        withAccess: boolean;
         /** Whether it only answers, and changes nothing. */
         isPlan: boolean;
       };
@@ -98,6 +102,8 @@ declare module '../../admin/methods.ts' {
         folders: readonly string[];
         /** A clause on why it needs `confirm`; null if it does not. */
         unconfirmed: string | null;
+        /** Missing in version 0.5.0, which always restores access. */
+        guardsAccess?: boolean;
         notes: readonly string[];
       };
       event: Progress;

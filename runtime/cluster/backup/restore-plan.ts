@@ -9,7 +9,7 @@ import {
 } from './saved-release.ts';
 
 export interface PlanItem {
-  readonly topic: 'backup' | 'release' | 'claim' | 'live copy' | 'no data' | 'objects' | 'note';
+  readonly topic: 'backup' | 'release' | 'claim' | 'live copy' | 'no data' | 'objects' | 'access' | 'note';
   /** A clause. */
   readonly text: string;
   /** The option without which the restore is refused. */
