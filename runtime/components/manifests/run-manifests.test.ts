@@ -1,4 +1,5 @@
 import t from 'tap';
+import { faultsOfClaims, joinManifests } from '../../cluster/backup/manifest.ts';
 import type { ResourceName } from '../../kubernetes/client/object-ref.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { imageInventory } from './inventory.ts';
@@ -174,6 +175,26 @@ t.test('a release changes nothing before its dry run, its images and its backup'
   await site.ask('accept');
   await site.reaches(4, 'passed');
   t.notOk(await site.has(resources.statefulSets, 'db'));
+});
+
+t.test('a release waits only for the backup of the PVCs that its manifests use', async (t) => {
+  let missing = { namespace: 'tenant', name: 'data-db-0' };
+  const storage = { volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claimSpec }] };
+  const site = await simulateSite(t, [db('db:1', storage)], {
+    backUp: async (isNeeded) => {
+      const leftOut = [{ ...missing, uid: '1', kind: 'failed', reason: 'its hook has failed' } as const];
+      const manifest = joinManifests([{ leftOut, problems: ['another hook has failed afterwards'] }]);
+      const [fault] = faultsOfClaims(manifest, isNeeded);
+      if (fault !== undefined) throw new Error(fault);
+    },
+  });
+  site.offer(2, [db('db:2', storage)], { backupFirst: true });
+  await site.reaches(2, 'passed', 800);
+  missing = { namespace: 'default', name: 'data-db-0' };
+  site.offer(3, [db('db:3', storage)], { backupFirst: true });
+  await site.wait(200);
+  t.match(JSON.stringify(await site.problems()), /default\/data-db-0 is missing/);
+  t.equal(site.serving(), 'db:2');
 });
 
 t.test('an undo that lowers the replicas keeps their claims', async (t) => {

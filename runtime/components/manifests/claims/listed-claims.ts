@@ -23,6 +23,18 @@ export function claimsIn(objects: readonly ApiObject[], claimsOf = usedClaims): 
 }
 
 /**
+ * Like `claimsIn`, for the backup before a release. The operator of a custom object creates claims that no
+ * manifest names, so all claims in the namespace of such an object count too.
+ */
+export function claimsAtRisk(objects: readonly ApiObject[]): (key: string) => boolean {
+  const isListed = claimsIn(objects);
+  const operated = objects
+    .filter(({ apiVersion }) => /\..*(?<!\.k8s\.io)\//.test(apiVersion))
+    .map(({ metadata }) => metadata.namespace || 'default');
+  return (key) => isListed(key) || operated.includes(key.split('/')[0]!);
+}
+
+/**
  * Returns `NAMESPACE/NAME` of the claims that get snapshots before a release.
  * @param manifests the objects of the running release, and of the new one
  */

@@ -8,7 +8,7 @@ import { ApiError } from '../../../kubernetes/api/status.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { keyOf, resources } from '../../../kubernetes/client/object-ref.ts';
 import { findAbandoned, findOutdatedClones } from '../claims/abandoned-claims.ts';
-import { claimsToCopy } from '../claims/listed-claims.ts';
+import { claimsAtRisk, claimsToCopy } from '../claims/listed-claims.ts';
 import { beforeRecreate, fitManifest } from '../fit-manifest.ts';
 import { describeInvalidRules, hasGeneratedValues } from '../generated/declarations.ts';
 import { annotationOf, eventsOf, releaseAnnotation } from '../hooks/annotations.ts';
@@ -75,7 +75,7 @@ export class Preparation {
       ...(await this.#findAbandoned(objects)),
     ];
     const [awaitedImage = null] = await this.#site.awaitedImages(images);
-    if (rules.backupFirst && isCalm && clock.now() >= this.#backup.dueAt) void this.#backUp();
+    if (rules.backupFirst && isCalm && clock.now() >= this.#backup.dueAt) void this.#backUp(objects);
     const prepared = {
       refusals: this.#refusals,
       awaitedImage,
@@ -125,9 +125,9 @@ export class Preparation {
     }));
   }
 
-  async #backUp(): Promise<void> {
+  async #backUp(objects: readonly ApiObject[]): Promise<void> {
     this.#backup = { ...this.#backup, dueAt: Infinity };
-    this.#backup = await this.#site.backUp().then(
+    this.#backup = await this.#site.backUp(claimsAtRisk([...this.#applied, ...objects])).then(
       () => ({ wait: null, dueAt: Infinity }),
       (error: unknown) => ({
         wait: `It needs a backup first, which is tried every ten minutes. ${reasonOf(error)}`,

@@ -3,7 +3,7 @@
 import { asOperator } from '../../../admin/as-operator.ts';
 import type { Problem } from '../../../base/problems/problem.ts';
 import { JobThread } from '../../../base/threads/job-thread.ts';
-import { faultsOf } from '../../../cluster/backup/manifest.ts';
+import { faultsOfClaims } from '../../../cluster/backup/manifest.ts';
 import type { HttpCheck } from '../../../config/release-schema.ts';
 import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
@@ -22,8 +22,8 @@ export interface TrialSite {
   readonly absent: () => Promise<readonly string[]>;
   /** Returns a sentence for each of these images that a machine still has to copy. */
   readonly awaitedImages: (images: readonly string[]) => Promise<readonly string[]>;
-  /** Rejects unless a complete backup was made. */
-  readonly backUp: () => Promise<void>;
+  /** Rejects unless a backup was made that has all needed claims. */
+  readonly backUp: (isNeeded: (claim: string) => boolean) => Promise<void>;
   readonly snapshots: () => Promise<ReleaseSnapshots>;
   readonly isOnline: (node: string) => boolean;
   /** Runs the HTTP checks of a list, and shows their problems in this node's status. */
@@ -70,7 +70,7 @@ export function openTrialSites(services: ComponentContext): TrialSites {
         ];
       },
       awaitedImages: (images) => awaitedImages(services, images),
-      backUp: () => backUp(services),
+      backUp: (isNeeded) => backUp(services, isNeeded),
       snapshots,
       isOnline: services.members.isOnline,
       check: async (inventory, checks) => {
@@ -86,11 +86,11 @@ export function openTrialSites(services: ComponentContext): TrialSites {
   return { of, snapshots, problems: () => [...failed.values(), ...shown.values()].flat() };
 }
 
-async function backUp({ config }: NodeServices): Promise<void> {
+async function backUp({ config }: NodeServices, isNeeded: (claim: string) => boolean): Promise<void> {
   const caller = { socket: config().admin.socket, operator: 'a release with backupFirst' };
   const { manifest } = await asOperator(caller, (agent) =>
     agent.request('backups.run', {}, { timeoutMilliseconds: 0 }),
   );
-  const [fault] = faultsOf(manifest);
+  const [fault] = faultsOfClaims(manifest, isNeeded);
   if (fault !== undefined) throw new Error(`The backup is incomplete: ${fault}.`);
 }
