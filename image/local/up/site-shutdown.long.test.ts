@@ -61,7 +61,7 @@ t.test('a site shuts down, and comes back', { ...withNodes, timeout }, async (t)
       ...words,
     ]);
   const [ups, other] = [
-    as(await kubectl(['create', 'token', 'ups'])),
+    as(await kubectl(['create', 'token', 'ups', '--namespace=ups'])),
     as(await kubectl(['create', 'token', 'default'])),
   ];
   const post = (query = '') => ['create', '--raw', `/trivet/shutdown${query}`, '-f', '/dev/null'];
