@@ -29,6 +29,7 @@ export async function restoreNamespace(
     confirm: input.text('confirm') ?? '',
     withoutVolumes: input.flag('withoutVolumes'),
     withoutSecrets: input.flag('withoutSecrets'),
+    withAccess: input.flag('withAccess'),
   };
   const source: NamespaceSource = file
     ? { file: await uploadState(client, file, input) }
@@ -40,6 +41,10 @@ export async function restoreNamespace(
     client.request('restore.namespace', { ...choices, source, isPlan: true }, noLimit),
   );
   if (planned === null) throw new CommandError('--namespace needs version 0.5.0 on the node: update it.');
+  if (!planned.guardsAccess && !choices.withAccess)
+    throw new CommandError(
+      'The node runs version 0.5.0, which also brings withdrawn rights back: update it, or add --with-access.',
+    );
   const plan = [backupItem(planned), ...planned.plan];
   if (!showPlan(input, plan)) return;
   if (planned.unconfirmed !== null)

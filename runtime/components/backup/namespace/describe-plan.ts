@@ -1,4 +1,5 @@
 /** Describes the restore of a namespace for the operator, and finds what stands in its way. Pure. */
+
 import { type PlanItem, planCopies } from '../../../cluster/backup/restore-plan.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
@@ -7,6 +8,7 @@ import { restoreAnnotation } from '../../../kubernetes/controllers/volumes/resto
 import { writtenClaims } from '../../claim-use.ts';
 import { resourceOf } from '../../manifests/object-key.ts';
 import type { Observed } from './observe.ts';
+import { describeAccess } from './plan-access.ts';
 import { type ClaimStep, classFor, volumeNameOf } from './plan-claims.ts';
 import { changesPods, type ObjectStep, stageOf } from './plan-objects.ts';
 import { lastingObjects, objectKey } from './saved-objects.ts';
@@ -45,6 +47,7 @@ export function describeObjects(steps: Steps, observed: Observed): readonly Plan
     ...Object.entries(groups)
       .filter(([, objects]) => objects.length > 0)
       .map(([fate, objects]): PlanItem => ({ topic: 'objects', text: `these ${fate}: ${listOf(objects)}` })),
+    ...steps.objects.flatMap(describeAccess),
     ...steps.objects.flatMap(({ saved, taken }) =>
       taken.map(({ text }): PlanItem => ({ topic: 'note', text: lostAddress(saved, text) })),
     ),

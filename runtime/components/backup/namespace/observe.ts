@@ -21,6 +21,9 @@ const workloadKinds = ['Deployment', 'StatefulSet', 'DaemonSet'].map((kind) => (
   metadata: {},
 }));
 
+/** A present binding decides whether a missing Role can come back. */
+const bindingKind = { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'RoleBinding', metadata: {} };
+
 export async function observeNamespace(
   client: ApiClient,
   namespace: string,
@@ -28,7 +31,7 @@ export async function observeNamespace(
 ): Promise<Observed> {
   const { resources: served } = await discoverResources(client);
   const kinds = new Set(
-    [...lastingObjects(saved), ...workloadKinds].flatMap((one) => resourceOf(one, served) ?? []),
+    [...lastingObjects(saved), ...workloadKinds, bindingKind].flatMap((one) => resourceOf(one, served) ?? []),
   );
   const present: ApiObject[] = [];
   for (const of of kinds) {

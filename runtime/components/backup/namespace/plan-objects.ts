@@ -1,10 +1,12 @@
 /** Decides what the restore of a namespace does with each object, except for claims. Pure. */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { objectAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { partOfLabel } from '../../manifest-labels.ts';
 import { compareKinds } from '../../manifests/apply-order.ts';
 import { isCreatedOnce } from '../../manifests/kept-fields.ts';
+import { isAboutAccess, widensNothing, withPresentAccess } from './plan-access.ts';
 import { kindOf, lastingObjects, objectKey, plainObject } from './saved-objects.ts';
 import { type Address, addressesOf, withoutAddresses } from './service-addresses.ts';
 
@@ -22,15 +24,22 @@ export interface ObservedObjects {
 export interface ObjectStep {
   /**
    * `keep`: it stays as it is. `manifests`: they apply it. `dropped`: they have removed it since the backup.
-   * `job`: a Job would run again.
+   * `job`: a Job would run again. `withheld`: it would undo a decision about access.
    */
-  readonly action: 'create' | 'replace' | 'keep' | 'manifests' | 'dropped' | 'job';
+  readonly action: 'create' | 'replace' | 'keep' | 'manifests' | 'dropped' | 'job' | 'withheld';
   readonly saved: ApiObject;
   readonly present: ApiObject | null;
   /** The object to write. */
   readonly body: ApiObject;
   /** The addresses of a Service that another one has by now. */
   readonly taken: readonly Address[];
+}
+
+export interface AccessChoice {
+  /** Whether the operator wants the backup's access in place of the present one. */
+  readonly isRestored: boolean;
+  /** The keys that an interrupted run was going to create. Its other objects would now look like decisions. */
+  readonly begun: readonly string[];
 }
 
 const workloadKinds = [
@@ -48,10 +57,18 @@ export function planObjects(
   saved: readonly ApiObject[],
   observed: ObservedObjects,
   mayReplace: boolean,
+  access: AccessChoice = { isRestored: false, begun: [] },
 ): readonly ObjectStep[] {
+  const present = [...observed.present.values()];
+  const isWithheld = ({ action, saved }: ObjectStep): boolean => {
+    if (access.isRestored || !isAboutAccess(saved)) return false;
+    if (action !== 'create') return action === 'replace';
+    return !access.begun.includes(objectKey(saved)) && !widensNothing(saved, present);
+  };
   return lastingObjects(saved)
     .filter((object) => kindOf(object) !== 'PersistentVolumeClaim')
-    .map((object) => planObject(object, observed))
+    .map((object) => planObject(object, observed, access))
+    .map((step): ObjectStep => (isWithheld(step) ? { ...step, action: 'withheld' } : step))
     .map(
       (step): ObjectStep => (step.action === 'replace' && !mayReplace ? { ...step, action: 'keep' } : step),
     )
@@ -70,7 +87,7 @@ export function stageOf(object: ApiObject): number {
   return /^\w+(\.(\w+|networking\.k8s\.io|rbac\.authorization\.k8s\.io))?$/.test(kind) ? 0 : 1;
 }
 
-function planObject(saved: ApiObject, observed: ObservedObjects): ObjectStep {
+function planObject(saved: ApiObject, observed: ObservedObjects, access: AccessChoice): ObjectStep {
   const key = objectKey(saved);
   const kind = kindOf(saved);
   const present = observed.present.get(key) ?? null;
@@ -89,7 +106,9 @@ function planObject(saved: ApiObject, observed: ObservedObjects): ObjectStep {
   const body =
     kind === 'Secret' && isOwned
       ? { ...plainObject(present), data: { ...objectAt(present, 'data'), ...objectAt(plain, 'data') } }
-      : plain;
+      : kind === 'Namespace' && !access.isRestored
+        ? plainObject(withPresentAccess(plain, present))
+        : plain;
   if (isDeepStrictEqual(comparable(body), comparable(present))) return { ...step, action: 'keep' };
   // The cluster IP of a Service cannot change.
   const fixed = addressesOf(body).filter(({ field }) => kind === 'Service' && !field.includes('ports['));

@@ -4,7 +4,7 @@ import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts'
 import { localClass } from '../../../kubernetes/controllers/volumes/local-class.ts';
 import { partOfLabel } from '../../manifest-labels.ts';
 import { writerOf } from '../../manifests/testing/releases.ts';
-import { findRival } from './describe-plan.ts';
+import { describeObjects, findRival } from './describe-plan.ts';
 import type { Observed } from './observe.ts';
 import { findOutdatedPods } from './outdated-pods.ts';
 import { newClaim, planClaims } from './plan-claims.ts';
@@ -182,4 +182,84 @@ t.test('pods that have read a replaced password restart, if something replaces t
     findOutdatedPods(steps, pods).map(({ name, restarts }) => `${name} ${restarts}`),
     ['api true', 'bare false', 'migration false'],
   );
+});
+
+const rbac = 'rbac.authorization.k8s.io/v1';
+const bindingOf = (name: string, role: string, kind: string, subject: string) =>
+  objectOf(`RoleBinding ${rbac}`, name, {
+    roleRef: { kind: 'Role', name: role },
+    subjects: [{ kind, name: subject }],
+  });
+const levelled = (level: string, labels = {}) =>
+  objectOf(
+    'Namespace',
+    'shop',
+    {},
+    { namespace: undefined, labels: { 'pod-security.kubernetes.io/enforce': level, ...labels } },
+  );
+const tokenOf = (account: string) =>
+  objectOf(
+    'Secret',
+    `${account}-token`,
+    { type: 'kubernetes.io/service-account-token' },
+    { annotations: { 'kubernetes.io/service-account.name': account } },
+  );
+const savedAccess = [
+  levelled('privileged', { team: 'old' }),
+  objectOf('ServiceAccount', 'ci'),
+  tokenOf('ci'),
+  objectOf(`Role ${rbac}`, 'deploy'),
+  bindingOf('contractor', 'admin', 'User', 'eve'),
+  bindingOf('robot', 'deploy', 'ServiceAccount', 'ci'),
+  bindingOf('staff', 'deploy', 'Group', 'everybody'),
+  objectOf('NetworkPolicy networking.k8s.io/v1', 'allow'),
+  objectOf('ResourceQuota', 'quota', { spec: { hard: { pods: '99' } } }),
+];
+const tightened = siteWith([
+  levelled('restricted'),
+  objectOf('ServiceAccount', 'ci'),
+  bindingOf('staff', 'deploy', 'Group', 'few'),
+  objectOf('NetworkPolicy networking.k8s.io/v1', 'deny'),
+  objectOf('ResourceQuota', 'quota', { spec: { hard: { pods: '3' } } }),
+]);
+const writtenBy = (steps: ReturnType<typeof planObjects>) =>
+  steps
+    .filter(({ action }) => ['create', 'replace'].includes(action))
+    .map(({ saved }) => saved.metadata.name)
+    .sort();
+const accessLines = (objects: ReturnType<typeof planObjects>) =>
+  describeObjects({ objects, claims: [] }, tightened).flatMap(({ topic, text }) =>
+    topic === 'access' ? text : [],
+  );
+
+t.test('withdrawn rights stay withdrawn, and the plan names each one', async (t) => {
+  const steps = planObjects(savedAccess, tightened, true);
+  t.strictSame(writtenBy(steps), ['shop']);
+  t.strictSame(steps[0]?.body.metadata.labels, {
+    team: 'old',
+    'pod-security.kubernetes.io/enforce': 'restricted',
+  });
+  const lines = accessLines(steps);
+  t.equal(lines.length, 8);
+  t.match(lines[0], /keeps .*=restricted; the backup has .*=privileged/);
+  t.match(lines.join('\n'), /contractor \(admin for User eve\) of the backup is left out/);
+});
+
+t.test('on request, the backup’s access comes back, and the plan names each change', async (t) => {
+  const steps = planObjects(savedAccess, tightened, true, { isRestored: true, begun: [] });
+  t.equal(writtenBy(steps).length, 8);
+  const text = accessLines(steps).join('\n');
+  t.match(text, /gets .*=privileged, in place of .*=restricted/);
+  t.match(text, /staff \(deploy for Group everybody\) replaces the present one \(deploy for Group few\)/);
+});
+
+t.test('a deleted namespace gets the rights of its programs back, but not those of people', async (t) => {
+  const first = planObjects(savedAccess, siteWith([]), true);
+  t.strictSame(writtenBy(first), ['allow', 'ci', 'ci-token', 'deploy', 'quota', 'robot', 'shop']);
+  const begun = first.filter(({ action }) => action === 'create').map(({ saved }) => objectKey(saved));
+  const resumed = planObjects(savedAccess, siteWith(savedAccess.slice(0, 2)), true, {
+    isRestored: false,
+    begun,
+  });
+  t.strictSame(writtenBy(resumed), ['allow', 'ci-token', 'deploy', 'quota', 'robot']);
 });

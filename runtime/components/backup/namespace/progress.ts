@@ -20,6 +20,8 @@ const progressSchema = z.object({
   volumes: z.array(z.object({ claim: z.string(), volume: z.string() })),
   /** The claims that were restored in their old volume. */
   overwritten: z.array(z.string()),
+  /** The keys of the objects about access that the restore creates. */
+  access: z.array(z.string()).optional(),
   /** A repeated command would not find these pods, because their Secrets are restored by then. */
   outdatedPods: z.array(z.object({ name: z.string(), uid: z.string(), restarts: z.boolean() })).optional(),
 });

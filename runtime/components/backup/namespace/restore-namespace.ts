@@ -1,4 +1,5 @@
 /** Answers `trivet restore --namespace`: first with the plan, and then by carrying it out. */
+
 import * as z from 'zod';
 import { checkParams } from '../../../admin/check-params.ts';
 import type { AdminResult } from '../../../admin/methods.ts';
@@ -18,10 +19,11 @@ import { describeClaim, describeObjects, findRival } from './describe-plan.ts';
 import { observeNamespace } from './observe.ts';
 import { fileSchema, openSavedFile, openSavedInRepository, type Saved } from './open-saved.ts';
 import { describeOutdatedPods, findOutdatedPods } from './outdated-pods.ts';
+import { isAboutAccess } from './plan-access.ts';
 import { type ClaimStep, planClaims, volumeNameOf } from './plan-claims.ts';
 import { planObjects } from './plan-objects.ts';
 import { type Progress, readProgress } from './progress.ts';
-import { kindOf } from './saved-objects.ts';
+import { kindOf, objectKey } from './saved-objects.ts';
 
 const paramsSchema = z.object({
   namespace: objectName,
@@ -32,6 +34,7 @@ const paramsSchema = z.object({
   confirm: z.string(),
   withoutVolumes: z.boolean(),
   withoutSecrets: z.boolean(),
+  withAccess: z.boolean().default(false),
   isPlan: z.boolean(),
 });
 type Params = z.infer<typeof paramsSchema>;
@@ -63,6 +66,7 @@ export async function restoreNamespace(
     plan: await describe(site, params, restore, resumed !== null),
     folders: restore.claims.flatMap((one) => (needsFiles(one) ? one.source.folder : [])),
     unconfirmed,
+    guardsAccess: true,
   };
   if (params.isPlan) return { ...answer, notes: [] };
   if (unconfirmed !== null) throw refusal(unconfirmed);
@@ -99,7 +103,7 @@ async function openSaved(
 
 async function planRestore(
   site: BackupContext,
-  { namespace, confirm }: Params,
+  { namespace, confirm, withAccess }: Params,
   saved: Saved,
   resumed: Progress | null,
 ): Promise<NamespaceRestore> {
@@ -111,7 +115,10 @@ async function planRestore(
   // An unconfirmed run has only created objects, so a difference now comes from their controllers.
   const mayReplace = isConfirmed || resumed === null || resumed.isConfirmed;
   const steps = {
-    objects: planObjects(saved.objects, observed, mayReplace),
+    objects: planObjects(saved.objects, observed, mayReplace, {
+      isRestored: withAccess,
+      begun: resumed?.access ?? [],
+    }),
     claims: planClaims(saved, saved.manifest, { ...observed, progress: resumed }),
   };
   const rival = findRival(steps, observed);
@@ -133,6 +140,9 @@ async function planRestore(
       ...(resumed?.volumes ?? []).filter(({ claim }) => !names.includes(claim)),
       ...replaced.map(({ target }) => ({ claim: target.name, volume: volumeNameOf(target.claim) })),
     ],
+    access: steps.objects
+      .filter((one) => one.action === 'create' && isAboutAccess(one.saved))
+      .map((one) => objectKey(one.saved)),
     overwritten: resumed?.overwritten ?? [],
     outdatedPods: [...new Map(outdated.map((pod) => [pod.uid, pod])).values()],
   };

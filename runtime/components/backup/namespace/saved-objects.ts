@@ -68,6 +68,9 @@ export function plainObject({ status, metadata, ...content }: ApiObject): ApiObj
     return { ...object, spec };
   }
   // The token names the UID of the old account. The controller writes a new one.
-  const isToken = kindOf(object) === 'Secret' && object.type === 'kubernetes.io/service-account-token';
-  return isToken ? { ...object, data: {} } : object;
+  return isAccountToken(object) ? { ...object, data: {} } : object;
+}
+
+export function isAccountToken(object: ApiObject): boolean {
+  return kindOf(object) === 'Secret' && object.type === 'kubernetes.io/service-account-token';
 }
