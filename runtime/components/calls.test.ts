@@ -89,6 +89,7 @@ const since030: readonly Exchange[] = [
   ['backups.run', {}, { id: 'abababab', manifest: { ...manifest, images, leftOut } }],
   ['backups.check', {}, {}],
   ['backups.delete', { id: 'ab' }, {}],
+  ['backups.takeOver', {}, {}],
   ['images.find', { digests: [] }, []],
   ['images.find', { digests: [digest], host: 'x.test:5000' }, [digest]],
   ['images.read', { digest, offset: 1 }, null],

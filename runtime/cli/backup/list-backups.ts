@@ -1,5 +1,5 @@
 /** `trivet backups` lists, makes, checks and deletes the backups of the addon `backup`. */
-import type { AdminClient, AgentAddress } from '../../admin/client.ts';
+import { type AdminClient, type AgentAddress, isAdminError } from '../../admin/client.ts';
 import { faultsOf, megabytes } from '../../cluster/backup/manifest.ts';
 import type { StoredBackup } from '../../cluster/backup/repository.ts';
 import { alignColumns } from '../align-columns.ts';
@@ -64,6 +64,22 @@ const operations: Readonly<Record<string, (client: AdminClient, input: Input, id
     check: async (client, input) => {
       await client.request('backups.check', {}, noLimit);
       print(input, { intact: true }, ['All data of the repository was read, and is intact.']);
+    },
+    'take-over': async (client, input) => {
+      const { volumes } = await client.request('volumes.takeOver', {}, noLimit);
+      const hasRepository = await client.request('backups.takeOver', {}, noLimit).then(
+        () => true,
+        (error: unknown) => {
+          if (isAdminError(error) && error.reason === 'disabled') return false;
+          throw error;
+        },
+      );
+      print(input, { volumes, hasRepository }, [
+        ...(hasRepository ? ['This site now writes to its backup repository.'] : []),
+        volumes.length > 0
+          ? `Pods can now use these volumes: ${volumes.join(', ')}`
+          : 'No volume was waiting.',
+      ]);
     },
     delete: async (client, input, id) => {
       await client.request('backups.delete', { id }, noLimit);

@@ -185,7 +185,10 @@ export function encodePredecessors(clusterIds: readonly string[]): Uint8Array {
 }
 
 export function readPredecessors(view: StateView): readonly string[] {
-  const stored = view.get(predecessorsKey);
+  return parsePredecessors(view.get(predecessorsKey));
+}
+
+export function parsePredecessors(stored: { readonly value: Uint8Array } | null): readonly string[] {
   if (stored === null) return [];
   const parsed = predecessorsSchema.safeParse(JSON.parse(Buffer.from(stored.value).toString('utf8')));
   return parsed.success ? parsed.data : [];

@@ -27,6 +27,7 @@ import { isOnTrial, markWhenSettled } from './replace/settled-members.ts';
 import { removeVolumeContainer } from './restic/volume-container.ts';
 import { fillClaim } from './restore/fill-claim.ts';
 import { claimChoices, findTarget } from './restore/find-target.ts';
+import { describeHeldVolumes, releaseHeldVolumes } from './restore/held-volumes.ts';
 import { readNeededSources } from './restore/needed-sources.ts';
 import { describeOrder, readOrders } from './restore/orders.ts';
 import { reachRepository, readClaimFacts } from './restore/plan-facts.ts';
@@ -100,6 +101,7 @@ export function start(context: ComponentContext): RunningComponent & ReleaseSnap
     clusterProblems: async () =>
       listedProblems('RestoreIncomplete', 'Cluster', [
         ...(await readOrders(site.client)).map(describeOrder),
+        ...(await describeHeldVolumes(site.client)),
         ...(await describeUnfinished(site.client)),
         ...(await readReplacements(site.client)).filter(isWorthReporting).flatMap(describeReplacement),
       ]),
@@ -139,6 +141,7 @@ function methodsOf(site: BackupContext, relays: Relays): AdminHandlers {
     },
     'restore.namespace': async (params, call) =>
       (await import('./namespace/restore-namespace.ts')).restoreNamespace(site, params, call),
+    'volumes.takeOver': async () => ({ volumes: await releaseHeldVolumes(site.client) }),
     'volumes.move': (params, call) => moveClaim(site, params, call),
     'volumes.snapshot': (params, call) => snapshotCommand(site, params, call),
     'volumes.revert': (params, call) => revertCommand(site, params, call),

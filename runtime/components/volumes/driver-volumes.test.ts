@@ -1,4 +1,5 @@
 /** Tests how status, `trivet volumes`, backups and restores treat the volumes of CSI drivers. */
+
 import t from 'tap';
 import { sentencesOf } from '../../base/problems/problem.ts';
 import {
@@ -7,6 +8,7 @@ import {
   encodeForStore,
 } from '../../kubernetes/api/objects/object-bytes.ts';
 import type { ResourceName } from '../../kubernetes/client/object-ref.ts';
+import { demandsOf } from '../../kubernetes/controllers/csi/demands.ts';
 import { askedAnnotation } from '../../kubernetes/controllers/volumes/external-volumes.ts';
 import { testNode, testPod } from '../../kubernetes/scheduler/testing/objects.ts';
 import { statusOfClaims } from '../backup/addon/claim-status.ts';
@@ -116,4 +118,20 @@ t.test('a restored cluster neither deletes nor detaches what the original may st
   const volume = decodeFromStore(changed!.value!, 2);
   t.has(volume.spec, { persistentVolumeReclaimPolicy: 'Retain', claimRef: metadata, csi });
   t.match(viewOf(volume)?.advice, /restore has set .* Retain/);
+});
+
+t.test('a restored cluster attaches no disk of the original', async (t) => {
+  const key = '/registry/persistentvolumes/v';
+  const items = (range: { key: Buffer }) =>
+    key.startsWith(String(range.key))
+      ? [{ key, value: encodeForStore(volumeWith()), modifyRevision: 1 }]
+      : [];
+  const [changed] = siteChanges({ items } as never, null, null);
+  const demandsFor = (volume: unknown) =>
+    demandsOf({
+      pods: { lister: { all: () => [{ ...pod, spec: { ...pod.spec, nodeName: 'a' } }] } },
+      claims: { lister: { get: () => claim } },
+      volumes: { lister: { byKey: () => volume } },
+    } as never).length;
+  t.strictSame([volumeWith(), decodeFromStore(changed!.value!, 2)].map(demandsFor), [1, 0]);
 });

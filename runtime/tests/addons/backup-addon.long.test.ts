@@ -90,9 +90,16 @@ t.test('the addon backup', { skip: withNodes.skip || withSeaweed.skip, timeout }
     await t.rejects(trivet(`${restore}x`), /no backups at this address/);
     await trivet(restore);
     await renewAccess();
+    t.match(await trivet('nodes'), /a node was removed/, 'the withdrawn enrolment secret stays withdrawn');
+    await trivet('nodes open');
     await Promise.all([second.start(), third.start()]);
     await checkRestored(t, 'both');
     t.match(await trivet('config settings'), /Europe\/Berlin/);
+    const before = await list();
+    for (const words of ['run', 'check', `delete ${good}`])
+      await t.rejects(trivet(`backups ${words}`), /Another cluster has written.*take-over/);
+    t.strictSame(await list(), before, 'a rehearsal leaves the repository as it is');
+    await trivet('backups take-over');
     await trivet('backups run');
     t.ok(
       (await list()).some(({ id }) => id === good),

@@ -1,4 +1,5 @@
 /** Makes the backups of the addon when they are due, and records their results. Runs on one node. */
+
 import { pause, timeOf } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { faultsOf } from '../../../cluster/backup/manifest.ts';
@@ -13,12 +14,16 @@ import { type BackupContext, oneAtATime } from '../site.ts';
 import { BucketCheck } from './bucket-check.ts';
 import { freeBucket, makeBackup, openForUpkeep, type Removal, removeBackups } from './make-backup.ts';
 import { readRecord, writeRecord } from './own-objects.ts';
+import { findOccupation, type Occupation } from './plan-ownership.ts';
 import { currentRecord, type RunRecord, verificationOf, whyDue } from './plan-schedule.ts';
 import type { Occasion } from './plan-verification.ts';
 import { everything } from './plan-verification.ts';
+import { readWriters } from './read-writers.ts';
 import { Verifier } from './verifier.ts';
 
 const lookMilliseconds = 20_000;
+/** While another cluster has the repository, its list of snapshots is read this often. */
+const occupiedMilliseconds = 600_000;
 const maxShownFaults = 3;
 
 export function scheduleOf({ config }: BackupContext): Schedule {
@@ -42,6 +47,7 @@ export class BackupLeader {
   readonly #expire: typeof removeBackups;
   #record: RunRecord | null = null;
   #isRunning = false;
+  #occupied: { readonly sentence: string; readonly address: string; readonly until: number } | null = null;
 
   constructor(site: BackupContext, signal: AbortSignal, expire = removeBackups) {
     this.#expire = expire;
@@ -54,6 +60,7 @@ export class BackupLeader {
     const { verifiedAt } = verificationOf(this.#record);
     const next = scheduleOf(this.#site).nextAfter(this.#record?.triedAt ?? this.#site.clock.wallNow());
     return [
+      ...(this.#occupied && !this.#record?.isOwner ? [this.#occupied.sentence] : []),
       `last complete backup: ${completeAt ? timeOf(completeAt) : 'none'}`,
       `all data last verified: ${verifiedAt ? timeOf(verifiedAt) : 'not yet'} ("trivet backups status" shows each PVC)`,
       this.#isRunning
@@ -75,7 +82,7 @@ export class BackupLeader {
         if (bucketProblem !== null && bucketProblem !== (record.bucketProblem ?? ''))
           await this.#change({ bucketProblem });
         const why = record.address === '' ? null : whyDue(record, scheduleOf(this.#site), clock.wallNow());
-        if (why !== null) await this.backUp(why);
+        if (why !== null && !(await this.#waitsForOther())) await this.backUp(why);
       }).catch((error: unknown) => log.warn({ error: messageOf(error) }, 'a backup has failed'));
     }
   }
@@ -89,9 +96,16 @@ export class BackupLeader {
       triedAt: site.clock.wallNow(),
       failures: why === 'retry' ? before.failures + 1 : 1,
     };
+    const { occupation, failure } = await this.#findOccupation().then(
+      (found) => ({ occupation: found, failure: null }),
+      (error: unknown) => ({ occupation: null, failure: error }),
+    );
+    if (occupation !== null) throw new Error(occupation.sentence);
     await this.#change(begun);
     this.#isRunning = true;
     try {
+      // An unreadable repository counts as a failed run, so that it is reported and tried again.
+      if (failure !== null) throw failure;
       // After other failures, the uploaded data stays, because this run can use it.
       if (noSpace.test(before.problem)) {
         await this.#tidy();
@@ -127,7 +141,7 @@ export class BackupLeader {
 
   /** Reads all data, and records the result. Call this through `inTurn`. */
   async check(): Promise<void> {
-    await this.#read();
+    await this.#requireOwner();
     await this.#repairIndex();
     const verifier = this.#verifier();
     await verifier.verify(everything);
@@ -136,9 +150,42 @@ export class BackupLeader {
 
   /** Call this through `inTurn`. */
   async delete(id: string): Promise<void> {
-    await this.#read();
+    await this.#requireOwner();
     const choose: Removal['choose'] = (all) => [chooseBackup(all, id)];
     await removeBackups(this.#site, this.signal, { choose, markStaleIndex: this.#markStaleIndex });
+  }
+
+  /** Call this through `inTurn`. */
+  async takeOver(): Promise<void> {
+    const { isOwner } = await this.#read();
+    if (!isOwner) await this.#change({ isOwner: true, ...(this.#occupied && { problem: '' }) });
+  }
+
+  async #requireOwner(): Promise<void> {
+    const occupation = await this.#findOccupation();
+    if (occupation !== null) throw new Error(occupation.sentence);
+  }
+
+  /** A real restore waits without a warning, because its backups resume by themselves. */
+  async #waitsForOther(): Promise<boolean> {
+    const { isOwner, address, problem } = await this.#read();
+    const now = this.#site.clock.now();
+    if (!isOwner && this.#occupied?.address === address && now < this.#occupied.until) return true;
+    const found = await this.#findOccupation().catch(() => null);
+    this.#occupied = found && { sentence: found.sentence, address, until: now + occupiedMilliseconds };
+    if (found?.isProven && problem !== found.sentence) await this.#change({ problem: found.sentence });
+    return found !== null;
+  }
+
+  /** A disk belongs to the cluster of its machine, so only a bucket can have another writer. */
+  async #findOccupation(): Promise<Occupation | null> {
+    const site = this.#site;
+    const { isOwner, address, since } = await this.#read();
+    if (isOwner || !address.startsWith('s3:')) return null;
+    const { snapshots, ownIds } = await readWriters(site, this.signal);
+    const found = findOccupation(snapshots, { ids: ownIds, since }, scheduleOf(site), site.clock.wallNow());
+    if (found === null) await this.#change({ isOwner: true });
+    return found;
   }
 
   readonly #markStaleIndex = (): Promise<void> => this.#change({ hasStaleIndex: true });

@@ -7,5 +7,6 @@ export const leaderCalls = new CallTable({
   'backups.leads': { params: noParams, result: z.boolean() },
   'backups.run': { params: noParams, result: z.object({ id: z.string(), manifest: sentManifestSchema }) },
   'backups.check': { params: noParams, result: z.object({}) },
+  'backups.takeOver': { params: noParams, result: z.object({}) },
   'backups.delete': { params: z.object({ id: z.string() }), result: z.object({}) },
 });

@@ -23,6 +23,8 @@ export const recordSchema = z.object({
    * and then repair the index like any damage.
    */
   hasStaleIndex: z.boolean().optional(),
+  /** Whether this cluster may write to the repository (`plan-ownership.ts`). Version 0.5.0 drops it. */
+  isOwner: z.boolean().optional(),
   /** Version 0.3.0 drops it. */
   verification: verificationSchema.optional(),
 });

@@ -56,6 +56,7 @@ export function start(context: ComponentContext): RunningComponent {
       'backups.leads': async () => leader() !== null,
       'backups.run': () => asLeader((own) => own.backUp('request')),
       'backups.check': () => asLeader((own) => own.check()).then(() => ({})),
+      'backups.takeOver': () => asLeader((own) => own.takeOver()).then(() => ({})),
       'backups.delete': ({ id }) => asLeader((own) => own.delete(id)).then(() => ({})),
     }),
     methods: methodsOf(site),
@@ -138,6 +139,7 @@ function methodsOf(site: BackupContext): AdminHandlers {
     'backups.show': (params, { signal }) => show(checkParams(withId, params).id, signal),
     'backups.run': (_params, { signal }) => askLeader(site, 'backups.run', {}, signal),
     'backups.check': (_params, { signal }) => askLeader(site, 'backups.check', {}, signal),
+    'backups.takeOver': (_params, { signal }) => askLeader(site, 'backups.takeOver', {}, signal),
     'backups.delete': (params, { signal }) =>
       askLeader(site, 'backups.delete', checkParams(z.object({ id: z.string().min(1) }), params), signal),
     'backups.restoreClaim': async (params, call) =>

@@ -22,6 +22,7 @@ export interface Snapshot {
   readonly id: string;
   /** The ID of the cluster. */
   readonly hostname: string;
+  readonly time?: string;
   readonly tags?: readonly string[];
   readonly original?: string;
 }

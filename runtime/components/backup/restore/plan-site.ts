@@ -15,6 +15,7 @@ import { localClass } from '../../../kubernetes/controllers/volumes/local-class.
 import { withAnnotations } from '../../../kubernetes/controllers/volumes/local-state.ts';
 import {
   awaitedNodesAnnotation,
+  heldAnnotation,
   reboundAnnotation,
   restoreAnnotation,
   retainedAnnotation,
@@ -87,11 +88,14 @@ export function planSite({ claims, volumes, pods, nodes, classes }: StoredObject
 }
 
 /** Returns the changed volumes. The backup lacks their data, and the original cluster may still use them. */
-export function retainDriverVolumes(volumes: readonly ApiObject[]): readonly ApiObject[] {
+export function holdOutsideVolumes(volumes: readonly ApiObject[]): readonly ApiObject[] {
   return volumes
-    .filter((volume) => driverOf(volume) !== '' && !isRetained(volume))
+    .filter((volume) => driverOf(volume) !== '' || isSet(volume, 'spec', 'nfs'))
     .map((volume) => ({
-      ...withAnnotations(volume, { [retainedAnnotation]: 'true' }),
+      ...withAnnotations(volume, {
+        [heldAnnotation]: 'true',
+        ...(!isRetained(volume) && { [retainedAnnotation]: 'true' }),
+      }),
       spec: { ...objectAt(volume, 'spec'), persistentVolumeReclaimPolicy: 'Retain' },
     }));
 }

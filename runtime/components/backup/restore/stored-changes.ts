@@ -15,7 +15,7 @@ import { isSet } from '../../../kubernetes/api/objects/read-path.ts';
 import { ValueCipher } from '../../../kubernetes/apiserver/storage/encryption/value-cipher.ts';
 import { keyOf } from '../../../kubernetes/client/object-ref.ts';
 import { orderPrefix } from './orders.ts';
-import { planSite, retainDriverVolumes, type SiteRestore } from './plan-site.ts';
+import { holdOutsideVolumes, planSite, type SiteRestore } from './plan-site.ts';
 
 /**
  * Drops the orders: the recovering member may have missed their end, and repeating one would erase all that
@@ -49,7 +49,7 @@ export function siteChanges(
   const always = [
     // Attachments describe the old machines. Detaching could take a disk from one that still runs.
     ...[...oldOrders, ...below(prefixOf('VolumeAttachment'))].map(({ key }) => ({ key, value: null })),
-    ...retainDriverVolumes(all('PersistentVolume')).map((one) => ({
+    ...holdOutsideVolumes(all('PersistentVolume')).map((one) => ({
       key: storedKeyOf(one),
       value: encodeForStore(one),
     })),

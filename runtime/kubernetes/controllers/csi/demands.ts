@@ -1,4 +1,5 @@
 /** Finds the CSI volumes that the pods of each node need, and names their VolumeAttachments. Pure. */
+
 import { createHash } from 'node:crypto';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { booleanAt, listAt, stringAt, stringsAt } from '../../api/objects/read-path.ts';
@@ -10,6 +11,7 @@ import { resources } from '../../client/object-ref.ts';
 import { allowsManyNodes, driverOf, isExclusiveDisk } from '../volumes/external-volumes.ts';
 import { claimOf } from '../volumes/find-volume.ts';
 import { claimsOf } from '../volumes/plan-protection.ts';
+import { isHeld } from '../volumes/restore-marks.ts';
 
 /** A node sets this when it can mount attached volumes. */
 export const managedAnnotation = 'volumes.kubernetes.io/controller-managed-attach-detach';
@@ -48,6 +50,8 @@ export function demandsOf({ pods, claims, volumes }: Omit<CsiObjects, 'drivers'>
       // A claim can name any volume, so the volume must name the claim too.
       if (volume === null || driverOf(volume) === '' || claimOf(volume)?.uid !== claim?.metadata.uid)
         continue;
+      // Attaching could take the disk from a machine of the original site.
+      if (isHeld(volume)) continue;
       const name = attachmentName(uniqueNameOf(volume), node);
       demands.set(name, { name, node, volume, pods: [...(demands.get(name)?.pods ?? []), pod] });
     }

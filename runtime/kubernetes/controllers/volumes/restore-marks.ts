@@ -17,6 +17,15 @@ export const reboundAnnotation = 'trivet/rebound';
 /** On a CSI volume whose reclaim policy was Delete before the site was restored. */
 export const retainedAnnotation = 'trivet/retained-by-restore';
 
+/** On a CSI or NFS volume of a restored site, whose original may still use it. No pod gets the volume. */
+export const heldAnnotation = 'trivet/held-by-restore';
+
+export const takeOverAdvice = 'If the original site is gone for good, run: trivet backups take-over';
+
+export function isHeld(volume: unknown): boolean {
+  return stringAt(volume, 'metadata', 'annotations', heldAnnotation) !== '';
+}
+
 export function replacementIdOf(claim: unknown): string {
   return stringAt(claim, 'metadata', 'annotations', replacementAnnotation);
 }

@@ -12,7 +12,7 @@ import { resources } from '../../client/object-ref.ts';
 import { snapshotSetOf } from '../../controllers/volumes/copy-marks.ts';
 import { localProvisioner, provisionerAnnotation } from '../../controllers/volumes/local-class.ts';
 import { replicatedProvisioner } from '../../controllers/volumes/replicated-class.ts';
-import { restoreIdOf } from '../../controllers/volumes/restore-marks.ts';
+import { isHeld, restoreIdOf, takeOverAdvice } from '../../controllers/volumes/restore-marks.ts';
 import { ConfigError } from '../container/config-error.ts';
 import { awaitPredecessors } from './await-predecessors.ts';
 import { provideHostPath } from './host-paths.ts';
@@ -97,6 +97,10 @@ async function findVolume({ api, pod, refuse }: VolumeContext, volume: Volume): 
   if ((owner?.namespace || namespace) !== namespace || (owner?.name || name) !== name)
     throw new ConfigError(
       `the volume of the PVC "${name}" now belongs to another PVC: restore or delete "${name}"`,
+    );
+  if (isHeld(found))
+    throw new ConfigError(
+      `the site of the restored backup may still use the volume of the PVC "${name}". ${takeOverAdvice}`,
     );
   return found;
 }
