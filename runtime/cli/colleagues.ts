@@ -1,4 +1,5 @@
 /** The options `--user`, `--revoke` and `--list` of `trivet kubeconfig`. */
+
 import { type AgentAddress, askAgent } from '../admin/client.ts';
 import type { ApiAccess } from '../cluster/operator/api-request.ts';
 import {
@@ -10,13 +11,26 @@ import {
   listBindings,
   unbindColleague,
 } from '../cluster/operator/colleague.ts';
+import { findGrantRisks } from '../cluster/operator/grant-risks.ts';
 import { formatKubeconfigs } from './kubeconfig-list.ts';
 import { askTeam, warnOfMembers } from './operators.ts';
 import { CommandError } from './words/command-error.ts';
 
+const maxShownRisks = 5;
+
 /** Returns the colleague's credentials. An earlier kubeconfig of this colleague becomes invalid. */
-export async function grantColleague(api: ApiAccess, agent: AgentAddress, grant: ColleagueGrant) {
+export async function grantColleague(
+  api: ApiAccess,
+  agent: AgentAddress,
+  grant: ColleagueGrant,
+  allowsTakeover: boolean,
+) {
   await checkGrant(api, grant);
+  const risks = allowsTakeover ? [] : await findGrantRisks(api, grant);
+  if (risks.length > 0)
+    throw new CommandError(
+      `Nothing was changed. The role ${grant.role} would let ${grant.name} reach further than a namespace: ${risks.slice(0, maxShownRisks).join('; ')}. Name a namespace without such rights with --namespace, or add --allow-takeover.`,
+    );
   const { user, ...credentials } = await certifyColleague(grant, (params) =>
     askAgent(agent, 'certificate', params),
   );

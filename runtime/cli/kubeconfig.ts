@@ -28,6 +28,7 @@ export interface KubeconfigOptions extends RemoteOptions {
   readonly revoke: string | undefined;
   /** The namespaces of the colleague's role. Default: the whole cluster. */
   readonly namespaces?: readonly string[];
+  readonly allowsTakeover?: boolean;
   readonly ttl?: string | undefined;
   readonly isListing?: boolean;
 }
@@ -57,7 +58,10 @@ export async function kubeconfigCommand(options: KubeconfigOptions): Promise<voi
     process.stdout.write(`${await result.catch(asCommandError)}\n`);
     return;
   }
-  const access = grant === null ? own : await grantColleague(api, agent, grant).catch(asCommandError);
+  const access =
+    grant === null
+      ? own
+      : await grantColleague(api, agent, grant, options.allowsTakeover === true).catch(asCommandError);
   const text = formatKubeconfig({ ...access, cluster, nodes, floating, namespace: grant?.namespaces[0] });
   const file = save(text, options);
   const where = grant?.namespaces.length ? ` in ${grant.namespaces.join(', ')}` : '';

@@ -4,7 +4,11 @@ import * as z from 'zod';
 const level = z.enum(['privileged', 'baseline', 'restricted']);
 
 export const podSecuritySchema = z.strictObject({
-  enforce: level.optional().describe('New pods that violate this level are refused. Default: `privileged`.'),
+  enforce: level
+    .optional()
+    .describe(
+      'New pods that violate this level are refused. Default: `baseline` for limited roles, otherwise `privileged`.',
+    ),
   warn: level
     .optional()
     .describe('Clients get a warning for violations of this level. Default: as `enforce`.'),

@@ -143,7 +143,8 @@ export function openApiAccess(options: ApiAccessOptions): ApiAccess {
     hasLoadBalancer: options.hasLoadBalancer,
     evictAfterSeconds: options.evictAfterSeconds,
     addressPool: options.addressPool,
-    deniesExternalIPs: () => options.config().denyServiceExternalIPs === true,
+    deniesExternalIPs: () => options.config().denyServiceExternalIPs,
+    rbac: rules.reader,
     podSecurity: () => options.config().podSecurity,
     more: [
       { validate: (asked) => refuseEscalation({ authorizer, reader: rules.reader }, asked.user)(asked) },

@@ -7,6 +7,7 @@ import { dateNow, sleep } from '../../base/host/time.ts';
 import type { Store } from '../../datastore/store.ts';
 import { type ApiObject, decodeFromStore } from '../../kubernetes/api/objects/object-bytes.ts';
 import type { Registry } from '../../kubernetes/api/schemas/registry.ts';
+import { limitedRoles } from '../../kubernetes/apiserver/admission/limited-roles.ts';
 import { openAdmission } from '../../kubernetes/apiserver/admission/open-admission.ts';
 import type { Plugin } from '../../kubernetes/apiserver/admission/plugin.ts';
 import type { DefaultLevels } from '../../kubernetes/apiserver/admission/pod-security/pod-security.ts';
@@ -14,6 +15,8 @@ import { paramAccess } from '../../kubernetes/apiserver/admission/policies/param
 import type { FindParams } from '../../kubernetes/apiserver/admission/policies/params.ts';
 import type { QuotaStore } from '../../kubernetes/apiserver/admission/resource-quota.ts';
 import type { Authorizer } from '../../kubernetes/apiserver/authorization/authorizer.ts';
+import { sharedAnnotation } from '../../kubernetes/apiserver/authorization/limited-callers.ts';
+import type { RbacReader } from '../../kubernetes/apiserver/authorization/rbac-index.ts';
 import type { WriteDependencies } from '../../kubernetes/apiserver/handlers/dependencies.ts';
 import type { Kinds } from '../../kubernetes/apiserver/handlers/kinds.ts';
 import {
@@ -24,6 +27,7 @@ import {
 import type { Access } from '../../kubernetes/apiserver/http/api-server.ts';
 import { shapeOf } from '../../kubernetes/apiserver/managed-fields/shape.ts';
 import type { Resource } from '../../kubernetes/apiserver/resources/resource.ts';
+import { withAnnotations } from '../../kubernetes/controllers/volumes/local-state.ts';
 import { admitAddresses } from '../../kubernetes/network/services/admit-addresses.ts';
 import { readStored } from '../core/stored-reads.ts';
 import { resolveServices } from './service-addresses.ts';
@@ -34,13 +38,14 @@ export interface ApiAdmissionOptions {
   readonly kinds: Kinds;
   readonly dependencies: WriteDependencies;
   readonly authorizer: () => Promise<Authorizer>;
+  readonly rbac: RbacReader;
   /** How many seconds new pods tolerate a lost node, unless they set their own time. */
   readonly evictAfterSeconds: () => number;
   /** Whether the addon `load-balancer` is enabled. Default: false. */
   readonly hasLoadBalancer?: (() => boolean) | undefined;
   /** The addresses of the addon `load-balancer`. Default: none. */
   readonly addressPool?: (() => readonly string[]) | undefined;
-  readonly deniesExternalIPs?: (() => boolean) | undefined;
+  readonly deniesExternalIPs?: (() => boolean | undefined) | undefined;
   readonly podSecurity?: DefaultLevels | undefined;
   /** Admission plugins that run before the webhooks. */
   readonly more: readonly Plugin[];
@@ -63,6 +68,7 @@ export function openApiAdmission(options: ApiAdmissionOptions): {
     podSecurity: options.podSecurity,
     more: [
       ...more,
+      limitedRoles({ ...options, reads, markShared: (name) => markShared(kinds, name) }),
       paramAccess({ reads, kinds, authorizer }),
       admitAddresses(reads, options.addressPool ?? (() => [])),
     ],
@@ -91,6 +97,14 @@ export function openApiAdmission(options: ApiAdmissionOptions): {
     },
   });
   return { admission, close: reads.close };
+}
+
+async function markShared(kinds: Kinds, name: string): Promise<void> {
+  const kind = kinds.served(kinds.resource({ group: '', version: 'v1', resource: 'namespaces' }) as Resource);
+  await kind.objects.change(storageKeyOf(kind, '', name), (namespace) => ({
+    kind: 'store',
+    object: withAnnotations(namespace, { [sharedAnnotation]: 'true' }),
+  }));
 }
 
 function quotaStore(kinds: Kinds): QuotaStore {

@@ -105,7 +105,9 @@ t.test('an operator watches keys, and gives a colleague access that can be revok
     'the old kubeconfig is refused',
     async () => !(await grace('g', 'get', 'configmaps', '-A')) || null,
   );
-  t.match(await make('--user', 'grace', '--role', 'edit', '--out', 'h'), { code: 0 });
+  const editor = ['--user', 'grace', '--role', 'edit', '--out', 'h'];
+  t.match(await make(...editor), { code: 1, err: /also applies to kube-system/ });
+  t.match(await make(...editor, '--allow-takeover'), { code: 0 });
   await until('the new kubeconfig works', () => grace('h', 'create', 'configmap', 'x'));
   t.notOk(await grace('g', 'get', 'configmaps', '-A'), 'the old kubeconfig still has no rights');
   t.match(await make('--merge'), { code: 0, err: /\.kube\/config is valid/ });

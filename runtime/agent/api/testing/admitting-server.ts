@@ -1,6 +1,8 @@
 /** Serves an API with all admission plugins and a real store. */
+
 import type { Test } from 'tap';
 import { allowMasters } from '../../../kubernetes/apiserver/authorization/authorizer.ts';
+import { createRbacIndex } from '../../../kubernetes/apiserver/authorization/rbac-index.ts';
 import { noAdmission } from '../../../kubernetes/apiserver/handlers/admission.ts';
 import { realDependencies } from '../../../kubernetes/apiserver/handlers/dependencies.ts';
 import { openKinds } from '../../../kubernetes/apiserver/handlers/kinds.ts';
@@ -42,6 +44,7 @@ export async function open(t: Test) {
     dependencies: realDependencies,
     authorizer,
     evictAfterSeconds: () => 30,
+    rbac: createRbacIndex(),
     more: [],
   });
   t.teardown(opened.close);

@@ -2,7 +2,7 @@
 import type { Service } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { isOf, objectOf, oldOf, type Plugin, refuse } from './plugin.ts';
 
-export function denyServiceExternalIPs(isEnabled: () => boolean): Plugin {
+export function denyServiceExternalIPs(isEnabled: () => boolean | undefined): Plugin {
   return {
     validate: async (asked) => {
       if (!isOf(asked, 'services') || !isEnabled()) return;

@@ -45,7 +45,7 @@ export interface AdmissionOptions {
   readonly evictAfterSeconds: () => number;
   /** Whether the addon `load-balancer` is enabled. Default: false. */
   readonly hasLoadBalancer?: (() => boolean) | undefined;
-  readonly deniesExternalIPs?: (() => boolean) | undefined;
+  readonly deniesExternalIPs?: (() => boolean | undefined) | undefined;
   readonly podSecurity?: DefaultLevels | undefined;
   readonly quotas: QuotaStore;
   readonly webhooks: Omit<WebhookOptions, 'reads' | 'evaluate'>;

@@ -53,6 +53,10 @@ t.test('oidcTokens reads the user from the claims', async (t) => {
 
 t.test('oidcTokens refuses invalid tokens with a reason', async (t) => {
   const cases: readonly (readonly [RegExp, Promise<TokenVerdict>])[] = [
+    [/"system:masters" is reserved/, decide({ roles: ['a', 'system:masters'] }, { groupsClaim: 'roles' })],
+    [/"trivet:user:bob" is reserved/, decide({ roles: 'trivet:user:bob' }, { groupsClaim: 'roles' })],
+    [/"system:node:a" is reserved/, decide({ sub: 'system:node:a' }, { usernamePrefix: '-' })],
+    [/"system:admin" is reserved/, decide({ email: 'system:admin' }, { usernameClaim: 'email' })],
     [/expected audience/, decide({ aud: 'other' })],
     [/expected audience/, decide({ aud: [['kube']] })],
     [/token is expired/, decide({ exp: now - 1 })],

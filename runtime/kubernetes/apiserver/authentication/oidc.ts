@@ -41,6 +41,9 @@ export type ProviderKeys = (keyId: string, nowMilliseconds: number) => Promise<r
 /** A token is accepted this long before its `nbf`, because the provider's clock may be ahead. */
 const notBeforeLeewaySeconds = 300;
 
+/** These names have rights without a decision of the owner, as `system:masters` and `trivet:viewers` do. */
+const reservedName = /^(system|trivet):/;
+
 export function oidcTokens(options: OidcOptions, keys: ProviderKeys): TokenAuthenticator {
   const algorithms: readonly string[] = options.algorithms ?? ['RS256'];
   return async (text, audiences, nowMilliseconds) => {
@@ -133,6 +136,11 @@ function userOf(claims: Claims, options: OidcOptions, audiences: readonly string
     groups: groups.map((group) => `${groupsPrefix}${group}`),
     extra: tokenId === '' ? {} : { [credentialKey]: [`JTI=${tokenId}`] },
   };
+  const reserved = [user.name, ...user.groups].find((name) => reservedName.test(name));
+  if (reserved !== undefined)
+    return refusedToken(
+      `oidc: the name ${JSON.stringify(reserved)} is reserved for the cluster: set "usernamePrefix" and "groupsPrefix" in api.oidc, and bind roles to the prefixed names`,
+    );
   return { kind: 'user', user, audiences };
 }
 

@@ -46,6 +46,8 @@ export interface RbacReader {
    * @param namespace '' for ClusterRoleBindings
    */
   readonly bindings: (namespace: string, user: UserInfo) => readonly AppliedBinding[];
+  /** Returns all RoleBindings of a namespace. Looks at every binding, so call it rarely. */
+  readonly bindingsIn: (namespace: string) => readonly Binding[];
 }
 
 export type RbacKind = 'Role' | 'ClusterRole' | 'RoleBinding' | 'ClusterRoleBinding';
@@ -98,6 +100,7 @@ export function createRbacIndex(): RbacIndex {
       ofCluster.set(user, found);
       return found;
     },
+    bindingsIn: (namespace) => [...bindings.values()].filter((one) => one.namespace === namespace),
     put: (object) => {
       const { name = '', namespace = '' } = object.metadata;
       const place = indexKeyOf(namespace, name);

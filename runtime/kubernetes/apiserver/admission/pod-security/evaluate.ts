@@ -8,6 +8,8 @@ import type { LevelVersion } from './levels.ts';
 import { restrictedChecks } from './restricted-checks.ts';
 import type { Violation } from './words.ts';
 
+export const baseline: LevelVersion = { level: 'baseline', version: Number.POSITIVE_INFINITY };
+
 /** The violations in the same order as in Kubernetes. */
 export function violationsOf(pod: CheckedPod, { level, version }: LevelVersion): readonly Violation[] {
   if (level === 'privileged') return [];
@@ -16,6 +18,11 @@ export function violationsOf(pod: CheckedPod, { level, version }: LevelVersion):
   );
   const checks = level === 'baseline' ? baselineChecks : [...kept, ...restrictedChecks];
   return checks.filter(({ since }) => since <= version).flatMap(({ check }) => check(pod, version) ?? []);
+}
+
+/** The violations by which a process in the pod could reach its machine. A host port gives no such access. */
+export function hostAccessOf(pod: CheckedPod): readonly Violation[] {
+  return violationsOf(pod, baseline).filter(({ reason }) => reason !== 'hostPort');
 }
 
 /** Formats the violations of one pod with their details. */

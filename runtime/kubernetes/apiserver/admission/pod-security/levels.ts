@@ -24,6 +24,7 @@ export interface LabelError {
 }
 
 const prefix = 'pod-security.kubernetes.io/';
+export const enforceLabel = `${prefix}enforce`;
 const levels: readonly Level[] = ['privileged', 'baseline', 'restricted'];
 const latest = Number.POSITIVE_INFINITY;
 /** The level of a namespace without labels. */
