@@ -263,6 +263,8 @@ export interface TokensAnswer {
     readonly role: 'voter' | 'spare';
     /** The node that joined with this token; null while the token is unused. */
     readonly usedBy: string | null;
+    /** The operator who has created it, if known. */
+    readonly issuedBy?: string | undefined;
     /** Measured on the cluster's clock. 0 if the token has expired. */
     readonly expiresInSeconds: number;
   }[];

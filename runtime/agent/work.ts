@@ -92,7 +92,7 @@ export async function startNode(
   return {
     answer: async (call) => {
       const { method, emit, signal } = call;
-      const params = method === 'team' ? { ...call.params, by: call.key } : call.params;
+      const params = method === 'team' || method === 'token' ? { ...call.params, by: call.key } : call.params;
       const ofApi = api.answer(call);
       if (ofApi !== null) return await ofApi;
       if (method.startsWith('restore.')) {

@@ -10,7 +10,7 @@ t.test('formatKubeconfigs shows colleagues whose first binding is gone, but no r
     expiresAt: null,
   });
   const colleagues = [
-    { name: 'grace', user: 'grace:00000002', expiresAt: '2030' },
+    { name: 'grace', user: 'grace:00000002', expiresAt: '2030', issuedBy: 'ada' },
     { name: 'idle', user: 'idle:00000001' },
     { name: 'gone', user: null },
   ];
@@ -18,11 +18,12 @@ t.test('formatKubeconfigs shows colleagues whose first binding is gone, but no r
     bind('Group', 'trivet:user:grace', 'edit'),
     bind('User', 'grace:00000001', 'admin'),
     bind('Group', 'trivet:user:gone', 'edit'),
+    { ...bind('User', 'gone:00000001', 'admin'), colleague: 'gone' },
     bind('User', 'early:00000001', 'view'),
   ]);
   t.strictSame(text.replace(/ +/g, ' ').split('\n').slice(1), [
-    'early view shop unknown',
-    'grace edit shop 2030',
-    'idle (none) - unknown',
+    'early view shop unknown -',
+    'grace edit shop 2030 ada',
+    'idle (none) - unknown -',
   ]);
 });

@@ -7,13 +7,15 @@ type Listed = Pick<TeamAnswer, 'colleagues' | 'kubeconfigs'>;
 
 /** @param team null for a cluster of 0.3.0 or earlier, which has only the bindings */
 export function formatKubeconfigs(team: Listed | null, bindings: readonly Binding[]): string {
-  const colleagues = colleaguesOf(team?.colleagues ?? [], bindings).flatMap(({ name, expiresAt, bindings }) =>
-    (bindings.length > 0 ? bindings : [{ role: '(none)', namespace: '-' }]).map(({ role, namespace }) => [
-      name,
-      role,
-      namespace ?? '(all)',
-      expiresAt ?? 'unknown',
-    ]),
+  const colleagues = colleaguesOf(team?.colleagues ?? [], bindings).flatMap(
+    ({ name, expiresAt, issuedBy, bindings }) =>
+      (bindings.length > 0 ? bindings : [{ role: '(none)', namespace: '-' }]).map(({ role, namespace }) => [
+        name,
+        role,
+        namespace ?? '(all)',
+        expiresAt ?? 'unknown',
+        issuedBy ?? '-',
+      ]),
   );
   const ofOperators = (team?.kubeconfigs ?? []).map(({ id, operator, role, createdAt, label }) => [
     id,
@@ -25,7 +27,7 @@ export function formatKubeconfigs(team: Listed | null, bindings: readonly Bindin
   return [
     colleagues.length === 0
       ? 'There are no users. To add one: trivet kubeconfig --user NAME'
-      : table([['NAME', 'ROLE', 'NAMESPACE', 'EXPIRES'], ...colleagues.sort()]),
+      : table([['NAME', 'ROLE', 'NAMESPACE', 'EXPIRES', 'ISSUER'], ...colleagues.sort()]),
     ...(ofOperators.length === 0
       ? []
       : [table([['ID', 'OPERATOR', 'RIGHTS', 'CREATED', 'WRITTEN TO'], ...ofOperators])]),
@@ -34,7 +36,5 @@ export function formatKubeconfigs(team: Listed | null, bindings: readonly Bindin
 
 /** The administrator of a namespace can write some of these texts. */
 function table(rows: readonly (readonly string[])[]): string {
-  return alignColumns(rows.map((row) => row.map((cell) => cell.replace(/\p{C}/gu, '?').slice(0, 100)))).join(
-    '\n',
-  );
+  return alignColumns(rows.map((row) => row.map((cell) => cell.slice(0, 100)))).join('\n');
 }

@@ -13,6 +13,7 @@ import { decodeText } from '../config/decode-text.ts';
 import { operatorSchema } from '../config/operators-schema.ts';
 import { operatorRoles } from '../config/team.ts';
 import { alignColumns } from './align-columns.ts';
+import { canAsk, confirm } from './ask-person.ts';
 import { readTtl } from './token.ts';
 import type { Input } from './words/command.ts';
 import { CommandError, usageError } from './words/command-error.ts';
@@ -23,18 +24,54 @@ export async function operatorsCommand(input: Input, agent: () => AgentAddress):
   const [operation = 'list', ...words] = input.args;
   if (operation === 'key' && words.length === 0) return printOwnKey(input);
   const params = readParams(operation, words, input);
-  const answer = await askTeam(agent(), params);
-  if (answer === null)
+  const first = await askTeam(agent(), params);
+  if (first === null)
     throw new CommandError(
       'This cluster runs an earlier version, whose operators are fixed: update it first.',
     );
+  const { answer, failure } =
+    params.action === 'remove' ? await settleIssued(input, agent, params, first) : { answer: first };
   const text = input.flag('json') ? JSON.stringify(answer, null, 2) : formatOperators(answer);
   process.stdout.write(`${text}\n`);
   warnOfMembers(answer);
+  if (failure !== undefined) throw new CommandError(failure);
   if (params.action === 'add' && params.role === 'full' && params.lifetime === undefined)
     process.stderr.write(
       'trivet: this key opens a backup repository after the next backup: trivet backups run\n',
     );
+}
+
+/**
+ * Gets a decision about the credentials that a removed operator has issued. The removal itself comes first,
+ * because it may be urgent, and because the operator could otherwise issue more while the question is open.
+ */
+async function settleIssued(
+  input: Input,
+  agent: () => AgentAddress,
+  removal: Extract<TeamParams, { action: 'remove' }>,
+  answer: TeamAnswer,
+): Promise<{ readonly answer: TeamAnswer; readonly failure?: string }> {
+  const { name, revokesIssued } = removal;
+  const { credentials = [], areRevoked = false } = answer.issued ?? {};
+  if (revokesIssued && !areRevoked)
+    return {
+      answer,
+      failure: `${name} is removed, but nothing else is revoked, because a machine runs Trivet 0.5.0. Update it, and repeat the command.`,
+    };
+  if (credentials.length === 0) return { answer };
+  const rows = credentials.map((one) => [`  ${one.kind}`, one.name, `issued by ${one.issuedBy ?? name}`]);
+  process.stderr.write(
+    `trivet: ${name} is removed. These credentials go back to ${name}, and are ${areRevoked ? 'revoked too' : 'still valid'}:\n${alignColumns(rows).join('\n')}\n`,
+  );
+  if (areRevoked || input.flag('keepIssued')) return { answer };
+  if (!canAsk())
+    return {
+      answer,
+      failure: `Repeat the command with --revoke-issued to end these credentials, or with --keep-issued.`,
+    };
+  if (!(await confirm('Revoke them?'))) return { answer };
+  const wider = { ...removal, revokesIssued: true };
+  return await settleIssued(input, agent, wider, (await askTeam(agent(), wider)) ?? answer);
 }
 
 /** Returns null if the node or the leader has an earlier version. */
@@ -66,7 +103,8 @@ function printOwnKey(input: Input): void {
 function readParams(operation: string, words: readonly string[], input: Input): TeamParams {
   const [name = '', key = ''] = words;
   if (operation === 'list' && words.length === 0) return { action: 'list' };
-  if (operation === 'remove' && words.length === 1) return { action: 'remove', name };
+  if (operation === 'remove' && words.length === 1)
+    return { action: 'remove', name, revokesIssued: input.flag('revokeIssued') };
   if (operation !== 'add' || words.length !== 2)
     throw usageError('Usage: trivet operators [list | key | add NAME FILE --role ROLE | remove NAME]');
   const role = operatorRoles.find((known) => known === input.text('role'));
@@ -106,14 +144,15 @@ function readSmallFile(file: string): string | null {
 
 function formatOperators({ operators, former }: TeamAnswer): string {
   return alignColumns([
-    ['NAME', 'ROLE', 'EXPIRES', 'FROM', 'KEY'],
-    ...operators.map(({ name, role, expiresAt, source, fingerprint }) => [
+    ['NAME', 'ROLE', 'EXPIRES', 'FROM', 'KEY', 'ISSUER'],
+    ...operators.map(({ name, role, expiresAt, source, fingerprint, issuedBy }) => [
       name,
       role,
       expiresAt?.replace(/\.\d+/, '') ?? 'never',
       source,
       fingerprint,
+      issuedBy ?? '-',
     ]),
-    ...former.map(({ name, why, fingerprint }) => [name, `(${why})`, '-', '-', fingerprint]),
+    ...former.map(({ name, why, fingerprint }) => [name, `(${why})`, '-', '-', fingerprint, '-']),
   ]).join('\n');
 }

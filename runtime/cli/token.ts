@@ -67,10 +67,11 @@ export function formatAnswer({ created, tokens }: TokensAnswer): string {
   if (created !== null) return created.token;
   if (tokens.length === 0) return 'There are no tokens.';
   return tokens
-    .map(({ id, role, usedBy, expiresInSeconds }) => {
-      if (usedBy !== null) return `${id}  ${role}  used by ${usedBy}`;
+    .map(({ id, role, usedBy, expiresInSeconds, issuedBy }) => {
+      const issuer = issuedBy ? `, issued by ${issuedBy}` : '';
+      if (usedBy !== null) return `${id}  ${role}  used by ${usedBy}${issuer}`;
       const left = expiresInSeconds === 0 ? 'expired' : `valid for ${formatSeconds(expiresInSeconds)}`;
-      return `${id}  ${role}  unused, ${left}`;
+      return `${id}  ${role}  unused, ${left}${issuer}`;
     })
     .join('\n');
 }

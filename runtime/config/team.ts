@@ -25,6 +25,15 @@ const kubeconfigRow = z.looseObject({
 });
 export type KubeconfigRow = z.infer<typeof kubeconfigRow>;
 
+/** Who has issued a credential. Both fields are missing if a machine's root or version 0.5.0 has. */
+export const issuanceShape = {
+  /** The operator's name at that time. */
+  issuedBy: z.string().optional(),
+  /** The ID of that operator's key, then that of the operator's own issuer, and so on. */
+  issuers: z.array(z.string()).optional(),
+};
+export type Issuance = z.infer<z.ZodObject<typeof issuanceShape>>;
+
 /** The objects are loose, so that a change keeps the fields of later versions. */
 const teamSchema = z.looseObject({
   /** Grows with each change. */
@@ -40,13 +49,19 @@ const teamSchema = z.looseObject({
       role: z.string(),
       /** The earlier one counts: a date (milliseconds), or a time of the cluster clock (seconds). */
       expires: z.object({ date: z.number(), clock: z.number() }).optional(),
+      ...issuanceShape,
     }),
   ),
   /** Keys that are refused even if a machine's configuration names them. */
   removed: z.array(z.looseObject({ name: z.string(), key: z.string(), why: z.string() })),
   /** `user` is the name in the colleague's only valid certificate, or null after a revocation. */
   colleagues: z.array(
-    z.looseObject({ name: z.string(), user: z.string().nullable(), expiresAt: z.string().optional() }),
+    z.looseObject({
+      name: z.string(),
+      user: z.string().nullable(),
+      expiresAt: z.string().optional(),
+      ...issuanceShape,
+    }),
   ),
   /** The valid kubeconfigs of operators, the oldest first. */
   kubeconfigs: z.array(kubeconfigRow).optional(),

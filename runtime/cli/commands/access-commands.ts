@@ -27,6 +27,17 @@ export const accessCommands: readonly Command[] = [
         ['--role <role>', 'read: only looks; backup: also makes backups; full: may do everything'],
         ['--ttl <time>', 'The key expires after this time: 8h, 30d (default: never)'],
       ),
+      ...onlyFor(
+        ['remove'],
+        withRule(
+          [
+            '--revoke-issued',
+            'Also end the operators, users and tokens that this operator has issued, even indirectly',
+          ],
+          { excludes: ['--keep-issued'] },
+        ),
+        ['--keep-issued', 'Keep them, without asking'],
+      ),
       json,
       ...nodeOptionsUnless(['key'], '--keys'),
     ],
@@ -114,6 +125,13 @@ export const accessCommands: readonly Command[] = [
       withRule(['--namespace <name>', 'Give the role only in this namespace; may be repeated'], {
         needs: ['--user'],
       }),
+      withRule(
+        [
+          '--allow-takeover',
+          'Give a writing role even where it leads to control over the cluster or a machine, as in all namespaces',
+        ],
+        { needs: ['--user'] },
+      ),
       withRule(['--ttl <time>', 'How long the kubeconfig is valid, from 10m to 365d (default: 365d)'], {
         needs: ['--user'],
       }),
@@ -148,6 +166,7 @@ export const accessCommands: readonly Command[] = [
         role: input.text('role') ?? 'view',
         revoke: input.text('revoke'),
         namespaces: input.texts('namespace'),
+        allowsTakeover: input.flag('allowTakeover'),
         ttl: input.text('ttl'),
         isListing: input.flag('list'),
       });

@@ -2,7 +2,9 @@
  * The records of enrolment in the datastore: the cluster's clock, the enrolment window, the secret's key, the
  * waiting machines, and the tokens.
  */
+
 import * as z from 'zod';
+import { issuanceShape } from '../../config/team.ts';
 import { prefixEnd } from '../../datastore/state-machine/model.ts';
 import type { StateView } from '../../datastore/state-machine/reading.ts';
 import { tokenIdPattern } from '../../peers/token.ts';
@@ -86,6 +88,7 @@ const tokenSchema = z.object({
   spareOnly: z.boolean(),
   /** The node that joined with this token. */
   usedBy: nodeId.nullable(),
+  ...issuanceShape,
 });
 
 /** A one-time token as the datastore keeps it. */

@@ -4,6 +4,7 @@
  * the tokens' keys sealed. An expired token is kept for at least another day, so that a machine presenting it
  * can be told that it has expired.
  */
+
 import * as z from 'zod';
 import type { TokensAnswer } from '../../admin/protocol.ts';
 import type { StateView } from '../../datastore/state-machine/reading.ts';
@@ -12,6 +13,8 @@ import { createToken, formatToken, tokenIdOf, tokenIdPattern, tokenKeys } from '
 import { openSealedText, sealText } from '../certificates/authority.ts';
 import type { MemberContext } from '../member-context.ts';
 import { readAuthority } from '../members/roster.ts';
+import { issuanceBy } from '../team/plan-issued.ts';
+import { readTeam } from '../team/stored-team.ts';
 import { encodeToken, readToken, readTokens, type StoredToken, tokenKey } from './records.ts';
 
 const daySeconds = 86_400;
@@ -26,6 +29,8 @@ export const tokenParams = z.discriminatedUnion('action', [
       .max(365 * daySeconds)
       .default(3600),
     role: z.enum(['voter', 'spare']).default('voter'),
+    /** The key of the operator who asks. The agent sets it. */
+    by: z.string().optional(),
   }),
   z.object({ action: z.literal('list') }),
   z.object({
@@ -58,10 +63,14 @@ export async function serveTokens(context: MemberContext, params: TokenParams): 
 
 async function create(
   context: MemberContext,
-  { ttlSeconds, role }: Extract<TokenParams, { action: 'create' }>,
+  { ttlSeconds, role, by }: Extract<TokenParams, { action: 'create' }>,
 ): Promise<NonNullable<TokensAnswer['created']>> {
-  const { sealing, replica, clock, store, log } = context;
+  const { sealing, replica, clock, store, log, settings } = context;
   const view = replica.machine.view;
+  const team = readTeam(view).record;
+  // The member that has passed the request on may not know of the removal yet.
+  if (team.removed.some(({ key }) => key === by))
+    throw new RpcError('unknownOperator', 'Your key was removed. No token was made.');
   const authority = sealing.key && readAuthority(view, sealing.key);
   if (!sealing.key || !authority)
     throw new RpcError('notReady', 'This node cannot make tokens yet: it has no copy of the CA. Try again.');
@@ -77,6 +86,7 @@ async function create(
     expiresAt: now + ttlSeconds,
     spareOnly: role === 'spare',
     usedBy: null,
+    ...issuanceBy(team, settings.now.team.operators, by),
   };
   const over = stored.filter(({ expiresAt }) => expiresAt + daySeconds < now);
   await store.transact({
@@ -93,9 +103,10 @@ function describe({ replica, clock }: MemberContext): TokensAnswer {
   const now = clock.now();
   return {
     created: null,
-    tokens: readTokens(replica.machine.view).map(({ id, expiresAt, spareOnly, usedBy }) => ({
+    tokens: readTokens(replica.machine.view).map(({ id, expiresAt, spareOnly, usedBy, issuedBy }) => ({
       id,
       usedBy,
+      issuedBy,
       role: spareOnly ? ('spare' as const) : ('voter' as const),
       expiresInSeconds: Math.max(0, expiresAt - now),
     })),

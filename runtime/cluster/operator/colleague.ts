@@ -16,7 +16,7 @@ import { AccessError, type ApiAccess, ask, readFromApi, requireSuccess } from '.
 export const colleagueName = /^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$/;
 
 const apiGroup = 'rbac.authorization.k8s.io';
-const rbacPath = `/apis/${apiGroup}/v1`;
+export const rbacPath = `/apis/${apiGroup}/v1`;
 const bindingPrefix = 'trivet:user:';
 const expiryAnnotation = 'trivet/expires';
 const signedSchema = z.object({ certificate: z.string().includes('BEGIN CERTIFICATE') });
@@ -34,7 +34,7 @@ export interface ColleagueGrant {
 export interface Binding {
   /** The colleague for whom `bindColleague` has made the binding; otherwise null. */
   readonly colleague: string | null;
-  readonly subjects: readonly { readonly kind: string; readonly name: string }[];
+  readonly subjects: readonly { readonly kind: string; readonly name: string; readonly namespace?: string }[];
   readonly role: string;
   /** Null for the whole cluster. */
   readonly namespace: string | null;
@@ -128,16 +128,16 @@ export function colleaguesOf(recorded: TeamRecord['colleagues'], all: readonly B
     const colleague = kind === 'User' ? colleagueOfUser(name) : undefined;
     return recorded.some((one) => one.name === colleague && one.user !== name) ? undefined : colleague;
   };
+  const isRevoked = (name: string) => recorded.some((one) => one.name === name && one.user === null);
   const namesIn = all.map(({ colleague, subjects }) =>
-    [colleague, ...subjects.map(nameOf)].flatMap((name) => name ?? []),
+    [colleague, ...subjects.map(nameOf)].flatMap((name) => (name && !isRevoked(name) ? name : [])),
   );
   const names = new Set([...recorded.flatMap(({ name, user }) => (user ? name : [])), ...namesIn.flat()]);
   return [...names].map((name) => {
     const bindings = all.filter((_, index) => namesIn[index]!.includes(name));
-    const expiresAt =
-      recorded.find((one) => one.name === name)?.expiresAt ??
-      bindings.find(({ colleague }) => colleague === name)?.expiresAt;
-    return { name, expiresAt, bindings };
+    const row = recorded.find((one) => one.name === name);
+    const expiresAt = row?.expiresAt ?? bindings.find(({ colleague }) => colleague === name)?.expiresAt;
+    return { name, expiresAt, issuedBy: row?.issuedBy, bindings };
   });
 }
 

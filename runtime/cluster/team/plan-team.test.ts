@@ -87,3 +87,31 @@ t.test('teamOf keeps the last operator if an update names only removed ones', as
     [[ada], [eve], []],
   );
 });
+
+t.test('planTeam revokes what goes back to a removed operator, also through others', async (t) => {
+  const keyOf = (name: string) => Buffer.from(name).toString('base64');
+  const adds = (by: string, name: string) =>
+    ({ action: 'add', name, key: keyOf(name), role: 'full', by: keyOf(by) }) as const;
+  const grants = (by: string, name: string) =>
+    ({ action: 'grant', name, user: `${name}:00000001`, by: keyOf(by) }) as const;
+  const removes = (by: string, name: string, revokesIssued = false) =>
+    ({ action: 'remove', name, by: keyOf(by), revokesIssued }) as const;
+  const left = (changes: readonly TeamChange[]) => {
+    const { operators, colleagues } = teamOf([ada], after(changes));
+    return [...operators, ...colleagues.filter(({ user }) => user)].map(({ name }) => name).join(' ');
+  };
+  const history = [adds('ada', 'bob'), adds('bob', 'eve'), grants('eve', 'spare'), grants('ada', 'grace')];
+  t.match(after(history), {
+    operators: [{ issuedBy: 'ada' }, { issuedBy: 'bob' }],
+    colleagues: [{ issuedBy: 'eve' }],
+  });
+  t.equal(left([...history, removes('ada', 'bob')]), 'ada eve spare grace');
+  t.equal(left([...history, removes('ada', 'bob'), removes('ada', 'bob', true)]), 'ada grace');
+  const disguise = [adds('eve', 'fay'), removes('fay', 'eve'), adds('fay', 'eve'), adds('bob', 'ada')];
+  t.equal(
+    left([...history, ...disguise, removes('ada', 'bob', true)]),
+    'ada grace',
+    'a circle hides nothing',
+  );
+  t.equal(left([...history, removes('eve', 'bob', true)]), 'ada eve spare grace', 'the caller keeps its own');
+});

@@ -5,6 +5,7 @@ import { maxTeamCharacters, permanentOperators, type TeamRecord, teamOf } from '
 import { RpcError } from '../../peers/rpc.ts';
 import { operatorFingerprint } from '../operator/operator-key.ts';
 import { keyId } from './kubeconfig-key.ts';
+import { goesBackTo, issuanceBy } from './plan-issued.ts';
 import { hasOwner, withoutKubeconfigs } from './plan-kubeconfigs.ts';
 import type { TeamChange } from './protocol.ts';
 
@@ -53,21 +54,54 @@ export function planExpiry(record: TeamRecord, now: { date: number; clock: numbe
 }
 
 function changed(situation: TeamSituation, change: TeamChange): TeamRecord {
-  const { record } = situation;
+  const { record, configured } = situation;
   if (change.action === 'add') return added(situation, change);
-  if (change.action === 'remove') return without(record, findOperators(situation, change.name), 'removed');
+  if (change.action === 'remove') {
+    const next = without(record, findOperators(situation, change.name), 'removed');
+    return change.revokesIssued ? withoutIssued({ record: next, configured }, change) : next;
+  }
   if (change.action === 'revoke' && record.kubeconfigs?.some(({ id }) => id === change.name))
     return withoutKubeconfigs(record, ({ id }) => id === change.name);
   if (change.action === 'revoke' && record.revokedKubeconfigs?.includes(change.name)) return record;
   const others = record.colleagues.filter(({ name }) => name !== change.name);
   const user = change.action === 'grant' ? change.user : null;
   const expiry = change.action === 'grant' && change.expiresAt ? { expiresAt: change.expiresAt } : {};
-  return { ...record, colleagues: [...others, { name: change.name, user, ...expiry }] };
+  const issuance = user === null ? {} : issuanceBy(record, configured, change.by);
+  return { ...record, colleagues: [...others, { name: change.name, user, ...expiry, ...issuance }] };
+}
+
+type Members = Pick<TeamSituation, 'record' | 'configured'>;
+type Removal = Pick<TeamChange, 'name' | 'by'>;
+
+/** Returns the valid credentials that go back to an operator who was removed. */
+export function findIssued({ record, configured }: Members, { name, by }: Removal) {
+  const isIssued = goesBackTo(record.removed.filter(isNamed(name)), by);
+  // A command may have changed the role of a configured operator, but has not issued the key.
+  const isExempt = ({ key }: Operator) => key === by || configured.some((one) => one.key === key);
+  return {
+    isIssued,
+    operators: record.operators.filter((one) => isIssued(one) && !isExempt(one)),
+    colleagues: record.colleagues.filter((one) => one.user !== null && isIssued(one)),
+  };
+}
+
+function withoutIssued(members: Members, removal: Removal): TeamRecord {
+  const { operators, colleagues } = findIssued(members, removal);
+  return {
+    ...without(members.record, operators, 'removed'),
+    colleagues: members.record.colleagues.map((one) =>
+      colleagues.includes(one) ? { name: one.name, user: null } : one,
+    ),
+  };
+}
+
+function isNamed(wanted: string): (operator: Operator) => boolean {
+  return ({ name, key }) => [name, operatorFingerprint(key)].includes(wanted);
 }
 
 function added(
   { record, configured, clock }: TeamSituation,
-  { name, key, role, lifetime }: Extract<TeamChange, { action: 'add' }>,
+  { name, key, role, lifetime, by }: Extract<TeamChange, { action: 'add' }>,
 ): TeamRecord {
   const rival = teamOf(configured, record).operators.find((one) => (one.name === name) !== (one.key === key));
   if (rival?.name === name) throw refusal(`${name} already has another key. Choose another name`);
@@ -75,7 +109,10 @@ function added(
   const expires = lifetime && { date: lifetime.until, clock: clock + lifetime.seconds };
   const next = {
     ...record,
-    operators: [...record.operators.filter((one) => one.key !== key), { name, key, role, expires }],
+    operators: [
+      ...record.operators.filter((one) => one.key !== key),
+      { name, key, role, expires, ...issuanceBy(record, configured, by) },
+    ],
     removed: record.removed.filter((one) => one.key !== key),
   };
   const teams = [record, next].map((each) => teamOf(configured, each));
@@ -87,7 +124,7 @@ function added(
 
 /** Machines with different images can have different keys under one name. */
 function findOperators({ record, configured }: TeamSituation, wanted: string): readonly Operator[] {
-  const isWanted = ({ name, key }: Operator): boolean => [name, operatorFingerprint(key)].includes(wanted);
+  const isWanted = isNamed(wanted);
   const { operators } = teamOf(configured, record);
   if (operators.some(isWanted) || record.removed.some(isWanted)) return operators.filter(isWanted);
   const names = operators.map(({ name }) => name).join(', ') || 'none';

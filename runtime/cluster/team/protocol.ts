@@ -25,7 +25,7 @@ export const teamParams = z.discriminatedUnion('action', [
     /** `until` is from the workstation's clock, in milliseconds, because that of a site may be wrong. */
     lifetime: z.object({ seconds: z.int().min(1), until: z.int().min(0).max(8e15) }).optional(),
   }),
-  change.extend({ action: z.literal('remove') }),
+  change.extend({ action: z.literal('remove'), revokesIssued: z.boolean().optional() }),
   change.extend({
     action: z.literal('grant'),
     user: z.string().max(80),
@@ -37,6 +37,12 @@ export const teamParams = z.discriminatedUnion('action', [
 export type TeamParams = z.infer<typeof teamParams>;
 export type TeamChange = Exclude<TeamParams, { action: 'list' }>;
 
+export interface IssuedCredential {
+  readonly kind: 'operator' | 'user' | 'token';
+  readonly name: string;
+  readonly issuedBy: string | undefined;
+}
+
 export interface TeamAnswer {
   readonly operators: readonly {
     readonly name: string;
@@ -44,12 +50,18 @@ export interface TeamAnswer {
     readonly role: OperatorRole;
     readonly expiresAt: string | null;
     readonly source: 'configuration' | 'command';
+    readonly issuedBy?: string | undefined;
   }[];
   readonly former: readonly { readonly name: string; readonly fingerprint: string; readonly why: string }[];
   readonly colleagues: TeamRecord['colleagues'];
   /** Leaders before 0.5.0 send neither of these two lists. */
   readonly kubeconfigs?: readonly (KubeconfigRow & { readonly operator: string })[];
   readonly revokedKubeconfigs?: readonly string[];
+  /**
+   * After a removal: the credentials that go back to that operator, and whether they were revoked too. A
+   * leader with 0.5.0 does not send it.
+   */
+  readonly issued?: { readonly credentials: readonly IssuedCredential[]; readonly areRevoked: boolean };
   /** The members that do not have the present record yet, usually because they are off. */
   readonly waitingFor: readonly string[];
   /** The members whose version ignores the record. */

@@ -11,6 +11,7 @@ import type { Operator } from '../../config/operators-schema.ts';
 import { maxTeamCharacters, type TeamRecord, teamOf } from '../../config/team.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import type { NodeId } from '../../raft/types.ts';
+import { readTokens, tokenKey } from '../enrolment/records.ts';
 import type { MemberContext } from '../member-context.ts';
 import { offlineMilliseconds, type Report, type ReportBook } from '../members/reports.ts';
 import { readRoster } from '../members/roster.ts';
@@ -18,7 +19,7 @@ import { operatorFingerprint } from '../operator/operator-key.ts';
 import { hearOwnSettings, settingsKeyOf } from '../settings.ts';
 import { keyId } from './kubeconfig-key.ts';
 import { hasOwner, kubeconfigsUnder, planOwnKeys, withKubeconfig } from './plan-kubeconfigs.ts';
-import { planExpiry, planTeam } from './plan-team.ts';
+import { findIssued, planExpiry, planTeam, type TeamSituation } from './plan-team.ts';
 import type { RecordAnswer, RecordParams, TeamAnswer, TeamChange, TeamParams } from './protocol.ts';
 import { ownKeysMarker, readAuthorityIds, readTeam } from './stored-team.ts';
 
@@ -41,21 +42,52 @@ export class TeamDuty {
   async serve(params: TeamParams): Promise<TeamAnswer> {
     this.#requireLeading();
     if (params.action === 'list') return this.#describe();
-    await this.#inTurn(() => this.#change(params));
+    const issued = await this.#inTurn(() => this.#change(params));
     await this.#untilSpread();
-    return this.#describe();
+    return { ...this.#describe(), ...(issued && { issued }) };
   }
 
-  async #change(params: TeamChange): Promise<void> {
+  async #change(params: TeamChange): Promise<TeamAnswer['issued']> {
     const { settings, clock, log } = this.#context;
     const { record, revision } = this.#read();
     // The member that has passed the request on may not know of the removal yet.
     if (record.removed.some(({ key }) => key === params.by))
       throw new RpcError('unknownOperator', 'Your key was removed. Nothing was changed.');
-    const own = settings.now.base.operators;
-    const next = planTeam({ record, own, configured: this.#configured(), clock: clock.now() }, params);
+    const situation = {
+      record,
+      own: settings.now.base.operators,
+      configured: this.#configured(),
+      clock: clock.now(),
+    };
+    const next = planTeam(situation, params);
+    const issued = params.action === 'remove' ? this.#issued(situation, params) : undefined;
     await this.#store(next, revision);
     log.warn({ action: params.action, who: params.name }, 'the team was changed');
+    for (const { kind, name } of issued?.areRevoked ? issued.credentials : []) {
+      if (kind === 'token')
+        await this.#context.store.transact({ success: [{ operation: 'delete', key: tokenKey(name) }] });
+      log.warn({ kind, name }, 'a credential was revoked with its issuer');
+    }
+    return issued;
+  }
+
+  #issued(
+    situation: TeamSituation,
+    removal: Extract<TeamChange, { action: 'remove' }>,
+  ): TeamAnswer['issued'] {
+    const record = planTeam(situation, { ...removal, revokesIssued: false });
+    const { operators, colleagues, isIssued } = findIssued({ ...situation, record }, removal);
+    const tokens = readTokens(this.#context.replica.machine.view).filter(
+      (one) => one.usedBy === null && one.expiresAt >= situation.clock && isIssued(one),
+    );
+    return {
+      areRevoked: removal.revokesIssued === true,
+      credentials: [
+        ...operators.map(({ name, issuedBy }) => ({ kind: 'operator', name, issuedBy }) as const),
+        ...colleagues.map(({ name, issuedBy }) => ({ kind: 'user', name, issuedBy }) as const),
+        ...tokens.map(({ id, issuedBy }) => ({ kind: 'token', name: id, issuedBy }) as const),
+      ],
+    };
   }
 
   /** Throws `StoreError` or `RpcError`. The code `refused` is final. */
@@ -187,6 +219,7 @@ export class TeamDuty {
         role,
         expiresAt: expiresAt === null ? null : new Date(expiresAt).toISOString(),
         source: record.operators.some((one) => one.key === key) ? 'command' : 'configuration',
+        issuedBy: record.operators.find((one) => one.key === key)?.issuedBy,
       })),
       former: record.removed.map(({ name, key, why }) => ({
         name,
