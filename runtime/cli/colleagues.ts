@@ -11,7 +11,7 @@ import {
   listBindings,
   unbindColleague,
 } from '../cluster/operator/colleague.ts';
-import { findGrantRisks } from '../cluster/operator/grant-risks.ts';
+import { findGrantRisks } from './grant-risks.ts';
 import { formatKubeconfigs } from './kubeconfig-list.ts';
 import { askTeam, warnOfMembers } from './operators.ts';
 import { CommandError } from './words/command-error.ts';

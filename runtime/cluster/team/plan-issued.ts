@@ -1,6 +1,6 @@
 /**
- * Records who issues a credential, and finds those that go back to a removed operator. Each credential has its
- * whole line of issuers, so removing or adding an operator in between hides nothing. Pure.
+ * Records who issues a credential, and finds those that go back to a removed operator. A credential has
+ * its whole line of issuers, so removing or adding an operator in between hides nothing. Pure.
  */
 import type { Operator } from '../../config/operators-schema.ts';
 import type { Issuance, TeamRecord } from '../../config/team.ts';

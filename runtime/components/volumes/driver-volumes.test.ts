@@ -129,7 +129,7 @@ t.test('a restored cluster attaches no disk of the original', async (t) => {
   const [changed] = siteChanges({ items } as never, null, null);
   const demandsFor = (volume: unknown) =>
     demandsOf({
-      pods: { lister: { all: () => [{ ...pod, spec: { ...pod.spec, nodeName: 'a' } }] } },
+      pods: { lister: { all: () => [{ ...pod, spec: { ...(pod.spec as object), nodeName: 'a' } }] } },
       claims: { lister: { get: () => claim } },
       volumes: { lister: { byKey: () => volume } },
     } as never).length;

@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
+import type { EnrolmentAnswer } from '../../admin/protocol.ts';
 import { untilLeading } from '../../admin/testing/cluster-waits.ts';
 import { trivetAt } from '../../testing/commands.ts';
 import { until } from '../../testing/until.ts';
@@ -72,7 +73,7 @@ t.test('a survivor without a quorum starts a new cluster on request, and the oth
     old.start();
     const { id } = await until(
       'it waits, because enrolment is still closed',
-      async () => (await a.request('nodes.enrolment', { action: 'list' })).applicants[0],
+      async () => ((await a.request('nodes.enrolment', { action: 'list' })) as EnrolmentAnswer).applicants[0],
     );
     await a.request('nodes.enrolment', { action: 'approve', node: id });
   }

@@ -38,7 +38,7 @@ export interface ObjectStep {
 export interface AccessChoice {
   /** Whether the operator wants the backup's access in place of the present one. */
   readonly isRestored: boolean;
-  /** The keys that an interrupted run was going to create. Its other objects would now look like decisions. */
+  /** The keys that an interrupted run was going to create. Their absence is no decision. */
   readonly begun: readonly string[];
 }
 

@@ -14,7 +14,7 @@ export const sharedAnnotation = 'trivet/shared';
 /** Even `get` on these gives credentials, or a connection into a pod or a node. */
 const openingResource = /^(\*|secrets)$|\/(\*|exec|attach|portforward|proxy)$/;
 
-/** Whoever may label every namespace could lift all limits, so none apply. */
+/** A user who may label every namespace could lift all limits, so none apply. */
 export function isAdministrator(authorizer: Authorizer, user: UserInfo): boolean {
   const target = {
     group: '',

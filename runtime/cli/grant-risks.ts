@@ -1,12 +1,13 @@
 /** Finds the ways in which a colleague's limited role would give control over the cluster or a machine. */
-import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { hostAccessOf, inShort } from '../../kubernetes/apiserver/admission/pod-security/evaluate.ts';
-import { enforceLabel } from '../../kubernetes/apiserver/admission/pod-security/levels.ts';
-import { podOf } from '../../kubernetes/apiserver/admission/pod-security/templates.ts';
-import { onlyViews } from '../../kubernetes/apiserver/authorization/limited-callers.ts';
-import { rulesOf } from '../../kubernetes/apiserver/authorization/policy-rule.ts';
-import { type ApiAccess, readFromApi } from './api-request.ts';
-import { type Binding, type ColleagueGrant, listBindings, rbacPath } from './colleague.ts';
+
+import { type ApiAccess, readFromApi } from '../cluster/operator/api-request.ts';
+import { type Binding, type ColleagueGrant, listBindings, rbacPath } from '../cluster/operator/colleague.ts';
+import type { ApiObject } from '../kubernetes/api/objects/object-bytes.ts';
+import { hostAccessOf, inShort } from '../kubernetes/apiserver/admission/pod-security/evaluate.ts';
+import { enforceLabel } from '../kubernetes/apiserver/admission/pod-security/levels.ts';
+import { podOf } from '../kubernetes/apiserver/admission/pod-security/templates.ts';
+import { onlyViews } from '../kubernetes/apiserver/authorization/limited-callers.ts';
+import { rulesOf } from '../kubernetes/apiserver/authorization/policy-rule.ts';
 
 /** Returns clauses. Call it after `checkGrant`. */
 export async function findGrantRisks(api: ApiAccess, grant: ColleagueGrant): Promise<readonly string[]> {
