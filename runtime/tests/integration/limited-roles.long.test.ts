@@ -87,7 +87,9 @@ t.test('even the highest role in a namespace reaches no machine', async (t) => {
       code: 1,
       err: /may not lower/,
     });
-  t.match(await grace('label namespace shop team=shop'), ok);
+  t.match(await grace('label namespace shop pod-security.kubernetes.io/enforce=baseline'), ok);
+  t.match(await grace('create', deployment('waiting')), violates, 'its pods would start without the label');
+  t.match(await grace('label namespace shop pod-security.kubernetes.io/enforce-'), ok);
 });
 
 t.test('the owner’s workloads keep their privileges, and an editor cannot borrow them', async (t) => {

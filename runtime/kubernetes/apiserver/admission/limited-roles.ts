@@ -98,9 +98,8 @@ async function findObjection(options: LimitedRolesOptions, asked: Asked): Promis
     : objectToPod(asked);
   if (why === null || namespace === 'kube-system') return null;
   const { labels } = (await reads.get('namespaces', '', namespace))?.metadata ?? {};
-  const chosen = labels?.[enforceLabel] ?? podSecurity?.()?.enforce;
-  // A chosen level is enforced for all new pods, but older pods may still have privileges.
-  if (isEntering ? chosen === 'privileged' : chosen !== undefined) return null;
+  // Other levels are no reason to skip the check: a template would wait until its author removes the label.
+  if ((labels?.[enforceLabel] ?? podSecurity?.()?.enforce) === 'privileged') return null;
   return `${why}. An administrator can allow it: kubectl label --overwrite namespace ${namespace} ${enforceLabel}=privileged`;
 }
 
