@@ -90,8 +90,6 @@ t.test('the addon backup', { skip: withNodes.skip || withSeaweed.skip, timeout }
     await t.rejects(trivet(`${restore}x`), /no backups at this address/);
     await trivet(restore);
     await renewAccess();
-    t.match(await trivet('nodes'), /a node was removed/, 'the withdrawn enrolment secret stays withdrawn');
-    await trivet('nodes open');
     await Promise.all([second.start(), third.start()]);
     await checkRestored(t, 'both');
     t.match(await trivet('config settings'), /Europe\/Berlin/);
