@@ -77,7 +77,10 @@ t.test('a removed operator and a revoked colleague get nothing from any node', a
   const [ofAda, ofGrace, ofEve] = [await watch(adaInApi), await watch(grace), await watch(eveInApi)];
   const session = await connect(ada, b);
   const ended = session.request('kv.watch', { key: 'k' }, { timeoutMilliseconds: 0 }).catch((error) => error);
-  t.match(await run(bob, 'operators', 'remove', 'ada'), { code: 0, err: /when they reach the leader again/ });
+  t.match(await run(bob, 'operators', 'remove', 'ada', '--keep-issued'), {
+    code: 0,
+    err: /when they reach the leader again/,
+  });
   t.match(await kubeconfig(bob, '--revoke', 'grace'), { code: 0, out: /^grace has no rights in/ });
   t.match(await ended, { code: 'closed' });
   await until('both watches have ended', () => ofAda() && ofGrace());
