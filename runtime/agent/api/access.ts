@@ -146,7 +146,8 @@ export function openApiAccess(options: ApiAccessOptions): ApiAccess {
     evictAfterSeconds: options.evictAfterSeconds,
     addressPool: options.addressPool,
     reservedPorts: options.reservedPorts,
-    deniesExternalIPs: () => options.config().denyServiceExternalIPs === true,
+    deniesExternalIPs: () => options.config().denyServiceExternalIPs,
+    rbac: rules.reader,
     podSecurity: () => options.config().podSecurity,
     more: [
       { validate: (asked) => refuseEscalation({ authorizer, reader: rules.reader }, asked.user)(asked) },

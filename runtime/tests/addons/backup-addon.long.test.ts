@@ -93,6 +93,11 @@ t.test('the addon backup', { skip: withNodes.skip || withSeaweed.skip, timeout }
     await Promise.all([second.start(), third.start()]);
     await checkRestored(t, 'both');
     t.match(await trivet('config settings'), /Europe\/Berlin/);
+    const before = await list();
+    for (const words of ['run', 'check', `delete ${good}`])
+      await t.rejects(trivet(`backups ${words}`), /Another cluster has written.*take-over/);
+    t.strictSame(await list(), before, 'a rehearsal leaves the repository as it is');
+    await trivet('backups take-over');
     await trivet('backups run');
     t.ok(
       (await list()).some(({ id }) => id === good),
