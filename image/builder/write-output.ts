@@ -13,6 +13,7 @@ import { operatorFingerprint } from '../../runtime/cluster/operator/operator-key
 import { withoutCredentials } from '../../runtime/components/rollout/source-credentials.ts';
 import type { Cache } from '../base/cache/cache.ts';
 import { version as builderVersion, checkout } from '../base/checkout.ts';
+import { readDirectory } from '../base/file-tree/read-directory.ts';
 import type { Progress } from '../base/progress.ts';
 import { deviceTreeDirectory, deviceTreeFiles } from './boot/raspberry-pi.ts';
 import { raspberryPi5UpdateFiles } from './boot/raspberry-pi-5.ts';
@@ -39,6 +40,8 @@ import { packedPrograms } from './root/engine.ts';
 import { type PackageFacts, readPackageFacts } from './sbom/package-facts.ts';
 import { type FileRecord, recordFiles, recordImageFiles } from './sbom/provenance.ts';
 import { billNames, writeBills } from './sbom/write.ts';
+import { readOwnerSecrets } from './secrets/owner-secrets.ts';
+import { requireNoSecrets } from './secrets/require-no-secrets.ts';
 import type { BuildKeys } from './signing/build-keys.ts';
 import { digestOfRoot } from './signing/root-documents.ts';
 import { signSums } from './signing/sign-sums.ts';
@@ -71,6 +74,7 @@ type Digests = BuildReport['sha256'];
  */
 export async function publishImage(options: PublishOptions): Promise<BuildReport> {
   const { plan, parts, formats, signer, outputDirectory: out } = options;
+  await requireNoKeysInRoot(options, parts.tree);
   await mkdir(out, { recursive: true });
   const stale = [...extraFormats, 'iso' as const].map((format) => `${plan.fileName}.${extensionOf(format)}`);
   for (const name of ['build.json', sumsName, `${sumsName}.sig`, ...stale])
@@ -92,6 +96,21 @@ export async function publishImage(options: PublishOptions): Promise<BuildReport
   const report = await reportOf(options, files, sha256);
   await writeFile(path.join(out, 'build.json'), `${JSON.stringify(report, null, 2)}\n`);
   return report;
+}
+
+/** The last check, on all files that a machine gets. They may have only the secrets that it needs. */
+export async function requireNoKeysInRoot(
+  { parsed, recipeFile, progress }: Pick<PublishOptions, 'parsed' | 'recipeFile' | 'progress'>,
+  tree: string,
+): Promise<void> {
+  await progress.stage('search for keys', async () => {
+    const { keys } = readOwnerSecrets({
+      directory: path.dirname(recipeFile),
+      recipe: parsed.recipe,
+      environment: process.env,
+    });
+    await requireNoSecrets(keys, await readDirectory(tree), 'the system');
+  });
 }
 
 async function writeImage(options: PublishOptions, files: Files, layout: DiskLayout): Promise<void> {

@@ -13,6 +13,7 @@ import { formatPackageReport } from '../builder/linux-package/build-package.ts';
 import { findRecipe } from '../builder/recipe/find-recipe.ts';
 import { readRecipe } from '../builder/recipe/parse.ts';
 import { type BuildReport, formatReport } from '../builder/report.ts';
+import { keepOutOfGit } from '../builder/secrets/keep-out-of-git.ts';
 import type { KeyOptions } from '../builder/signing/build-keys.ts';
 
 export interface BuildCommandOptions extends KeyOptions {
@@ -71,6 +72,8 @@ export async function buildCommand(words: BuildCommandOptions): Promise<void> {
       isQuick: options.quick,
       progress,
     });
+    // The images have the cluster's secret, and the default folder is usually in the project's repository.
+    if (options.out === undefined) keepOutOfGit(outputDirectory);
     if (options.json) process.stdout.write(`${JSON.stringify(report, null, 2)}\n`);
     else if ('slot' in report) {
       process.stdout.write(formatReport(report, directory));
@@ -82,10 +85,11 @@ export async function buildCommand(words: BuildCommandOptions): Promise<void> {
   }
 }
 
-async function buildLocal({ recipe, json }: BuildCommandOptions, directory: string): Promise<void> {
+async function buildLocal({ recipe, out, json }: BuildCommandOptions, directory: string): Promise<void> {
   const { readLocalRecipe } = await import('../local/up/read-local-recipe.ts');
   const { writeLocalUpdate } = await import('../local/up/slots/pack-version.ts');
   const update = await writeLocalUpdate(await readLocalRecipe(openCache(), recipe), directory);
+  if (out === undefined) keepOutOfGit(directory);
   process.stdout.write(`${json ? JSON.stringify({ update }, null, 2) : update}\n`);
   if (!json) process.stderr.write(`\nInstall it:  trivet update install ${update} --all\n`);
 }

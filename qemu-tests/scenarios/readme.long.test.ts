@@ -27,6 +27,11 @@ await root.test('write a recipe and build an image', async (t) => {
   trivet('build', 'kitchen.yaml', '--quick');
   const image = buildReport().files.raw;
   t.ok(existsSync(image));
+  t.equal(
+    readFileSync(path.join(path.dirname(image), '.gitignore'), 'utf8'),
+    '*\n',
+    'Git leaves the image alone',
+  );
   trivet('flash', image, 'card.img', '--create', '--yes');
   t.ok(existsSync(path.join(directory, 'card.img')), 'flash writes the image to a file');
 });

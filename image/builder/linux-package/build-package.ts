@@ -29,6 +29,7 @@ import {
   imageRecords,
   type PublishOptions,
   readImageFacts,
+  requireNoKeysInRoot,
   writeSources,
 } from '../write-output.ts';
 import { writeRootArchive } from './root-archive.ts';
@@ -67,11 +68,13 @@ export async function buildPackage(
   const images = await progress.stage('container images', () => makeAllImages(options));
   const binary = await progress.stage('executable', () => compiling);
   const root = path.join(workDirectory, 'root');
+  const tree = path.join(workDirectory, 'tree');
   const rootHash = await progress.stage('archive', async () => {
-    const [description, tree] = [describeImage(plan, signer), path.join(workDirectory, 'tree')];
+    const description = describeImage(plan, signer);
     await writeRootArchive({ plan, inputs, executable: binary.file, images, description, tree }, root);
     return await describeRoot(workDirectory, plan.osRelease);
   });
+  await requireNoKeysInRoot(options, tree);
 
   // The report and the digests must exist only for a complete build.
   await mkdir(outputDirectory, { recursive: true });
