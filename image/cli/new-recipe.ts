@@ -41,7 +41,7 @@ export async function newRecipe(name: string, base: string): Promise<void> {
 # All fields: docs/recipe-fields.md in Trivet's package or sources.
 extends: ${base}
 name: ${quoted}
-${application}# Names the keys and the cluster's secret, which are outside of this folder: trivet keys show
+${application}# Names the keys, which are outside of this folder, with the cluster's secret: trivet keys show
 keyFingerprint: ${await fingerprintOfDirectory(keys)}
 # The newest defaults for workloads.
 edition: ${newestEdition}

@@ -1,4 +1,4 @@
-import { openSync, readdirSync, readFileSync } from 'node:fs';
+import { mkdirSync, openSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import type { Output } from '../../runtime/testing/command.ts';
@@ -129,6 +129,7 @@ t.test(
     t.strictSame(readdirSync(cwd).sort(), ['bad.yaml', 'good.yaml', 'kitchen.yaml', 'site.yaml']);
     const read = () => readFileSync(path.join(cwd, 'kitchen.yaml'), 'utf8');
     const readKey = (name: string) => readFileSync(path.resolve(keys, name), 'utf8').trim();
+    mkdirSync(path.join(cwd, 'keys'));
     const { keyFingerprint } = JSON.parse(command.runSync(['keys', 'show', '--json']).out);
     t.match(
       read(),

@@ -5,9 +5,10 @@ import { onlyFor } from '../../runtime/cli/words/operations.ts';
 import { withRule } from '../../runtime/cli/words/option-rules.ts';
 import { keptVersions } from '../fleet/source/change-index.ts';
 
+const newDirectory = ['--dir <directory>', 'Directory for the keys (default: ./keys)'] as const;
 const keysDirectory = [
   '--dir <directory>',
-  'Directory of the keys (default: ./keys, or else the keys of the recipe in this folder)',
+  'Directory of the keys (default: the keys of the recipe in this folder, or else ./keys)',
 ] as const;
 
 export const sourceCommands: readonly Command[] = [
@@ -24,7 +25,8 @@ export const sourceCommands: readonly Command[] = [
         'Replace a key of an update source: index, image or root. Machines learn the new key from "trivet publish"',
     },
     options: [
-      ...onlyFor(['create', 'complete', 'replace'], keysDirectory),
+      ...onlyFor(['create'], newDirectory),
+      ...onlyFor(['complete', 'replace'], keysDirectory),
       ...onlyFor(['show'], withRule(keysDirectory, { ignoredWith: ['--development'] })),
       ...onlyFor(
         ['show'],
@@ -57,7 +59,7 @@ export const sourceCommands: readonly Command[] = [
       ['--channel <name>', 'The channel to publish in ("update.channel" in the recipe)', 'stable'],
       [
         '--keys <dir>',
-        'Directory of the keys (default: ./keys, or else the keys of the recipe in this folder)',
+        'Directory of the keys (default: the keys of the recipe in this folder, or else ./keys)',
       ],
       withRule(['--development', 'Sign with the development keys, which everybody has'], {
         excludes: ['--keys', '--from-development'],

@@ -8,9 +8,13 @@ import { minPatternBytes } from './byte-search.ts';
 const keyText =
   /-----BEGIN [A-Z ]*PRIVATE KEY[A-Z ]*-----(?:\s|\\[rn]|(?:Proc-Type|DEK-Info|Version|Comment):.*)+[A-Za-z0-9+/]{40}[^-]*-----END [A-Z ]*-----|AGE-SECRET-KEY-1[A-Z0-9]{58}|^Private-MAC: [0-9a-f]{40}/gm;
 
-/** Returns the keys of PEM, OpenSSH, OpenPGP, age and PuTTY as they are written, also inside JSON. */
+/** Kubeconfigs and Secrets have PEM inside of Base64, which then begins like this. */
+const encodedPem = /LS0tLS1CRUdJTi[A-Za-z0-9+/]{100,}/g;
+
+/** Returns the keys of PEM, OpenSSH, OpenPGP, age and PuTTY as they are written, also in JSON or Base64. */
 export function findKeyTexts(text: string): readonly string[] {
-  return text.match(keyText) ?? [];
+  const hasKey = (encoded: string) => Buffer.from(encoded, 'base64').toString('latin1').search(keyText) >= 0;
+  return [...(text.match(keyText) ?? []), ...(text.match(encodedPem) ?? []).filter(hasKey)];
 }
 
 /** Returns null for a key with a password, or in a format that Trivet does not write. */

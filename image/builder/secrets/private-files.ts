@@ -2,15 +2,26 @@
  * Recognizes the files that Trivet leaves out of every shipped folder. The answers depend only on the folder,
  * so that each computer makes the same image from it. `require-no-secrets.ts` catches what these rules miss.
  */
-import { existsSync, lstatSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import {
+  closeSync,
+  existsSync,
+  lstatSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  readSync,
+  statSync,
+} from 'node:fs';
 import path from 'node:path';
+import { rootPath } from '../../../runtime/machine/updates/source/root-document.ts';
+import { recipeFields } from '../recipe/schema.ts';
 import { publicKeyFile } from '../signing/key-files.ts';
 
 /** `trivet`: keys, recipes and the output of builds. `login`: the credentials of other programs. */
 export type PrivateKind = 'trivet' | 'login';
 
 /** Larger files are data, and no keys or recipes. */
-const maxTextBytes = 2 ** 18;
+export const maxTextBytes = 2 ** 18;
 
 /** The first line of a key file that the user can name freely. Readers of PEM skip it. */
 export const ownKeyHeading = 'A private key of Trivet. No build ships it.\n';
@@ -18,8 +29,9 @@ export const ownKeyHeading = 'A private key of Trivet. No build ships it.\n';
 /** The keys in a fleet's directory, by the names in `fleet/sites/keys/key-files.ts`. */
 const fleetKeyName = /^((fleet|recovery|reports|personal)\.key|former-keys)$/;
 const loginName = /^(\.git|\.git-credentials|\.npmrc|\.netrc|\.pypirc|\.envrc)$/;
-const variablesName =
-  /^#?\.env(?!\.(example|sample|template|dist)$)([.~#].*)?$|\.env([~#]|\.(bak|orig|sw[a-p]))?$/;
+const loginPath = /\/(\.aws\/credentials|\.docker\/config\.json)$/;
+export const variablesName =
+  /^#?\.env(?!.*[._-](example|sample|template|dist)$)([._~#-].*)?$|\.env([~#]|\.(bak|orig|sw[a-p]))?$/;
 
 /** Packages bring sample keys and settings, which are not the user's. */
 export function isDependencyFolder(name: string): boolean {
@@ -28,13 +40,13 @@ export function isDependencyFolder(name: string): boolean {
 
 export function privateKindOf(file: string): PrivateKind | null {
   const name = path.basename(file);
-  if (loginName.test(name)) return 'login';
+  if (loginName.test(name) || loginPath.test(file)) return 'login';
   const stats = lstatSync(file);
   if (stats.isDirectory())
     return isSecretFolder(file) || isOutputFolder(file) || isFleet(file) ? 'trivet' : null;
   if (!stats.isFile()) return null;
   if (isVariablesFile(file)) return 'login';
-  return isKeyFile(file) || isRecipe(file) || isOutputFile(file) ? 'trivet' : null;
+  return isKeyFile(file) || isRecipe(file) || isOutputFile(file) || isBackup(file) ? 'trivet' : null;
 }
 
 /** Textures have the ending `.env` too. */
@@ -72,8 +84,27 @@ function isFleet(folder: string): boolean {
 export function isOutputFolder(folder: string): boolean {
   const names = namesIn(folder);
   if (names.some((name) => /^trivet-.*\.(raw|recipe\.yaml)$/.test(name))) return true;
+  if (readText(path.join(folder, rootPath(1)))?.includes('trivet-root-1') && names.includes('files'))
+    return true;
+  if (names.some(isUpdateName) && names.every((name) => name === '.gitignore' || isUpdateName(name)))
+    return true;
   const isOutput = (name: string) => name === '.gitignore' || isOutputFolder(path.join(folder, name));
   return path.basename(folder) === 'out' && names.length > 0 && names.every(isOutput);
+}
+
+function isUpdateName(name: string): boolean {
+  return /^trivet-.*\.update$/.test(name);
+}
+
+function isBackup(file: string): boolean {
+  if (!file.endsWith('.backup')) return false;
+  const [start, handle] = [Buffer.alloc(32), openSync(file, 'r')];
+  try {
+    readSync(handle, start);
+  } finally {
+    closeSync(handle);
+  }
+  return /^(trivet backup |age-encryption\.org)/.test(start.toString('latin1'));
 }
 
 /** With `--out .`, the output lies among the project's files. */
@@ -83,11 +114,11 @@ function isOutputFile(file: string): boolean {
   return stems.some((stem) => path.basename(file).startsWith(stem));
 }
 
-/** Recognizes any recipe, a machine's configuration with its secret, and the copies that editors make. */
+/** Recognizes any recipe, a machine's configuration, and the copies that editors make. */
 export function isRecipe(file: string): boolean {
   if (/\.ya?ml\.sw[a-p]$/.test(file)) return true;
   const text = readYaml(file);
-  return hasRecipeFields(text) || secretIn(text) !== undefined;
+  return hasRecipeFields(text) || (path.basename(file) === 'trivet.yaml' && secretIn(text) !== undefined);
 }
 
 /** Returns `cluster.secret` of a recipe, unless it is a placeholder. */
@@ -102,9 +133,13 @@ function readYaml(file: string): string {
   return (/\.ya?ml([~#]|\.(bak|orig|old|save|~\d+~))?$/.test(file) && readText(file)) || '';
 }
 
+/** An application's own files can have such fields too, and must not vanish. So the test is strict. */
 function hasRecipeFields(text: string): boolean {
-  const has = (fields: string): boolean => new RegExp(`^(${fields}):`, 'm').test(text);
-  return (has('architecture') && has('target')) || (has('extends') && has('cluster|compose|images|update'));
+  const has = (pattern: string): boolean => new RegExp(`^(${pattern})`, 'm').test(text);
+  const fields = text.match(/^[\w-]+(?=:)/gm) ?? [];
+  if (!fields.every((field) => Object.hasOwn(recipeFields.shape, field))) return false;
+  if (has('extends:')) return has('(cluster|compose|keyFingerprint|charts|addons|network|update|node):');
+  return has('architecture:[^a-z]*(x86_64|arm64)') && has('target:');
 }
 
 function secretIn(text: string): string | undefined {

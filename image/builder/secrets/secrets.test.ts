@@ -52,15 +52,24 @@ await t.test('"folders" and "node" leave out keys, logins, recipes and output', 
     'web/.npmrc': 'token',
     'web/shop.yaml~': `architecture: x86_64\ntarget: cloud\n${cluster}`,
     'web/out/shop/trivet-shop-1.recipe.yaml': cluster,
+    'web/local/trivet-shop-1.update': '',
+    'web/updates/root/1.json': 'trivet-root-1',
+    'web/updates/files/1.update': '',
+    'web/shop.backup': 'age-encryption.org/v1',
+    'web/.env-prod': 'A=1',
+    'web/model.yaml': 'architecture: resnet50\ntarget: defect',
+    'web/app.yaml': 'cluster:\n  secret: $CLUSTER_SECRET',
     'web/sky.env': Buffer.alloc(4),
     'web/settings.yaml': 'cluster: a\nlogin:\n  secret: b',
   });
   const image = (fields: string) => `${cluster}images: [{ name: a, from: "${from}", ${fields} }]`;
   const folders = image('folders: [{ path: /app, source: web }]');
-  const shipped = ['package.json', 'page', 'settings.yaml', 'sky.env'];
+  const shipped = ['app.yaml', 'model.yaml', 'package.json', 'page', 'settings.yaml', 'sky.env'];
   const { names, warnings } = await namesIn(folders, '/app');
   t.strictSame(names, shipped);
-  t.match(warnings, [/left out: \S+\/\.env, \S+\/prod\.env\..*"ship: \[web\/\.env, web\/prod\.env\]"/]);
+  t.match(warnings, [
+    /left out: \S+\/\.env, \S+-prod, \S+\/prod\.env\..*"ship: \[web\/\.env, \S+ web\/prod\.env\]"/,
+  ]);
   t.strictSame((await namesIn(`ship: [web/.env]\n${folders}`, '/app')).names, ['.env', ...shipped]);
   const node = image('node: web').replace(
     from,
@@ -140,6 +149,8 @@ await t.test('another private key ships only if the recipe names it', async (t) 
     const { written } = await check(`ship: [web/server.key]\n${fields}`);
     t.notOk('ship' in written, 'a rebuild needs no "ship"');
   }
+  write({ 'web/ci.kubeconfig': `client-key-data: ${btoa(newKey())}` });
+  await t.rejects(check(`ship: [web/server.key]\n${foldersOf('web')}`), /ci\.kubeconfig has a private key/);
   await t.rejects(check('ship: [web/sever.key]'), /ship: there is no \S+sever\.key/);
 });
 

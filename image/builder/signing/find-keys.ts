@@ -7,6 +7,7 @@ import { BuildError } from '../../base/build-error.ts';
 import { findSudoUsersFile } from '../../base/process/sudo-user.ts';
 import { readRecipe } from '../recipe/parse.ts';
 import type { Recipe } from '../recipe/schema.ts';
+import { publicKeyFile } from './key-files.ts';
 import { readUpdateKey } from './shared-secrets.ts';
 
 /** The directory that `trivet keys create` makes by default. */
@@ -45,30 +46,35 @@ export function explainMissingKeys({ keyFingerprint }: KeyFields, recipeFile: st
   const forTrying = 'For an image that is only for trying, and protects nothing, add --development.';
   if (keyFingerprint !== undefined)
     return `${recipeFile}: keyFingerprint: this computer does not have these keys. Copy their directory from your backup into ${personalKeysDirectory()}, or name it with --keys. ${forTrying}`;
-  const create = existsSync(projectKeysDirectory) ? '' : 'run "trivet keys create", and ';
+  const create = hasProjectKeys() ? '' : 'run "trivet keys create", and ';
   return `${recipeFile} names no keys. For a new product, "trivet recipe new NAME" makes a recipe with keys. For this recipe, ${create}add --keys ${projectKeysDirectory}. ${forTrying}`;
 }
 
 /**
- * Returns the keys for a command without a recipe: `./keys`, or those of the working directory's recipes.
+ * Returns the keys for a command without a recipe: those of the working directory's recipes, or `./keys`.
  * @param option the command's option that names a directory
  * @throws BuildError `keys` unless there is exactly one such directory
  */
 export async function findProjectKeys(option: string, advice = ''): Promise<string> {
-  if (existsSync(projectKeysDirectory)) return projectKeysDirectory;
   const found = new Set<string>();
   for (const file of readdirSync('.').filter((name) => /\.ya?ml$/.test(name))) {
     // Other YAML files, such as a Compose file, are no valid recipes.
     const read = await readRecipe(file).catch(() => null);
-    const directory = read && (await findKeys(read.recipe, file));
+    const directory = read && (await findKeys(read.recipe, file).catch(() => null));
     if (directory) found.add(directory);
   }
   if (found.size === 1) return [...found][0]!;
+  if (hasProjectKeys()) return projectKeysDirectory;
   const problem =
     found.size === 0
       ? 'This folder has neither a directory "keys", nor a recipe whose keys are on this computer'
       : `The recipes in this folder have different keys (${[...found].join(', ')})`;
   throw new BuildError('keys', `${problem}. Name the directory of the keys with ${option}.${advice}`);
+}
+
+/** An application can have a folder with this name too. A copy for publishing has only `index.key`. */
+function hasProjectKeys(): boolean {
+  return [publicKeyFile, 'index.key'].some((name) => existsSync(path.join(projectKeysDirectory, name)));
 }
 
 export async function fingerprintOfDirectory(directory: string): Promise<string | undefined> {

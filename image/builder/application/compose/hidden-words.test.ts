@@ -20,6 +20,8 @@ services:
     post_start: [{ command: [printf, "pin=$PIN"] }]
     environment: { "odd[0]": $PIN }
     configs: [one, two]
+    labels: [traefik.http.middlewares.a.basicauth.users=$PIN]
+    volumes: [./.env:/app/.env:ro]
   b: { image: a:1, entrypoint: [run, "-p$PASS"], healthcheck: { test: "echo $PIN $$0" } }
   c: { image: a:1, command: [echo, "\${UNSET:-default}"], healthcheck: { test: [CMD, echo, $$HOME] } }
 configs: { one: { content: "pin $PIN" }, two: { environment: PIN } }

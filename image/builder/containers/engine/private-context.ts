@@ -9,7 +9,7 @@ import { contentBytes, sizeOf } from '../../../base/file-tree/content.ts';
 import { type DirectoryNode, lookUp, type TreeNode, walk } from '../../../base/file-tree/file-tree.ts';
 import type { BuildSource } from '../../recipe/images-schema.ts';
 import { ByteSearch } from '../../secrets/byte-search.ts';
-import { isVariablesFile, readText } from '../../secrets/private-files.ts';
+import { isVariablesFile, maxTextBytes, readText } from '../../secrets/private-files.ts';
 import { isInside, type Project } from '../../secrets/project.ts';
 import { keysIn, surveyFolder } from '../../secrets/survey-folder.ts';
 import { filterOf, patternFor } from '../node/ignore-patterns.ts';
@@ -20,7 +20,12 @@ export interface PrivateContext {
   /** Further lines for `.dockerignore`. */
   readonly hidden: readonly string[];
   /** The files whose copies are removed from the image. A repository is known by its file `config`. */
-  readonly logins: readonly { readonly file: string; readonly inner: string; readonly text: string }[];
+  readonly logins: readonly {
+    readonly file: string;
+    readonly inner: string;
+    readonly text: string;
+    readonly marks: readonly string[];
+  }[];
   /** Finds the private keys that `ship` does not allow, and gives their files. */
   readonly keys: ByteSearch<string>;
 }
@@ -33,13 +38,21 @@ export function surveyContext(build: BuildSource, project: Project): PrivateCont
   const isPlain = ignoreFiles.length === 1 && ignoreFiles[0]!.endsWith('.dockerignore');
   const survey = surveyFolder(context, filterOf(isPlain ? readIgnoreFile(ignoreFiles[0]!) : []).visits);
   const steps = build.dockerfileInline ?? readFileSync(dockerfile!, 'utf8');
-  const words = new Set(steps.replace(/^\s*#.*/gm, '').split(/\*?[\s"',=[\]]+(?:\.\/)?/));
+  const copies =
+    steps
+      .replace(/^\s*#.*/gm, '')
+      .replace(/\\\s*\n/g, ' ')
+      .match(/^\s*(COPY|ADD)\s.*/gim) ?? [];
+  // The last word is the destination.
+  const sources = copies.map((line) => line.trim().replace(/\S+$/, '')).join(' ');
+  const words = new Set(sources.split(/\*?[\s"',=[\]]+(?:\.\/)?/));
   // `COPY .env .` asks for the file, unlike `COPY . .`.
   const isAskedFor = (file: string) => isVariablesFile(file) && words.has(path.relative(context, file));
   const logins = [...new Set([...survey.login, ...privateFiles])]
     .filter((file) => !project.named.includes(file) && !isAskedFor(file))
     .map((file) => ({ file, inner: path.basename(file) === '.git' ? 'config' : '' }))
-    .map((login) => ({ ...login, text: readText(path.join(login.file, login.inner)) ?? '' }));
+    .map((login) => ({ ...login, text: readText(path.join(login.file, login.inner)) ?? '' }))
+    .map((login) => ({ ...login, marks: marksOf(login.file, login.text) }));
   const lineOf = (file: string): string => patternFor(path.relative(context, file));
   const shown = project.named.filter((one) => survey.trivet.some((hidden) => isInside(one, hidden)));
   const keys = survey.key
@@ -52,22 +65,40 @@ export function surveyContext(build: BuildSource, project: Project): PrivateCont
   };
 }
 
-/** Removes each copy that has the name and the content of a login. Returns the logins that were found. */
+/**
+ * Returns the lines by which a copy is known after a step has changed it, as husky changes `.git/config`:
+ * credentials, and a repository's address. A line that a template has too is no secret.
+ */
+function marksOf(file: string, text: string): readonly string[] {
+  const templates = ['example', 'sample', 'template', 'dist']
+    .map((ending) => readText(`${file}.${ending}`))
+    .join('\n');
+  const isMark = (line: string): boolean =>
+    /^url = |:\/\/[^/\s]+@|(auth|token|passw|secret|key|extraheader)[^=\s]*\s*[=\s]\s*\S{4}/i.test(line) &&
+    !line.startsWith('#');
+  return text
+    .split('\n')
+    .map((line) => line.trim())
+    .filter((line) => isMark(line) && !templates.includes(line));
+}
+
+/** Removes each copy with a login's name, and its content or a mark. Returns the logins that were found. */
 export async function removeLogins(root: DirectoryNode, { logins }: PrivateContext): Promise<string[]> {
   const byName = Map.groupBy(logins, ({ file }) => path.basename(file));
   const removed = new Set<string>();
   // The list is made first, because the loop removes entries.
   const names = Array.from(walk(root), (entry) => entry.path);
   for (const name of names)
-    for (const { file, inner, text } of byName.get(path.posix.basename(name)) ?? []) {
-      if (!(await hasText(lookUp(root, `${name}/${inner}`), text))) continue;
+    for (const { file, inner, text, marks } of byName.get(path.posix.basename(name)) ?? []) {
+      const found = await textOf(lookUp(root, `${name}/${inner}`));
+      if (found !== text && !marks.some((mark) => found?.includes(mark))) continue;
       (lookUp(root, path.posix.dirname(name)) as DirectoryNode).entries.delete(path.posix.basename(name));
       removed.add(file);
     }
   return [...removed];
 }
 
-async function hasText(node: TreeNode | undefined, text: string): Promise<boolean> {
-  if (node?.kind !== 'file' || sizeOf(node.content) !== text.length) return false;
-  return (await buffer(contentBytes(node.content))).toString('latin1') === text;
+async function textOf(node: TreeNode | undefined): Promise<string | null> {
+  if (node?.kind !== 'file' || sizeOf(node.content) > maxTextBytes) return null;
+  return (await buffer(contentBytes(node.content))).toString('latin1');
 }

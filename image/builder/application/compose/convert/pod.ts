@@ -94,9 +94,16 @@ function annotationsOf(conversion: Conversion, { members }: PodGroup): Readonly<
   const entries = members.flatMap(({ at, service }) =>
     (['labels', 'annotations'] as const).flatMap((section) =>
       Object.entries(service[section] ?? {}).filter(([key]) => {
-        if (!annotationKey.test(key))
-          conversion.warn([...at, section, key], 'is left out, because Kubernetes does not allow this name.');
-        return annotationKey.test(key);
+        const place = [...at, section, key];
+        const isLogin = /auth|passw|secret|token/i.test(key) && conversion.loaded.isFromVariable(place);
+        if (isLogin)
+          conversion.warn(
+            place,
+            'is left out, because every reader of the cluster would see the value of its variable.',
+          );
+        else if (!annotationKey.test(key))
+          conversion.warn(place, 'is left out, because Kubernetes does not allow this name.');
+        return !isLogin && annotationKey.test(key);
       }),
     ),
   );

@@ -1,6 +1,7 @@
 /** Turns the project's files into ConfigMaps, Secrets or container images. Pure. */
 import { hash } from 'node:crypto';
 import path from 'node:path';
+import { variablesName } from '../../../secrets/private-files.ts';
 import type { KeyPath } from '../load/model.ts';
 import { type Conversion, unlessEmpty } from './conversion.ts';
 import { objectName } from './names.ts';
@@ -37,7 +38,9 @@ export class Shipping {
     const content = this.#contents.get(localPath) ?? { files: [] };
     if ('image' in content) return content;
     const title = path.relative(this.#conversion.loaded.directory, localPath);
-    return { volume: this.#pack(at, `files-${title}`, content.files, false) };
+    return {
+      volume: this.#pack(at, `files-${title}`, content.files, variablesName.test(path.basename(localPath))),
+    };
   }
 
   /** Returns the volume of a secret or config. */
