@@ -118,7 +118,12 @@ function isOutputFile(file: string): boolean {
 export function isRecipe(file: string): boolean {
   if (/\.ya?ml\.sw[a-p]$/.test(file)) return true;
   const text = readYaml(file);
-  return hasRecipeFields(text) || (path.basename(file) === 'trivet.yaml' && secretIn(text) !== undefined);
+  // A placeholder for a variable is no secret.
+  const hasSecret = /^["']?[^\s"'${]/.test(secretIn(text) ?? '');
+  return (
+    hasRecipeFields(text) ||
+    (hasSecret && (hasOnlyRecipeFields(text) || path.basename(file) === 'trivet.yaml'))
+  );
 }
 
 /** Returns `cluster.secret` of a recipe, unless it is a placeholder. */
@@ -136,10 +141,13 @@ function readYaml(file: string): string {
 /** An application's own files can have such fields too, and must not vanish. So the test is strict. */
 function hasRecipeFields(text: string): boolean {
   const has = (pattern: string): boolean => new RegExp(`^(${pattern})`, 'm').test(text);
-  const fields = text.match(/^[\w-]+(?=:)/gm) ?? [];
-  if (!fields.every((field) => Object.hasOwn(recipeFields.shape, field))) return false;
+  if (!hasOnlyRecipeFields(text)) return false;
   if (has('extends:')) return has('(cluster|compose|keyFingerprint|charts|addons|network|update|node):');
   return has('architecture:[^a-z]*(x86_64|arm64)') && has('target:');
+}
+
+function hasOnlyRecipeFields(text: string): boolean {
+  return (text.match(/^[\w-]+(?=:)/gm) ?? []).every((field) => Object.hasOwn(recipeFields.shape, field));
 }
 
 function secretIn(text: string): string | undefined {
