@@ -20,6 +20,7 @@ const layers: readonly (readonly string[])[] = [
   ['runtime/kubernetes/scheduler', 'runtime/kubernetes/network'],
   ['runtime/kubernetes/node'],
   ['runtime/components'],
+  ['runtime/migrations'],
   ['runtime/agent'],
   ['runtime/cli'],
   ['runtime/main.ts', 'runtime/main.test.ts'],

@@ -32,6 +32,8 @@ export type NodeRole = 'voter' | 'standby' | 'spare';
 export interface ClusterStatus {
   /** Set if the cluster has a leader that this node does not reach, although it reaches another voter. */
   readonly isCutOff?: boolean;
+  /** The protocol that every member speaks, and has passed its trial with. Read it with `protocolOf`. */
+  readonly protocol?: number;
   /** Whether a member with a version before 0.4.0 has reported. Missing if such a member leads. */
   readonly hasMembersBefore040?: boolean;
   /** The essential components that have just failed on this node. Missing if there are none. */
@@ -378,7 +380,11 @@ export interface NodeStatus {
   readonly appliedIndex: number;
   /** How many log entries the node is behind the leader. */
   readonly lag: number;
+  /** The version of the node's system, which is that of its recipe. */
   readonly version: string;
+  /** The version of Trivet, and its protocol (`base/protocol.ts`). Missing until the node has reported them. */
+  readonly trivet?: string;
+  readonly protocol?: number;
   /** The failure domain that the node belongs to; null if its configuration names none. */
   readonly failureDomain: string | null;
   /** Nodes with a lower weight are promoted first; nodes with a higher weight are demoted first. */

@@ -10,6 +10,7 @@ import path from 'node:path';
 
 interface Build {
   readonly version: string;
+  readonly systemVersion: string;
   /** The short hash, with a `+` if the files differ from the commit. It is `unknown` without git. */
   readonly commit: string;
   readonly linkage: 'static' | 'dynamic';
@@ -23,7 +24,11 @@ const build: Build | null = typeof TRIVET_BUILD === 'undefined' ? null : JSON.pa
 
 export const isPackaged: boolean = build !== null;
 
+/** The version of Trivet. It is for people: code compares `protocol.ts`. */
 export const version: string = build?.version ?? versionOfCheckout();
+
+/** The `version` of the recipe that the executable was built for. Without a recipe, that of Trivet. */
+export const systemVersion: string = build?.systemVersion ?? version;
 
 /** How this program is linked. A checkout runs with the machine's own Node, which is dynamically linked. */
 export const linkage: Build['linkage'] = build?.linkage ?? 'dynamic';

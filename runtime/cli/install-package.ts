@@ -4,7 +4,7 @@ import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { messageOf } from '../base/message-of.ts';
 import { packageDirectory } from '../base/package-version.ts';
-import { version } from '../base/version.ts';
+import { systemVersion } from '../base/version.ts';
 import { compareVersions } from '../base/version-order.ts';
 import { installedAddonUnits } from '../components/needs.ts';
 import { type Machine, requireSuccess } from '../machine/install/machine.ts';
@@ -139,5 +139,11 @@ export async function slotCommand(operation: 'start' | 'activate', tell: Say): P
       `"update ${operation}" works only on a machine that was installed from a package.`,
     );
   if (operation === 'start') await startSlot({ machine, paths: devicePaths, tell });
-  else activate(machine, { directory: packageDirectory, version, packed, addonUnits: installedAddonUnits });
+  else
+    activate(machine, {
+      directory: packageDirectory,
+      version: systemVersion,
+      packed,
+      addonUnits: installedAddonUnits,
+    });
 }

@@ -10,7 +10,7 @@ import { askAgent } from '../admin/client.ts';
 import type { ClusterStatus } from '../admin/protocol.ts';
 import { readTextIfPresent } from '../base/files/durable.ts';
 import { messageOf } from '../base/message-of.ts';
-import { version } from '../base/version.ts';
+import { systemVersion } from '../base/version.ts';
 import { installedAddonUnits } from '../components/needs.ts';
 import { checkPartialConfig } from '../config/partial.ts';
 import { sampleRules } from '../kubernetes/network/sample-rules.ts';
@@ -121,7 +121,7 @@ export async function installCommand(given: InstallOptions): Promise<void> {
     const executable = process.execPath;
     const changed = writeInstallation(machine, {
       plan,
-      version,
+      version: systemVersion,
       executable,
       engineArchive: archive,
       firewall,

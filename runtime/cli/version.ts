@@ -1,9 +1,13 @@
 /** `trivet --version`: prints the versions of this program and its main parts. */
 import Database from 'better-sqlite3';
-import { commit, linkage, version } from '../base/version.ts';
+import { protocol } from '../base/protocol.ts';
+import { commit, linkage, systemVersion, version } from '../base/version.ts';
 
 interface Parts {
   readonly version: string;
+  /** The version of the recipe that the program was built for. */
+  readonly system: string;
+  readonly protocol: number;
   readonly commit: string;
   readonly node: string;
   readonly sqlite: string;
@@ -21,6 +25,8 @@ export function readParts(): Parts {
   database.close();
   return {
     version,
+    system: systemVersion,
+    protocol,
     commit: commit(),
     node: process.versions.node,
     sqlite,
@@ -36,6 +42,7 @@ export function versionCommand(options: { readonly json: boolean }): void {
 
 function formatParts(parts: Parts): string {
   const rows = [
+    ...(parts.system === parts.version ? [] : [['system', parts.system]]),
     ['commit', parts.commit],
     ['Node', parts.node],
     ['SQLite', parts.sqlite],

@@ -9,6 +9,7 @@ import { messageOf } from '../../../runtime/base/message-of.ts';
 import { buildPage } from '../../../runtime/components/dashboard/build-page.ts';
 import type { Architecture } from '../../base/architecture.ts';
 import { BuildError } from '../../base/build-error.ts';
+import { version } from '../../base/checkout.ts';
 import { writeChunks, writeWhole } from './chunks.ts';
 
 /** `static`: SQLite is linked into the executable; `dynamic`: its addon is a file beside the bundles. */
@@ -18,6 +19,7 @@ export interface BundleOptions {
   readonly checkout: string;
   readonly architecture: Architecture;
   readonly linkage: Linkage;
+  /** The version of the recipe. */
   readonly version: string;
   readonly commit: string;
   readonly outputDirectory: string;
@@ -63,7 +65,7 @@ const linkedAddonPath = '/better_sqlite3.node';
  */
 export async function bundleRuntime(options: BundleOptions): Promise<readonly string[]> {
   const entryPoints = options.entryPoints ?? runtimeEntryPoints;
-  const { checkout, version, commit, linkage } = options;
+  const { checkout, version: systemVersion, commit, linkage } = options;
   const directories = { absWorkingDir: checkout, outdir: options.outputDirectory };
   const ofPage: string[] = [];
   const usedLibraries: Record<string, string> = {};
@@ -87,7 +89,7 @@ export async function bundleRuntime(options: BundleOptions): Promise<readonly st
         'import.meta.dirname': '__dirname',
         'import.meta.filename': '__filename',
         // A string, because esbuild would initialise an object lazily, which chunks cannot share.
-        TRIVET_BUILD: JSON.stringify(JSON.stringify({ version, commit, linkage })),
+        TRIVET_BUILD: JSON.stringify(JSON.stringify({ version, systemVersion, commit, linkage })),
       },
     });
     // A library's ES modules let esbuild leave out unused code.

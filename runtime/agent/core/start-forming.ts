@@ -1,5 +1,5 @@
 /** Connects cluster formation to the configuration and the state of this node. */
-import { version } from '../../base/version.ts';
+import { systemVersion } from '../../base/version.ts';
 import type { EnrolAnswer } from '../../cluster/enrolment/enrolment.ts';
 import { Forming } from '../../cluster/forming/forming.ts';
 import { type Membership, saveMembership } from '../../cluster/members/membership.ts';
@@ -33,7 +33,7 @@ export function startForming(
     guard: node.guard,
     pinnedCa: token?.caHash ?? null,
     identity: node.identity,
-    version,
+    version: systemVersion,
     port: () => port.port,
     keys: () => node.provedKeys(),
     log: node.log,

@@ -1,7 +1,7 @@
 /** Creates the objects that all modules of a member node share. */
 
 import type { BackgroundFiles } from '../../base/files/background-files.ts';
-import { version } from '../../base/version.ts';
+import { systemVersion } from '../../base/version.ts';
 import type { AddressKeeper } from '../../cluster/address-keeper.ts';
 import type { RenewableCredentials } from '../../cluster/certificates/renewable-credentials.ts';
 import { ClusterClock } from '../../cluster/cluster-clock.ts';
@@ -95,7 +95,7 @@ export function openMemberContext(
   });
   return {
     identity,
-    version,
+    version: systemVersion,
     clusterName: config.cluster.name,
     clusterId: membership.credentials.clusterId,
     sealing,

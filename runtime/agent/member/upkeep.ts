@@ -12,7 +12,7 @@ import { closeSync, fsyncSync, openSync, writeSync } from '../../base/host/files
 import { randomUUID } from '../../base/host/random.ts';
 import { dateNow, setTimeout } from '../../base/host/time.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { version } from '../../base/version.ts';
+import { systemVersion } from '../../base/version.ts';
 import { manifestSchema } from '../../cluster/backup/manifest.ts';
 import { repositorySchema } from '../../cluster/backup/repository.ts';
 import { keptByRecovery, keptByRestore } from '../../cluster/kept-records.ts';
@@ -147,7 +147,7 @@ export class Upkeep {
         clusterName: this.#parts.clusterName,
         clusterId: status.clusterId,
         node: this.#parts.self.name,
-        version,
+        version: systemVersion,
         quorum: claims !== null,
         ...copied,
         apiKeys: sealedKeysOf(member.apiKeys, password ?? member.enrolmentKeys),

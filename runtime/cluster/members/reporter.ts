@@ -14,6 +14,8 @@ import {
 } from '../../base/host/time.ts';
 import { releases } from '../../base/kubernetes-release.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { protocol } from '../../base/protocol.ts';
+import { version as trivetVersion } from '../../base/version.ts';
 import { ownHosts } from '../../peers/own-hosts.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import type { NodeId } from '../../raft/types.ts';
@@ -100,6 +102,8 @@ export class Reporter {
     return {
       name: identity.name,
       version,
+      trivet: trivetVersion,
+      protocol,
       port,
       hosts,
       networks,

@@ -22,7 +22,11 @@ export const maxNetworks = 64;
 
 export const reportSchema = z.object({
   name: z.string().max(63),
+  /** The version of the system, which is that of its recipe. */
   version: z.string().max(63),
+  /** The version of Trivet, and its protocol. Read the latter with `protocolOfReport`. */
+  trivet: z.string().max(63).optional(),
+  protocol: z.int().min(0).optional(),
   port: z.int().min(1).max(65535),
   /**
    * The addresses of the machine. The leader uses them to check whether the machine still has the address in

@@ -4,6 +4,7 @@ import type { ClusterStatus, NodeStatus } from '../../admin/protocol.ts';
 import { derived } from '../../base/derived.ts';
 import { dateNow, monotonicNow } from '../../base/host/time.ts';
 import { oldestRelease } from '../../base/kubernetes-release.ts';
+import { protocolOfReport } from '../../base/previous-release.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { problemIf, problemOf, reportedBy } from '../../base/problems/problem.ts';
 import type { LogIndex, NodeId, RaftStatus } from '../../raft/types.ts';
@@ -160,6 +161,8 @@ export class StatusObserver {
       appliedIndex: applied,
       lag: Math.max(0, (status.commit as LogIndex) - applied),
       version: member.version,
+      ...(report?.trivet !== undefined && { trivet: report.trivet }),
+      ...(report !== null && { protocol: protocolOfReport(report) }),
       failureDomain: member.failureDomain,
       weight: member.weight,
       ...(this.#observer.isWitness(member.id) && { isWitness: true }),

@@ -1,0 +1,29 @@
+/**
+ * Everything that exists only for a rolling update from Trivet 0.5.0, and for its rollback. That version
+ * takes a member that omits these facts for a much older one. Other files import from here, so the compiler
+ * finds each use when this file is emptied. `npm run check` fails once the version reaches `removedIn`. Pure.
+ */
+
+export const previousRelease = '0.5.0';
+export const removedIn = '0.7.0';
+
+/** The protocol of a status, a node in a status, or a fleet's report. The previous release sends none. */
+export function protocolOf(sender: { readonly protocol?: number | undefined }): number {
+  return sender.protocol ?? 1;
+}
+
+/** The protocol of a member's report. It is 0 for all versions that are too old to run beside this one. */
+export function protocolOfReport(report: {
+  readonly protocol?: number | undefined;
+  readonly knowsKubeconfigs?: boolean | undefined;
+}): number {
+  return report.protocol ?? (report.knowsKubeconfigs ? 1 : 0);
+}
+
+// The cluster
+
+// Kubernetes
+
+// Components and fleets
+
+// Updates

@@ -1,0 +1,14 @@
+/** All migrations, each list in the order in which they run, and all obstacles. */
+import type { ClusterMigration, ObjectMigration, Obstacle } from './migration.ts';
+
+export const clusterMigrations: readonly ClusterMigration[] = [
+  // cluster/
+];
+
+export const objectMigrations: readonly ObjectMigration[] = [
+  // objects/
+];
+
+export const obstacles: readonly Obstacle[] = [
+  // obstacles/
+];
