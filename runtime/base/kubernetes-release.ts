@@ -1,58 +1,16 @@
-/**
- * The releases of Kubernetes that Trivet can serve, and the one that this process serves now. Like
- * Kubernetes' feature gates, it is global. It can rise while the agent runs, so no module may keep a value
- * that depends on it. (docs/decisions/kubernetes-releases.md)
- */
-import { threadState } from './host/thread-state.ts';
+/** The one release of Kubernetes that Trivet serves. (docs/decisions/kubernetes-releases.md) Pure. */
 
-/** The oldest first. */
-export const releases = ['1.32', '1.36'] as const;
-export type Release = (typeof releases)[number];
+export const servedRelease = '1.36';
 
-/** The release of Trivet 0.2.0. */
-export const oldestRelease: Release = '1.32';
-export const newestRelease: Release = '1.36';
-
-/** The versions of the definitions from which the schemas are generated. */
-export const fullVersions: Readonly<Record<Release, string>> = { '1.32': '1.32.3', '1.36': '1.36.4' };
-
-const state = threadState<{ served: { release: Release; minor: number }; readonly changes: EventTarget }>(
-  () => ({
-    served: { release: newestRelease, minor: minorOf(newestRelease) },
-    changes: new EventTarget(),
-  }),
-);
-
-export function servedRelease(): Release {
-  return state().served.release;
-}
-
-export function serveRelease(release: Release): void {
-  state().served = { release, minor: minorOf(release) };
-  state().changes.dispatchEvent(new Event('change'));
-}
-
-/** Calls the listener after each `serveRelease`, until the signal aborts. */
-export function onRelease(listener: () => void, signal: AbortSignal): void {
-  state().changes.addEventListener('change', listener, { signal });
-}
-
-/** Whether a change applies that Kubernetes 1.MINOR has made, or has switched on by default. */
-export function since(minor: number): boolean {
-  return state().served.minor >= minor;
-}
-
-/** Runs synchronous work under the rules of another release. */
-export function underRelease<T>(release: Release, work: () => T): T {
-  const before = state().served;
-  state().served = { release, minor: minorOf(release) };
-  try {
-    return work();
-  } finally {
-    state().served = before;
-  }
-}
+/** The version of the definitions from which the schemas are generated. */
+export const fullVersion = '1.36.4';
 
 export function minorOf(release: string): number {
   return Number(release.split('.')[1]);
+}
+
+/** Returns why `api.version` cannot have this value, and the step to take; null if it can. */
+export function explainEndedRelease(wanted: string | number | undefined): string | null {
+  if (wanted === undefined || !(minorOf(String(wanted)) < minorOf(servedRelease))) return null;
+  return `Trivet serves only Kubernetes ${servedRelease}, not ${wanted}: remove api.version, or set it to ${servedRelease}. If a site still serves ${wanted}, run trivet upgrade-kubernetes there before you update it.`;
 }

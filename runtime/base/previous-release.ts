@@ -24,6 +24,39 @@ export function protocolOfReport(report: {
 
 // Kubernetes
 
+interface Template {
+  readonly metadata?: { readonly creationTimestamp?: unknown };
+}
+interface TemplateHolder {
+  readonly template?: Template;
+  readonly spec?: {
+    readonly template?: Template;
+    readonly jobTemplate?: Template;
+    readonly volumes?: readonly { readonly ephemeral?: { readonly volumeClaimTemplate?: Template } }[];
+  };
+}
+
+/**
+ * Whether a built-in object has a template with `creationTimestamp: null`, as Kubernetes 1.32 stored it. Until
+ * the migration `template-form` has run, an update must not take the loss of this field for a change.
+ */
+export function hasTemplateTimestamp(object: object): boolean {
+  const { template, spec } = object as TemplateHolder;
+  const ofClaims = spec?.volumes?.map(({ ephemeral }) => ephemeral?.volumeClaimTemplate) ?? [];
+  return [template, spec?.template, spec?.jobTemplate, ...ofClaims].some(
+    (one) => one?.metadata?.creationTimestamp === null,
+  );
+}
+
+/** A directory in each pod's directory. The previous release exempts a pod without it from several checks. */
+export const admittedMarkName = 'admitted';
+
+/**
+ * Until this feature is on, the previous release elects the leaders of controllers by their Lease objects alone.
+ * So this version switches it on at once, and is no candidate before.
+ */
+export const electionFeature = 'leader-leases';
+
 // Components and fleets
 
 // Updates

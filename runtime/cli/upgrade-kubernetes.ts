@@ -2,7 +2,7 @@
 
 import { setTimeout as pause } from 'node:timers/promises';
 import { askAgent } from '../admin/client.ts';
-import type { UpgradeCheck } from '../agent/api/release/check-upgrade.ts';
+import type { UpgradeCheck } from '../agent/api/upgrade-check.ts';
 import { textOfLines } from '../base/terminal-output.ts';
 import { agentOf } from './commands/reach-node.ts';
 import type { Input } from './words/command.ts';

@@ -6,7 +6,7 @@
 
 import * as z from 'zod';
 import type { SettingsAnswer } from '../admin/protocol.ts';
-import { minorOf } from '../base/kubernetes-release.ts';
+import { explainEndedRelease } from '../base/kubernetes-release.ts';
 import { addonsSchema } from '../config/addons/schema.ts';
 import {
   addonOfKey,
@@ -26,8 +26,6 @@ import type { StateView } from '../datastore/state-machine/reading.ts';
 import { RpcError } from '../peers/rpc.ts';
 import type { MemberContext } from './member-context.ts';
 import { ownPrefix } from './members/roster.ts';
-import { explainDowngrade } from './release/plan-release.ts';
-import { readRelease } from './release/release-record.ts';
 import {
   type FurtherParts,
   furtherParts,
@@ -68,7 +66,7 @@ export async function serveSettings(context: MemberContext, params: SettingsPara
   if (context.replica.status().role !== 'leader')
     throw new RpcError('notLeader', 'This node does not lead: try again.');
   if (params.action === 'set' && params.key === 'api.version')
-    await change(context, { ...params, value: releaseToSet(context, params.value) });
+    await change(context, { ...params, value: releaseToSet(params.value) });
   else if (params.action !== 'list') await change(context, params);
   const view = context.replica.machine.view;
   hearOwnSettings(context);
@@ -76,12 +74,11 @@ export async function serveSettings(context: MemberContext, params: SettingsPara
   return describe(joinParts((part) => readSettings(view, part).text));
 }
 
-/** Returns a known release as text. Throws `RpcError` if the cluster has left it. */
-function releaseToSet<Value>({ replica }: MemberContext, value: Value): Value | string {
+/** Returns a known release as text. Throws `RpcError` if Trivet no longer serves it. */
+function releaseToSet<Value>(value: Value): Value | string {
   const release = partialConfigSchema.safeParse(treeOf('api.version', value)).data?.api?.version;
-  const current = readRelease(replica.machine.view);
-  if (release && minorOf(release) < minorOf(current))
-    throw new RpcError('invalid', explainDowngrade(current, release));
+  const ended = explainEndedRelease(release);
+  if (ended !== null) throw new RpcError('invalid', ended);
   return release ?? value;
 }
 

@@ -6,6 +6,7 @@
 import type * as z from 'zod';
 import { overlap, readAddressRange } from '../base/cluster-network.ts';
 import { isInRange } from '../base/ip-address.ts';
+import { explainEndedRelease } from '../base/kubernetes-release.ts';
 import { poolOf } from './addons/address-pool.ts';
 import type { partialConfigSchema } from './schema.ts';
 import type { FieldPath } from './yaml-faults.ts';
@@ -31,7 +32,13 @@ export function findConflicts(config: PartialConfig): readonly Conflict[] {
     ...timingConflicts(config),
     ...discoveryConflicts(config),
     ...witnessConflicts(config),
+    ...releaseConflicts(config),
   ];
+}
+
+function releaseConflicts({ api }: PartialConfig): Conflict[] {
+  const message = explainEndedRelease(api?.version)?.slice(0, -1);
+  return message === undefined ? [] : [{ path: ['api', 'version'], message }];
 }
 
 function clusterConflicts({ cluster }: PartialConfig): Conflict[] {

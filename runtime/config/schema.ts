@@ -6,7 +6,7 @@
 import { isIP } from 'node:net';
 import * as z from 'zod';
 import { minDiskMegabytes, minMemoryMegabytes } from '../base/container-needs.ts';
-import { releases } from '../base/kubernetes-release.ts';
+import { minorOf, servedRelease } from '../base/kubernetes-release.ts';
 import { validateFloatingAddress } from './addons/address-pool.ts';
 import { addonsSchema } from './addons/schema.ts';
 import { frontProxySchema, oidcSchema } from './api-authentication-schema.ts';
@@ -277,14 +277,17 @@ const apiSchema = z.strictObject({
     .boolean()
     .default(true)
     .describe('Whether this node serves the Kubernetes API and can run its controllers.'),
-  // Without quotes, YAML reads a release as a number.
+  // Without quotes, YAML reads a release as a number. An ended release must not stop an agent, so only the
+  // builder and the commands refuse it (`explainEndedRelease`).
   version: z
-    .literal([...releases, ...releases.map(Number)], `must be ${releases.join(' or ')}`)
-    .transform((given) => releases.find((release) => Number(release) === Number(given)))
+    .union([z.string(), z.number()], `must be ${servedRelease}`)
+    .transform(String)
+    .refine(
+      (given) => /^1\.\d\d$/.test(given) && minorOf(given) <= minorOf(servedRelease),
+      `must be ${servedRelease}`,
+    )
     .optional()
-    .describe(
-      'The version of Kubernetes. The cluster switches to it when all members can, and never back. Default: a new cluster gets the newest, and an existing one keeps its own.',
-    ),
+    .describe(`The version of Kubernetes. Trivet serves only ${servedRelease}, which is the default.`),
   address: z.string().default('::').describe('The address to listen on for clients of the Kubernetes API.'),
   port: z
     .int()

@@ -1,8 +1,14 @@
 /** All migrations, each list in the order in which they run, and all obstacles. */
+import { switchKubernetes } from './cluster/kubernetes-release.ts';
+import { rewriteTemplates } from './cluster/template-form.ts';
 import type { ClusterMigration, ObjectMigration, Obstacle } from './migration.ts';
+import { oldKubernetes } from './obstacles/kubernetes-release.ts';
+import { uncheckedWorkloads } from './obstacles/unchecked-workloads.ts';
 
 export const clusterMigrations: readonly ClusterMigration[] = [
   // cluster/
+  switchKubernetes,
+  rewriteTemplates,
 ];
 
 export const objectMigrations: readonly ObjectMigration[] = [
@@ -11,4 +17,6 @@ export const objectMigrations: readonly ObjectMigration[] = [
 
 export const obstacles: readonly Obstacle[] = [
   // obstacles/
+  oldKubernetes,
+  uncheckedWorkloads,
 ];

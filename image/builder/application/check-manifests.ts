@@ -2,7 +2,6 @@
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { servedRelease } from '../../../runtime/base/kubernetes-release.ts';
 import { messageOf } from '../../../runtime/base/message-of.ts';
 import { overlapAdvice, overlappingClaim } from '../../../runtime/components/claim-use.ts';
 import { notRendered } from '../../../runtime/components/manifests/parse/list-manifests.ts';
@@ -11,7 +10,7 @@ import type {
   ParsedManifest,
 } from '../../../runtime/components/manifests/parse/parse-manifests.ts';
 import type { ApiObject } from '../../../runtime/kubernetes/api/objects/object-bytes.ts';
-import { generatedName, typesFile } from '../../../runtime/kubernetes/api/schemas/generated-files.ts';
+import { typesFile } from '../../../runtime/kubernetes/api/schemas/generated-files.ts';
 import { parseJson } from '../../../runtime/kubernetes/api/schemas/json-text.ts';
 import { BuildError } from '../../base/build-error.ts';
 import { openCache } from '../../base/cache/cache.ts';
@@ -66,12 +65,7 @@ export async function checkManifests(
 
 export async function openApi({ fault }: Pick<ApplicationContext, 'fault'>): Promise<DryApi | null> {
   try {
-    return new DryApi(
-      await readFile(
-        path.join(await findGenerated(openCache()), generatedName(typesFile, servedRelease())),
-        'utf8',
-      ),
-    );
+    return new DryApi(await readFile(path.join(await findGenerated(openCache()), typesFile), 'utf8'));
   } catch (error) {
     if (!(error instanceof BuildError)) throw error;
     fault(`the manifests are not checked, because the API’s schemas cannot be fetched: ${error.message}`);

@@ -4,7 +4,7 @@
  */
 
 import path from 'node:path';
-import { newestRelease, servedRelease, serveRelease } from '../../../runtime/base/kubernetes-release.ts';
+import { servedRelease } from '../../../runtime/base/kubernetes-release.ts';
 import { applyDefaults } from '../../../runtime/components/manifests/defaults/apply-defaults.ts';
 import { withStandIns } from '../../../runtime/components/manifests/generated/declarations.ts';
 import { formsOf } from '../../../runtime/components/manifests/hooks/forms.ts';
@@ -68,11 +68,6 @@ export async function resolveApplication(
   file: string,
   options: ApplicationOptions,
 ): Promise<ResolvedApplication> {
-  const before = servedRelease();
-  using restoring = new DisposableStack();
-  restoring.defer(() => serveRelease(before));
-  // Charts and checks follow this release.
-  serveRelease(located.recipe.agent.api?.version ?? newestRelease);
   const composed = await composeRecipe(located, file, options);
   const chosen = chooseShipped(composed.located, file, options.warn);
   const resolved = { ...chosen, ...(await resolveRecipe(chosen, file)) };
@@ -116,7 +111,7 @@ export async function resolveApplication(
     (await import('./check-manifests.ts')).checkManifests(forms, own, (name) => !!addons[name]?.enabled);
   if (manifests.length > 0 && options.codeKey !== undefined) {
     const objects = formatList(forms.map(({ object }) => object));
-    await checkUnlessPassed(context, [options.codeKey, servedRelease(), addons, objects], check);
+    await checkUnlessPassed(context, [options.codeKey, servedRelease, addons, objects], check);
   } else if (manifests.length > 0) await check(context);
   requireNone(faults, file);
   const removals =

@@ -8,18 +8,8 @@ import { globSync } from 'node:fs';
 import { cp, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { gzipSync } from 'node:zlib';
-import {
-  fullVersions,
-  newestRelease,
-  oldestRelease,
-  type Release,
-  releases,
-} from '../../../runtime/base/kubernetes-release.ts';
-import {
-  generatedName,
-  openApiIndexFile,
-  typesFile,
-} from '../../../runtime/kubernetes/api/schemas/generated-files.ts';
+import { fullVersion, servedRelease } from '../../../runtime/base/kubernetes-release.ts';
+import { openApiIndexFile, typesFile } from '../../../runtime/kubernetes/api/schemas/generated-files.ts';
 import {
   encodeSwagger,
   openApiMessagesFile,
@@ -125,7 +115,7 @@ async function inputsKey(): Promise<string> {
     const content = await readFile(path.join(checkout, file));
     return [file, createHash('sha256').update(content).digest('hex')] as const;
   });
-  const served = releases.map((release) => [fullVersions[release], builtInGroupVersions(release)]);
+  const served = [fullVersion, builtInGroupVersions()];
   return cacheKey({ inputs, client, served, programs: await Promise.all(digests) });
 }
 
@@ -137,30 +127,25 @@ const formatFiles = ['types-file.ts', 'generated-files.ts', 'openapi-protobuf.ts
 async function makeFiles(cache: Cache, offline: boolean, output: string): Promise<void> {
   const sources = await provideSources(cache, { offline });
   const before = JSON.parse(await readFile(sources.swagger, 'utf8')) as Swagger;
-  const oldest = await readModel(sources.go, before);
+  const ofDebian = await readModel(sources.go, before);
   await mkdir(path.join(output, 'types'));
   await cp(sources.copyright, path.join(output, copyrightFile), { dereference: true });
-  for (const release of releases) {
-    const write: Write = (name, data) => writeFile(path.join(output, generatedName(name, release)), data);
-    const packages =
-      release === oldestRelease ? oldest : await readRelease(release, oldest, sources.clientModels);
-    await write(typesFile, writeTypesFile(packages, fullVersions[release]));
-    await writeOpenApi(write, swaggerOf(release, packages, before), sources.go);
-    if (release !== newestRelease) continue;
-    for (const [name, text] of writeTypeScript(packages))
-      await writeFile(path.join(output, 'types', name), text);
-  }
+  const write: Write = (name, data) => writeFile(path.join(output, name), data);
+  const packages = await readRelease(servedRelease, ofDebian, sources.clientModels);
+  await write(typesFile, writeTypesFile(packages, fullVersion));
+  await writeOpenApi(write, swaggerOf(packages, before), sources.go);
+  for (const [name, text] of writeTypeScript(packages)) await write(path.join('types', name), text);
 }
 
 type Write = (name: string, data: string | Uint8Array) => Promise<void>;
 
-function swaggerOf(release: Release, packages: readonly PackageModel[], before: Swagger): Swagger {
+function swaggerOf(packages: readonly PackageModel[], before: Swagger): Swagger {
   const meta = packages.find(({ name }) => name === 'io.k8s.apimachinery.pkg.apis.meta.v1')!;
   const typeMeta: TypeModel = meta.types.find(({ name }) => name === 'TypeMeta')!;
   const groupVersions = packages.flatMap(({ group, version }) =>
     group === null ? [] : [{ group, version }],
   );
-  return makeSwagger(before, makeDefinitions(packages, typeMeta), groupVersions, release);
+  return makeSwagger(before, makeDefinitions(packages, typeMeta), groupVersions);
 }
 
 /** Writes the documents compressed, because almost every client asks for them compressed. */

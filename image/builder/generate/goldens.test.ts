@@ -1,5 +1,4 @@
 /** Converts every golden object of Kubernetes' own tests between JSON, YAML and protobuf. */
-import '../../../runtime/testing/oldest-release.ts';
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';

@@ -1,6 +1,6 @@
 /**
- * The packages from which the schemas are made, pinned by hash. Kubernetes 1.32's definitions come from
- * Debian trixie. The parts that Debian's packages lack come from an OpenAPI document of Kubernetes 1.30.
+ * The packages from which the schemas are made, pinned by hash. Debian trixie supplies the definitions that
+ * `facts/` lacks. The parts that Debian's packages lack come from an OpenAPI document of Kubernetes 1.30.
  * After a change here, `npm run generate` fetches the new packages.
  */
 import type { Package } from '../packages/package.ts';
@@ -46,7 +46,7 @@ export const inputs = {
   },
 } as const satisfies Record<string, Package>;
 
-/** Has the descriptions of the newest release. Its definitions are in `facts/`. */
+/** Has the descriptions of the served release. Its definitions are in `facts/`. */
 export const client = {
   name: '@kubernetes/client-node',
   version: '2.0.1',

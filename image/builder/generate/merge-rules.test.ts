@@ -1,5 +1,4 @@
 /** Compares our merge rules with the schema of server-side apply in Kubernetes' Go client. */
-import '../../../runtime/testing/oldest-release.ts';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';

@@ -37,7 +37,7 @@ const kinds = {
 const maxFilesPerProcess = 25;
 /** Marks a file that depends on the state of its process, changes it, or starts slow programs. */
 const needsOwnProcess =
-  /\bprocess\.(?!execPath|getuid|pid)|globalThis|serveRelease\(|import\.meta\.(filename|url)|\bt\.(mock|plan|chdir|jobs)|node:(child_process|test|v8)|testing\/(open-node|lab|namespaces|commands?|local-commands)\.ts/;
+  /\bprocess\.(?!execPath|getuid|pid)|globalThis|import\.meta\.(filename|url)|\bt\.(mock|plan|chdir|jobs)|node:(child_process|test|v8)|testing\/(open-node|lab|namespaces|commands?|local-commands)\.ts/;
 
 export function planLanes(files: readonly SourceFile[]): Lane[] {
   return Object.entries(kinds).map(([kind, { niceness, ...lane }]) => {

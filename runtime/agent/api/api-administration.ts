@@ -6,6 +6,7 @@ import { answerAuditLog } from './audit/read-audit.ts';
 import type { NodeComponents } from './node-components.ts';
 import type { ApiService } from './service.ts';
 import type { ServingNode } from './serving-node.ts';
+import { checkUpgrade } from './upgrade-check.ts';
 
 export class ApiAdministration {
   readonly #node: ServingNode;
@@ -33,7 +34,7 @@ export class ApiAdministration {
           ),
         'addons.cleanUp': async (params) =>
           (await import('../addons/serve-addons.ts')).cleanUpAddon(this.#started().components, params),
-        'kubernetes.check': () => this.#started().service.checkUpgrade(),
+        'kubernetes.check': async () => checkUpgrade(),
         'containers.check': () => this.#checkContainers(),
       },
       call,

@@ -1,7 +1,7 @@
 /** This process as a candidate for the leases of controllers and components. */
 
 import { randomUUID } from '../../base/host/random.ts';
-import { leaderLeases } from '../../cluster/members/features.ts';
+import { electionFeature } from '../../base/previous-release.ts';
 import type { NodeServices } from '../../components/component.ts';
 import { type ExclusiveLease, openExclusiveLease } from '../../datastore/exclusive-lease.ts';
 import { candidateIdentity, isLostHolder } from './candidate-identity.ts';
@@ -9,8 +9,6 @@ import { candidateIdentity, isLostHolder } from './candidate-identity.ts';
 export interface Candidate {
   readonly identity: string;
   readonly claimOf: (name: string) => ExclusiveLease;
-  /** False while members of an earlier version need Lease objects instead. */
-  readonly usesClaims: () => boolean;
 }
 
 const maxScale = 5;
@@ -22,7 +20,9 @@ export function openCandidate({ store, members, credentials, config }: NodeServi
   const scale = Math.min(maxScale, Math.ceil(config().datastore.electionMilliseconds / 1_000));
   return {
     identity,
-    claimOf: (name) => openExclusiveLease({ store, name, identity, isLost, scale }),
-    usesClaims: () => members.hasFeature(leaderLeases),
+    claimOf: (name) => {
+      const lease = openExclusiveLease({ store, name, identity, isLost, scale });
+      return { ...lease, hold: async () => (members.hasFeature(electionFeature) ? lease.hold() : 'taken') };
+    },
   };
 }

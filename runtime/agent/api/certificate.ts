@@ -143,8 +143,8 @@ export class ApiCertificate {
   }
 
   /**
-   * A leader before 0.4.0 signs only until 2055, even with a CA that lasts longer. It would do so again, so
-   * each start of the agent asks only once.
+   * A stored certificate can end before its CA. Each start of the agent asks only once for a longer one, so
+   * that it never asks in a loop.
    */
   #endsEarly(serving: string): boolean {
     const { caCertificate } = this.#credentials as Credentials;
@@ -153,7 +153,7 @@ export class ApiCertificate {
 }
 
 function refusalText(reason: string): string {
-  return `The leader refused to sign a certificate with this machine's addresses for the Kubernetes API: ${reason}. Update the leader's system. Until then, clients of this machine must set tls-server-name.`;
+  return `The leader refused to sign a certificate with this machine's addresses for the Kubernetes API: ${reason}. Until it does, clients of this machine must set tls-server-name.`;
 }
 
 /** Returns the names and addresses that the certificate must have, with IPv6 zones and duplicates removed. */

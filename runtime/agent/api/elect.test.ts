@@ -14,7 +14,7 @@ async function leads(t: Test, name: string, readSettings: ReadSettings): Promise
   const { server } = await openCluster(t);
   const clock = fakeClock();
   const claim = { ...fakeClaims(clock)('a'), isHeld: async () => true };
-  const candidate = { identity: 'a', claimOf: () => claim, usesClaims: () => true };
+  const candidate = { identity: 'a', claimOf: () => claim };
   const asked = Promise.withResolvers<void>();
   const elect = electWith({ server, clock, log: createLog(() => {}) }, candidate, () => {
     asked.resolve();

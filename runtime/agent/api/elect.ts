@@ -21,7 +21,7 @@ const hearingMilliseconds = 10_000;
 /** Each term gets informers of its own, so that a disabled component keeps no objects in memory. */
 export function electWith(
   { server, clock, log }: Pick<NodeServices, 'server' | 'clock' | 'log'>,
-  { identity, claimOf, usesClaims }: Candidate,
+  { identity, claimOf }: Candidate,
   readSettings: ReadSettings,
 ): Elect {
   const common = { clock, log, random: randomFraction };
@@ -43,7 +43,7 @@ export function electWith(
       signal,
       client: clientAs({ server }, masterUser),
       lease: { namespace: 'kube-system', name: `trivet-${name}` },
-      claim: () => (usesClaims() ? claim : null),
+      claim,
       lead: leadTerm,
     });
   };

@@ -2,22 +2,20 @@
  * The answer to `/version`. Clients use the minor version to decide which features they can use.
  * (k8s.io/apimachinery/pkg/version)
  */
-import { fullVersions, servedRelease, since } from '../../base/kubernetes-release.ts';
+import { fullVersion, servedRelease } from '../../base/kubernetes-release.ts';
 import { commit, version } from '../../base/version.ts';
 
 export function kubernetesVersion(): Readonly<Record<string, string>> {
-  const [major = '', minor = ''] = servedRelease().split('.');
+  const [major = '', minor = ''] = servedRelease.split('.');
   const hash = commit();
   return {
     major,
     minor,
-    ...(since(33) && {
-      emulationMajor: major,
-      emulationMinor: minor,
-      minCompatibilityMajor: major,
-      minCompatibilityMinor: String(Number(minor) - 1),
-    }),
-    gitVersion: `v${fullVersions[servedRelease()]}+trivet.${version}`,
+    emulationMajor: major,
+    emulationMinor: minor,
+    minCompatibilityMajor: major,
+    minCompatibilityMinor: String(Number(minor) - 1),
+    gitVersion: `v${fullVersion}+trivet.${version}`,
     gitCommit: hash.replace('+', ''),
     gitTreeState: hash.endsWith('+') ? 'dirty' : 'clean',
     // A fixed date, because builds must be reproducible.

@@ -72,7 +72,7 @@ export class MetricsPort {
     const { config, pods, handle, upgrades } = this.#options;
     const [port, certificate] = [this.#port, this.#certificate];
     if (port === 0) return;
-    // Earlier versions left the port to pods, and these must still start after an update.
+    // A pod with this host port comes first, because the application matters more than the metrics.
     const owner = pods().find((pod) => hasHostPort(pod, port))?.metadata;
     if (owner !== undefined) this.#problem = `the pod ${owner.namespace}/${owner.name} uses it`;
     if (owner !== undefined || certificate === null) {

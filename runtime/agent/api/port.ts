@@ -9,7 +9,6 @@ import type { AdminCall } from '../../admin/server.ts';
 import { realClock } from '../../base/clock.ts';
 import { os } from '../../base/host/system.ts';
 import { clearInterval, monotonicNow, setInterval } from '../../base/host/time.ts';
-import { type Release, servedRelease, serveRelease } from '../../base/kubernetes-release.ts';
 import type { Log } from '../../base/logging/log.ts';
 import { problemOf, thisNode } from '../../base/problems/problem.ts';
 import type { Warned } from '../../base/problems/sentences.ts';
@@ -34,8 +33,6 @@ import { limitManagementClients, type ManagementClients } from './management-cli
 import { MetricsPort } from './metrics-port.ts';
 import type { NodeComponents } from './node-components.ts';
 import { preloadCode } from './preload.ts';
-import { endingServing } from './release/ending-serving.ts';
-import { followRelease } from './release/follow-release.ts';
 import { findRevoked, type TrustState } from './revocations.ts';
 import type { ApiCluster, ApiService } from './service.ts';
 import type { ServingNode } from './serving-node.ts';
@@ -84,8 +81,6 @@ export class ApiPort {
   /** Whether the rules for `node.managementFrom` allow the ports to open. */
   #mayOpen: boolean;
   readonly #closed = new AbortController();
-  /** Replaces the running service by one for another release. */
-  #reopen: ((release: Release) => Promise<ApiService>) | null = null;
   #isClosed = false;
   #closing: Promise<void> | null = null;
   readonly #sendingAway: NodeJS.Timeout;
@@ -290,14 +285,6 @@ export class ApiPort {
     const firstRanges = await this.#ranges.promise;
     const ranges = (): ClusterRanges => this.#latestRanges ?? firstRanges;
     if (this.#isClosed) throw new Error('the agent is stopping');
-    const releaseKnown = followRelease({
-      store: this.#store,
-      serving: this.#cluster.serving,
-      dataDirectory: this.#config.dataDirectory,
-      log: this.#log,
-      signal: this.#closed.signal,
-      onRelease: (release) => this.#takeRelease(release),
-    });
     this.#members = followMembers(this.#cluster.view, () => ranges().services);
     const started = startComponents(
       {
@@ -314,34 +301,14 @@ export class ApiPort {
       this.#cluster.readSettings,
     );
     this.#components = started;
-    const [first] = await Promise.all([this.#keys.promise, releaseKnown]);
+    const first = await this.#keys.promise;
     if (this.#isClosed) throw new Error('the agent is stopping');
-    const open = (): ApiService => {
-      const ending = new AbortController();
-      const cluster = { ...this.#cluster, serving: endingServing(this.#cluster.serving, ending.signal) };
-      const service = openApiService({
-        keys: () => this.#latestKeys ?? first,
-        components: started,
-        cluster,
-        loadMilliseconds,
-      });
-      this.#running = service;
-      this.#reopen = async (release) => {
-        if (release === servedRelease()) return service;
-        ending.abort();
-        await within(closingMilliseconds, service.close());
-        serveRelease(release);
-        this.#log.info({ release }, 'this node now serves another version of Kubernetes');
-        return this.#isClosed ? service : open();
-      };
-      return service;
-    };
-    return open();
-  }
-
-  /** The components, and so the pods, keep running. Requests wait for the new service. */
-  #takeRelease(release: Release): void {
-    if (this.#reopen === null) serveRelease(release);
-    else this.#service = this.#load().then(() => this.#reopen!(release));
+    this.#running = openApiService({
+      keys: () => this.#latestKeys ?? first,
+      components: started,
+      cluster: this.#cluster,
+      loadMilliseconds,
+    });
+    return this.#running;
   }
 }

@@ -81,7 +81,7 @@ export function openServer(components: NodeComponents, keys: () => ApiKeys, serv
     onUnreachable: (name) => void reportFailure(name),
   });
   const connections = openConnections(components, kinds, openMetricPages(components, queues.metrics));
-  const { claimOf, usesClaims } = candidate;
+  const { claimOf } = candidate;
   const claims = { controllers: claimOf('controllers'), workloads: claimOf('workloads') };
   const onFault: ApiServerOptions['onFault'] = (error, { method, path }) => {
     const fault = error instanceof Error ? error.stack : String(error);
@@ -110,7 +110,7 @@ export function openServer(components: NodeComponents, keys: () => ApiKeys, serv
     special: {
       ...access.special,
       ...subresources,
-      ...componentStatuses({ kinds, askStore: () => askStore(store), claims, usesClaims }),
+      ...componentStatuses({ askStore: () => askStore(store), claims }),
     },
     serving,
     aggregation: withMetricsApi(aggregation, { registry, client, isOnline: members.isOnline }),

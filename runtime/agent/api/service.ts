@@ -19,12 +19,10 @@ import { startNodeAgentApi } from '../../kubernetes/controllers/nodes/own-node.t
 import { startControllers } from '../../kubernetes/controllers/start-controllers.ts';
 import { startWorkloads } from '../../kubernetes/controllers/start-workloads.ts';
 import { explainRestart, readBoot } from '../unplanned-restart.ts';
-import { nodeIdOfClient } from './clients.ts';
 import type { ReadSettings } from './elect.ts';
 import type { NodeComponents } from './node-components.ts';
 import { settingsWarnings } from './node-observation.ts';
 import { policyChecker } from './policy-types.ts';
-import { checkUpgrade, type UpgradeCheck } from './release/check-upgrade.ts';
 import { tellRestart } from './restart-event.ts';
 import { type OpenServer, openServer } from './server.ts';
 import { supportReport } from './support-reports.ts';
@@ -36,7 +34,6 @@ export interface ApiService extends ApiServer {
   problems(): Promise<readonly Problem[]>;
   /** Returns a part of the support bundle. */
   supportReport(part: unknown): Promise<string>;
-  checkUpgrade(): Promise<UpgradeCheck>;
   close(): Promise<void>;
 }
 
@@ -76,13 +73,7 @@ export function openApiService(options: ApiServiceOptions): ApiService {
   const stopCompacting = datastore.etcd ? compactHistory(store, storeClock) : () => {};
   return {
     ...server,
-    handleMetricsPort: (request) => {
-      // Members of version 0.2.0 forward logs, exec and proxy requests to the port that the Node names.
-      const isForwarded =
-        request.path.startsWith('/api/') &&
-        nodeIdOfClient(request.certificates()[0], components.services.credentials()) !== null;
-      return isForwarded ? server.handle(request) : api.handleKubelet(request);
-    },
+    handleMetricsPort: api.handleKubelet,
     problems: async () => [
       ...(await components.runner.clusterProblems()),
       ...api.warnings().map((text) => problemOf('AuditLogIncomplete', thisNode, text)),
@@ -90,7 +81,6 @@ export function openApiService(options: ApiServiceOptions): ApiService {
     ],
     supportReport: (part) =>
       supportReport({ client, server, dataDirectory, use: components.node()?.use() ?? null }, part),
-    checkUpgrade: () => checkUpgrade(client, api.storage.kinds),
     close: async () => {
       closing.abort();
       stopCompacting();
@@ -105,7 +95,7 @@ function startAllControllers(api: OpenServer, options: ApiServiceOptions): () =>
   const { server, storage, claims, meterOf } = api;
   const { components, cluster, loadMilliseconds } = options;
   const { config, credentials, members, ranges, clock, log } = components.services;
-  const { identity, usesClaims } = components.candidate;
+  const { identity } = components.candidate;
   const common = {
     server,
     log,
@@ -118,7 +108,7 @@ function startAllControllers(api: OpenServer, options: ApiServiceOptions): () =>
   const controllers = startControllers({
     ...common,
     ...api.aggregation.forControllers,
-    claim: () => (usesClaims() ? claims.controllers : null),
+    claim: claims.controllers,
     rootCa: () => credentials().caCertificate,
     kubernetesService: () => members.service(config().api.port),
     serviceRange: () => ranges().services,
@@ -128,7 +118,7 @@ function startAllControllers(api: OpenServer, options: ApiServiceOptions): () =>
   });
   const workloads = startWorkloads({
     ...common,
-    claim: () => (usesClaims() ? claims.workloads : null),
+    claim: claims.workloads,
     isTimeAgreed: members.isTimeAgreed,
     podRange: () => ranges().pods,
     runMore: (context, tracked) => components.runner.leadWorkloads(context, tracked),

@@ -1,6 +1,5 @@
 import { timeOf } from '../../base/clock.ts';
 import { type AddressRange, readAddressRange } from '../../base/cluster-network.ts';
-import { servedRelease } from '../../base/kubernetes-release.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import type { ClusterRanges } from '../../cluster/network/ranges-record.ts';
 import type { NodeServices } from '../../components/component.ts';
@@ -19,7 +18,6 @@ import { convertStored } from '../../kubernetes/apiserver/kinds/convert.ts';
 import { strategiesIn } from '../../kubernetes/apiserver/kinds/strategies.ts';
 import { builtInGroupVersions } from '../../kubernetes/apiserver/resources/built-in.ts';
 import { encryptingStore } from '../../kubernetes/apiserver/storage/encryption/encrypting-store.ts';
-import { fencedTransact } from './release/fenced-store.ts';
 import { resolveServices } from './service-addresses.ts';
 
 /** Objects below these prefixes are encrypted in the store. */
@@ -30,11 +28,10 @@ export type ApiStorage = ReturnType<typeof openApiStorage>;
 export function openApiStorage(services: NodeServices, keys: () => ApiKeys) {
   const { members, ranges, log } = services;
   const encryption = { store: services.store, prefixes: encryptedPrefixes, keys: () => keys().secrets };
-  const encrypting = encryptingStore({
+  const store = encryptingStore({
     ...encryption,
     onUnreadable: (sentence) => log.error(`${sentence} (to delete it: trivet kv del)`),
   });
-  const store = { ...encrypting, transact: fencedTransact(encrypting, servedRelease()) };
   const { nowMilliseconds } = members;
   const dependencies: WriteDependencies = { ...realDependencies, now: () => timeOf(nowMilliseconds()) };
   const registry = new Registry(readGenerated(typesFile).toString('utf8'));

@@ -12,7 +12,6 @@ import {
   setInterval,
   setTimeout,
 } from '../../base/host/time.ts';
-import { releases } from '../../base/kubernetes-release.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { protocol } from '../../base/protocol.ts';
 import { version as trivetVersion } from '../../base/version.ts';
@@ -21,7 +20,7 @@ import { RpcError } from '../../peers/rpc.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { MemberContext } from '../member-context.ts';
 import { machineNetworks } from '../network/machine-networks.ts';
-import { featureOf } from '../release/release-record.ts';
+import { releaseFeature } from '../release/release-record.ts';
 import { furtherParts } from '../settings-keeper.ts';
 import { CutOffWatch } from './cut-off.ts';
 import { knownFeatures } from './features.ts';
@@ -118,7 +117,7 @@ export class Reporter {
       problem: this.#lastWords ?? disk?.text ?? null,
       ...(disk?.isFull && { isDiskFull: true }),
       stores: this.#lastWords === null && (disk?.stores ?? true),
-      features: [...knownFeatures, ...releases.map(featureOf)],
+      features: [...knownFeatures, releaseFeature],
       isOnTrial: this.#context.isOnTrial(),
       ...Object.fromEntries(furtherParts.map((part) => [part, this.#context.settings.digestOf(part)])),
       operators: this.#context.settings.now.base.operators,

@@ -3,7 +3,6 @@
 import type { ClusterStatus, NodeStatus } from '../../admin/protocol.ts';
 import { derived } from '../../base/derived.ts';
 import { dateNow, monotonicNow } from '../../base/host/time.ts';
-import { oldestRelease } from '../../base/kubernetes-release.ts';
 import { protocolOfReport } from '../../base/previous-release.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { problemIf, problemOf, reportedBy } from '../../base/problems/problem.ts';
@@ -12,7 +11,6 @@ import { agreedTime, clockWarning } from '../agreed-time.ts';
 import { authorityWarning, endOf } from '../certificates/authority-end.ts';
 import { readApplicants } from '../enrolment/records.ts';
 import type { MemberContext } from '../member-context.ts';
-import { readRelease } from '../release/release-record.ts';
 import { knowsAll, readFeatures } from './features.ts';
 import type { Liveness } from './liveness.ts';
 import { type ReportBook, roleIn } from './reports.ts';
@@ -104,11 +102,10 @@ export class StatusObserver {
    */
   #memberProblems(): readonly Problem[] {
     const features = readFeatures(this.#context.replica.machine.view);
-    const pods = readRelease(this.#context.replica.machine.view) === oldestRelease ? '' : ' and gets no pods';
     return this.#roster().flatMap(({ id, name, version }) => {
       const report = this.#observer.reportOf(id);
       if (id === this.#context.identity.id || report === null) return [];
-      const outdated = `${name} runs version ${version}, which lacks features that this cluster uses: it holds no data${pods} until it is updated.`;
+      const outdated = `${name} runs version ${version}, which lacks features that this cluster uses: it holds no data and gets no pods until it is updated.`;
       return [
         ...problemIf('MemberUnfit', `Node ${name}`, report.problem && `${name}: ${report.problem}`),
         ...problemIf('MemberOutdated', `Node ${name}`, !knowsAll(features, report) && outdated),

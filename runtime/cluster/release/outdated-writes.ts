@@ -1,5 +1,5 @@
 /**
- * Decides what a member may write if it does not know the cluster's release of Kubernetes. It would drop new
+ * Decides what a member may write if its protocol is too old (`base/protocol.ts`). It would drop new
  * fields of objects, and as the leader of controllers it would stop them. It may write only its own Node,
  * because it takes part in updates through that object. Pure.
  */

@@ -1,24 +1,22 @@
-/** The leader's duty to switch the cluster to another release of Kubernetes. */
+/** The leader's duty to record the cluster's release of Kubernetes, and to refuse writes of outdated members. */
 
-import { monotonicNow } from '../../base/host/time.ts';
-import { newestRelease, oldestRelease } from '../../base/kubernetes-release.ts';
+import { explainEndedRelease, servedRelease } from '../../base/kubernetes-release.ts';
+import { electionFeature, protocolOfReport } from '../../base/previous-release.ts';
+import { oldestProtocol } from '../../base/protocol.ts';
 import type { Store } from '../../datastore/store.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import type { NodeId } from '../../raft/types.ts';
-import { readEdition } from '../edition-record.ts';
 import type { MemberContext } from '../member-context.ts';
 import { addFeatures, readFeatures } from '../members/features.ts';
-import { type Report, type ReportBook, roleIn } from '../members/reports.ts';
-import { predecessorsKey, readRoster } from '../members/roster.ts';
+import { type ReportBook, roleIn } from '../members/reports.ts';
+import { readRoster } from '../members/roster.ts';
 import { readRanges } from '../network/ranges-record.ts';
 import { mayOutdatedWrite } from './outdated-writes.ts';
-import { planRelease, type ReleaseObservation } from './plan-release.ts';
-import { featureOf, readRelease, releaseKey } from './release-record.ts';
+import { releaseKey, storeRelease } from './release-record.ts';
 
 interface Options {
   readonly context: MemberContext;
   readonly book: ReportBook;
-  readonly ownReport: () => Report;
   /** The datastore with the objects of the Kubernetes API. */
   readonly objects: Store;
 }
@@ -31,67 +29,45 @@ export class ReleaseDuty {
   }
 
   warnings(): readonly string[] {
-    const { settings, replica } = this.#options.context;
-    if (!settings.now.api.enabled || readRanges(replica.machine.view).services === null) return [];
-    return [planRelease(this.#observe()).warning ?? []].flat();
+    const { api } = this.#options.context.settings.now;
+    return [(api.enabled && explainEndedRelease(api.version)) || []].flat();
   }
 
   /** Throws `StoreError`. */
   async run(): Promise<void> {
-    // The first machines of a new cluster may still be joining.
-    if (readRanges(this.#options.context.replica.machine.view).services === null) return;
-    await this.#keep(planRelease(this.#observe()).release);
+    const { context, objects } = this.#options;
+    const { view } = context.replica.machine;
+    if (readRanges(view).services !== null) await this.#allowElections();
+    // A restored cluster has the record, but no features.
+    const record = Buffer.from(view.get(releaseKey)?.value ?? []).toString();
+    if (record === servedRelease) await storeRelease(context, objects);
   }
 
-  /** Gives a new cluster the newest release before its API starts, unless a first machine cannot serve it. */
+  /** Gives a cluster without objects its release, before its API starts. Throws `StoreError`. */
   async begin(): Promise<void> {
-    const { view } = this.#options.context.replica.machine;
-    if (!this.#options.context.settings.now.api.enabled) return;
-    if (readEdition(view) === 0 || view.get(predecessorsKey) !== null) return;
-    const { current, wanted = newestRelease, members: all } = this.#observe();
-    const members = all.filter(({ report }) => report !== null);
-    await this.#keep(planRelease({ current, wanted, members }).release);
+    await this.#allowElections();
+    await storeRelease(this.#options.context, this.#options.objects);
   }
 
-  /** Throws `RpcError` with the codes of the datastore, which released versions understand. */
+  /** Throws `RpcError` with the codes of the datastore, which every member understands. */
   checkWrite(from: NodeId, command: Uint8Array): void {
     const { context, book } = this.#options;
-    const { view } = context.replica.machine;
-    const release = readRelease(view);
     const report = book.get(from)?.report;
-    if (release === oldestRelease || report?.features.includes(featureOf(release))) return;
-    // A new leader has no reports yet, but only members that know the release get a seat.
+    if (report !== undefined && protocolOfReport(report) >= oldestProtocol) return;
+    // A new leader has no reports yet, but an outdated member gets no seat.
     if (report === undefined && roleIn(context.replica.status().configuration, from) !== 'spare') return;
-    const name = readRoster(view).find(({ id }) => id === from)?.name ?? from;
+    const name = readRoster(context.replica.machine.view).find(({ id }) => id === from)?.name ?? from;
     if (mayOutdatedWrite(command, name)) return;
     if (report === undefined) throw new RpcError('notLeader', `The leader has no report of ${name} yet.`);
     throw new RpcError(
       'invalid',
-      `${name} runs Trivet ${report.version}, which cannot write objects of Kubernetes ${release}: update it, or ask another machine.`,
+      `${name} runs a version of Trivet that is too old to write objects of Kubernetes: update it, or ask another machine.`,
     );
   }
 
-  #observe(): ReleaseObservation {
-    const { context, book, ownReport } = this.#options;
-    const { view } = context.replica.machine;
-    const current = readRelease(view);
-    const members = (current === newestRelease ? [] : readRoster(view)).map(({ id, name }) => {
-      if (id === context.identity.id) return { name, report: ownReport() };
-      return { name, report: book.isFresh(id, monotonicNow()) ? (book.get(id)?.report ?? null) : null };
-    });
-    return { current, wanted: context.settings.now.api.version, members };
-  }
-
-  /** The feature comes last. So a leader repeats a switch that was interrupted, also after a restore. */
-  async #keep(release: string): Promise<void> {
-    const { context, objects } = this.#options;
-    const feature = featureOf(release);
-    if (release === oldestRelease || readFeatures(context.replica.machine.view).includes(feature)) return;
-    const success = [
-      { operation: 'put', key: releaseKey, value: new TextEncoder().encode(release) },
-    ] as const;
-    await context.store.transact({ success });
-    if (context.settings.now.datastore.etcd) await objects.transact({ success });
-    await addFeatures(context, [feature]);
+  async #allowElections(): Promise<void> {
+    const { context } = this.#options;
+    if (!readFeatures(context.replica.machine.view).includes(electionFeature))
+      await addFeatures(context, [electionFeature]);
   }
 }

@@ -1,21 +1,25 @@
-/** The release of Kubernetes that the cluster serves. A cluster without this record serves the oldest. */
-import { oldestRelease } from '../../base/kubernetes-release.ts';
-import type { KeyValue } from '../../datastore/state-machine/model.ts';
-import type { StateView } from '../../datastore/state-machine/reading.ts';
+/** The record of the release of Kubernetes for which the cluster's objects are written. */
+import { servedRelease } from '../../base/kubernetes-release.ts';
+import type { Store } from '../../datastore/store.ts';
+import type { MemberContext } from '../member-context.ts';
+import { addFeatures, readFeatures } from '../members/features.ts';
 import { ownPrefix } from '../members/roster.ts';
 
 export const releaseKey = new TextEncoder().encode(`${ownPrefix}kubernetes`);
 
-/** The result can be a release that only a later version knows. */
-export function releaseIn(record: Pick<KeyValue, 'value'> | null | undefined): string {
-  return record ? Buffer.from(record.value).toString() : oldestRelease;
-}
+/** Members report this feature, and the cluster switches it on after it has stored the record. */
+export const releaseFeature = `kubernetes-${servedRelease}`;
 
-export function readRelease(view: StateView): string {
-  return releaseIn(view.get(releaseKey));
-}
-
-/** The feature that a member reports if it can serve the release. */
-export function featureOf(release: string): string {
-  return `kubernetes-${release}`;
+/**
+ * Stores the record, also in an external etcd. The feature comes last, so an interrupted call is repeated.
+ * @param objects the datastore with the objects of the Kubernetes API
+ * @throws StoreError
+ */
+export async function storeRelease(context: MemberContext, objects: Store): Promise<void> {
+  if (readFeatures(context.replica.machine.view).includes(releaseFeature)) return;
+  const value = new TextEncoder().encode(servedRelease);
+  const success = [{ operation: 'put', key: releaseKey, value }] as const;
+  await context.store.transact({ success });
+  if (context.settings.now.datastore.etcd) await objects.transact({ success });
+  await addFeatures(context, [releaseFeature]);
 }

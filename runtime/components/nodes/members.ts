@@ -13,6 +13,7 @@ import {
   setInterval,
   setTimeout,
 } from '../../base/host/time.ts';
+import { oldestProtocol } from '../../base/protocol.ts';
 import { type ToldTime, timeSince } from '../../cluster/agreed-time.ts';
 import type { KubernetesService } from '../../kubernetes/controllers/bootstrap/kubernetes-service.ts';
 import type { Member } from '../../kubernetes/controllers/nodes/watch-nodes.ts';
@@ -32,7 +33,16 @@ const awaitedMilliseconds = 250;
 export interface ClusterView {
   readonly nodes: readonly Pick<
     NodeStatus,
-    'id' | 'name' | 'address' | 'hosts' | 'online' | 'isAwaited' | 'failureDomain' | 'role' | 'isWitness'
+    | 'id'
+    | 'name'
+    | 'address'
+    | 'hosts'
+    | 'online'
+    | 'isAwaited'
+    | 'failureDomain'
+    | 'role'
+    | 'isWitness'
+    | 'protocol'
   >[];
   readonly clusterId: string | null;
   readonly highAvailability: boolean;
@@ -153,11 +163,12 @@ export function followMembers(
     known: () =>
       nodes === null || !isFromLeader
         ? null
-        : nodes.map(({ id, name, online, isWitness }) => ({
+        : nodes.map(({ id, name, online, isWitness, protocol = oldestProtocol }) => ({
             id,
             name,
             isOnline: online,
             ...(isWitness && { isWitness }),
+            ...(protocol < oldestProtocol && { isOutdated: true }),
           })),
     cluster: () => {
       if (latest === null || latest.clusterId === null || !isFromLeader) return null;

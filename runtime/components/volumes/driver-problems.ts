@@ -19,7 +19,6 @@ import {
   allowsManyNodes,
   awaitedProvisionerOf,
   isExclusiveDisk,
-  predatesCsi,
 } from '../../kubernetes/controllers/volumes/external-volumes.ts';
 import { claimOf, reaches } from '../../kubernetes/controllers/volumes/find-volume.ts';
 import { titleOf } from '../storage/volume-object.ts';
@@ -69,7 +68,7 @@ async function readObjects(client: Pick<ApiClient, 'list'>): Promise<Seen> {
 function usesOf(seen: Seen): readonly Use[] {
   const volumes = new Map(seen.volumes.lister.all().map((one) => [uniqueNameOf(one), one]));
   const uses = new Map<string, Use>(demandsOf(seen).map((one) => [one.name, one]));
-  for (const holder of seen.nodes.lister.all().filter((one) => !isOutOfService(one) && !predatesCsi(one))) {
+  for (const holder of seen.nodes.lister.all().filter((one) => !isOutOfService(one))) {
     const node = keyOf(holder);
     for (const uniqueName of stringsAt(holder, 'status', 'volumesInUse')) {
       const [name, volume] = [attachmentName(uniqueName, node), volumes.get(uniqueName)];

@@ -1,7 +1,6 @@
+import t from 'tap';
 import { ApiError } from '../api/status.ts';
 import { jsonAnswer } from '../apiserver/http/plain-answers.ts';
-import '../../testing/oldest-release.ts';
-import t from 'tap';
 import { resources } from '../client/object-ref.ts';
 import { namespaceOf, runControllers } from './testing/open-cluster.ts';
 import { clock, openVirtualCluster, until } from './testing/virtual-time.ts';

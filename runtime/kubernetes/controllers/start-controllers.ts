@@ -4,7 +4,6 @@
  */
 import { type Clock, pause, realClock } from '../../base/clock.ts';
 import { randomFraction } from '../../base/host/random.ts';
-import { since } from '../../base/kubernetes-release.ts';
 import type { Log } from '../../base/logging/log.ts';
 import type { ApiServer } from '../apiserver/http/api-server.ts';
 import type { QueueMeter } from '../apiserver/metrics/queue-metrics.ts';
@@ -49,11 +48,8 @@ import { runVolumeProtection } from './volumes/protect-volumes.ts';
 export interface ControllersOptions extends UrgentFirstOptions {
   readonly server: Pick<ApiServer, 'handleAs'>;
   readonly log: Log;
-  /**
-   * The datastore lease that decides which node runs the controllers. Null while the cluster has members of
-   * an older version: then only the Lease object decides. Default: null.
-   */
-  readonly claim?: () => Claim | null;
+  /** The datastore lease that decides which node runs these controllers. */
+  readonly claim: Claim;
   /** Identifies this process, as `NAME_UUID`. A restarted node needs a new UUID. */
   readonly identity: string;
   /** The service of the API; null while the cluster's members are unknown. */
@@ -164,7 +160,7 @@ function runOthers(options: ControllersOptions, context: ControllerContext): voi
   const master = clientAs(options, masterUser);
   runLocalApiServices(context, master);
   runDangling(context, master);
-  if (since(33)) runServiceAddresses(context, master, options.serviceRange ?? (() => null));
+  runServiceAddresses(context, master, options.serviceRange ?? (() => null));
   if (options.checkApiService !== undefined) runAvailability(context, master, options.checkApiService);
   if (options.checkPolicy !== undefined) runPolicyChecks(context, options.checkPolicy);
   runAggregation(context);

@@ -13,7 +13,7 @@ t.test('startWorkloads runs the controllers and `runMore` on one node at a time'
     const claim = claimOf(identity);
     return runWorkloads(t, cluster, {
       identity,
-      claim: () => claim,
+      claim,
       runMore: ({ signal }) => {
         running.add(identity);
         signal.addEventListener('abort', () => running.delete(identity));

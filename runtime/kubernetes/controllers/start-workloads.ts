@@ -1,7 +1,6 @@
 /**
  * Starts the controllers that run workloads: they create pods, and record which pods serve each Service. One
- * node of the cluster runs them all. These controllers have their own lease, because the lease of
- * `start-controllers.ts` may be held by an older version of Trivet that lacks these controllers.
+ * node of the cluster runs them all. These controllers have their own lease.
  * (cmd/kube-controller-manager)
  */
 
@@ -37,11 +36,8 @@ export interface WorkloadsOptions extends ClientOptions, UrgentFirstOptions {
   readonly log: Log;
   /** The members of the cluster; null while they are unknown. */
   readonly members?: () => readonly Member[] | null;
-  /**
-   * The datastore lease that decides which node runs the controllers. If it returns null, the Lease object
-   * `kube-system/trivet-workloads` decides. Default: null.
-   */
-  readonly claim?: () => Claim | null;
+  /** The datastore lease that decides which node runs these controllers. */
+  readonly claim: Claim;
   /** The range of addresses for all pods, such as `10.42.0.0/16`. Null while the cluster has none. */
   readonly podRange: () => string | null;
   /** Identifies this process, as `NAME_UUID`. A restarted node needs a new UUID. */

@@ -17,7 +17,7 @@ export interface KeptRoom {
 
 export function keepRoom(options: RunPodsOptions, parts: PodParts): KeptRoom {
   const { directories, clock, log, signal, readState = () => readNodeState(directories) } = options;
-  const { duties, ask, allPods, activePods, podEnds, earlier, meters } = parts;
+  const { duties, ask, allPods, activePods, podEnds, meters } = parts;
   const { engine } = duties;
   const isWanted = (name: string): boolean => options.pulls?.site?.()?.isWanted(name) ?? false;
   const collector = new ImageCollector({ ...duties, readState, isWanted });
@@ -31,7 +31,6 @@ export function keepRoom(options: RunPodsOptions, parts: PodParts): KeptRoom {
     ask,
     readState,
     podEnds,
-    earlier,
     onEviction: meters.evicted,
     tidyDisk: () =>
       Promise.resolve(directories.logs)

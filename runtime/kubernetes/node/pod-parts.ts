@@ -2,7 +2,6 @@
 import { availableParallelism } from 'node:os';
 import path from 'node:path';
 import type { Pod } from '../api/schemas/generated/types/api-core-v1.ts';
-import { EarlierWorkloads } from './admission/earlier-workloads.ts';
 import { PodAdmission } from './admission/pod-admission.ts';
 import { eventTeller } from './events.ts';
 import { Drains } from './hooks/drains.ts';
@@ -88,7 +87,6 @@ function openSharedParts(
   const duties = { engine, clock, tell, log, onChange, signal };
   const podEngine = openPodEngine(engine, clock.now);
   const podEnds = new PodEnds(clock);
-  const earlier = new EarlierWorkloads(directories, tell);
   const isRunning = async (uid: string) =>
     (await podEngine.observe(uid)).containers.some(({ state }) => state === 'running');
   return {
@@ -103,7 +101,6 @@ function openSharedParts(
     duties,
     podEngine,
     podEnds,
-    earlier,
     records: new PodRecords(clock.now, meters.podStarted),
     startHooks: new StartHooks(duties),
     exits: new ExitCodes(options),
@@ -114,7 +111,6 @@ function openSharedParts(
       ask,
       tell,
       directories,
-      earlier,
       allocatable,
       drivers: options.volumeDrivers,
       csi: options.csi,
@@ -128,11 +124,11 @@ function openSharedParts(
 
 function openObserver(options: RunPodsOptions, shared: SharedParts) {
   const { api, nodeName, directories, clock, freezer, allowedSysctls = [] } = options;
-  const { duties, allPods, earlier, records } = shared;
+  const { duties, allPods, records } = shared;
   return {
     ...shared,
     directories,
-    admission: new PodAdmission({ api, nodeName, pods: allPods, allowedSysctls, earlier, tell: duties.tell }),
+    admission: new PodAdmission({ api, nodeName, pods: allPods, allowedSysctls, tell: duties.tell }),
     runs: new RunRecords(directories),
     namedDevices: options.namedDevices,
     probes: new Probes({ ...duties, freezer, onResult: (report) => records.countProbe(report) }),
@@ -143,7 +139,7 @@ function openObserver(options: RunPodsOptions, shared: SharedParts) {
 
 function openActor(options: RunPodsOptions, shared: SharedParts): PodActorParts {
   const { api, copy, services, directories, node, clock, log } = options;
-  const { duties, apiOrCopy, activePods, earlier, ask, tokens, sources } = shared;
+  const { duties, apiOrCopy, activePods, ask, tokens, sources } = shared;
   const { engine, tell } = duties;
   const slicesIn = (namespace: string) => options.endpointSlices.lister.inNamespace(namespace);
   const images = new Images({
@@ -167,7 +163,7 @@ function openActor(options: RunPodsOptions, shared: SharedParts): PodActorParts 
     pods: activePods,
     services: () => services.lister.all(),
     ceilings: node().machine.hasUnifiedGroups
-      ? new MemoryCeilings({ ...duties, pods: activePods, earlier, ask })
+      ? new MemoryCeilings({ ...duties, pods: activePods, ask })
       : null,
     imageVolumes: new ImageVolumes({ engine, socket: options.engineSocket, images }),
     startSources: new StartSources({ api, copy, tokens, sources, clock, log }),

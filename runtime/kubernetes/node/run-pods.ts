@@ -4,7 +4,6 @@
  * is left to do. (pkg/kubelet: syncLoop)
  */
 
-import { onRelease } from '../../base/kubernetes-release.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { problemOf, thisNode } from '../../base/problems/problem.ts';
@@ -89,15 +88,9 @@ export function runPods(options: RunPodsOptions): RunningPods {
 /** The queue gets each pod that changes in the API, and each pod that has left files on the node. */
 function openPodQueue(options: RunPodsOptions, parts: PodParts, stuck: StuckPods) {
   const { pods, services, directories, clock, log, signal } = options;
-  const { findPod, earlier, allPods, meters } = parts;
+  const { findPod, meters } = parts;
   const { ends, images } = parts.actor;
-  const ready = Promise.all([pods.synced, services.synced]).then(() => {
-    try {
-      earlier.record(allPods());
-    } catch (error) {
-      log.warn({ error: messageOf(error) }, 'the workloads of the earlier version could not be recorded');
-    }
-  });
+  const ready = Promise.all([pods.synced, services.synced]);
   const pace = pacer();
   const work = (uid: string): Promise<void> =>
     ready.then(() => syncPod({ options, parts, queue, pace }, uid));
@@ -135,7 +128,5 @@ function openPodQueue(options: RunPodsOptions, parts: PodParts, stuck: StuckPods
     for (const uid of [...podsWithFiles(directories), ...(options.csi?.pods() ?? [])]) queue.add(uid);
   };
   queueAll();
-  // The status of a pod has other fields in another release.
-  onRelease(queueAll, signal);
   return queue;
 }

@@ -1,18 +1,5 @@
 import t from 'tap';
 import { heldRequests } from './cluster/amounts.ts';
-import { choose, pod } from './testing/choose.ts';
-import { testNode } from './testing/objects.ts';
-
-t.test('a node that cannot write the objects of this release gets no pods', async (t) => {
-  const on = (kubeletVersion: string): string => {
-    const node = testNode('n');
-    return choose(pod('p'), {
-      nodes: [{ ...node, status: { ...(node.status as object), nodeInfo: { kubeletVersion } } }],
-    });
-  };
-  t.match(on('v1.32.3+trivet.0.2.0'), /need an update of Trivet/);
-  t.equal(on('v1.36.4+trivet.0.3.0'), 'n');
-});
 
 t.test('a pod holds its own request, and the larger size during a resize', async (t) => {
   const sized = (cpu: string) => ({ name: 'c', resources: { requests: { cpu } } });

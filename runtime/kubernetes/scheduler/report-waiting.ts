@@ -1,7 +1,6 @@
 /** Tells users why a pod has no node yet, with the pod's condition PodScheduled and an event. */
 
 import { type Clock, timeOf } from '../../base/clock.ts';
-import { since } from '../../base/kubernetes-release.ts';
 import type { ApiObject, ObjectLike } from '../api/objects/object-bytes.ts';
 import type { Pod, PodCondition } from '../api/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../client/api-client.ts';
@@ -52,7 +51,7 @@ export function waitingReports(client: ApiClient, tell: RecordEvent, clock: Cloc
 function waitingCondition(pod: ObjectLike<Pod>, message: string, now: string): PodCondition | null {
   const { status } = pod;
   const before = status?.conditions?.find(({ type }) => type === 'PodScheduled');
-  const observedGeneration = since(34) ? Number(pod.metadata.generation) || undefined : undefined;
+  const observedGeneration = Number(pod.metadata.generation) || undefined;
   const condition = {
     type: 'PodScheduled',
     status: 'False',

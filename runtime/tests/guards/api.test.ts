@@ -1,7 +1,10 @@
 /** Guards of the API that `docs/advisories.md` cites, with the agent's own access rules and admission. */
 import t from 'tap';
 import { listAt, stringsAt } from '../../kubernetes/api/objects/read-path.ts';
-import { servedRbacDefaults } from '../../kubernetes/apiserver/authorization/default-roles/default-roles.ts';
+import {
+  defaultBindings,
+  defaultRoles,
+} from '../../kubernetes/apiserver/authorization/default-roles/default-roles.ts';
 import { until } from '../../testing/until.ts';
 import { openTrivet } from '../refusals/open-trivet.ts';
 import { yaml } from '../refusals/samples.ts';
@@ -112,7 +115,7 @@ t.test('an EndpointSlice cannot name a loopback or link-local address', async (t
 });
 
 t.test('the roles edit and admin cannot write endpoints', async (t) => {
-  const verbs = Object.values(servedRbacDefaults())
+  const verbs = [defaultRoles, defaultBindings]
     .flat()
     .filter(({ metadata }) => metadata.name?.startsWith('system:aggregate-to-'))
     .flatMap((role) => listAt(role, 'rules'))

@@ -1,6 +1,5 @@
 /** Valid workloads with extreme or forged fields, with the real controllers. */
 import t from 'tap';
-import { underRelease } from '../../base/kubernetes-release.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { readSchedule } from '../../kubernetes/controllers/cron-jobs/schedule.ts';
@@ -97,11 +96,9 @@ t.test('a deleted namespace keeps its NetworkPolicies until its pods are gone', 
     failure: '',
   });
   const [pods, policies] = [content('', 'pods'), content('networking.k8s.io', 'networkpolicies')];
-  for (const release of ['1.32', '1.36'] as const) {
-    const removed = (...contents: (typeof pods)[]) =>
-      underRelease(release, () => planNamespaceDeletion({ namespace, contents, stale: [], now: '' })).map(
-        (action) => 'of' in action && action.of,
-      );
-    t.same([removed(policies, pods), removed(policies)], [[pods.of], [policies.of]], release);
-  }
+  const removed = (...contents: (typeof pods)[]) =>
+    planNamespaceDeletion({ namespace, contents, stale: [], now: '' }).map(
+      (action) => 'of' in action && action.of,
+    );
+  t.same([removed(policies, pods), removed(policies)], [[pods.of], [policies.of]]);
 });

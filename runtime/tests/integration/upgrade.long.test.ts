@@ -8,7 +8,7 @@ import t, { type Test } from 'tap';
 import { untilLeading } from '../../admin/testing/cluster-waits.ts';
 import { version } from '../../base/version.ts';
 import { knownFeatures, leaderLeases } from '../../cluster/members/features.ts';
-import { featureOf } from '../../cluster/release/release-record.ts';
+import { releaseFeature } from '../../cluster/release/release-record.ts';
 import { realClock } from '../../datastore/clock.ts';
 import { EtcdStore } from '../../datastore/etcd/etcd-store.ts';
 import type { Store } from '../../datastore/store.ts';
@@ -129,13 +129,13 @@ const releases: readonly Release[] = [
   {
     commit: thirdRelease,
     version: '0.3.0',
-    features: [leaderLeases, featureOf('1.36')],
+    features: [leaderLeases, releaseFeature],
     cluster: { name: 'test', secret: 'a secret for tests, long enough', expect: 1 },
   },
   {
     commit: fourthRelease,
     version: '0.4.0',
-    features: [leaderLeases, featureOf('1.36')],
+    features: [leaderLeases, releaseFeature],
     cluster: { name: 'test', secret: 'a secret for tests, long enough', expect: 1 },
   },
 ];

@@ -11,7 +11,10 @@ import { makeIdentity } from '../../cluster/testing/make-credentials.ts';
 import { configSchema } from '../../config/schema.ts';
 import { teamOf } from '../../config/team.ts';
 import { ApiError } from '../../kubernetes/api/status.ts';
-import { servedRbacDefaults } from '../../kubernetes/apiserver/authorization/default-roles/default-roles.ts';
+import {
+  defaultBindings,
+  defaultRoles,
+} from '../../kubernetes/apiserver/authorization/default-roles/default-roles.ts';
 import { realDependencies } from '../../kubernetes/apiserver/handlers/dependencies.ts';
 import { registry } from '../../kubernetes/apiserver/handlers/testing/open-kind.ts';
 import { openServer } from '../../kubernetes/apiserver/http/testing/open-server.ts';
@@ -70,7 +73,7 @@ export async function openTrivet(t: Test) {
     return { access, special: { ...access.special, ...subresources }, documents: access.issuerDocuments };
   });
   const send = senderFor(listener.port, administrator);
-  for (const object of Object.values(servedRbacDefaults()).flat())
+  for (const object of [...defaultRoles, ...defaultBindings])
     if (!object.metadata.namespace) await createObject(send, object, '');
   return { send, store, faults };
 }

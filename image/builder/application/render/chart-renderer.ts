@@ -1,7 +1,7 @@
 /** Runs `helm template` for one chart, as an installation or as an upgrade. */
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { fullVersions, servedRelease } from '../../../../runtime/base/kubernetes-release.ts';
+import { fullVersion } from '../../../../runtime/base/kubernetes-release.ts';
 import type {
   Manifest,
   ParsedManifest,
@@ -116,7 +116,7 @@ function templateWords(
     `--namespace=${namespace}`,
     '--include-crds',
     '--skip-tests',
-    `--kube-version=v${fullVersions[servedRelease()]}`,
+    `--kube-version=v${fullVersion}`,
     ...(hooks === 'skip' ? ['--no-hooks'] : []),
     ...[...new Set(versions)].map((version) => `--api-versions=${version}`),
   ];
@@ -135,7 +135,7 @@ async function valueWords(texts: readonly string[], { directory }: Helm): Promis
 
 function addAdvice({ code, message }: BuildError): never {
   const advice = message.includes('requires kubeVersion')
-    ? `Trivet has Kubernetes ${fullVersions[servedRelease()]}: choose a version of the chart that supports it.`
+    ? `Trivet has Kubernetes ${fullVersion}: choose a version of the chart that supports it.`
     : message.includes('missing in charts/')
       ? 'Run "helm dependency build" in the chart’s folder.'
       : 'Correct the values or the chart.';

@@ -6,7 +6,7 @@ import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { fullVersions, servedRelease } from '../../../../runtime/base/kubernetes-release.ts';
+import { fullVersion } from '../../../../runtime/base/kubernetes-release.ts';
 import type { Manifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
 import type { ApiKind } from '../api-kinds.ts';
 
@@ -65,7 +65,7 @@ export async function serveLookups(
 
 /** Helm 4 takes `.Capabilities` from the server. */
 function describeServer(path: string, kinds: readonly ApiKind[]): object | undefined {
-  const version = fullVersions[servedRelease()];
+  const version = fullVersion;
   const [major, minor] = version.split('.');
   if (path === '/version') return { major, minor, gitVersion: `v${version}` };
   if (path === '/api') return { kind: 'APIVersions', versions: ['v1'] };

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { promisify } from 'node:util';
 import type { Test } from 'tap';
 import { realClock } from '../../../../runtime/base/clock.ts';
-import { fullVersions, servedRelease } from '../../../../runtime/base/kubernetes-release.ts';
+import { fullVersion } from '../../../../runtime/base/kubernetes-release.ts';
 import { createLog } from '../../../../runtime/base/logging/log.ts';
 import { signLasting } from '../../../../runtime/components/certificates/lasting-certificate.ts';
 import { eventsOf } from '../../../../runtime/components/manifests/hooks/annotations.ts';
@@ -42,7 +42,7 @@ const limitSeconds = 300;
 export async function openChartSite(t: Test, directory: string) {
   mkdirSync(directory, { recursive: true });
   const { store } = await openSoloStore(t, directory, { compactEvery: 1_000_000 });
-  const full = fullVersions[servedRelease()];
+  const full = fullVersion;
   const version = { major: '1', minor: full.split('.')[1] ?? '', gitVersion: `v${full}` };
   const { client, server, listener } = await openCluster(t, { store, version });
   for (const name of ['default', 'kube-system']) await client.create(resources.namespaces, namespaceOf(name));

@@ -6,15 +6,15 @@ import { factsFile, parseFacts } from './facts-file.ts';
 
 /**
  * Returns the packages sorted by name.
- * @param oldest supplies the packages that are not in the facts: beta versions, and our own .proto files
+ * @param ofDebian supplies the packages that are not in the facts: beta versions, and our own .proto files
  */
 export async function readRelease(
   release: string,
-  oldest: readonly PackageModel[],
+  ofDebian: readonly PackageModel[],
   clientModels: string,
 ): Promise<readonly PackageModel[]> {
   const byName = new Map(
-    oldest.map((item) => [item.name, { ...item, types: item.types.map(withLaterFields) }]),
+    ofDebian.map((item) => [item.name, { ...item, types: item.types.map(withLaterFields) }]),
   );
   for (const item of parseFacts(await readFile(factsFile(release), 'utf8')))
     byName.set(item.name, addDescriptions(item, byName.get(item.name), clientModels));

@@ -2,7 +2,6 @@
  * Compares our OpenAPI definitions with the document of Kubernetes 1.30. Only what changed after 1.30 may
  * differ.
  */
-import '../../../../runtime/testing/oldest-release.ts';
 import { readFileSync } from 'node:fs';
 import t from 'tap';
 import { readGenerated } from '../../../../runtime/kubernetes/api/schemas/generated-files.ts';

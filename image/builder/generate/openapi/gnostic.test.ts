@@ -1,5 +1,4 @@
 /** Checks that the OpenAPI v2 document in protobuf has the same definitions and paths as the one in JSON. */
-import '../../../../runtime/testing/oldest-release.ts';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';

@@ -1,16 +1,14 @@
 import { readFileSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import t from 'tap';
-import { type Release, underRelease } from '../../../../runtime/base/kubernetes-release.ts';
 import { openApiV2, unpacked } from '../../../../runtime/kubernetes/api/schemas/openapi.ts';
 import { openCache } from '../../../base/cache/cache.ts';
 import { provideSources } from '../sources.ts';
 import type { Swagger } from './document.ts';
 import { documentOf } from './paths.ts';
 
-const read = (release: Release): Swagger =>
-  JSON.parse(underRelease(release, () => unpacked(openApiV2('json'))).toString());
-const newerThan130 = ['ignoreStoreReadErrorWithClusterBreakingPotential', 'stream'];
+const read = (): Swagger => JSON.parse(unpacked(openApiV2('json')).toString());
+const newerThan130 = ['ignoreStoreReadErrorWithClusterBreakingPotential', 'stream', 'shardSelector'];
 
 /** Returns the paths with resolved parameters, and without descriptions. */
 function factsOf({ paths, parameters }: Swagger): Record<string, unknown> {
@@ -22,22 +20,21 @@ function factsOf({ paths, parameters }: Swagger): Record<string, unknown> {
   return JSON.parse(JSON.stringify(paths, replace));
 }
 
-t.test('the paths of 1.32 equal those that Kubernetes 1.30 has published for the same groups', async (t) => {
+t.test('the paths that Kubernetes 1.30 has published for the same groups are unchanged', async (t) => {
   const sources = await provideSources(openCache(), { offline: false });
-  const [ours, theirs] = [factsOf(read('1.32')), factsOf(JSON.parse(readFileSync(sources.swagger, 'utf8')))];
+  const [ours, theirs] = [factsOf(read()), factsOf(JSON.parse(readFileSync(sources.swagger, 'utf8')))];
   const documents = new Set(Object.keys(ours).map(documentOf));
   const paths = Object.keys(theirs).filter((path) => documents.has(documentOf(path)));
-  t.same(Object.keys(ours), paths);
+  t.same(
+    Object.keys(ours).filter((one) => one in theirs),
+    paths,
+  );
   const path = paths.find((one) => !isDeepStrictEqual(ours[one], theirs[one])) ?? paths[0]!;
   t.strictSame(ours[path], theirs[path], path);
 });
 
-t.test('1.36 keeps all paths, and has the new ones with descriptions', async (t) => {
-  const { paths, definitions } = read('1.36');
-  t.strictSame(
-    Object.keys(read('1.32').paths).filter((path) => !(path in paths)),
-    [],
-  );
+t.test('the newer paths and fields are there, with descriptions', async (t) => {
+  const { paths, definitions } = read();
   t.hasProps(paths, [
     '/api/v1/namespaces/{namespace}/pods/{name}/resize',
     '/apis/resource.k8s.io/v1/deviceclasses',

@@ -2,7 +2,7 @@
  * Makes the OpenAPI v2 document. The definitions come from the model, except those of types such as Time and
  * Quantity, which come from the document of Kubernetes 1.30.
  */
-import { fullVersions, type Release } from '../../../../runtime/base/kubernetes-release.ts';
+import { fullVersion } from '../../../../runtime/base/kubernetes-release.ts';
 import { builtInGroupVersions } from '../../../../runtime/kubernetes/apiserver/resources/built-in.ts';
 import type { Definitions } from './definitions.ts';
 import type { GroupVersionKind, Schema, Swagger } from './document.ts';
@@ -19,11 +19,10 @@ export function makeSwagger(
   before: Swagger,
   own: Definitions,
   groupVersions: readonly { readonly group: string; readonly version: string }[],
-  release: Release,
 ): Swagger {
   const all: Definitions = { ...before.definitions, ...ownWithMeta(before, own, groupVersions) };
-  const { paths, parameters } = makePaths(builtInGroupVersions(release), own);
-  const info = { ...before.info, version: `v${fullVersions[release]}` };
+  const { paths, parameters } = makePaths(builtInGroupVersions(), own);
+  const info = { ...before.info, version: `v${fullVersion}` };
   return { ...before, info, paths, parameters, definitions: reachable(all, paths) };
 }
 

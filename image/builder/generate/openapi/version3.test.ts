@@ -1,5 +1,4 @@
 /** Checks the parts of the OpenAPI v3 documents that clients read. */
-import '../../../../runtime/testing/oldest-release.ts';
 import t from 'tap';
 import { openApiV3, unpacked } from '../../../../runtime/kubernetes/api/schemas/openapi.ts';
 import { empty } from '../../../../runtime/testing/empty.ts';

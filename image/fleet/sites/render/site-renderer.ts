@@ -2,7 +2,6 @@
 
 import { hash } from 'node:crypto';
 import path from 'node:path';
-import { newestRelease, servedRelease, serveRelease } from '../../../../runtime/base/kubernetes-release.ts';
 import { oneAtATime } from '../../../../runtime/components/backup/site.ts';
 import {
   applyDefaults,
@@ -72,7 +71,7 @@ export class SiteRenderer implements Disposable {
   /** The served release of Kubernetes is global, so sites take turns. */
   readonly #inTurn = oneAtATime();
   /** By the release of Kubernetes. */
-  readonly #apis = new Map<string, DryApi | null>();
+  #dryApi: Promise<DryApi | null> | undefined;
   /** Hashes of the objects, and of the whole applications, that have been checked. */
   readonly #checked = new Set<string>();
   readonly #searched = new WeakSet<Manifest>();
@@ -89,14 +88,11 @@ export class SiteRenderer implements Disposable {
   /** Gives the same result each time. Rejects with a `BuildError` that names the site. */
   contentOf(site: SiteEntry): Promise<Content> {
     return this.#inTurn(async () => {
-      const before = servedRelease();
       try {
         return await this.#render(site);
       } catch (error) {
         if (!(error instanceof BuildError || error instanceof YamlFaultsError)) throw error;
         throw new BuildError('recipe', `The site ${site.name}: ${error.message}`);
-      } finally {
-        serveRelease(before);
       }
     });
   }
@@ -112,7 +108,6 @@ export class SiteRenderer implements Disposable {
     const values = mergeValues([...shared, ...nestValues(site.values ?? {}), own?.values ?? {}]);
     const scope = { site: { name: site.name }, labels: site.labels, values };
     const settings = mergeSettings(folders.map(({ settingsFor }) => settingsFor(scope)));
-    serveRelease((settings['api.version'] as typeof newestRelease | undefined) ?? newestRelease);
     const applications = folders.map(({ application }) => application && applicationFor(application, scope));
     const compose = applications.findLast((one) => one?.compose)?.compose;
     const composed = compose ? await this.#renderings.ofCompose(compose, composeSiteOf(settings)) : [];
@@ -179,9 +174,7 @@ export class SiteRenderer implements Disposable {
   }
 
   async #check(objects: readonly ParsedManifest[], site: SiteEntry, facts: SiteFacts): Promise<void> {
-    const keys = objects.map(({ object }) =>
-      hash('sha256', servedRelease() + JSON.stringify(object), 'base64'),
-    );
+    const keys = objects.map(({ object }) => hash('sha256', JSON.stringify(object), 'base64'));
     const isFresh = (key: string): boolean => !this.#checked.has(key) && Boolean(this.#checked.add(key));
     const fresh = new Set(objects.filter((_, index) => isFresh(keys[index]!)));
     requireNoSecretsInObjects(this.#secrets.all, fresh);
@@ -202,12 +195,9 @@ export class SiteRenderer implements Disposable {
 
   /** The API's code is large, so only fleets with objects load it. */
   async #api(): Promise<DryApi | null> {
-    if (!this.#apis.has(servedRelease()))
-      this.#apis.set(
-        servedRelease(),
-        await (await import('../../../builder/application/check-manifests.ts')).openApi(this.#context),
-      );
-    return this.#apis.get(servedRelease()) ?? null;
+    const { openApi } = await import('../../../builder/application/check-manifests.ts');
+    this.#dryApi ??= openApi(this.#context);
+    return await this.#dryApi;
   }
 }
 

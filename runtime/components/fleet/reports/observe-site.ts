@@ -67,7 +67,7 @@ export async function observeMachines(
     isHighlyAvailable: own.highAvailability,
     keys: joinKeyStates(withAddon.map(({ keys }) => keys)),
     remoteAccess: joinRemoteAccess(statuses.map(({ remoteAccess }) => remoteAccess)),
-    kubernetes: servedRelease(),
+    kubernetes: servedRelease,
     machines: own.nodes.map(({ id, name, role, online, version, isWitness }) => {
       const status = statuses.find(({ self }) => self.id === id);
       return {

@@ -1,5 +1,4 @@
 /** Compares the generated schemas with the discovery documents of a real API server 1.32. */
-import '../../../testing/oldest-release.ts';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';

@@ -6,22 +6,15 @@
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { getAsset, isSea } from 'node:sea';
-import { type Release, servedRelease } from '../../../base/kubernetes-release.ts';
 
 /** All API types; see `types-file.ts`. */
 export const typesFile = 'kubernetes-types.json';
 /** The list of the OpenAPI v3 documents; see `openapi.ts`. */
 export const openApiIndexFile = 'openapi-v3.json';
 
-/** Each release of Kubernetes has its own set of files. */
-export function generatedName(name: string, release: Release): string {
-  return `${release}-${name}`;
-}
-
 /** @throws Error if the file was not generated, or is missing in the executable */
-export function readGenerated(name: string, release = servedRelease()): Buffer {
-  const file = generatedName(name, release);
-  return readAsset(file) ?? readBeside(file);
+export function readGenerated(name: string): Buffer {
+  return readAsset(name) ?? readBeside(name);
 }
 
 function readAsset(name: string): Buffer | null {

@@ -1,4 +1,3 @@
-import '../../../testing/oldest-release.ts';
 import t from 'tap';
 import type { Deployment } from './generated/types/api-apps-v1.ts';
 import type { Pod } from './generated/types/api-core-v1.ts';

@@ -4,7 +4,7 @@
  */
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { ApiError } from '../../api/status.ts';
-import { servedRbacDefaults } from '../authorization/default-roles/default-roles.ts';
+import { defaultBindings, defaultRoles } from '../authorization/default-roles/default-roles.ts';
 import { reconcileDefault } from '../authorization/reconcile-defaults.ts';
 
 /** Functions that read or write one object. Their promises reject with `ApiError`. */
@@ -29,7 +29,7 @@ const objectsAtOnce = 20;
  * @throws ApiError
  */
 export async function installDefaults(store: DefaultsStore): Promise<number> {
-  const { roles, bindings } = servedRbacDefaults();
+  const [roles, bindings] = [defaultRoles, defaultBindings];
   // Roles come first, because a binding refers to its role.
   const isWritten = [
     ...(await eachOf(roles, (role) => install(store, role))),

@@ -2,7 +2,6 @@
  * Lets a node change only its own objects (its Node, its Lease, the pods that run on it), even if its roles
  * allow more. (plugin/pkg/admission/noderestriction)
  */
-import { since } from '../../../base/kubernetes-release.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { isSet, listAt, objectAt, stringAt } from '../../api/objects/read-path.ts';
 import { isSameJson, type JsonValue } from '../../api/schemas/protobuf/json-value.ts';
@@ -106,7 +105,9 @@ async function checkMirror(asked: Asked, node: string, reads: Reads): Promise<st
   const volumes = listAt(object, 'spec', 'volumes');
   const referring = {
     persistentVolumeClaim: 'persistentvolumeclaims',
-    ...(since(34) && { ephemeral: 'persistentvolumeclaims', csi: 'csidrivers', glusterfs: 'endpoints' }),
+    ephemeral: 'persistentvolumeclaims',
+    csi: 'csidrivers',
+    glusterfs: 'endpoints',
   };
   const [, resource] =
     Object.entries(referring).find(([source]) => volumes.some((one) => isSet(one, source))) ?? [];

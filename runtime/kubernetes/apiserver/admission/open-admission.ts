@@ -3,7 +3,6 @@
  * (pkg/kubeapiserver/options/plugins.go)
  */
 
-import { since } from '../../../base/kubernetes-release.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import type { Authorizer } from '../authorization/authorizer.ts';
 import type { Access } from '../http/api-server.ts';
@@ -109,17 +108,17 @@ function pluginsOf(options: AdmissionOptions): readonly Plugin[] {
     certificateSubjectRestriction,
     defaultIngressClass(reads),
     denyServiceExternalIPs(deniesExternalIPs),
-    ...(since(33) ? [nodeAudiences(reads, authorizer)] : []),
-    ...(since(34) ? [deviceAdminAccess(reads)] : []),
-    ...(since(35) ? [podTopologyLabels(reads)] : []),
-    ...(since(36) ? [refuseInfeasibleResize(reads)] : []),
+    nodeAudiences(reads, authorizer),
+    deviceAdminAccess(reads),
+    podTopologyLabels(reads),
+    refuseInfeasibleResize(reads),
     namedDeviceAccess(options.findParams),
     warnOfUnusedObjects(reads, options.hasLoadBalancer),
     ...more,
   ];
   return [
     ...builtIn,
-    since(36) ? withPolicies(options, mutating, builtIn) : mutating,
+    withPolicies(options, mutating, builtIn),
     admissionPolicies({ reads, authorizer, equivalents, findParams: options.findParams }),
     validating,
     // The quota comes last, so that a request refused by another plugin does not count as usage.

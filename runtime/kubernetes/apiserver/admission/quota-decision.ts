@@ -2,7 +2,6 @@
  * Calculates by how much a request increases the usage in its namespace, and decides whether a quota allows
  * the increase. Clients receive the messages unchanged. Pure.
  */
-import { since } from '../../../base/kubernetes-release.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { compareQuantities, type Quantities } from '../../api/quantities.ts';
 import type { Pod, ResourceQuota } from '../../api/schemas/generated/types/api-core-v1.ts';
@@ -37,14 +36,14 @@ export function chargeOf(asked: Asked, nowMilliseconds: number): Charge | null {
   if (object === null || !isCounted) return null;
   const usage = usageOf(resource, object, nowMilliseconds);
   const before = old === null ? {} : usageOf(resource, old, nowMilliseconds);
-  const entering = old !== null && since(33) ? { entering: { old, usage } } : {};
+  const entering = old === null ? {} : { entering: { old, usage } };
   return { of: resource, object, names: Object.keys(usage), more: moreThan(usage, before), ...entering };
 }
 
 /** A pod that gets a deadline enters the scope `Terminating`. */
 function getsDeadline(asked: Asked): boolean {
   const has = (pod: ApiObject | null) => (pod as Pod | null)?.spec?.activeDeadlineSeconds !== undefined;
-  return since(33) && isOf(asked, 'pods') && has(asked.object) && !has(asked.old);
+  return isOf(asked, 'pods') && has(asked.object) && !has(asked.old);
 }
 
 export function decideCharge(quota: ResourceQuota, charge: Charge): ChargeDecision {

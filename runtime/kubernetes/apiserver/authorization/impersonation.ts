@@ -3,7 +3,6 @@
  * group and each extra value. (k8s.io/apiserver/pkg/endpoints/filters/impersonation.go) Pure.
  */
 
-import { since } from '../../../base/kubernetes-release.ts';
 import { ApiError } from '../../api/status.ts';
 import { anonymousName, groups as knownGroups, type UserInfo } from '../../api/user.ts';
 import { readExtra } from '../authentication/front-proxy.ts';
@@ -40,8 +39,7 @@ export function impersonate(
   }
   const wanted: UserInfo = { name, uid, groups, extra };
   const asked = questions(user, wanted);
-  const constrained =
-    request && since(36) ? impersonateConstrained(request, wanted, asked, authorizer) : null;
+  const constrained = request ? impersonateConstrained(request, wanted, asked, authorizer) : null;
   if (constrained !== null)
     return { kind: 'user', user: { ...constrained, groups: completeGroups(constrained) } };
   for (const attributes of asked) {

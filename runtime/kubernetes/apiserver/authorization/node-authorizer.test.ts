@@ -1,4 +1,3 @@
-import '../../../testing/oldest-release.ts';
 import t from 'tap';
 import { fc } from '../../../testing/fast-check.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';

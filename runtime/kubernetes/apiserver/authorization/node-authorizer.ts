@@ -3,7 +3,6 @@
  * the objects that every node needs. The admission plugin `nodeRestriction` then limits how the node may
  * change them. (plugin/pkg/auth/authorizer/node) Pure.
  */
-import { since } from '../../../base/kubernetes-release.ts';
 import { groups, type UserInfo } from '../../api/user.ts';
 import type { ResourceAttributes } from './attributes.ts';
 import type { Authorizer, Decision } from './authorizer.ts';
@@ -57,7 +56,7 @@ const special: Readonly<Record<string, Decide>> = {
   'coordination.k8s.io/leases': authorizeLease,
   'storage.k8s.io/csinodes': authorizeCsiNode,
   'events.k8s.io/events': ({ asked }) =>
-    since(35) && ['create', 'update', 'patch'].includes(asked.verb) ? allowed : noOpinion,
+    ['create', 'update', 'patch'].includes(asked.verb) ? allowed : noOpinion,
   '/nodes': authorizeNode,
   '/pods': authorizePod,
 };
@@ -85,7 +84,7 @@ function authorizeClaimStatus(question: Question): Decision {
 
 function authorizeToken(question: Question): Decision {
   const { verb, subresource, name } = question.asked;
-  if (verb === 'get' && since(34)) return authorizeGet(question, 'serviceAccount');
+  if (verb === 'get') return authorizeGet(question, 'serviceAccount');
   if (verb !== 'create' || name === '')
     return because('can only create tokens for individual service accounts');
   if (subresource !== 'token') return because('can only create token subresource of serviceaccount');

@@ -1,13 +1,10 @@
 import t from 'tap';
-import { type Release, underRelease } from '../../../base/kubernetes-release.ts';
 import { toJson } from './json-values.ts';
 import { compileRule, evaluate, requestCostLimit } from './rule.ts';
 import { dyn } from './types.ts';
 
-function run(text: string, release: Release = '1.36', hasPatchTypes = true): unknown {
-  const compiled = underRelease(release, () =>
-    compileRule(text, { variables: {}, results: [dyn], hasPatchTypes }),
-  );
+function run(text: string, hasPatchTypes = true): unknown {
+  const compiled = compileRule(text, { variables: {}, results: [dyn], hasPatchTypes });
   if (compiled.kind === 'fault') return compiled.message;
   const outcome = evaluate(compiled.rule, {}, { left: requestCostLimit });
   if (outcome.kind === 'value') return toJson(outcome.value);
@@ -41,11 +38,6 @@ t.test('lists are sorted, cut and flattened within the budget', async (t) => {
     t.strictSame(run(text), wanted, text);
 });
 
-t.test('1.32 has none of these, because a member of Trivet 0.2.0 could not evaluate them', async (t) => {
-  for (const text of ["isSemver('1')", '[1].sort()', '[1].sortBy(one, one)'])
-    t.match(run(text, '1.32'), /undeclared reference/);
-});
-
 t.test('only mutations can construct objects and patches', async (t) => {
   t.strictSame(run('Object{spec: Object.spec{a__dash__b: 1, ?c: optional.none()}}'), { spec: { 'a-b': 1 } });
   t.strictSame(run("JSONPatch{op: 'remove', path: jsonpatch.escapeKey('a/~')}"), {
@@ -54,5 +46,5 @@ t.test('only mutations can construct objects and patches', async (t) => {
   });
   t.match(run('JSONPatch{op: 1, paht: 2}'), /field 'op' is 'string'.*undefined field 'paht'/s);
   t.match(run('Pod{}'), /undeclared reference to 'Pod'/);
-  t.match(run('Object{}', '1.36', false), /Syntax error/);
+  t.match(run('Object{}', false), /Syntax error/);
 });

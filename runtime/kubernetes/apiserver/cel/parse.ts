@@ -2,7 +2,6 @@
  * Parses the text of an expression to a syntax tree. A macro, such as `all`, becomes a single node.
  * (cel-spec, doc/langdef.md) Pure.
  */
-import { since } from '../../../base/kubernetes-release.ts';
 import { unescapeProperty } from './escape.ts';
 import { reserved } from './keywords.ts';
 import { type FoldMacro, type Node, type OptionalNode, qualifiedName, SyntaxFault } from './syntax.ts';
@@ -294,7 +293,7 @@ function targetMacro(name: string, at: number, target: Node, args: readonly Node
     );
   }
   const rule = Object.hasOwn(folds, name) ? folds[name] : undefined;
-  if (rule === undefined || (name === 'sortBy' && !since(34))) return null;
+  if (rule === undefined) return null;
   const count = rule.one.includes(args.length) ? 1 : rule.two.includes(args.length) ? 2 : 0;
   if (count === 0) return null;
   const names = args.slice(0, count).map((node) => variableName(name, node));

@@ -3,7 +3,6 @@
  * then be evaluated many times with different values. Each evaluation has a budget, so that no rule can keep
  * the server busy. This file is the entry point of the folder. Pure.
  */
-import { since } from '../../../base/kubernetes-release.ts';
 import { type Budget, BudgetError, EvaluationError } from './budget.ts';
 import { compileNode } from './compile.ts';
 import type { Compiled, Compiler } from './compiler.ts';
@@ -57,7 +56,7 @@ export type CompileOutcome =
 export const expressionCostLimit = 1_000_000;
 export const requestCostLimit = 10_000_000;
 
-const firstFunctions: Functions = readFunctions(
+const basicFunctions: Functions = readFunctions(
   arithmetic,
   comparison,
   conversion,
@@ -72,7 +71,7 @@ const firstFunctions: Functions = readFunctions(
   addresses,
   formats,
 );
-const laterFunctions = extended(firstFunctions, { ...semver, ...listExtensions });
+const builtInFunctions = extended(basicFunctions, { ...semver, ...listExtensions });
 
 /** Accepts any text; errors are returned, not thrown. */
 export function compileRule(
@@ -135,8 +134,7 @@ export function checkedTree(
 }
 
 function withOwn(functions: FunctionTable | undefined): Functions {
-  const own = since(34) ? laterFunctions : firstFunctions;
-  return functions === undefined ? own : extended(own, functions);
+  return functions === undefined ? builtInFunctions : extended(builtInFunctions, functions);
 }
 
 function extended(ownFunctions: Functions, functions: FunctionTable): Functions {

@@ -34,7 +34,7 @@ export interface Estimate {
 }
 
 /**
- * The part of `self` from which Kubernetes 1.32 takes the size of a value. Kubernetes records the fields and
+ * The part of `self` from which Kubernetes takes the size of a value. Kubernetes records the fields and
  * indexes that lead to the value, and takes the first step for `self`, whatever that step is. So the items of
  * a computed list get the size of `self`, which is 0 for an object. Published rules depend on this, so the
  * estimate uses the smaller of this size and the true one. The budget at run time still limits such rules.

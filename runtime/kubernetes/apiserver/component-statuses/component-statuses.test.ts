@@ -1,8 +1,6 @@
 import t from 'tap';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { openServer } from '../http/testing/open-server.ts';
 import { serveComponentStatuses } from './component-statuses.ts';
-import { checkLease } from './lease-check.ts';
 
 const path = '/api/v1/componentstatuses';
 
@@ -67,37 +65,4 @@ t.test('componentstatuses runs the checks for each request, and supports tables 
   t.equal((await ask('POST', path, { body: {} })).code, 405);
   t.equal((await ask('GET', `${path}?watch=true`)).code, 405);
   t.same(faults, []);
-});
-
-function leaseOf(holderIdentity: string, resourceVersion: string): ApiObject {
-  const spec = { holderIdentity, leaseDurationSeconds: 8 };
-  return {
-    kind: 'Lease',
-    apiVersion: 'coordination.k8s.io/v1',
-    metadata: { name: 'l', resourceVersion },
-    spec,
-  };
-}
-
-/** @param states what successive reads return; the last one repeats */
-function checkReads(...states: readonly (ApiObject | null)[]) {
-  let reads = 0;
-  let nowMilliseconds = 0;
-  const wait = async (milliseconds: number): Promise<void> => {
-    nowMilliseconds += milliseconds;
-  };
-  const read = async () => states[Math.min(reads++, states.length - 1)] ?? null;
-  return checkLease({ read, wait, nowMilliseconds: () => nowMilliseconds, name: 'l', work: 'the work' });
-}
-
-t.test('checkLease succeeds only if a holder renews the lease', async (t) => {
-  await t.resolves(checkReads(leaseOf('a', '1'), leaseOf('a', '1'), leaseOf('a', '2')));
-  await t.resolves(
-    checkReads(leaseOf('a', '1'), leaseOf('', '2'), leaseOf('b', '3')),
-    'the component runs if another holder has taken the lease',
-  );
-  const nobody = 'nobody holds the lease kube-system/l: the work does not run in this cluster';
-  await t.rejects(checkReads(null), { message: nobody });
-  await t.rejects(checkReads(leaseOf('', '1')), { message: nobody });
-  await t.rejects(checkReads(leaseOf('a', '1')), { message: 'the lease kube-system/l of a is not renewed' });
 });

@@ -1,5 +1,4 @@
 /** Tests custom resources through the API: their definition, and the whole life of their objects. */
-import '../../../testing/oldest-release.ts';
 import t, { type Test } from 'tap';
 import { empty } from '../../../testing/empty.ts';
 import { openServer } from '../http/testing/open-server.ts';

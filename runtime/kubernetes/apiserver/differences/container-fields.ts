@@ -1,5 +1,5 @@
 /** Trivet's support for the fields of containers and security contexts. Pure. */
-import { type Difference, featureOff, offUntil, refusedInPods, type SupportTable } from './support.ts';
+import { type Difference, featureOff, refusedInPods, type SupportTable } from './support.ts';
 
 const otherSystems: readonly Difference[] = [
   { fields: 'seLinuxOptions', text: 'has no effect, because Trivet does not use SELinux' },
@@ -12,7 +12,6 @@ export const containerFields: SupportTable = {
       volumeMounts volumeDevices livenessProbe readinessProbe startupProbe lifecycle
       terminationMessagePath terminationMessagePolicy imagePullPolicy securityContext stdin
       stdinOnce tty resizePolicy restartPolicyRules`,
-    warned: [offUntil(33, 'resizePolicy', 'InPlacePodVerticalScaling')],
   },
   ContainerPort: { implemented: 'name hostPort containerPort protocol hostIP' },
   EnvFromSource: { implemented: 'prefix configMapRef secretRef' },
@@ -28,8 +27,9 @@ export const containerFields: SupportTable = {
   SecretKeySelector: { implemented: 'key optional' },
   ResourceRequirements: {
     implemented: 'limits requests',
-    refused: [{ fields: 'claims', text: "needs the pod's resourceClaims, which are refused", from: 34 }],
-    warned: [offUntil(34, 'claims', 'DynamicResourceAllocation')],
+    refused: [
+      { fields: 'claims', text: "needs the pod's resourceClaims, which are refused", warnsInTemplates: true },
+    ],
   },
   VolumeMount: {
     implemented: 'name readOnly recursiveReadOnly mountPath subPath mountPropagation subPathExpr',
@@ -57,12 +57,12 @@ export const containerFields: SupportTable = {
     refused: [
       {
         fields: 'procMount',
+        warnsInTemplates: true,
         text: 'Unmasked needs hostUsers: false, which is refused',
         when: (value) => value !== 'Default',
-        from: 33,
       },
     ],
-    warned: [...otherSystems, offUntil(33, 'procMount', 'ProcMountType', (value) => value !== 'Default')],
+    warned: otherSystems,
   },
   Capabilities: { implemented: 'add drop' },
   SeccompProfile: { implemented: 'type localhostProfile' },
@@ -91,23 +91,20 @@ export const containerFields: SupportTable = {
         text: 'an ephemeral container cannot have these fields, as in Kubernetes',
       },
     ],
-    warned: [offUntil(33, 'resizePolicy', 'InPlacePodVerticalScaling')],
   },
   PodSecurityContext: {
     implemented: `runAsUser runAsGroup runAsNonRoot supplementalGroups fsGroup sysctls fsGroupChangePolicy
       seccompProfile appArmorProfile`,
     warned: [
       ...otherSystems,
-      offUntil(33, 'supplementalGroupsPolicy', 'SupplementalGroupsPolicy', (value) => value !== 'Merge'),
-      offUntil(33, 'seLinuxChangePolicy', 'SELinuxChangePolicy'),
-      { fields: 'seLinuxChangePolicy', text: 'has no effect, because Trivet does not use SELinux', from: 33 },
+      { fields: 'seLinuxChangePolicy', text: 'has no effect, because Trivet does not use SELinux' },
     ],
     refused: [
       {
         fields: 'supplementalGroupsPolicy',
+        warnsInTemplates: true,
         text: refusedInPods.supplementalGroupsPolicy,
         when: (value) => value !== 'Merge',
-        from: 33,
       },
     ],
   },

@@ -4,21 +4,17 @@
  *   node runtime/kubernetes/apiserver/differences/differences-page.ts
  */
 import { writeFileSync } from 'node:fs';
-import { newestRelease, oldestRelease, underRelease } from '../../../base/kubernetes-release.ts';
+import { servedRelease } from '../../../base/kubernetes-release.ts';
 import { fieldTable } from './field-table.ts';
-import { describeDifference, isCurrent, namesIn } from './support.ts';
+import { namesIn } from './support.ts';
 import { unusedKinds } from './unused-kinds.ts';
 
 export const pageFile = new URL('../../../../docs/differences.md', import.meta.url);
 
 export function differencesPage(): string {
-  return underRelease(newestRelease, formatPage);
-}
-
-function formatPage(): string {
   return `# Differences from Kubernetes
 
-Trivet follows Kubernetes ${newestRelease}. This page lists the objects, fields and options that have less effect than they
+Trivet follows Kubernetes ${servedRelease}. This page lists the objects, fields and options that have less effect than they
 promise. The API answers them with a warning, which \`kubectl\` and Helm print. To check manifests in advance:
 
 \`\`\`
@@ -47,13 +43,6 @@ A workload whose pods will be refused is accepted with a warning.
 
 ${formatFields('refused')}
 
-## Under Kubernetes ${oldestRelease}
-
-Until a cluster [switches](upgrading.md#switch-to-kubernetes-136), it does not know the newer kinds and fields. It refuses
-image volumes, and drops these fields with a warning:
-
-${formatDropped()}
-
 ## Other behaviour
 
 These differences give no warning. [limits.md](limits.md) lists what else is missing.
@@ -80,20 +69,10 @@ These differences give no warning. [limits.md](limits.md) lists what else is mis
 
 function formatFields(list: 'warned' | 'refused'): string {
   const items = Object.entries(fieldTable).flatMap(([type, support]) =>
-    (support[list] ?? [])
-      .filter(isCurrent)
-      .map((one) =>
-        formatItem(`**${type}** \`${namesIn(one.fields).join('`, `')}\``, describeDifference(one)),
-      ),
+    (support[list] ?? []).map((one) =>
+      formatItem(`**${type}** \`${namesIn(one.fields).join('`, `')}\``, one.text),
+    ),
   );
-  return items.join('\n');
-}
-
-function formatDropped(): string {
-  const items = Object.entries(fieldTable).flatMap(([type, { warned = [] }]) => {
-    const names = warned.filter((one) => !isCurrent(one)).flatMap(({ fields }) => namesIn(fields));
-    return names.length === 0 ? [] : formatItem(`**${type}**`, `\`${names.join('`, `')}\``);
-  });
   return items.join('\n');
 }
 

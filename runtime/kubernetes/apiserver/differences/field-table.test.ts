@@ -4,7 +4,7 @@ import type { ApiType } from '../../api/schemas/registry.ts';
 import { registry } from '../handlers/testing/open-kind.ts';
 import { differencesPage, pageFile } from './differences-page.ts';
 import { fieldTable, shortName } from './field-table.ts';
-import { isCurrent, namesIn } from './support.ts';
+import { namesIn } from './support.ts';
 
 const core = `Pod Service PersistentVolume PersistentVolumeClaim PodLogOptions PodExecOptions PodAttachOptions
   PodPortForwardOptions PodProxyOptions ServiceProxyOptions NodeProxyOptions`;
@@ -20,7 +20,7 @@ t.test('the table lists each field of the schemas once: as implemented, refused 
   const types = new Set(roots.map((name) => registry.type(name) as ApiType));
   for (const type of types) {
     const { implemented, refused = [], warned = [] } = fieldTable[shortName(type)] ?? {};
-    const differences = [...refused, ...warned].filter(isCurrent);
+    const differences = [...refused, ...warned];
     const listed = [implemented, ...differences.map(({ fields }) => fields)].flatMap((text) => namesIn(text));
     const existing = type.fields.map(({ json }) => json).filter((name) => name !== '');
     t.same(listed.sort(), existing.sort(), type.name);

@@ -6,7 +6,7 @@ import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { isObject, type JsonObject, type JsonValue } from '../../api/schemas/protobuf/json-value.ts';
 import type { ApiType } from '../../api/schemas/registry.ts';
 import { fieldTable, shortName } from './field-table.ts';
-import { describeDifference, isCurrent, namesIn } from './support.ts';
+import { namesIn } from './support.ts';
 
 /** Warnings above this number are only counted, because clients limit the size of headers. */
 const maxWarnings = 20;
@@ -14,7 +14,7 @@ const maxWarnings = 20;
 const warnedFields = new Map(
   Object.entries(fieldTable).map(([type, { warned = [], refused = [] }]) => [
     type,
-    [...warned, ...refused.filter(({ from }) => from !== undefined)].flatMap((difference) =>
+    [...warned, ...refused.filter(({ warnsInTemplates }) => warnsInTemplates)].flatMap((difference) =>
       namesIn(difference.fields).map((name) => ({ name, ...difference })),
     ),
   ]),
@@ -59,8 +59,7 @@ export function warningsOfFields(
       const value = object[name] ?? null;
       return !isEmpty(value) && (when?.(value, object, root) ?? true);
     })
-    .filter(isCurrent)
-    .map((one) => `${prefix}${one.name}: ${describeDifference(one)}`);
+    .map((one) => `${prefix}${one.name}: ${one.text}`);
 }
 
 /** Adds the warnings to `found`, and returns this list. */

@@ -1,5 +1,5 @@
 /** Trivet's support for the fields of a pod, except those of its containers and volumes. Pure. */
-import { featureOff, offUntil, refusedInPods, type SupportTable } from './support.ts';
+import { featureOff, refusedInPods, type SupportTable } from './support.ts';
 
 export const podFields: SupportTable = {
   Pod: { implemented: 'metadata spec status' },
@@ -12,15 +12,15 @@ export const podFields: SupportTable = {
       dnsConfig readinessGates runtimeClassName enableServiceLinks preemptionPolicy overhead
       topologySpreadConstraints setHostnameAsFQDN os schedulingGates resources hostnameOverride`,
     refused: [
-      { fields: 'hostUsers', text: refusedInPods.hostUsers, when: (value) => value === false, from: 33 },
-      { fields: 'resourceClaims', text: refusedInPods.resourceClaims, from: 34 },
+      {
+        fields: 'hostUsers',
+        text: refusedInPods.hostUsers,
+        when: (value) => value === false,
+        warnsInTemplates: true,
+      },
+      { fields: 'resourceClaims', text: refusedInPods.resourceClaims, warnsInTemplates: true },
     ],
-    warned: [
-      offUntil(33, 'hostUsers', 'UserNamespacesSupport', (value) => value === false),
-      offUntil(34, 'resourceClaims', 'DynamicResourceAllocation'),
-      offUntil(34, 'resources', 'PodLevelResources'),
-      featureOff('schedulingGroup', 'GenericWorkload'),
-    ],
+    warned: [featureOff('schedulingGroup', 'GenericWorkload')],
   },
   Affinity: { implemented: 'nodeAffinity podAffinity podAntiAffinity' },
   NodeAffinity: {
@@ -59,12 +59,9 @@ export const podFields: SupportTable = {
       initContainerStatuses containerStatuses qosClass ephemeralContainerStatuses observedGeneration
       resize allocatedResources resources`,
     warned: [
-      offUntil(33, 'resize', 'InPlacePodVerticalScaling'),
-      offUntil(34, 'resourceClaimStatuses', 'DynamicResourceAllocation'),
       {
         fields: 'resourceClaimStatuses extendedResourceClaimStatus',
         text: 'has no effect, because Trivet does not allocate devices to claims',
-        from: 34,
       },
       featureOff('nodeAllocatableResourceClaimStatuses', 'DRANodeAllocatableResources'),
     ],
@@ -78,10 +75,7 @@ export const podFields: SupportTable = {
     implemented: `name state lastState ready restartCount image imageID containerID started volumeMounts
       allocatedResources resources`,
     warned: [
-      offUntil(33, 'allocatedResources resources', 'InPlacePodVerticalScaling'),
-      offUntil(33, 'user', 'SupplementalGroupsPolicy'),
-      offUntil(36, 'allocatedResourcesStatus', 'ResourceHealthStatus'),
-      { fields: 'user allocatedResourcesStatus', text: "Trivet's nodes do not report this", from: 36 },
+      { fields: 'user allocatedResourcesStatus', text: "Trivet's nodes do not report this" },
       featureOff('stopSignal', 'ContainerStopSignals'),
     ],
   },

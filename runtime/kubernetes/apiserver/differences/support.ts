@@ -1,5 +1,5 @@
 /** The form of the table that says what Trivet does with each field. Pure. */
-import { servedRelease, since } from '../../../base/kubernetes-release.ts';
+import { servedRelease } from '../../../base/kubernetes-release.ts';
 import type { JsonObject, JsonValue } from '../../api/schemas/protobuf/json-value.ts';
 
 /** Names of fields, separated by white space. */
@@ -15,16 +15,15 @@ export interface Difference {
    * @param root the whole object of the request
    */
   readonly when?: (value: JsonValue, parent: JsonObject, root: JsonObject) => boolean;
-  /** The minor versions of the first release with this difference, and of the first one without it. */
-  readonly from?: number;
-  readonly until?: number;
+  /** For a refused field: validation accepts it in a template, which then gets a warning. */
+  readonly warnsInTemplates?: true;
 }
 
-/** Under the newest release, each field of a type is in exactly one of these lists. */
+/** Each field of a type is in exactly one of these lists. */
 export interface TypeSupport {
   /** Fields that have the same effect as in Kubernetes. */
   readonly implemented?: FieldNames;
-  /** Fields for which validation refuses the object. Templates that it accepts get a warning. */
+  /** Fields for which validation refuses the object. */
   readonly refused?: readonly Difference[];
   /** Fields that the API accepts with a warning. */
   readonly warned?: readonly Difference[];
@@ -35,23 +34,6 @@ export type SupportTable = Readonly<Record<string, TypeSupport>>;
 
 export function namesIn(fields: FieldNames = ''): readonly string[] {
   return fields.match(/\S+/g) ?? [];
-}
-
-/** Whether the served release has the difference. */
-export function isCurrent({ from = 0, until }: Difference): boolean {
-  return since(from) && (until === undefined || !since(until));
-}
-
-/** Describes fields that the API drops before Kubernetes 1.MINOR. */
-export function offUntil(minor: number, ...feature: Parameters<typeof featureOff>): Difference {
-  return { ...featureOff(...feature), until: minor };
-}
-
-/** In a text, stands for the served release. */
-const releaseMark = '{release}';
-
-export function describeDifference({ text }: Difference): string {
-  return text.replace(releaseMark, servedRelease());
 }
 
 /** The texts of the errors for pods, and of the warnings for their templates. */
@@ -66,6 +48,6 @@ export const refusedInPods = {
 
 /** Describes fields of a feature that is off by default in Kubernetes. */
 export function featureOff(fields: FieldNames, feature: string, when?: Difference['when']): Difference {
-  const text = `has no effect, because the feature ${feature} is off, as by default in Kubernetes ${releaseMark}`;
+  const text = `has no effect, because the feature ${feature} is off, as by default in Kubernetes ${servedRelease}`;
   return { fields, text, ...(when && { when }) };
 }

@@ -1,7 +1,7 @@
 /** Trivet's support for the fields of a pod's volumes, of PersistentVolumes and of claims. Pure. */
 import { stringAt, stringsAt } from '../../api/objects/read-path.ts';
 import type { JsonObject } from '../../api/schemas/protobuf/json-value.ts';
-import { featureOff, namesIn, offUntil, type SupportTable } from './support.ts';
+import { featureOff, namesIn, type SupportTable } from './support.ts';
 
 const mountOptions = namesIn('ro rw exec noexec nosuid nodev noatime nodiratime relatime strictatime');
 
@@ -70,12 +70,10 @@ export const volumeFields: SupportTable = {
         text: 'Trivet\'s provisioner copies only a PersistentVolumeClaim, so the new volume is empty; name a PVC, such as one from "trivet volumes snapshot"',
         when: (source, claim) => isLocal(claim) && stringAt(source, 'kind') !== 'PersistentVolumeClaim',
       },
-      offUntil(34, 'volumeAttributesClassName', 'VolumeAttributesClass'),
       {
         fields: 'volumeAttributesClassName',
         text: "has no effect with Trivet's provisioner; it needs a CSI driver",
         when: (_, claim) => isLocal(claim) || isReplicated(claim),
-        from: 34,
       },
     ],
   },
@@ -113,7 +111,6 @@ export const volumeFields: SupportTable = {
             (spec.local === undefined ||
               stringsAt(spec, 'mountOptions').some((one) => !mountOptions.includes(one)))),
       },
-      offUntil(34, 'volumeAttributesClassName', 'VolumeAttributesClass'),
     ],
   },
   PersistentVolumeSource: {
@@ -151,7 +148,6 @@ export const volumeFields: SupportTable = {
   PersistentVolumeClaimStatus: {
     implemented: `phase accessModes capacity conditions allocatedResources allocatedResourceStatuses
       currentVolumeAttributesClassName modifyVolumeStatus`,
-    warned: [offUntil(34, 'currentVolumeAttributesClassName modifyVolumeStatus', 'VolumeAttributesClass')],
   },
   PersistentVolumeClaimCondition: {
     implemented: 'type status lastProbeTime lastTransitionTime reason message',

@@ -1,5 +1,4 @@
 /** Tests the warnings as a client gets them. */
-import '../../../testing/oldest-release.ts';
 import t, { type Test } from 'tap';
 import { openServer } from '../http/testing/open-server.ts';
 import { fieldTable } from './field-table.ts';

@@ -1,5 +1,4 @@
 /** Compares discovery with the answers of a real API server 1.32. */
-import '../../../testing/oldest-release.ts';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';

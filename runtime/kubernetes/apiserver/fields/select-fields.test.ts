@@ -1,4 +1,3 @@
-import '../../../testing/oldest-release.ts';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';

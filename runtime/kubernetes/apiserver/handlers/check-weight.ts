@@ -11,7 +11,7 @@ const maxWeight = 250_000;
 
 /**
  * Custom resources have the budgets of their schemas, so only their metadata counts.
- * @param stored stays changeable if an earlier version has accepted it
+ * @param stored stays changeable even if it is above the limits
  * @throws ApiError (413)
  */
 export function checkWeight({ type }: ServedKind, object: ApiObject, stored?: ApiObject): void {

@@ -1,24 +1,22 @@
 /**
- * Lets an update keep values that only a newer release of Kubernetes refuses. So an object from before the
- * switch can still be changed, scaled and finalized. Pure.
+ * Lets an update keep an error that the stored object already has. So an object that was stored before a
+ * check became stricter can still be changed, scaled and finalized. Pure.
  */
-import { oldestRelease, servedRelease, underRelease } from '../../../base/kubernetes-release.ts';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import type { FieldError } from '../../api/status.ts';
 
-/** Returns the errors of `next`, without those that the stored object has because of the newer rules. */
-export function checkRatcheted(
-  check: (object: ApiObject) => readonly FieldError[],
-  next: ApiObject,
-  stored: ApiObject,
+/** Each stored error excuses one equal error, so an update cannot repeat a wrong value. */
+export function withoutStoredErrors(
+  errors: readonly FieldError[],
+  stored: readonly FieldError[],
 ): readonly FieldError[] {
-  const errors = check(next);
-  if (errors.length === 0 || servedRelease() === oldestRelease) return errors;
-  const known = check(stored);
-  if (known.length === 0) return errors;
-  const neverValid = new Set(underRelease(oldestRelease, () => check(stored)).map(({ field }) => field));
-  const excused = new Set(known.filter(({ field }) => !neverValid.has(field)).map(identityOf));
-  return errors.filter((error) => !excused.has(identityOf(error)));
+  const excuses = new Map<string, number>();
+  for (const key of stored.map(identityOf)) excuses.set(key, (excuses.get(key) ?? 0) + 1);
+  return errors.filter((error) => {
+    const key = identityOf(error);
+    const left = excuses.get(key) ?? 0;
+    excuses.set(key, left - 1);
+    return left <= 0;
+  });
 }
 
 /** The message has the value. The indexes are left out, so that the value may move in its list. */

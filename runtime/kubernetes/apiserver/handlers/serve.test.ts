@@ -1,4 +1,3 @@
-import '../../../testing/oldest-release.ts';
 import t, { type Test } from 'tap';
 import { empty } from '../../../testing/empty.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';

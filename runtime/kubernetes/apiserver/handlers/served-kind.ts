@@ -1,5 +1,4 @@
 /** Defines a resource as the handlers see it: its schema and storage, and the rules of its kind. */
-import { since } from '../../../base/kubernetes-release.ts';
 import { apiVersionOf } from '../../api/api-version.ts';
 import type { NameRule } from '../../api/objects/name-rules.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
@@ -51,8 +50,8 @@ export interface Strategy {
    * (DefaultGarbageCollectionPolicy)
    */
   readonly orphansDependents?: true;
-  /** A warning for every answer, from Kubernetes 1.SINCE on. */
-  readonly deprecation?: { readonly since: number; readonly text: string };
+  /** A warning for every answer. */
+  readonly deprecation?: string;
   /** Whether a PUT creates the object if there is none. */
   readonly createsOnUpdate?: boolean;
   /** Objects expire this many seconds after their last change, or up to a minute later. Default: never. */
@@ -60,8 +59,7 @@ export interface Strategy {
   /** Fills in the API's defaults for fields that the client left out. Called for every write. */
   readonly setDefaults?: (object: ApiObject) => ApiObject;
   /**
-   * Adds constant fields that clients see, but that the protobuf schema lacks. They are never stored, because
-   * members of earlier versions would take their absence in an update for a change.
+   * Adds constant fields that clients see, but that the protobuf schema lacks. They are never stored.
    */
   readonly addConstants?: (object: ApiObject) => ApiObject;
   /**
@@ -214,7 +212,7 @@ export function serveKind(options: ServedKindOptions): ServedKind {
     apiVersion,
     conversion,
     scale: null,
-    notice: deprecation && since(deprecation.since) ? deprecation.text : null,
+    notice: deprecation ?? null,
     ended: null,
     printer: printerOfStored(printerOf(resource), ofVersions === null ? null : toStored),
     fieldRules: fieldRulesOf(resource),

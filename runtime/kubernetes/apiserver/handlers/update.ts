@@ -3,7 +3,7 @@
  * another write changes the stored object meanwhile. (k8s.io/apiserver/pkg/registry/rest/update.go)
  */
 
-import { since } from '../../../base/kubernetes-release.ts';
+import { hasTemplateTimestamp } from '../../../base/previous-release.ts';
 import { checkMetadata, checkMetadataUpdate } from '../../api/objects/metadata-rules.ts';
 import type { ApiObject, ObjectMetadata } from '../../api/objects/object-bytes.ts';
 import { isSameJson, type JsonObject, type JsonValue } from '../../api/schemas/protobuf/json-value.ts';
@@ -15,10 +15,9 @@ import { allocated, type FreeClaims, withAllocation } from './allocate.ts';
 import { asApiObject, checkBody } from './check-body.ts';
 import { checkWeight } from './check-weight.ts';
 import type { WriteDependencies, WriteOptions } from './dependencies.ts';
-import { checkRatcheted } from './ratchet.ts';
+import { withoutStoredErrors } from './ratchet.ts';
 import { normalized, type ServedKind, type Strategy, storageKeyOf } from './served-kind.ts';
 import { finalizersOf, withServerFields } from './server-fields.ts';
-import { inServedForm } from './stored-form.ts';
 
 export interface UpdateRequest extends WriteOptions {
   /** '' for cluster-scoped resources. */
@@ -42,7 +41,8 @@ export async function updateObject(
   let wanted: ApiObject | null = null;
   const write = (free: FreeClaims) => {
     const decide = async (current: ApiObject): Promise<Decision> => {
-      const decided = await decideUpdate(kind, request, inServedForm(kind, current), dependencies, free);
+      const stored = kind.type !== null && hasTemplateTimestamp(current) ? kind.normalize(current) : current;
+      const decided = await decideUpdate(kind, request, stored, dependencies, free);
       wanted = decided.wanted;
       return decided.decision;
     };
@@ -75,7 +75,7 @@ export async function decideUpdate(
   const prepared = stamped(kind, request, prepare(kind, request, admitted, current), current, dependencies);
   const chosen = request.subresource === '' ? allocated(kind, prepared, dependencies, free) : prepared;
   const next = withoutNewTimes(raiseGeneration(kind, request, chosen, current), current);
-  const errors = checkRatcheted((object) => checkAll(kind, request, object, current), next, current);
+  const errors = findNewErrors(kind, request, next, current);
   if (errors.length > 0) throw invalid(kind.resource, request.name, errors);
   if (request.subresource === '') {
     for (const sentence of kind.strategy.warn?.(next, current) ?? []) request.warn(sentence);
@@ -159,7 +159,7 @@ function checkPreconditions(kind: ServedKind, name: string, sent: ApiObject, cur
   }
   const isUnconditional = resourceVersion === '' || resourceVersion === '0';
   if (isUnconditional && kind.strategy.needsVersion) {
-    const message = `Invalid value: ${since(34) ? '0' : '0x0'}: must be specified for an update`;
+    const message = 'Invalid value: 0: must be specified for an update';
     const field = 'metadata.resourceVersion';
     throw invalid(kind.resource, name, [{ reason: 'FieldValueInvalid', field, message }]);
   }
@@ -212,6 +212,22 @@ function raiseGeneration(
 /** Without a status subresource, the status is part of the desired state. */
 function wantedOf({ hasStatus }: Strategy, { metadata: _, status, ...wanted }: ApiObject): JsonValue {
   return (hasStatus || status === undefined ? wanted : { ...wanted, status }) as JsonObject;
+}
+
+function findNewErrors(
+  kind: ServedKind,
+  request: UpdateRequest,
+  next: ApiObject,
+  current: ApiObject,
+): readonly FieldError[] {
+  const errors = checkAll(kind, request, next, current);
+  if (errors.length === 0) return errors;
+  // A rule for updates can forbid the request itself, such as a resize. Only the content excuses an error.
+  const ofContent = new Set(kind.strategy.check?.(current).map(({ field }) => field));
+  const stored = checkAll(kind, request, current, current).filter(
+    ({ reason, field }) => reason !== 'FieldValueForbidden' || ofContent.has(field),
+  );
+  return withoutStoredErrors(errors, stored);
 }
 
 function checkAll(

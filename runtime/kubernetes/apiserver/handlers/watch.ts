@@ -4,7 +4,6 @@
  */
 
 import { clearInterval, clearTimeout, setInterval, setTimeout } from '../../../base/host/time.ts';
-import { since } from '../../../base/kubernetes-release.ts';
 import type { Store } from '../../../datastore/store.ts';
 import { ApiError } from '../../api/status.ts';
 import { readFlag } from '../request/flags.ts';
@@ -50,13 +49,8 @@ export function openWatch(
   lost?: AbortSignal,
 ): OpenWatch {
   const plan = planOf(request.query);
-  // A streamed list ends with a blueprint, which is the list without its items. A table has no blueprint, so
-  // before 1.34, whose clients need none, the answer is never a table. (handlers/rest.go,
-  // watchListEndpointRestrictions)
-  const answered =
-    plan.kind === 'fromState' && plan.marksEnd && !since(34) ? { type: kind.type, hasTable: false } : kind;
   // An event must be a single line, so it is never indented.
-  const form = { ...formOf(request, answered), pretty: false };
+  const form = { ...formOf(request, kind), pretty: false };
   const selection = readSelection(kind, request);
   const selects = selectsOf(kind, selection);
   const seconds = readTimeout(request.query.get('timeoutSeconds') ?? '', random);

@@ -82,7 +82,7 @@ function checkManager(manager: string, isRequired: boolean): FieldError[] {
   return [];
 }
 
-/** The name of the program, for example `kubectl` for `kubectl/v1.32 …`. */
+/** The name of the program, for example `kubectl` for `kubectl/v1.36 …`. */
 function managerOfAgent(userAgent: string): string {
   const name = (userAgent.split('/')[0] as string).replace(/\p{C}/gu, '').slice(0, maxManagerLength);
   return name === '' ? 'unknown' : name;

@@ -4,7 +4,6 @@
  */
 
 import { randomUUID } from '../../../base/host/random.ts';
-import { since } from '../../../base/kubernetes-release.ts';
 import type { Store } from '../../../datastore/store.ts';
 import { ApiError } from '../../api/status.ts';
 import type { UserInfo } from '../../api/user.ts';
@@ -177,7 +176,7 @@ async function answerFor(
   const asked = attributesOf(user, info, request.query);
   await authorize(access, asked, annotations);
   // A WebSocket begins with GET, but does more than read.
-  if (since(35) && opensSession(info)) await authorize(access, { ...asked, verb: 'create' }, annotations);
+  if (opensSession(info)) await authorize(access, { ...asked, verb: 'create' }, annotations);
   const elsewhere = options.aggregation?.serve(request, user, info) ?? null;
   if (elsewhere !== null) return await elsewhere;
   if (info.kind === 'nonResource') return await answerPath(options, request);
@@ -287,7 +286,7 @@ function rootPaths({
     ...(slis === undefined ? [] : ['/metrics/slis']),
     ...versions,
     ...healthPaths(health),
-    ...statusPaths(),
+    ...statusPaths,
     ...documents().map(({ path }) => path),
   ];
   return [...new Set(paths)].sort();

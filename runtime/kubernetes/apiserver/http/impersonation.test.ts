@@ -1,4 +1,3 @@
-import '../../../testing/oldest-release.ts';
 import { once } from 'node:events';
 import type { ClientHttp2Session } from 'node:http2';
 import t from 'tap';

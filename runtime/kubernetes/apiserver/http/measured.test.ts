@@ -2,7 +2,6 @@
  * Compares this API with recorded answers of a real API server 1.32, over HTTP: discovery, table columns, and
  * errors about field selectors. Each difference is printed, and must have a reason in `reasons`.
  */
-import '../../../testing/oldest-release.ts';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';

@@ -2,7 +2,6 @@
 
 import { createHash } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
-import { servedRelease } from '../../../base/kubernetes-release.ts';
 import { oncePerObject } from '../../../base/once-per-object.ts';
 import { stringifyJson } from '../../api/schemas/json-text.ts';
 import { type OpenApiDocument, openApiV2, openApiV3, unpacked } from '../../api/schemas/openapi.ts';
@@ -93,7 +92,7 @@ function wholeVersionTwo(
   swagger: WholeSwagger | undefined,
   form: Form,
 ): Uint8Array {
-  const of = [servedRelease(), ...custom.map(({ name, hash }) => `${name} ${hash}`)].join(' ');
+  const of = custom.map(({ name, hash }) => `${name} ${hash}`).join(' ');
   const own = (): JsonObject => {
     const documents = custom.map(({ gzip }) => readJson(gzip()));
     return withCustomResources(readJson(openApiV2('json')), documents);
@@ -115,7 +114,7 @@ function wholeVersionTwo(
 }
 
 const mergedInProtobuf = oncePerObject((merged: Uint8Array) => inProtobuf([merged], (whole) => whole));
-const encoded = new WeakMap<Uint8Array, { readonly release: unknown; readonly gzip: Uint8Array }>();
+const encoded = new WeakMap<Uint8Array, Uint8Array>();
 
 /**
  * Appends what each gzipped document adds to the bytes of the built-in one. This works because protobuf
@@ -125,17 +124,17 @@ function inProtobuf(
   documents: readonly Uint8Array[],
   toVersionTwo: (document: JsonObject) => JsonObject,
 ): Uint8Array {
-  const [own, release] = [readJson(openApiV2('json')), servedRelease()];
+  const own = readJson(openApiV2('json'));
   const parts = documents.map((document) => {
     const known = encoded.get(document);
-    if (known?.release === release) return unpacked(known.gzip);
+    if (known !== undefined) return unpacked(known);
     const all = toVersionTwo(readJson(document));
     const added = (word: 'definitions' | 'paths'): JsonObject =>
       Object.fromEntries(
         Object.entries(all[word] as JsonObject).filter(([name]) => !(name in (own[word] as JsonObject))),
       );
     const bytes = encodeSwagger({ definitions: added('definitions'), paths: added('paths') });
-    encoded.set(document, { release, gzip: gzipSync(bytes) });
+    encoded.set(document, gzipSync(bytes));
     return bytes;
   });
   return gzipSync(Buffer.concat([unpacked(openApiV2('pb')), ...parts]));

@@ -1,19 +1,17 @@
 /** Serves `/statusz` and `/flagz`: as text for people, or as an object if the client asks for that kind. */
 import { timeOf } from '../../../base/clock.ts';
-import { fullVersions, servedRelease, since } from '../../../base/kubernetes-release.ts';
+import { fullVersion, servedRelease } from '../../../base/kubernetes-release.ts';
 import type { HttpAnswer, HttpRequest } from './exchange.ts';
 import { rawJsonAnswer, textAnswer } from './plain-answers.ts';
 
-export function statusPaths(): readonly string[] {
-  return since(36) ? ['/flagz', '/statusz'] : [];
-}
+export const statusPaths: readonly string[] = ['/flagz', '/statusz'];
 
 /** @returns null for other paths */
 export function serveStatusPage(
   { path, headers }: HttpRequest,
   listPaths: () => readonly string[],
 ): HttpAnswer | null {
-  if (!statusPaths().includes(path)) return null;
+  if (!statusPaths.includes(path)) return null;
   const { kind, fields, lines } = path === '/flagz' ? flagsPage : statusPage(listPaths());
   const asked = headers.accept?.split(',').map((one) => one.replaceAll(' ', '').split(';')) ?? [];
   const parts = asked.find((one) => one[0] === 'application/json' && one.includes(`as=${kind}`));
@@ -32,8 +30,8 @@ function statusPage(all: readonly string[]) {
   const fields = {
     startTime: timeOf(performance.timeOrigin),
     uptimeSeconds: Math.floor(process.uptime()),
-    binaryVersion: fullVersions[servedRelease()],
-    emulationVersion: servedRelease(),
+    binaryVersion: fullVersion,
+    emulationVersion: servedRelease,
     paths: all.filter((path) => /^\/(\w+z|metrics|version)$/.test(path)),
   };
   const lines = Object.entries(fields).map(([name, value]) => `${name}: ${[value].flat().join(' ')}`);

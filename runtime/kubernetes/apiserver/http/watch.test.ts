@@ -1,5 +1,4 @@
 /** Tests watches over HTTP. */
-import '../../../testing/oldest-release.ts';
 import type { IncomingMessage } from 'node:http';
 import t, { type Test } from 'tap';
 import { until } from '../../../testing/until.ts';

@@ -4,7 +4,6 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import t, { type Test } from 'tap';
-import { oldestRelease, releases, serveRelease } from '../../../base/kubernetes-release.ts';
 import {
   type Case,
   kindOf,
@@ -20,7 +19,6 @@ const folder = new URL('cases/', import.meta.url);
 
 for (const file of readdirSync(folder).sort()) {
   t.test(`the objects in cases/${file} get the expected defaults, errors and warnings`, async (t) => {
-    serveRelease(releases.find((release) => file.startsWith(release)) ?? oldestRelease);
     const lines = readFileSync(new URL(file, folder), 'utf8').trimEnd().split('\n');
     let subject: Subject | null = null;
     for (const line of lines) {

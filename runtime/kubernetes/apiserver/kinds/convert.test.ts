@@ -1,4 +1,3 @@
-import '../../../testing/oldest-release.ts';
 import assert from 'node:assert/strict';
 import t from 'tap';
 import { fc } from '../../../testing/fast-check.ts';

@@ -1,4 +1,3 @@
-import '../../../testing/oldest-release.ts';
 import t from 'tap';
 import { fc } from '../../../testing/fast-check.ts';
 import { readGenerated, typesFile } from '../../api/schemas/generated-files.ts';

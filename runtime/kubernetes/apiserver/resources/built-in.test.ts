@@ -1,4 +1,3 @@
-import '../../../testing/oldest-release.ts';
 import t from 'tap';
 import { builtInGroupVersions, equivalents, findResource } from './built-in.ts';
 import type { Resource } from './resource.ts';

@@ -2,7 +2,6 @@
  * All built-in resources in the order of discovery. Groups and versions have the same order as in
  * kube-apiserver, because this order decides which resource a client uses for an ambiguous name.
  */
-import { minorOf, releases, servedRelease } from '../../../base/kubernetes-release.ts';
 import { admissionRegistration } from './groups/admission-registration.ts';
 import { apiExtensions } from './groups/api-extensions.ts';
 import { apiRegistration } from './groups/api-registration.ts';
@@ -27,7 +26,7 @@ import { storage } from './groups/storage.ts';
 import type { GroupVersion, Resource } from './resource.ts';
 
 /** The core group comes first. The versions of a group are adjacent, the preferred one first. */
-const ofAllReleases: readonly GroupVersion[] = [
+const builtIn: readonly GroupVersion[] = [
   core,
   apiRegistration,
   apps,
@@ -52,20 +51,8 @@ const ofAllReleases: readonly GroupVersion[] = [
   flowControl,
 ];
 
-const byRelease = new Map(releases.map((release) => [release, servedBy(minorOf(release))]));
-
-export function builtInGroupVersions(release = servedRelease()): readonly GroupVersion[] {
-  return byRelease.get(release)!;
-}
-
-function servedBy(minor: number): readonly GroupVersion[] {
-  const isServed = ({ since = 0 }): boolean => since <= minor;
-  return ofAllReleases.flatMap((one) => {
-    const resources = one.resources
-      .filter(isServed)
-      .map((resource) => ({ ...resource, subresources: resource.subresources.filter(isServed) }));
-    return resources.length === 0 ? [] : [{ ...one, resources }];
-  });
+export function builtInGroupVersions(): readonly GroupVersion[] {
+  return builtIn;
 }
 
 /** Null if there is no such resource. */

@@ -2,7 +2,6 @@
  * Issues tokens for service accounts, with a limited lifetime and audience. This is the subresource `token`,
  * which kubelets and `kubectl create token` use. (pkg/registry/core/serviceaccount/storage/token.go)
  */
-import { since } from '../../../base/kubernetes-release.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { isSet, objectAt, stringAt, stringsAt } from '../../api/objects/read-path.ts';
 import { ApiError, conflict, type FieldError, invalid, notFound } from '../../api/status.ts';
@@ -58,7 +57,7 @@ export async function requestToken(
   const account = await issuer.objects.serviceAccount(namespace, name);
   if (account === null) throw notFound({ group: '', resource: 'serviceaccounts' }, name);
   const { uid } = request.metadata;
-  if (since(34) && uid && uid !== account.metadata.uid) {
+  if (uid && uid !== account.metadata.uid) {
     const why = `the UID in the token request (${uid}) does not match the UID of the service account (${account.metadata.uid})`;
     throw conflict({ group: kind.group, resource: kind.kind }, name, why);
   }

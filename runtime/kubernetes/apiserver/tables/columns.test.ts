@@ -1,5 +1,4 @@
 /** Compares the columns of every resource with those of Kubernetes 1.32, and prints random objects. */
-import '../../../testing/oldest-release.ts';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';

@@ -26,11 +26,11 @@ const byGroup: Readonly<Record<string, Readonly<Record<string, Printer>>>> = {
     podtemplates: workloads.podTemplates,
     replicationcontrollers: workloads.replicationControllers,
     get resourcequotas() {
-      return cluster.resourceQuotas();
+      return cluster.resourceQuotas;
     },
     secrets: access.secrets,
     get serviceaccounts() {
-      return access.serviceAccounts();
+      return access.serviceAccounts;
     },
     services: network.services,
   },

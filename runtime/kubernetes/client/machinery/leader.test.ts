@@ -1,10 +1,10 @@
 import t, { type Test } from 'tap';
 import { createLog } from '../../../base/logging/log.ts';
 import { fakeClock, settle } from '../../../testing/fake-clock.ts';
-import { ApiError } from '../../api/status.ts';
 import { fakeClaims } from '../../controllers/testing/fake-claims.ts';
 import { openCluster } from '../../controllers/testing/open-cluster.ts';
 import type { ApiClient } from '../api-client.ts';
+import { resources } from '../object-ref.ts';
 import { type Claim, standForLeader, type Term } from './leader.ts';
 
 const lease = { namespace: 'kube-system', name: 'l' };
@@ -19,22 +19,15 @@ function noted<T>(answer: Promise<T>): Promise<T> {
 }
 
 /**
- * A candidate whose clock the test controls. `cut` makes all its requests fail, and after
- * `setAnswering(false)` they stay unanswered.
+ * A candidate whose clock the test controls. After `setAnswering(false)`, its requests to the API
+ * stay unanswered.
  */
-function candidate(
-  client: ApiClient,
-  clock: ReturnType<typeof fakeClock>,
-  identity: string,
-  claim?: () => Claim | null,
-) {
-  let isCut = false;
+function candidate(client: ApiClient, clock: ReturnType<typeof fakeClock>, identity: string, claim: Claim) {
   let isMute = false;
   let leads = false;
   let writes = 0;
   const reached = async (): Promise<void> => {
     if (isMute) await new Promise(() => {});
-    if (isCut) throw new ApiError('ServiceUnavailable', 'no leader');
   };
   const own: ApiClient = {
     ...client,
@@ -67,9 +60,6 @@ function candidate(
   return {
     leads: () => leads,
     writes: () => writes,
-    cut: () => {
-      isCut = true;
-    },
     setAnswering: (answers: boolean) => {
       isMute = !answers;
     },
@@ -97,30 +87,27 @@ async function passTime(
   }
 }
 
-t.test(
-  'standForLeader writes its Lease object ever more rarely if a datastore lease decides the election',
-  async (t) => {
-    const { client } = await openCluster(t);
-    const clock = fakeClock();
-    const claimOf = fakeClaims(clock);
-    const candidates = ['a', 'b', 'c'].map((identity) => {
-      const claim = claimOf(identity);
-      return candidate(client, clock, identity, () => claim);
-    });
-    const leader = () => candidates.find(({ leads }) => leads());
-    await passTime(t, clock, candidates, 5);
-    const first = leader();
-    t.ok(first);
-    const before = first?.writes() ?? 0;
-    await passTime(t, clock, candidates, 300);
-    t.equal(leader(), first, 'a leader that renews its lease stays leader');
-    t.equal((first?.writes() ?? 0) - before, 2, 'after one minute, and after two more');
-    await first?.stop();
-    await passTime(t, clock, candidates, 4);
-    t.ok(leader() && leader() !== first, 'a stopped leader is replaced within 4 s');
-    await Promise.all(candidates.map(({ stop }) => stop()));
-  },
-);
+t.test('standForLeader writes its Lease object ever more rarely', async (t) => {
+  const { client } = await openCluster(t);
+  const clock = fakeClock();
+  const claimOf = fakeClaims(clock);
+  const candidates = ['a', 'b', 'c'].map((identity) => {
+    const claim = claimOf(identity);
+    return candidate(client, clock, identity, claim);
+  });
+  const leader = () => candidates.find(({ leads }) => leads());
+  await passTime(t, clock, candidates, 5);
+  const first = leader();
+  t.ok(first);
+  const before = first?.writes() ?? 0;
+  await passTime(t, clock, candidates, 300);
+  t.equal(leader(), first, 'a leader that renews its lease stays leader');
+  t.equal((first?.writes() ?? 0) - before, 2, 'after one minute, and after two more');
+  await first?.stop();
+  await passTime(t, clock, candidates, 4);
+  t.ok(leader() && leader() !== first, 'a stopped leader is replaced within 4 s');
+  await Promise.all(candidates.map(({ stop }) => stop()));
+});
 
 for (const [what, scale, answerMilliseconds] of [
   ['the write of its Lease object hangs', 1, 0],
@@ -131,7 +118,7 @@ for (const [what, scale, answerMilliseconds] of [
     const clock = fakeClock();
     const hold = () =>
       new Promise<'held'>((resolve) => clock.after(answerMilliseconds, () => resolve('held')));
-    const one = candidate(client, clock, 'a', () => ({ scale, hold, release: async () => {} }));
+    const one = candidate(client, clock, 'a', { scale, hold, release: async () => {} });
     await passTime(t, clock, [one], 10);
     one.setAnswering(false);
     await passTime(t, clock, [one], 100);
@@ -148,7 +135,7 @@ t.test('standForLeader replaces a leader that cannot renew its datastore lease',
   const candidates = ['a', 'b'].map((identity) => {
     const { hold, release } = claimOf(identity);
     const claim: Claim = { release, hold: () => (identity === lost ? new Promise(() => {}) : hold()) };
-    return candidate(client, clock, identity, () => claim);
+    return candidate(client, clock, identity, claim);
   });
   await passTime(t, clock, candidates, 5);
   const first = candidates.findIndex(({ leads }) => leads());
@@ -161,65 +148,33 @@ t.test('standForLeader replaces a leader that cannot renew its datastore lease',
   await Promise.all(candidates.map(({ stop }) => stop()));
 });
 
-t.test(
-  'standForLeader elects only one leader while members of older versions use only the Lease object',
-  async (t) => {
-    const { client } = await openCluster(t);
-    const clock = fakeClock();
-    const claimOf = fakeClaims(clock);
-    let mayUseDatastore = false;
-    const earlier = candidate(client, clock, 'earlier');
-    const present = ['a', 'b'].map((identity) =>
-      candidate(client, clock, identity, () => (mayUseDatastore ? claimOf(identity) : null)),
-    );
-    const all = [earlier, ...present];
-    await passTime(t, clock, all, 10);
-    // From now on, the candidates a and b use datastore leases. The candidate `earlier` runs an older
-    // version, so it still uses only the Lease object.
-    mayUseDatastore = true;
-    await passTime(t, clock, all, 60);
-    t.equal(all.filter(({ leads }) => leads()).length, 1);
-    await earlier.stop();
-    await passTime(t, clock, all, 15);
-    t.ok(
-      present.some(({ leads }) => leads()),
-      'a member of the current version leads after the older member has stopped',
-    );
-    await passTime(t, clock, all, 120);
-    t.equal(all.filter(({ leads }) => leads()).length, 1);
-    await Promise.all(present.map(({ stop }) => stop()));
-  },
-);
-
-t.test('standForLeader needs at most 12 s to replace a leader that cannot reach the server', async (t) => {
+t.test('standForLeader waits for a leader that was elected through the Lease object alone', async (t) => {
   const { client } = await openCluster(t);
   const clock = fakeClock();
-  const candidates = ['a', 'b', 'c'].map((identity) => candidate(client, clock, identity));
-  const leaders = () => candidates.filter(({ leads }) => leads());
-  const pass = (seconds: number) => passTime(t, clock, candidates, seconds);
-  await pass(3);
-  const [first] = leaders();
-  t.ok(first);
-  await pass(20);
-  t.equal(leaders()[0], first, 'a leader that renews its lease stays leader');
-  first?.cut();
-  await pass(6);
-  t.notOk(first?.leads(), 'a leader that cannot renew its lease stops');
-  await pass(6);
-  const [second] = leaders();
-  t.ok(second && second !== first);
-  await second?.stop();
-  await pass(3);
-  const [third] = leaders();
-  t.ok(third && third !== second && third !== first, 'a stopped leader is replaced within 3 s');
-  await Promise.all(candidates.map(({ stop }) => stop()));
-  t.same(leaders(), []);
+  const spec = { holderIdentity: 'other', leaseDurationSeconds: 8 };
+  await client.create(resources.leases, {
+    kind: 'Lease',
+    apiVersion: 'coordination.k8s.io/v1',
+    metadata: lease,
+    spec,
+  });
+  const one = candidate(client, clock, 'a', fakeClaims(clock)('a'));
+  await passTime(t, clock, [one], 7);
+  t.notOk(one.leads());
+  await passTime(t, clock, [one], 4);
+  t.ok(one.leads());
+  await one.stop();
 });
 
 t.test('standForLeader leads again after the server did not answer for a while', async (t) => {
   const { client } = await openCluster(t);
   const clock = fakeClock();
-  const one = candidate(client, clock, 'a');
+  let isAnswering = true;
+  const { hold, release } = fakeClaims(clock)('a');
+  const one = candidate(client, clock, 'a', {
+    release,
+    hold: () => (isAnswering ? hold() : new Promise(() => {})),
+  });
   const passUntil = async (seconds: number, leads: boolean): Promise<void> => {
     for (let step = 0; step < seconds * 4 && one.leads() !== leads; step += 1) {
       await clock.advance(250);
@@ -231,10 +186,11 @@ t.test('standForLeader leads again after the server did not answer for a while',
     t.equal(one.leads(), leads);
   };
   await passUntil(3, true);
-  one.setAnswering(false);
-  await passUntil(6, false);
-  one.setAnswering(true);
+  isAnswering = false;
+  await passUntil(21, false);
+  isAnswering = true;
   await passUntil(15, true);
+  isAnswering = false;
   one.setAnswering(false);
   await clock.advance(10_000);
   await one.stop();
@@ -257,7 +213,7 @@ t.test(
       const done = standForLeader({
         client,
         lease: { namespace: 'kube-system', name: String(isHanging) },
-        claim: () => claim,
+        claim,
         identity: 'a',
         clock,
         random: () => 0.5,
@@ -294,7 +250,7 @@ t.test('writes of an ended term do not wait for a renewal', async (t) => {
   const done = standForLeader({
     client,
     lease: { namespace: 'kube-system', name: 'late' },
-    claim: () => claim,
+    claim,
     identity: 'a',
     clock,
     random: () => 0.5,

@@ -25,11 +25,8 @@ export interface Claim {
 export interface LeaderOptions {
   readonly client: ApiClient;
   readonly lease: { readonly namespace: string; readonly name: string };
-  /**
-   * This candidate's datastore lease; null while the cluster has members of an older version, which use only
-   * the Lease object. Default: null.
-   */
-  readonly claim?: (() => Claim | null) | undefined;
+  /** This candidate's datastore lease, which decides the election. The Lease object shows the result. */
+  readonly claim: Claim;
   /** Identifies this candidate. The identity must be unique: a restarted process needs a new one. */
   readonly identity: string;
   readonly clock: Clock;
@@ -61,7 +58,7 @@ const renewMilliseconds = 5_000;
  * A leader stops its work after this time without a renewal. The lease itself is valid for longer, so there
  * are never two leaders.
  */
-const stopMilliseconds = { byDatastore: 20_000, byObject: 5_000 };
+const stopMilliseconds = 20_000;
 const retryMilliseconds = 1_000;
 /** A leader renews its datastore lease at this interval. Each renewal is a message to all other voters. */
 const claimMilliseconds = 2_000;
@@ -80,7 +77,7 @@ export async function standForLeader(options: LeaderOptions): Promise<void> {
     const askedMilliseconds = clock.now();
     if ((await leadership.hold()) === 'held')
       hasEnded = await leadWhileHeld(options, leadership, askedMilliseconds);
-    await pause(clock, retryMilliseconds * leadership.scale() * (1 + random() * 0.2), signal);
+    await pause(clock, retryMilliseconds * leadership.scale * (1 + random() * 0.2), signal);
   }
   if (hasEnded) await leadership.release();
 }
@@ -101,7 +98,7 @@ async function leadWhileHeld(
   let renewal = Promise.withResolvers<void>();
   stop.signal.addEventListener('abort', () => renewal.resolve(), { once: true });
   const renewed = async (): Promise<void> => {
-    if (!stop.signal.aborted && clock.now() - renewedMilliseconds >= renewMilliseconds * leadership.scale())
+    if (!stop.signal.aborted && clock.now() - renewedMilliseconds >= renewMilliseconds * leadership.scale)
       await renewal.promise;
   };
   signal.addEventListener('abort', end, { once: true });
@@ -112,10 +109,10 @@ async function leadWhileHeld(
   });
   // The timer also ends the leadership if a renewal hangs.
   const endIfNotRenewed = () =>
-    clock.after(renewedMilliseconds + leadership.stopMilliseconds() - clock.now(), end);
+    clock.after(renewedMilliseconds + stopMilliseconds * leadership.scale - clock.now(), end);
   let callOff = endIfNotRenewed();
   while (!stop.signal.aborted) {
-    const untilDueMilliseconds = renewedMilliseconds + leadership.everyMilliseconds() - clock.now();
+    const untilDueMilliseconds = renewedMilliseconds + claimMilliseconds * leadership.scale - clock.now();
     await pause(clock, Math.max(retryMilliseconds, untilDueMilliseconds), stop.signal);
     const askedMilliseconds = clock.now();
     if (stop.signal.aborted) break;
@@ -155,11 +152,7 @@ async function endsInTime(leading: Promise<void>, clock: Clock, signal: AbortSig
 interface Leadership {
   /** Takes or renews the leadership. */
   readonly hold: () => Promise<Outcome>;
-  readonly scale: () => number;
-  /** The time from one renewal to the next. */
-  readonly everyMilliseconds: () => number;
-  /** A leader must stop after this time without a renewal. */
-  readonly stopMilliseconds: () => number;
+  readonly scale: number;
   /**
    * Gives up the leadership, so that another candidate can take over at once. Does nothing if this candidate
    * does not lead.
@@ -169,11 +162,9 @@ interface Leadership {
 
 function leadershipOf({ client, lease, claim, identity, clock, log, signal }: LeaderOptions): Leadership {
   const object = openLeaseObject({ client, ref: lease, identity, clock });
-  const scale = (): number => claim?.()?.scale ?? 1;
+  const { scale = 1 } = claim;
   const take = async (): Promise<Outcome> => {
-    const own = claim?.() ?? null;
-    if (own === null) return object.hold();
-    const outcome = await own.hold();
+    const outcome = await claim.hold();
     return outcome === 'held' ? object.announce() : outcome;
   };
   /** Resolves with 'failed' if the answer takes too long, or if `signal` aborts first. */
@@ -186,7 +177,7 @@ function leadershipOf({ client, lease, claim, identity, clock, log, signal }: Le
         resolve(result);
       };
       const giveUp = (): void => end('failed');
-      const callOff = clock.after(renewMilliseconds * scale(), giveUp);
+      const callOff = clock.after(renewMilliseconds * scale, giveUp);
       signal.addEventListener('abort', giveUp);
       void outcome.then(end);
     });
@@ -199,12 +190,9 @@ function leadershipOf({ client, lease, claim, identity, clock, log, signal }: Le
       return inTime(outcome);
     },
     scale,
-    everyMilliseconds: () => ((claim?.() ?? null) === null ? retryMilliseconds : claimMilliseconds * scale()),
-    stopMilliseconds: () =>
-      (claim?.() ?? null) === null ? stopMilliseconds.byObject : stopMilliseconds.byDatastore * scale(),
     release: async () => {
       // If the release is not answered in time, the lease just expires later.
-      const released = Promise.allSettled([object.release(), claim?.()?.release()]);
+      const released = Promise.allSettled([object.release(), claim.release()]);
       const answered = new AbortController();
       const late = pause(clock, retryMilliseconds, answered.signal);
       await Promise.race([released, late]).finally(() => answered.abort());

@@ -52,16 +52,14 @@ t.test('releasedLease returns a lease without a holder, which can be taken at on
   t.match(decideLease(ref, released, 0, holding), { kind: 'update' });
 });
 
-t.test('decideLease waits only three minutes for the long announcement in a restored backup', async (t) => {
+t.test('decideLease does not wait for the announcement of a previous winner', async (t) => {
   const name = { namespace: 'kube-system', name: 'l' };
   const own = { identity: 'restored', leaseSeconds: 8, now: '2026-01-01T00:00:00.000000Z' };
   const first = decideLease(name, null, 0, {
     ...own,
     identity: 'lost',
     leaseSeconds: 10_800,
-    byDatastore: true,
   });
   const lease = first.kind === 'create' ? first.object : null;
-  t.equal(decideLease(name, lease, 180_000, own).kind, 'wait');
-  t.equal(decideLease(name, lease, 181_000, own).kind, 'update');
+  t.equal(decideLease(name, lease, 0, own).kind, 'update');
 });

@@ -28,9 +28,3 @@ async function durationsOfDay(name: string): Promise<number[]> {
 t.test('announce writes a Lease about once an hour', async (t) => {
   t.equal((await durationsOfDay('trivet-workloads')).length, 29);
 });
-
-t.test('announce never makes version 0.1.0 wait for more than six minutes', async (t) => {
-  const durations = await durationsOfDay('kube-controller-manager');
-  t.equal(Math.max(...durations), 360);
-  t.equal(durations.length, 721);
-});

@@ -1,8 +1,6 @@
 /**
- * The Lease object of an election. Members of older Trivet versions know only this object. While the cluster
- * has such members, the object decides the election and is renewed every second. Without such members, a
- * datastore lease decides. The object then only shows who leads. It is read once a minute, and
- * written ever more rarely, because each write reaches the disk of every member.
+ * The Lease object of an election. A datastore lease decides, and the object only shows who leads. It is read
+ * once a minute, and written ever more rarely, because each write reaches the disk of every member.
  */
 
 import { type Clock, microTimeOf } from '../../../base/clock.ts';
@@ -10,7 +8,7 @@ import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { ApiError } from '../../api/status.ts';
 import type { ApiClient } from '../api-client.ts';
 import { resources } from '../object-ref.ts';
-import { decideLease, type LeaseHolding, releasedLease } from './lease-decision.ts';
+import { decideLease, releasedLease } from './lease-decision.ts';
 
 /** 'taken': another candidate holds the lease. 'failed': the holder is unknown. */
 export type Outcome = 'held' | 'taken' | 'failed';
@@ -24,32 +22,20 @@ export interface LeaseObjectOptions {
 
 export interface LeaseObject {
   /**
-   * Takes or renews the lease. Call this only while this object, not a datastore lease, decides the election.
-   * Rejects with `ApiError`.
-   */
-  readonly hold: () => Promise<Outcome>;
-  /**
-   * Records in the object that this candidate leads. Returns 'taken' if another candidate was elected through
-   * this object alone, and that candidate's lease is still valid. Rejects with `ApiError`.
+   * Records in the object that this candidate leads. Returns 'taken' while a program that was elected through
+   * this object alone still holds it. Rejects with `ApiError`.
    */
   readonly announce: () => Promise<Outcome>;
   readonly release: () => Promise<void>;
 }
 
-const leaseSeconds = 8;
 const announceIntervalMilliseconds = 60_000;
 /** An announcement is renewed after a third of its duration, which then doubles. */
 const announced = { firstSeconds: 180, maxSeconds: 10_800 };
-/**
- * Version 0.1.0 elects through this Lease, and through no other. If all machines fall back to it after a
- * power cut, its controllers wait for the whole duration.
- */
-const oldestLease = { name: 'kube-controller-manager', maxSeconds: 360 };
 /** A write that has no answer after this time is repeated. */
 const pendingMilliseconds = 15_000;
 
 export function openLeaseObject({ client, ref, identity, clock }: LeaseObjectOptions): LeaseObject {
-  const { maxSeconds } = ref.name === oldestLease.name ? oldestLease : announced;
   let seen: { readonly version: string; readonly atMilliseconds: number } | null = null;
   let held: ApiObject | null = null;
   let announcedMilliseconds: number | null = null;
@@ -61,11 +47,11 @@ export function openLeaseObject({ client, ref, identity, clock }: LeaseObjectOpt
     if (seen?.version !== version) seen = { version, atMilliseconds: clock.now() };
     return lease;
   };
-  const write = async (holding: Pick<LeaseHolding, 'leaseSeconds' | 'byDatastore'>): Promise<Outcome> => {
+  const write = async (leaseSeconds: number): Promise<Outcome> => {
     const lease = await read();
     const unchangedMilliseconds = clock.now() - (seen?.atMilliseconds ?? clock.now());
     const now = microTimeOf(clock.wallNow());
-    const decision = decideLease(ref, lease, unchangedMilliseconds, { ...holding, identity, now });
+    const decision = decideLease(ref, lease, unchangedMilliseconds, { leaseSeconds, identity, now });
     if (decision.kind === 'wait') {
       held = null;
       return 'taken';
@@ -80,8 +66,8 @@ export function openLeaseObject({ client, ref, identity, clock }: LeaseObjectOpt
       (await read())?.metadata.resourceVersion === held?.metadata.resourceVersion;
     const atMilliseconds = clock.now();
     if (isKept && atMilliseconds - written.atMilliseconds < (written.seconds * 1000) / 3) return 'held';
-    const seconds = isKept ? Math.min(written.seconds * 2, maxSeconds) : announced.firstSeconds;
-    const outcome = await write({ leaseSeconds: seconds, byDatastore: true });
+    const seconds = isKept ? Math.min(written.seconds * 2, announced.maxSeconds) : announced.firstSeconds;
+    const outcome = await write(seconds);
     written = { seconds, atMilliseconds };
     return outcome;
   };
@@ -104,15 +90,6 @@ export function openLeaseObject({ client, ref, identity, clock }: LeaseObjectOpt
     return outcome;
   };
   return {
-    hold: async () => {
-      announcedMilliseconds = null;
-      try {
-        return await write({ leaseSeconds, byDatastore: false });
-      } catch (error) {
-        if (isRace(error)) return 'failed';
-        throw error;
-      }
-    },
     announce: async () => {
       if (announcedMilliseconds === null) return announce();
       // A slow or failed write must not end the leadership. If it finds another holder, the next call says

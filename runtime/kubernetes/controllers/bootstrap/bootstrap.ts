@@ -24,7 +24,7 @@ import {
   extensionAuthenticationRef,
   planExtensionAuthentication,
 } from './extension-authentication.ts';
-import { flowControlDefaults, isStillDefault, repairedDefault } from './flow-control.ts';
+import { flowControlDefaults, repairedDefault } from './flow-control.ts';
 import { type KubernetesService, kubernetesServiceRef, planKubernetesService } from './kubernetes-service.ts';
 import { systemNamespaces } from './namespaces.ts';
 
@@ -150,7 +150,7 @@ async function createMissing(client: ApiClient, of: ResourceName, object: ApiObj
   await perform(client, { kind: 'create', of, object });
 }
 
-/** The class of earlier versions did not let claims grow. An operator's own choice stays. */
+/** A stored class without `allowVolumeExpansion` gets it. An operator's own choice stays. */
 async function installLocalClass(client: ApiClient): Promise<void> {
   const of = resources.storageClasses;
   const existing = await client.find(refIn(of, localClass.metadata));
@@ -160,7 +160,7 @@ async function installLocalClass(client: ApiClient): Promise<void> {
 }
 
 async function installFlowControl(client: ApiClient): Promise<void> {
-  await eachOf(flowControlDefaults.filter(isStillDefault), async (wanted) => {
+  await eachOf(flowControlDefaults, async (wanted) => {
     const { of, object } = wanted;
     const existing = await client.find(refIn(of, object.metadata));
     const repaired = existing === null ? null : repairedDefault(wanted, existing);

@@ -4,7 +4,6 @@
  * annotation, the server adds it. The added annotation is `false` if somebody has changed the spec, and
  * `true` otherwise. (pkg/registry/flowcontrol/ensurer) Pure.
  */
-import { since } from '../../../base/kubernetes-release.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { isSet, numberAt, objectAt, stringAt } from '../../api/objects/read-path.ts';
 import {
@@ -28,13 +27,6 @@ export const flowControlDefaults: readonly DefaultObject[] = [
   ...defaultsOf(resources.flowSchemas, mandatoryFlowSchemas, true),
   ...defaultsOf(resources.flowSchemas, suggestedFlowSchemas, false),
 ];
-
-/** 1.34 no longer has two of the flow schemas. A cluster that has them keeps them, until they are deleted. */
-export function isStillDefault({ object }: DefaultObject): boolean {
-  return (
-    !since(34) || !['endpoint-controller', 'workload-leader-election'].includes(object.metadata.name ?? '')
-  );
-}
 
 const autoUpdate = 'apf.kubernetes.io/autoupdate-spec';
 

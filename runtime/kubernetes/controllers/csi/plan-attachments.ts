@@ -10,7 +10,7 @@ import type { EventText } from '../../client/machinery/record-events.ts';
 import { keyOf, refIn, resources } from '../../client/object-ref.ts';
 import { removalOf, type Write } from '../../client/writes.ts';
 import { isOutOfService } from '../pods/plan-pod-end.ts';
-import { allowsManyNodes, driverOf, predatesCsi } from '../volumes/external-volumes.ts';
+import { allowsManyNodes, driverOf } from '../volumes/external-volumes.ts';
 import {
   attachmentName,
   type CsiObjects,
@@ -105,8 +105,7 @@ function planNode(
 
 /** Decides about an attachment that no pod needs. */
 function mayDetach(seen: ObservedAttachments, attachment: ApiObject, node: ApiObject | null): boolean {
-  // A machine that has booted an older version has no mounts, and never corrects its list.
-  if (node === null || predatesCsi(node) || isOutOfService(node)) return true;
+  if (node === null || isOutOfService(node)) return true;
   // The pod was faster than the CSIDriver object, and no attacher will ever answer.
   if (!isAttached(attachment) && !needsAttachment(seen, stringAt(attachment, 'spec', 'attacher')))
     return true;
@@ -132,7 +131,7 @@ function creationOf({ name, node, volume }: Demand): Write {
 }
 
 function isManaged(node: ApiObject | null): boolean {
-  return isSet(node, 'metadata', 'annotations', managedAnnotation) && !predatesCsi(node);
+  return isSet(node, 'metadata', 'annotations', managedAnnotation);
 }
 
 function isDeleted({ metadata }: ApiObject): boolean {

@@ -5,7 +5,6 @@
  */
 
 import { timeOf } from '../../../base/clock.ts';
-import { since } from '../../../base/kubernetes-release.ts';
 import type {
   Deployment,
   DeploymentCondition,
@@ -45,7 +44,7 @@ export function deploymentStatus(facts: StatusFacts): DeploymentStatus {
     updatedReplicas: sum(updated, 'replicas'),
     readyReplicas: sum(sets, 'readyReplicas'),
     availableReplicas: available,
-    ...(since(35) && { terminatingReplicas: sum(sets, 'terminatingReplicas') }),
+    terminatingReplicas: sum(sets, 'terminatingReplicas'),
     unavailableReplicas: Math.max(0, total - available),
     ...(deployment.status?.collisionCount === undefined
       ? {}

@@ -2,7 +2,6 @@
  * Plans the deletion of a namespace. First all objects in it are deleted, then the status reports what
  * remains, and in the end the finalizer is removed. (pkg/controller/namespace/deletion) Pure.
  */
-import { since } from '../../../base/kubernetes-release.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { isSet, listAt, stringAt, stringsAt } from '../../api/objects/read-path.ts';
 import type { NamespaceCondition } from '../../api/schemas/generated/types/api-core-v1.ts';
@@ -63,11 +62,10 @@ function isToRemove({ items }: Content): boolean {
   return items.some((item) => !isDeleted(item));
 }
 
-/** Pods go first, so that none runs on without its NetworkPolicies. Before 1.33, only the policies wait. */
+/** Pods go first, so that none runs on without its NetworkPolicies. */
 function dueContents({ contents }: ObservedNamespace): readonly Content[] {
   const pods = contents.filter(({ of }) => of.group === '' && of.resource === 'pods');
-  if (pods.length === 0) return contents;
-  return since(33) ? pods : contents.filter(({ of }) => of.resource !== 'networkpolicies');
+  return pods.length === 0 ? contents : pods;
 }
 
 function isFirstAttempt(observed: ObservedNamespace): boolean {

@@ -4,7 +4,6 @@
  */
 
 import { isIP } from 'node:net';
-import { since } from '../../../base/kubernetes-release.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import type { NodeCondition } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { canonicalQuantity } from '../../api/schemas/quantity.ts';
@@ -19,7 +18,7 @@ export interface NodeObservation {
   readonly memberId: string;
   /** The addresses at which others reach the machine. */
   readonly addresses: readonly string[];
-  /** For example `v1.32.3`. */
+  /** For example `v1.36.4`. */
   readonly kubeletVersion: string;
   /** The architecture's name in Go: `amd64`, `arm64`. */
   readonly architecture: string;
@@ -146,9 +145,9 @@ export function statusOf(observation: NodeObservation, before: readonly NodeCond
       kernelVersion: observation.kernelVersion,
       containerRuntimeVersion: observation.containerRuntime,
       kubeletVersion: observation.kubeletVersion,
-      kubeProxyVersion: since(33) ? '' : observation.kubeletVersion,
+      kubeProxyVersion: '',
     },
-    ...(since(36) && { declaredFeatures }),
+    declaredFeatures,
   };
 }
 

@@ -13,8 +13,7 @@ import { type ApiClient, apiClient } from '../../client/api-client.ts';
 import { resources } from '../../client/object-ref.ts';
 import { masterUser } from '../../client/open-context.ts';
 import { perform } from '../../client/writes.ts';
-import { memberAnnotation, type NodeObservation } from './node-object.ts';
-import { kubeletPortOf, portsAnnotation } from './node-ports.ts';
+import type { NodeObservation } from './node-object.ts';
 import { planNodeMarks } from './plan-node-marks.ts';
 import { leaseNamespace, nodeLease, planOwnNode, renewLeaseMilliseconds } from './plan-own-node.ts';
 
@@ -131,12 +130,8 @@ async function report(
   };
   // The taints come before the status, so that a node never becomes ready without them.
   const before = await findMarked();
-  // A Node keeps naming the port for metrics if an earlier version joins later, so that monitoring continues.
-  const { metricsPort } = observation;
-  const mustWait =
-    !!metricsPort && kubeletPortOf(before) !== metricsPort && (await hasEarlierMembers(server));
   for (const write of planOwnNode({
-    observation: mustWait ? { ...observation, metricsPort: null } : observation,
+    observation,
     node: before,
     isResuming,
     nowMilliseconds,
@@ -146,15 +141,6 @@ async function report(
   }
   if (before === null) await findMarked();
   if (withLease) await renewLease(client, before ?? (await client.get(ref)), microTimeOf(nowMilliseconds));
-}
-
-async function hasEarlierMembers(server: NodeAgentOptions['server']): Promise<boolean> {
-  const client = apiClient({ server, user: masterUser, userAgent: 'trivet' });
-  const { items } = await client.list({ ...resources.nodes, namespace: '', metadataOnly: true });
-  return items.some(
-    ({ metadata: { annotations = {} } }) =>
-      memberAnnotation in annotations && !(portsAnnotation in annotations),
-  );
 }
 
 async function renewLease(

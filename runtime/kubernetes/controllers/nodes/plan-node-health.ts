@@ -18,7 +18,12 @@ export interface ObservedHealth {
    * members is not available now.
    */
   readonly member:
-    | { readonly id: string; readonly isOnline: boolean; readonly isRestarting?: boolean }
+    | {
+        readonly id: string;
+        readonly isOnline: boolean;
+        readonly isRestarting?: boolean;
+        readonly isOutdated?: boolean;
+      }
     | 'none'
     | 'unknown';
   /** Milliseconds since this machine last saw a new heartbeat in the node's lease or status. */
@@ -97,7 +102,7 @@ const ownKeys: ReadonlySet<string> = new Set([
 /** Keeps all taints whose keys are not in `ownKeys`. Added taints come last. */
 function taintPatch(node: ApiObject, { now, member, hasOutage = false }: ObservedHealth): readonly Write[] {
   const before = listAt(node, 'spec', 'taints') as readonly Taint[];
-  const wanted = taintsOf(node, typeof member === 'object' && !member.isOnline).filter(
+  const wanted = taintsOf(node, typeof member === 'object' ? member : { isOnline: true }).filter(
     ({ key, effect }) => !(hasOutage && key === unreachableKey && effect === 'NoExecute'),
   );
   const has = (taints: readonly Taint[], { key, effect }: Taint): boolean =>
@@ -112,7 +117,10 @@ function taintPatch(node: ApiObject, { now, member, hasOutage = false }: Observe
   return [{ kind: 'patch', ref: refIn(resources.nodes, node.metadata), patch: { kind: 'merge', body } }];
 }
 
-function taintsOf(node: ApiObject, isOffline: boolean): readonly Taint[] {
+function taintsOf(
+  node: ApiObject,
+  { isOnline, isOutdated }: { readonly isOnline: boolean; readonly isOutdated?: boolean },
+): readonly Taint[] {
   const conditions = conditionsOf(node);
   const ready = conditions.find(({ type }) => type === 'Ready')?.status;
   const readiness = ready === 'True' ? [] : [ready === 'Unknown' ? unreachableKey : notReadyKey];
@@ -121,9 +129,14 @@ function taintsOf(node: ApiObject, isOffline: boolean): readonly Taint[] {
   );
   const cordoned = booleanAt(node, 'spec', 'unschedulable') === true ? [unschedulableKey] : [];
   // While an agent restarts, its Node stays ready, but it can start no new pods.
-  const restarting = isOffline && ready === 'True' ? [unreachableKey] : [];
+  const restarting = !isOnline && ready === 'True' ? [unreachableKey] : [];
+  // The leader refuses the writes of such a member, so it could not report new pods.
+  const outdated = isOutdated && ready === 'True' ? [notReadyKey] : [];
   return [
-    ...[...readiness, ...restarting, ...pressures, ...cordoned].map((key) => ({ key, effect: 'NoSchedule' })),
+    ...[...readiness, ...restarting, ...outdated, ...pressures, ...cordoned].map((key) => ({
+      key,
+      effect: 'NoSchedule',
+    })),
     ...readiness.map((key) => ({ key, effect: 'NoExecute' })),
   ];
 }

@@ -27,6 +27,8 @@ export interface Member {
   readonly isRestarting?: boolean;
   /** Whether the member only votes. Default: false. */
   readonly isWitness?: boolean;
+  /** Whether the member's protocol is too old for this cluster (`base/protocol.ts`). Default: false. */
+  readonly isOutdated?: boolean;
 }
 
 /** Nodes are checked at this interval, because a change of the cluster's members causes no event here. */

@@ -1,4 +1,3 @@
-import '../../../testing/oldest-release.ts';
 import t from 'tap';
 import type { ApiObject, ObjectMetadata } from '../../api/objects/object-bytes.ts';
 import type { PodFailure } from '../workloads/make-pods.ts';

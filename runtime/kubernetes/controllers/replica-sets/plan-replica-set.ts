@@ -4,7 +4,6 @@
  */
 
 import { timeOf } from '../../../base/clock.ts';
-import { since } from '../../../base/kubernetes-release.ts';
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import { isSet, stringAt } from '../../api/objects/read-path.ts';
 import type {
@@ -55,10 +54,9 @@ export function planReplicaSet({
   const missing = isDeleted ? 0 : replicas + surge - owned.length;
   const status = {
     ...statusOf(set, owned, { failure: missing === 0 ? null : failure, nowMilliseconds }),
-    ...(since(35) &&
-      set.kind === 'ReplicaSet' && {
-        terminatingReplicas: pods.filter((pod) => isTerminating(pod) && isControlledBy(pod, set)).length,
-      }),
+    ...(set.kind === 'ReplicaSet' && {
+      terminatingReplicas: pods.filter((pod) => isTerminating(pod) && isControlledBy(pod, set)).length,
+    }),
   };
   const isKept = isSameStatus(status, set.status);
   const object = { ...set, status };

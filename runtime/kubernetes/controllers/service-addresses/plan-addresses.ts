@@ -73,7 +73,7 @@ export function planServiceCidr({ name, cidr, range, now }: ObservedCidr): reado
   if (finalizing.length > 0 || cidr.metadata.deletionTimestamp) return finalizing;
   const isRouted = stringsAt(cidr, 'spec', 'cidrs').includes(range);
   if (isDefault && !isRouted) return [removalOf(of, cidr)];
-  // Versions up to 0.4.0 have listed only IPv4.
+  // A default ServiceCIDR that lists only IPv4 gets the range for IPv6 too.
   if (isDefault && stringsAt(cidr, 'spec', 'cidrs').length === 1)
     return [{ kind: 'update', of, object: { ...cidr, spec } }];
   const wanted = isRouted

@@ -38,8 +38,3 @@ export function isExclusiveDisk(volume: ApiObject | null): boolean {
     /^(ext\d|xfs|btrfs|f2fs|ntfs|vfat|exfat)$/i.test(stringAt(volume, 'spec', 'csi', 'fsType'));
   return driverOf(volume) !== '' && isDisk && !allowsManyNodes(volume);
 }
-
-/** Whether the node runs a version of Trivet that calls no CSI drivers. */
-export function predatesCsi(node: ApiObject | null): boolean {
-  return /\+trivet\.0\.[123]\./.test(stringAt(node, 'status', 'nodeInfo', 'kubeletVersion'));
-}

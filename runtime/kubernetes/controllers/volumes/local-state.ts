@@ -6,7 +6,7 @@ import { directoryFinalizer, localProvisioner, provisionerAnnotation } from './l
 
 /**
  * `pending`: no pod has used the volume, and its node may create the directory. `present`: the node has it.
- * `lost`: the node or the directory is gone. Versions before 0.3.0 write none of them.
+ * `lost`: the node or the directory is gone. A volume can also lack the annotation.
  */
 export const dataAnnotation = 'trivet.local/data';
 /** From the node: `enforced`, `none`, or `unsupported` if the file system has no quotas. */

@@ -83,7 +83,7 @@ export function planBinding({
 
 function isForAnother({ namespace, name, uid }: ClaimReference, { metadata }: ApiObject): boolean {
   if (uid) return uid !== metadata.uid;
-  // Earlier versions have accepted a reservation that leaves out a field.
+  // A stored reservation can leave out a field.
   return (
     (namespace || metadata.namespace) !== metadata.namespace || (name || metadata.name) !== metadata.name
   );

@@ -2,7 +2,6 @@
  * The controller that delays the deletion of claims and volumes that are in use. `plan-protection.ts` decides
  * when to add and when to remove their finalizers.
  */
-import { since } from '../../../base/kubernetes-release.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { attributesClassesOf } from '../../apiserver/kinds/core/volumes/attributes-class.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
@@ -22,7 +21,7 @@ import {
 export function runVolumeProtection(context: ControllerContext): void {
   protectClaims(context);
   protectVolumes(context);
-  if (since(34)) protectAttributesClasses(context);
+  protectAttributesClasses(context);
 }
 
 function protectClaims(context: ControllerContext): void {

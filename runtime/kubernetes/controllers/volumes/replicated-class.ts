@@ -44,7 +44,7 @@ export interface VolumeRecord {
   readonly minor: number;
   /** Grows when a writer is deposed. Only copies that know the same generation can connect. */
   readonly generation: number;
-  /** The generation that the last `trivet volumes accept` began. Version 0.3.0 does not set it. */
+  /** The generation that the last `trivet volumes accept` began. */
   readonly acceptedGeneration?: number;
   readonly copies: readonly Copy[];
   /** The id of a current copy that the leader wants to replace. The other copy must first outdate it. */
@@ -59,7 +59,6 @@ export interface VolumeRecord {
   readonly phase: 'blank' | 'opened' | 'formatted';
   readonly wantedBytes: number;
   readonly fileSystemBytes: number;
-  /** Versions up to 0.4.0 keep the following fields, and ignore them. */
   readonly damage?: Damage | undefined;
   readonly comparison?: Comparison | undefined;
   /**

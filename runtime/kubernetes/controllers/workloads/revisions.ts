@@ -2,7 +2,6 @@
  * The revisions of a DaemonSet or StatefulSet: one ControllerRevision for each template that it had. `kubectl
  * rollout history` and `undo` read them. (pkg/controller/history, pkg/controller/daemon/update.go) Pure.
  */
-import { since } from '../../../base/kubernetes-release.ts';
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import { isSet, numberAt, objectAt } from '../../api/objects/read-path.ts';
 import type { DaemonSet } from '../../api/schemas/generated/types/api-apps-v1.ts';
@@ -86,11 +85,11 @@ function revisionObject(set: ApiObject, revision: number): ApiObject {
 /**
  * Returns the patch that a revision stores. `kubectl rollout undo` applies it to the DaemonSet. Before that,
  * kubectl compares the patch with the current template as text. So the patch must look as Go would write it:
- * with the same field order, and before 1.34 a null `creationTimestamp`.
+ * with the same field order.
  */
 function patchOf(template: PodTemplateSpec): object {
   const { metadata = {}, ...others } = canonical(template) as PodTemplateSpec;
-  const fields = Object.entries(since(34) ? metadata : { ...metadata, creationTimestamp: null });
+  const fields = Object.entries(metadata);
   const sorted = Object.fromEntries(fields.sort(([a], [b]) => (a < b ? -1 : 1)));
   return { $patch: 'replace', metadata: sorted, ...others };
 }

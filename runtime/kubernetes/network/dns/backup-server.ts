@@ -13,7 +13,7 @@ import { dnsAddressesOf, dnsPort, heartbeatPort } from '../node-network.ts';
 import { addressOf } from '../node-probes.ts';
 
 export interface BackupTransport {
-  /** Whether the DNS server of the node with this address answers. Those of version 0.2.0 do not. */
+  /** Whether the DNS server of the node with this address answers. */
   readonly answers: (address: string) => Promise<boolean>;
   readonly sendHeartbeat: (address: string) => void;
 }

@@ -104,22 +104,6 @@ t.test('Policies follows, records and writes only what the policies need', async
   t.match(withCopy.state.asked[0], '{ 10.42.2.2 }', 'the first write without a quorum is complete');
   t.strictSame(withoutCopy.state.asked, [], 'a node that knows no policies keeps its rules');
 
-  const addNode = (name: string, kubeletVersion: string, Port: number, ports?: string) => {
-    const status = { nodeInfo: { kubeletVersion }, daemonEndpoints: { kubeletEndpoint: { Port } } };
-    const metadata = { name, annotations: ports === undefined ? {} : { 'trivet-ports': ports } };
-    return client.create(resources.nodes, { ...object('Node', name, { status }), metadata });
-  };
-  await addNode('new-with-that-recipe-version', 'v1.36.4+trivet.0.2.0', 10250, 'api=6443,metrics=10250');
-  await addNode('new-in-old-cluster', 'v1.32.3+trivet.7', 6443, 'api=6443,metrics=0');
-  await addNode('without-pods', 'v1.32.3+trivet.0.2.0', 0);
-  await addNode('old', 'v1.32.3+trivet.0.2.0', 6443);
-  await addNode('own-version', 'v1.32.3+trivet.7', 6443);
-  await addNode('rolled-back', 'v1.32.3+trivet.0.2.0', 6443, 'api=6443,metrics=0');
-  t.match(
-    await until('a warning appears', () => policies.warnings().find((text) => text.includes('rolled-back'))),
-    /not enforced for the pods on old, own-version, rolled-back, because/,
-  );
-
   await client.remove({ ...networkPolicies, namespace: 'default', name: 'db' });
   await until('the table is deleted', () => state.asked.at(-1) === deletion);
   t.strictSame([...recorded(), ...policies.warnings()], []);

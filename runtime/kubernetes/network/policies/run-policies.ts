@@ -1,11 +1,8 @@
 /** Keeps the kernel's rules in step with the NetworkPolicies, and holds new pods back until they are. */
 import { type Clock, pause } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { openWorkQueue, type WorkQueue } from '../../client/machinery/work-queue.ts';
-import { resources } from '../../client/object-ref.ts';
-import { isFromVersion020 } from '../../controllers/nodes/node-ports.ts';
 import type { NetworkContext } from '../context.ts';
 import { networkPolicies, type ObserverOptions, PolicyObserver } from './observe-policies.ts';
 import { identityOf, linkOf, type Sandbox } from './peers.ts';
@@ -67,11 +64,8 @@ export class Policies {
 
   /** Returns full sentences for `trivet status`. */
   warnings(): readonly string[] {
-    const { lister } = this.#options.informers.of(resources.nodes);
-    const outdated = this.#hasPolicies() ? outdatedWarnings(lister.all()) : [];
-    if (this.#problem === '') return outdated;
+    if (this.#problem === '') return [];
     return [
-      ...outdated,
       `This node cannot update its rules for NetworkPolicies (${this.#problem}). Its previous rules stay, and new pods that a policy selects wait. If this lasts, restart the machine.`,
     ];
   }
@@ -139,15 +133,6 @@ export class Policies {
     await this.#table.write(plan ?? noRules);
     return observed?.local.flatMap(({ links }) => links) ?? [];
   }
-}
-
-/** Version 0.2.0 is the only one that runs pods without enforcing policies. */
-function outdatedWarnings(nodes: readonly ApiObject[]): readonly string[] {
-  const names = nodes.filter(isFromVersion020).map(({ metadata }) => metadata.name);
-  if (names.length === 0) return [];
-  return [
-    `NetworkPolicies are not enforced for the pods on ${names.sort().join(', ')}, because Trivet 0.2.0 runs there. Update these machines.`,
-  ];
 }
 
 function within<Result>(clock: Clock, milliseconds: number, work: Promise<Result>): Promise<Result> {

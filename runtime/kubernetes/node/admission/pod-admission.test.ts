@@ -1,8 +1,6 @@
-import { mkdirSync } from 'node:fs';
 import t from 'tap';
 import type { Node, Pod, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../client/api-client.ts';
-import { EarlierWorkloads } from './earlier-workloads.ts';
 import { PodAdmission } from './pod-admission.ts';
 
 const node: Node = {
@@ -32,24 +30,20 @@ function podOf(uid: string, requests: Record<string, string> = {}, spec: Partial
 }
 
 /** Starts an agent with these pods. Returns the reason for each refusal, and null for each admitted pod. */
-function decide(directory: string, pods: readonly Pod[], wasHere = false) {
+function decide(pods: readonly Pod[], wasHere = false) {
   const tell = () => {};
-  const earlier = new EarlierWorkloads({ pods: directory, logs: directory, kubelet: directory }, tell);
-  earlier.record(pods);
   const api = { find: async () => node } as unknown as ApiClient;
   const admission = new PodAdmission({
     api,
     nodeName: 'n1',
     pods: () => pods,
     allowedSysctls: ['net.core.*'],
-    earlier,
     tell,
   });
   return Promise.all(pods.map(async (pod) => (await admission.decide(pod, wasHere))?.reason ?? null));
 }
 
 t.test('a new pod must fit the node, but a pod that has run here is never refused', async (t) => {
-  const directory = t.testdir({});
   const sysctl = (name: string) => ({ securityContext: { sysctls: [{ name, value: '1' }] } });
   for (const [pod, reason] of [
     [podOf('a', { memory: '1Ti' }), 'OutOfmemory'],
@@ -61,22 +55,12 @@ t.test('a new pod must fit the node, but a pod that has run here is never refuse
     [podOf('a', {}, sysctl('net/core/somaxconn')), null],
     [podOf('a', {}, sysctl('net.ipv4.ip_forward')), 'SysctlForbidden'],
   ] as const) {
-    t.same(await decide(directory, [pod]), [reason]);
-    t.same(await decide(directory, [pod], true), [null]);
+    t.same(await decide([pod]), [reason]);
+    t.same(await decide([pod], true), [null]);
   }
 });
 
 t.test('only admitted pods hold resources', async (t) => {
   const pods = ['100', '1500m', '1', '500m', '0'].map((cpu) => podOf(cpu, { cpu }));
-  t.same(await decide(t.testdir({}), pods), ['OutOfcpu', null, 'OutOfcpu', null, 'OutOfpods']);
-});
-
-t.test('a workload that an earlier version ran may replace its pods, even if they do not fit', async (t) => {
-  const directory = t.testdir({ recent: { admitted: {} } });
-  const large = podOf('next', { cpu: '100' });
-  await decide(directory, [podOf('recent')], true);
-  t.same(await decide(directory, [large]), ['OutOfcpu']);
-  mkdirSync(`${directory}/old`);
-  await decide(directory, [podOf('old')], true);
-  t.same(await decide(directory, [large]), [null]);
+  t.same(await decide(pods), ['OutOfcpu', null, 'OutOfcpu', null, 'OutOfpods']);
 });

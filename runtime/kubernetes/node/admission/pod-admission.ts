@@ -9,7 +9,6 @@ import type { TellEvent } from '../events.ts';
 import type { PodEnd } from '../plan/observed.ts';
 import { isFinal } from '../plan/phase.ts';
 import { isOutage } from '../status/status-writer.ts';
-import type { EarlierWorkloads } from './earlier-workloads.ts';
 import { findMisfit } from './fit-pod.ts';
 import { refusal, refusePod } from './refuse-pod.ts';
 
@@ -19,7 +18,6 @@ export interface PodAdmissionOptions {
   /** All pods that are assigned to this node. */
   readonly pods: () => readonly Pod[];
   readonly allowedSysctls: readonly string[];
-  readonly earlier: EarlierWorkloads;
   readonly tell: TellEvent;
 }
 
@@ -64,7 +62,7 @@ export class PodAdmission {
   }
 
   #check(pod: Pod, node: Node | null): PodEnd | null {
-    const { pods, allowedSysctls, earlier } = this.#options;
+    const { pods, allowedSysctls } = this.#options;
     const admitted = pods().filter(({ metadata: { uid = '' } = {}, status }) => {
       const isAdmitted = this.#decisions.get(uid) === null || status?.startTime !== undefined;
       return isAdmitted && uid !== pod.metadata?.uid && !isFinal(status?.phase);
@@ -74,9 +72,6 @@ export class PodAdmission {
     // A deleted pod does not count, so that its replacement is not refused again and again while it ends.
     const staying = admitted.filter(({ metadata }) => metadata?.deletionTimestamp === undefined);
     const misfit = findMisfit(pod, node, staying);
-    if (misfit === null) return null;
-    if (!earlier.has(pod)) return refusal(misfit.reason, misfit.message);
-    earlier.refuse(pod, misfit.message);
-    return null;
+    return misfit === null ? null : refusal(misfit.reason, misfit.message);
   }
 }

@@ -54,15 +54,14 @@ t.test('a pod has no limit if one of its containers has none', async (t) => {
 });
 
 t.test('one pod and all pods get only a part of the processes that the kernel allows', async (t) => {
-  const limitsOf = (controllers: string, isEarlier: boolean) => {
+  const limitsOf = (controllers: string) => {
     const files: Record<string, string> = { 'threads-max': '6000\n', pid_max: '32768\n' };
     const maxProcesses = readMaxProcesses(1e9, (file) => files[file.split('/').at(-1) ?? ''] ?? controllers);
     const machine = { memoryBytes: 1e9, hasUnifiedGroups: true, maxProcesses };
-    return withProcessLimits(groupsFor(podWith(), [], allocatable), machine, isEarlier).map(
+    return withProcessLimits(groupsFor(podWith(), [], allocatable), machine).map(
       ({ settings }) => settings['pids.max'] ?? '',
     );
   };
-  t.same(limitsOf('cpu pids', false), ['4500', '', '', '1500']);
-  t.same(limitsOf('cpu pids', true), ['4500', '', '', '']);
-  t.same(limitsOf('cpu', false), ['', '', '', '']);
+  t.same(limitsOf('cpu pids'), ['4500', '', '', '1500']);
+  t.same(limitsOf('cpu'), ['', '', '', '']);
 });

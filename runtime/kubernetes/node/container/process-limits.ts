@@ -11,12 +11,10 @@ const bytesPerThread = 128 * 1024;
 
 /**
  * @param groups from the cgroup of all pods to that of one pod
- * @param isEarlier whether the pod's workload ran before pods had a limit of their own
  */
 export function withProcessLimits(
   groups: readonly PodGroup[],
   { maxProcesses }: Machine,
-  isEarlier: boolean,
 ): readonly PodGroup[] {
   if (maxProcesses === undefined) return groups;
   const limited = ({ path, settings }: PodGroup, share: number): PodGroup => ({
@@ -25,7 +23,7 @@ export function withProcessLimits(
   });
   return groups.map((group, index) => {
     if (index === 0) return limited(group, shareOfAllPods);
-    return index === groups.length - 1 && !isEarlier ? limited(group, shareOfOnePod) : group;
+    return index === groups.length - 1 ? limited(group, shareOfOnePod) : group;
   });
 }
 

@@ -5,7 +5,6 @@
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { resources } from '../../client/object-ref.ts';
 import { isOutOfService } from '../../controllers/pods/plan-pod-end.ts';
-import { predatesCsi } from '../../controllers/volumes/external-volumes.ts';
 import { reaches } from '../../controllers/volumes/find-volume.ts';
 import { VolumeNotReady } from '../volumes/volume-driver.ts';
 import type { CsiOptions } from './options.ts';
@@ -16,8 +15,8 @@ export async function requireFreeDisk({ master, nodeName }: CsiOptions, volume: 
   for (const node of (await master.list({ ...resources.nodes, namespace: '' })).items) {
     const { name = '', labels = {} } = node.metadata;
     if (name === nodeName || !node.status?.volumesInUse?.includes(volume.uniqueName)) continue;
-    // These machines have no mounts, and do not correct their lists.
-    if (isOutOfService(node) || predatesCsi(node)) continue;
+    // Such a machine has no mounts, and does not correct its list.
+    if (isOutOfService(node)) continue;
     // The built-in disks of two machines can have the same handle.
     if (reaches({ name, labels }, volume.persistent as ApiObject))
       throw new VolumeNotReady(

@@ -68,7 +68,7 @@ export function listingOf(directory: string): string {
   return entriesOf(directory).join();
 }
 
-/** Local clusters have no slots. This directory has the images of their earlier versions. */
+/** Local clusters have no slots. This directory has the images of the systems that they ran before. */
 export function earlierImagesOf(directory: string): string {
   return `${directory}-earlier`;
 }

@@ -1,7 +1,7 @@
 /**
  * Keeps the last logs of deleted pods. A pod's directory is only thinned out and renamed, to
- * `.deleted/NUMBER_BYTES_NAMESPACE_POD`, so no data is written. That is one level deeper than log collectors,
- * `rotate-logs.ts` and earlier versions look.
+ * `.deleted/NUMBER_BYTES_NAMESPACE_POD`, so no data is written. That is one level deeper than log collectors
+ * and `rotate-logs.ts` look.
  */
 import path from 'node:path';
 import { readDiskSpace } from '../../../base/files/disk-space.ts';

@@ -3,7 +3,6 @@
 import type { AskHelper } from '../../../base/helper.ts';
 import type { Pod, Service } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../client/api-client.ts';
-import type { EarlierWorkloads } from '../admission/earlier-workloads.ts';
 import type { Machine } from '../container/resources.ts';
 import type { GrantDevices } from '../devices/device-grant.ts';
 import type { CriClient } from '../engine/cri-client.ts';
@@ -37,7 +36,6 @@ export interface PodActorParts {
   readonly volumes: PodVolumes;
   /** Null without cgroups v2. */
   readonly ceilings: MemoryCeilings | null;
-  readonly earlier: EarlierWorkloads;
   readonly tell: TellEvent;
   readonly directories: PodDirectories;
   readonly ask: AskHelper;

@@ -1,5 +1,6 @@
 /** The paths of a pod's directories and files on the node. */
 import path from 'node:path';
+import { admittedMarkName } from '../../../base/previous-release.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 
 export interface PodDirectories {
@@ -17,7 +18,7 @@ export interface PodPaths {
   readonly logs: string;
   /** The pod's directory in the kubelet's layout. It has only mount points (`volumes/kubelet-layout.ts`). */
   readonly published: string;
-  /** Exists unless a version before 0.3.0 has started the pod (`admission/earlier-workloads.ts`). */
+  /** Is created before the first sandbox. */
   readonly admittedMark: string;
   readonly hostsFile: string;
   /** The directories that contain the pod's volumes and the mounts for `subPath`. */
@@ -50,7 +51,7 @@ export function podPathsOf({ pods, logs, kubelet }: PodDirectories, { metadata }
     parts,
     logs: path.join(logs, `${namespace}_${name}_${uid}`),
     published: path.join(kubelet, 'pods', uid),
-    admittedMark: path.join(directory, 'admitted'),
+    admittedMark: path.join(directory, admittedMarkName),
     hostsFile: path.join(directory, 'etc-hosts'),
     volumeDirectories: [parts, volumes],
     volume: (volume) => path.join(volumes, volume),

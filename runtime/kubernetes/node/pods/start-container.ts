@@ -91,12 +91,11 @@ async function gather(
       { hostAddresses, podAddresses, allocatable },
     ),
     ask: parts.ask,
-    refuse: (message) => parts.earlier.refuse(pod, message),
   };
 }
 
 async function configure(
-  { node, directories, earlier }: PodActorParts,
+  { node, directories }: PodActorParts,
   { seen, sandbox, restarts, shortRuns }: Start,
   context: MountContext,
   image: Image,
@@ -113,8 +112,7 @@ async function configure(
     shortRuns,
     image,
     machine,
-    // Earlier versions let containers use huge pages without asking for them.
-    allocatable: earlier.has(pod) ? {} : allocatable,
+    allocatable,
     targetId: targetOf(seen, container),
     profileDirectory: path.join(directories.kubelet, 'seccomp'),
     devices: blockDevices(context),

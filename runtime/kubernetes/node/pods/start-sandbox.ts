@@ -6,6 +6,7 @@ import type { ApiClient } from '../../client/api-client.ts';
 import { resources } from '../../client/object-ref.ts';
 import { readMachineDns } from '../../network/dns/machine-dns.ts';
 import { podDns } from '../../network/dns/pod-dns.ts';
+import { ConfigError } from '../container/config-error.ts';
 import { groupsFor } from '../container/pod-groups.ts';
 import { withProcessLimits } from '../container/process-limits.ts';
 import type { CriDraft } from '../engine/cri-messages.ts';
@@ -32,12 +33,10 @@ export async function startSandbox(parts: PodActorParts, pod: Pod, attempt: numb
   const config = sandboxOnThisMachine(pod, { attempt, shimGroup }, paths.logs, dnsAddress);
   try {
     if (wantedHostname(pod).length > maxHostname)
-      parts.earlier.refuse(
-        pod,
+      throw new ConfigError(
         `the FQDN ${wantedHostname(pod)} is too long for setHostnameAsFQDN: shorten it to ${maxHostname} characters`,
       );
-    for (const group of withProcessLimits(groups, machine, parts.earlier.has(pod)))
-      await ask({ operation: 'makeCgroup', ...group });
+    for (const group of withProcessLimits(groups, machine)) await ask({ operation: 'makeCgroup', ...group });
     await parts.ceilings?.limit(pod);
     const runtimeHandler = await handlerOf(api, pod);
     await parts.startLimit.take(() => engine.runPodSandbox({ config, runtimeHandler }));

@@ -2,7 +2,6 @@
 
 import type { AskHelper } from '../../../base/helper.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
-import type { EarlierWorkloads } from '../admission/earlier-workloads.ts';
 import { cgroupOf } from '../container/pod-groups.ts';
 import type { CriClient } from '../engine/cri-client.ts';
 import type { CriMessage } from '../engine/cri-messages.ts';
@@ -18,8 +17,6 @@ export interface MeasureOptions {
   readonly directories: PodDirectories;
   readonly ask: AskHelper;
   readonly read?: ReadText;
-  /** The init containers of these workloads are not measured, because earlier versions did not limit them. */
-  readonly earlier?: Pick<EarlierWorkloads, 'has'>;
 }
 
 /**
@@ -59,14 +56,14 @@ export async function diskOfPods(
   options: MeasureOptions,
   pods: readonly Pod[],
 ): Promise<ReadonlyMap<string, PodDiskUse>> {
-  const { engine, directories, earlier } = options;
+  const { engine, directories } = options;
   const stats = await statsOf(engine);
   const uses = new Map<string, PodDiskUse>();
   for (const pod of pods) {
     const paths = podPathsOf(directories, pod);
     const uid = pod.metadata?.uid ?? '';
     const containers = new Map<string, number>();
-    for (const { name } of earlier?.has(pod) ? (pod.spec?.containers ?? []) : allContainersOf(pod)) {
+    for (const { name } of allContainersOf(pod)) {
       const own = stats.find((one) => one.uid === uid && one.attributes?.metadata?.name === name);
       const layer = own?.writableLayer?.usedBytes?.value ?? 0;
       containers.set(name, layer + (await diskUse(`${paths.logs}/${name}`)));

@@ -28,7 +28,7 @@ function fakeKernel() {
 
 t.test('MemoryCeilings follow the available memory, and threaten only the largest pod', async (t) => {
   const { files, read, setAvailable, setUse } = fakeKernel();
-  const uids = ['hog', 'web', 'earlier', 'critical', 'gone'];
+  const uids = ['hog', 'web', 'critical', 'gone'];
   const pods: Pod[] = uids.map((uid) => ({
     metadata: { uid },
     spec: { containers: [{ name: 'main' }], priority: uid === 'critical' ? 2e9 : 0 },
@@ -40,7 +40,6 @@ t.test('MemoryCeilings follow the available memory, and threaten only the larges
   const counts = { writes: 0, alarms: 0 };
   const ceilings = new MemoryCeilings({
     pods: () => pods,
-    earlier: { has: ({ metadata }) => metadata?.uid === 'earlier' },
     ask: async (request) => {
       counts.writes += 1;
       if (request.operation === 'makeCgroup')

@@ -6,7 +6,6 @@ import type { Log } from '../../../base/logging/log.ts';
 import { repeat } from '../../../base/repeat.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { podUsage } from '../../apiserver/kinds/quota/pod-usage.ts';
-import type { EarlierWorkloads } from '../admission/earlier-workloads.ts';
 import { cgroupOf, memoryLimitOf } from '../container/pod-groups.ts';
 import { bytesOf } from '../container/resources.ts';
 import { criticalPriority } from './choose-victim.ts';
@@ -17,8 +16,6 @@ import { largestOf, type PodMemory, planCeiling, plentifulMemoryBytes } from './
 export interface CeilingsOptions {
   /** The pods of this node that have not ended. */
   readonly pods: () => readonly Pod[];
-  /** These workloads get no ceiling, because they may rely on short peaks that earlier versions allowed. */
-  readonly earlier: Pick<EarlierWorkloads, 'has'>;
   readonly ask: AskHelper;
   readonly read?: ReadText;
   readonly clock: Clock;
@@ -90,9 +87,9 @@ export class MemoryCeilings {
   }
 
   async #apply(measured: MeasuredPod, freeBytes: number): Promise<void> {
-    const { earlier, ask, read } = this.#options;
+    const { ask, read } = this.#options;
     const { pod, path, limitBytes, ownLimitBytes } = measured;
-    const isExempt = (pod.spec?.priority ?? 0) >= criticalPriority || earlier.has(pod);
+    const isExempt = (pod.spec?.priority ?? 0) >= criticalPriority;
     const bytes = isExempt
       ? ownLimitBytes
       : planCeiling(measured, { freeBytes, largestBytes: this.#largestBytes });

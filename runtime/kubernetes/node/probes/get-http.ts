@@ -34,7 +34,7 @@ export async function getHttp(
     purpose = 'probe',
   }: { readonly signal?: AbortSignal; readonly purpose?: 'probe' | 'lifecycle' } = {},
 ): Promise<Answer | string> {
-  const headers = headersOf(httpHeaders, `kube-${purpose}/${servedRelease()}`);
+  const headers = headersOf(httpHeaders, `kube-${purpose}/${servedRelease}`);
   let target: Target = {
     isSecure: scheme === 'HTTPS',
     host: host || probed.host,

@@ -57,7 +57,7 @@ export async function checkEngine(context: CheckContext): Promise<'usable' | 're
   if (isAfterBoot) {
     const layers = await withLease(socket, repairLease, async (api) => {
       for (const image of unreadable) await dropImage(api, context.cri, engine, image);
-      // The images of an earlier version have no checksums yet, and are taken as they are.
+      // A new catalog has no checksums yet, so the images are taken as they are.
       return isNewCatalog ? new Set<string>() : await findDamagedLayers(api, catalog.all(), 'listing');
     });
     await reportLost(context, unreadable);

@@ -3,7 +3,6 @@
  * repeats the last step. So it needs no file. (pkg/kubelet/allocation)
  */
 import { isDeepStrictEqual } from 'node:util';
-import { since } from '../../../base/kubernetes-release.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { amountsOf, podRequests } from '../../scheduler/cluster/amounts.ts';
 import { isFinal } from '../plan/phase.ts';
@@ -40,15 +39,13 @@ export class PodSizes {
 
   /** Returns the pod with the size that it holds on this node. */
   sized(pod: Pod): Pod {
-    if (!since(33)) return pod;
     const state = this.#states.get(pod.metadata?.uid ?? '');
     const size = state?.allocated ?? reportedSize(pod);
     return size === null || state?.equal === pod ? pod : withSize(pod, size);
   }
 
-  /** Allocates the pod's size if it fits. Returns undefined if the cluster's release cannot resize. */
-  observe(pod: Pod): Sizing | undefined {
-    if (!since(33)) return undefined;
+  /** Allocates the pod's size if it fits. */
+  observe(pod: Pod): Sizing {
     const [state, wanted] = [this.#stateOf(pod), wantedSize(pod)];
     const isSame = isDeepStrictEqual(wanted, state.allocated);
     const postponed = isSame

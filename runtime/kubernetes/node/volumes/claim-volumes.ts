@@ -5,7 +5,6 @@
  */
 
 import { HelperError } from '../../../base/helper.ts';
-import { statSync } from '../../../base/host/files.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { PersistentVolume, Volume } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { resources } from '../../client/object-ref.ts';
@@ -56,7 +55,8 @@ export async function provideClaim(context: VolumeContext, volume: Volume): Prom
     throw new ConfigError(
       `this version of Trivet does not support the kind of the PersistentVolume ${name}: use the StorageClass "local", nfs, or a CSI driver`,
     );
-  if (spec.volumeMode === 'Block' && (await hasType(context, source, 'BlockDevice'))) {
+  if (spec.volumeMode === 'Block') {
+    await requireType(context, source, 'BlockDevice');
     await publishVolume(paths, { source, below }, ask);
     return { kind: 'device', path: source, isReadOnly };
   }
@@ -65,11 +65,11 @@ export async function provideClaim(context: VolumeContext, volume: Volume): Prom
       warn('mountOptions have no effect on a hostPath. Use a local volume');
     return { ...(await provideHostPath(spec.hostPath, ask)), isReadOnly };
   }
-  if (!(await hasType(context, source, 'Directory'))) return { kind: 'unchecked', path: source, isReadOnly };
+  await requireType(context, source, 'Directory');
   return await provideDirectory(context, { source, below, options, isReadOnly, isManaged: false });
 }
 
-async function findVolume({ api, pod, refuse }: VolumeContext, volume: Volume): Promise<PersistentVolume> {
+async function findVolume({ api, pod }: VolumeContext, volume: Volume): Promise<PersistentVolume> {
   const { namespace = '', uid } = pod.metadata ?? {};
   const name = volume.persistentVolumeClaim?.claimName ?? `${pod.metadata?.name}-${volume.name}`;
   const claim = await api.find({
@@ -79,7 +79,9 @@ async function findVolume({ api, pod, refuse }: VolumeContext, volume: Volume): 
   });
   if (claim === null) throw new ConfigError(`the PVC "${name}" does not exist`);
   if (volume.ephemeral !== undefined && !claim.metadata?.ownerReferences?.some((one) => one.uid === uid))
-    refuse(`the PVC "${name}" was not created for this pod: delete the PVC, or rename the volume`);
+    throw new ConfigError(
+      `the PVC "${name}" was not created for this pod: delete the PVC, or rename the volume`,
+    );
   if (restoreIdOf(claim) !== '')
     throw new ConfigError(`the PVC "${name}" is being restored from a backup: see "trivet status"`);
   if (snapshotSetOf(claim) !== '' && !volume.persistentVolumeClaim?.readOnly)
@@ -106,22 +108,20 @@ async function findVolume({ api, pod, refuse }: VolumeContext, volume: Volume): 
 }
 
 /** Refuses a missing path instead of creating it, because its disk may not be mounted yet. */
-async function hasType(
-  { ask, refuse }: VolumeContext,
+async function requireType(
+  { ask }: VolumeContext,
   source: string,
   type: 'Directory' | 'BlockDevice',
-): Promise<boolean> {
+): Promise<void> {
   try {
     await ask({ operation: 'checkHostPath', path: source, type });
-    return true;
   } catch (error) {
     if (!(error instanceof HelperError) || error.cause !== undefined) throw error;
-    refuse(
+    throw new ConfigError(
       error.code === 'ENOENT'
         ? `the path "${source}" does not exist on this node: create it, or mount its disk`
         : `the path "${source}" must be a directory for volumeMode Filesystem, or a block device for volumeMode Block`,
     );
-    return false;
   }
 }
 
@@ -172,18 +172,13 @@ async function provideDirectory(context: VolumeContext, directory: LocalDirector
  * set.
  */
 async function applyGroup(
-  { pod, ask, warn, occasion, isEarlier }: VolumeContext,
+  { pod, ask, warn, occasion }: VolumeContext,
   { source, isManaged }: LocalDirectory,
   { published, isShared }: { readonly published: string; readonly isShared: boolean },
 ): Promise<void> {
   const { fsGroup, fsGroupChangePolicy: policy } = pod.spec?.securityContext ?? {};
   if (fsGroup === undefined || occasion === 'refresh') return;
   const group = Number(fsGroup);
-  if (isEarlier && policy === undefined) {
-    if (!isManaged)
-      return warn('fsGroup is not applied, as before the update. To apply it, set fsGroupChangePolicy');
-    if (statSync(source).gid === group) return;
-  }
   const onRootMismatch = policy === 'OnRootMismatch' || isShared || occasion !== 'sandbox';
   const changed = isManaged ? source : published;
   await ask({ operation: 'shareWithGroup', path: changed, group, onRootMismatch }).catch((error: unknown) => {

@@ -11,7 +11,7 @@ import { makeMountPoints } from './mount-points.ts';
 import { failedMount, type ProvidedVolumes } from './pod-volumes.ts';
 import type { ProvidedVolume, VolumeContext } from './volume-context.ts';
 
-export interface MountContext extends Pick<VolumeContext, 'pod' | 'paths' | 'ask' | 'refuse'> {
+export interface MountContext extends Pick<VolumeContext, 'pod' | 'paths' | 'ask'> {
   readonly container: Container;
   readonly volumes: ProvidedVolumes;
   readonly environment: ReadonlyMap<string, string>;
@@ -58,22 +58,17 @@ export async function releaseMounts(context: CopyContext): Promise<void> {
 }
 
 /** @throws StartError */
-export function blockDevices({ container, volumes, refuse }: MountContext): readonly CriDraft<'Device'>[] {
+export function blockDevices({ container, volumes }: MountContext): readonly CriDraft<'Device'>[] {
   return (container.volumeDevices ?? []).flatMap(({ name, devicePath }) => {
     const { kind, path: hostPath, isReadOnly } = volumes.get(name) as ProvidedVolume;
     if (kind === 'device')
       return [{ containerPath: devicePath, hostPath, permissions: isReadOnly ? 'r' : 'mrw' }];
-    refuseMode(refuse, name, 'Filesystem, but is specified in volumeDevices: list it in volumeMounts');
-    return [];
+    throw wrongMode(name, 'Filesystem, but is specified in volumeDevices: list it in volumeMounts');
   });
 }
 
-function refuseMode(refuse: MountContext['refuse'], name: string, mismatch: string): void {
-  try {
-    refuse(`volume ${name} has volumeMode ${mismatch}`);
-  } catch (error) {
-    throw failedMount(name, error);
-  }
+function wrongMode(name: string, mismatch: string): Error {
+  return failedMount(name, new ConfigError(`volume ${name} has volumeMode ${mismatch}`));
 }
 
 function readOnlyCopies({ container: { name, volumeMounts = [] }, paths }: CopyContext) {
@@ -84,10 +79,10 @@ function readOnlyCopies({ container: { name, volumeMounts = [] }, paths }: CopyC
 
 /** @param target the path at which a `subPath` is mounted */
 async function sourceOf(context: MountContext, mount: VolumeMount, target: string): Promise<string> {
-  const { volumes, ask, refuse } = context;
+  const { volumes, ask } = context;
   const { kind, path: whole } = volumes.get(mount.name) as ProvidedVolume;
   if (kind === 'device')
-    refuseMode(refuse, mount.name, 'Block, but is specified in volumeMounts: list it in volumeDevices');
+    throw wrongMode(mount.name, 'Block, but is specified in volumeMounts: list it in volumeDevices');
   if (kind === 'unchecked')
     await checkHostPath({ path: whole }, ask).catch((error: unknown) => {
       throw failedMount(mount.name, error);
@@ -112,13 +107,10 @@ async function sourceOf(context: MountContext, mount: VolumeMount, target: strin
   return mount.mountPropagation === 'Bidirectional' ? path.join(whole, subPath) : target;
 }
 
-function subPathOf(
-  { environment, refuse }: MountContext,
-  { subPath, subPathExpr = '' }: VolumeMount,
-): string {
+function subPathOf({ environment }: MountContext, { subPath, subPathExpr = '' }: VolumeMount): string {
   for (const name of namesIn(subPathExpr))
     if (!environment.get(name))
-      refuse(`missing value for ${name} in the subPathExpr "${subPathExpr}": set it in env`);
+      throw new ConfigError(`missing value for ${name} in the subPathExpr "${subPathExpr}": set it in env`);
   const below = subPath || expand(subPathExpr, environment);
   // The API has checked `subPath`, but not the values of variables in `subPathExpr`.
   if (path.isAbsolute(below) || below.split('/').includes('..'))
@@ -128,8 +120,7 @@ function subPathOf(
 
 /**
  * Resolves the links that `write-files.ts` creates. Returns null if the file is missing or outside of the
- * volume. Today, only the agent writes to these volumes. But in older versions, containers could add links
- * too.
+ * volume. A container may have added links of its own.
  */
 function findFile(whole: string, below: string): string | null {
   try {

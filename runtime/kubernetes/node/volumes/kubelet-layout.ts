@@ -1,7 +1,7 @@
 /**
  * Shows volumes where the kubelet keeps them: `/var/lib/kubelet/pods/UID/volumes/kubernetes.io~KIND/NAME`.
  * Backup tools such as Velero read and restore them there. These paths are only bind mounts. The data stays
- * in the pods' directory, where earlier versions of Trivet find it after a rollback.
+ * in the pods' directory.
  */
 import path from 'node:path';
 import type { AskHelper } from '../../../base/helper.ts';

@@ -49,7 +49,7 @@ export async function hasHadData(api: ApiClient, volume: PersistentVolume): Prom
   const state = annotationOf(volume, dataAnnotation);
   const name = nodeOfVolume(volume);
   if (state !== '' || name === '') return state === 'present' || state === 'lost';
-  // An earlier version made the volume. If the Node is younger, another machine had its name then.
+  // The volume has no recorded state. If the Node is younger, another machine had its name then.
   const node = await api.get({ ...resources.nodes, namespace: '', name });
   return String(node.metadata.creationTimestamp) > String(volume.metadata?.creationTimestamp);
 }

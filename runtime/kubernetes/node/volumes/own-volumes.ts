@@ -2,6 +2,7 @@
 
 import { messageOf } from '../../../base/message-of.ts';
 import type { Pod, Volume } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { ConfigError } from '../container/config-error.ts';
 import { memoryLimitOf } from '../container/pod-groups.ts';
 import { bytesOf, hugePagesOf } from '../container/resources.ts';
 import { allContainersOf } from '../plan/observed.ts';
@@ -33,7 +34,7 @@ export async function provideOwnVolume(context: VolumeContext, volume: Volume): 
 }
 
 async function provideEmptyDirectory(
-  { pod, ask, allocatable, refuse }: VolumeContext,
+  { pod, ask, allocatable }: VolumeContext,
   { emptyDir }: Volume,
   path: string,
 ): Promise<void> {
@@ -51,16 +52,19 @@ async function provideEmptyDirectory(
   } else if (/^HugePages(-\d+[KMG]i)?$/.test(medium)) {
     const pageBytes = pageBytesOf(pod, medium);
     if (pageBytes === null)
-      refuse(`the medium ${medium} needs exactly one matching hugepages-SIZE in the containers' limits`);
-    else await ask({ operation: 'mountHugePages', path, pageBytes, mode: forEverybody });
+      throw new ConfigError(
+        `the medium ${medium} needs exactly one matching hugepages-SIZE in the containers' limits`,
+      );
+    await ask({ operation: 'mountHugePages', path, pageBytes, mode: forEverybody });
   } else if (medium !== '')
-    refuse(`there is no medium "${medium}": use Memory or HugePages, or leave it out`);
+    throw new ConfigError(`there is no medium "${medium}": use Memory or HugePages, or leave it out`);
   const group = spec.securityContext?.fsGroup;
   if (group !== undefined)
     await ask({ operation: 'shareWithGroup', path, group: Number(group), onRootMismatch: true });
 }
 
-function pageBytesOf(pod: Pod, medium: string): number | null {
+/** Returns null unless exactly one size of huge pages in the limits fits the medium. */
+export function pageBytesOf(pod: Pod, medium: string): number | null {
   const [, size] = medium.split('-');
   const all = [{ resources: pod.spec?.resources }, ...allContainersOf(pod)].flatMap(({ resources }) => [
     ...hugePagesOf(resources?.limits).keys(),

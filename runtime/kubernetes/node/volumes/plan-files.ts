@@ -32,8 +32,6 @@ export interface FileSources extends PodSources {
    * @throws ConfigError if the service account is missing
    */
   readonly token: (projection: TokenProjection) => string;
-  /** Whether tokens get the volume's mode, even if the pod names its user or group. */
-  readonly sharesTokens?: boolean;
 }
 
 export type TokenProjection = NonNullable<VolumeProjection['serviceAccountToken']>;
@@ -96,7 +94,7 @@ function* filesOf(
     yield* pick(found && { binaryData: found.data }, { what: `secret "${name}"`, items, optional, mode });
   } else if (serviceAccountToken !== undefined) {
     const text = sources.token(serviceAccountToken);
-    yield [serviceAccountToken.path, { text, ...(sources.sharesTokens ? { mode } : tokenAccess(pod, mode)) }];
+    yield [serviceAccountToken.path, { text, ...tokenAccess(pod, mode) }];
   }
   for (const file of downwardAPI?.items ?? [])
     yield [file.path, { text: fieldOf(pod, file, around), mode: file.mode ?? mode }];

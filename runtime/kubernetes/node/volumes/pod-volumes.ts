@@ -8,7 +8,6 @@ import type { AskHelper } from '../../../base/helper.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { Pod, Volume } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../client/api-client.ts';
-import type { EarlierWorkloads } from '../admission/earlier-workloads.ts';
 import { ConfigError } from '../container/config-error.ts';
 import type { CsiGate } from '../csi/gate.ts';
 import type { TellEvent } from '../events.ts';
@@ -34,7 +33,6 @@ export interface PodVolumesOptions {
   readonly ask: AskHelper;
   readonly tell: TellEvent;
   readonly directories: PodDirectories;
-  readonly earlier: EarlierWorkloads;
   readonly allocatable: () => Readonly<Record<string, string>>;
   readonly drivers?: VolumeDrivers | undefined;
   readonly neighbours?: Neighbours;
@@ -113,7 +111,7 @@ export class PodVolumes {
   }
 
   #contextOf(pod: Pod, { name }: Volume, occasion: Occasion): VolumeContext {
-    const { api, ask, tell, directories, earlier, allocatable, drivers, csi, podEnds } = this.#options;
+    const { api, ask, tell, directories, allocatable, drivers, csi, podEnds } = this.#options;
     return {
       pod,
       api,
@@ -126,10 +124,8 @@ export class PodVolumes {
       podsDirectory: directories.pods,
       allocatable: allocatable(),
       occasion,
-      isEarlier: earlier.has(pod),
       warn: (text) =>
         tell(pod, { type: 'Warning', reason: 'FailedMount', message: `Volume "${name}": ${text}` }),
-      refuse: (message) => earlier.refuse(pod, message),
     };
   }
 }
@@ -182,7 +178,7 @@ async function setUp(context: VolumeContext, volume: Volume): Promise<ProvidedVo
 }
 
 async function updateFiles(
-  { pod, paths, ask, allocatable, warn, occasion, isEarlier }: VolumeContext,
+  { pod, paths, ask, allocatable, warn, occasion }: VolumeContext,
   volume: Volume,
   sources: FileSources,
 ): Promise<void> {
@@ -190,12 +186,7 @@ async function updateFiles(
   const group = pod.spec?.securityContext?.fsGroup;
   try {
     // The API allows addresses only in variables, not in files.
-    const files = planFiles(
-      pod,
-      volume,
-      { ...sources, sharesTokens: isEarlier },
-      { allocatable, hostAddresses: [], podAddresses: [] },
-    );
+    const files = planFiles(pod, volume, sources, { allocatable, hostAddresses: [], podAddresses: [] });
     if (files === null) return;
     await writeFiles(directory, files, async (next) => {
       for (const [name, { user }] of files)

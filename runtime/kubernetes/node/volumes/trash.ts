@@ -1,5 +1,5 @@
 /**
- * The trash of volumes. Each disk has a folder `trash`, which earlier versions do not know. An item is a
+ * The trash of volumes. Each disk has a folder `trash`. An item is a
  * folder with `item.json`, which records the decision, and the files in `data`. `empty-trash.ts` decides when
  * items are erased.
  */

@@ -28,14 +28,8 @@ export interface VolumeContext {
   /** The node's resources for pods. */
   readonly allocatable: Readonly<Record<string, string>>;
   readonly occasion: Occasion;
-  /**
-   * Whether a version before 0.3.0 ran the pod's workload. Its files then keep the permissions of that time.
-   */
-  readonly isEarlier: boolean;
   /** Writes an event about a problem that does not stop the pod. */
   readonly warn: (message: string) => void;
-  /** Throws, unless the pod's workload is older than the check (`admission/earlier-workloads.ts`). */
-  readonly refuse: (message: string) => void;
 }
 
 /** @param persistent null for an inline volume */

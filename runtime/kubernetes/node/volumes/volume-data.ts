@@ -3,7 +3,7 @@
  * is a file or directory, named as `FOLDER/NAME`, for example `claims/pvc-1`.
  *
  * For an entry on a further disk, the data partition has a symbolic link. So the node knows what a missing
- * disk holds, and version 0.2, whose helper follows no link, cannot give a pod an empty directory instead.
+ * disk holds, and never gives a pod an empty directory instead.
  */
 
 import path from 'node:path';

@@ -65,7 +65,7 @@ export function factsOf(volume: ApiObject): VolumeFacts {
   };
 }
 
-/** Returns null for a volume that only versions before 0.4.0 have used. */
+/** Returns null for a volume without a label. */
 export function readLabel(dataPath: string): VolumeLabel | null {
   return readCheckedJson(labelFile(dataPath), labelSchema);
 }

@@ -4,7 +4,6 @@ import t, { type Test } from 'tap';
 import type { AskHelper, HelperRequest } from '../../../base/helper.ts';
 import type { Container, Pod, Volume, VolumeMount } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../client/api-client.ts';
-import { EarlierWorkloads } from '../admission/earlier-workloads.ts';
 import type { TellEvent } from '../events.ts';
 import { podPathsOf } from '../pods/paths.ts';
 import { prepareMounts } from './container-mounts.ts';
@@ -35,7 +34,6 @@ function openVolumes(t: Test, volumes: readonly Volume[], more: Partial<Containe
   };
   const told: string[] = [];
   const tell: TellEvent = (_, { message }) => void told.push(message);
-  const earlier = new EarlierWorkloads(directories, tell);
   const allocatable = () => ({ memory: '1Gi' });
   const podVolumes = new PodVolumes({
     podEnds: { evict: () => {} },
@@ -45,7 +43,6 @@ function openVolumes(t: Test, volumes: readonly Volume[], more: Partial<Containe
     ask,
     tell,
     directories,
-    earlier,
     allocatable,
   });
   const paths = podPathsOf(directories, pod);
@@ -57,7 +54,6 @@ function openVolumes(t: Test, volumes: readonly Volume[], more: Partial<Containe
       container: { name: 'main', volumeMounts },
       volumes: await podVolumes.provide(pod, sources, 'container'),
       environment: new Map([['UP', '../../other']]),
-      refuse: (message) => earlier.refuse(pod, message),
     });
   return { pod, podVolumes, paths, mount, asked, told };
 }

@@ -27,7 +27,7 @@ const dataLink = '..data';
 const generationPrefix = '..generation-';
 /**
  * Stands for the content if a file belongs to the pod's user, because the agent has no capability to read
- * such a file. Earlier versions notice the additional file, and so replace all files without reading them.
+ * such a file.
  */
 const digestName = '..digest';
 

@@ -3,16 +3,12 @@
 import type { ObjectLike } from '../../api/objects/object-bytes.ts';
 import type { Node, Taint } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { Labels } from '../../api/selectors/label-selector.ts';
-import { predatesCsi } from '../../controllers/volumes/external-volumes.ts';
 import { type Amounts, amountsOf } from './amounts.ts';
 
 export interface NodeFacts {
   readonly name: string;
   readonly labels: Labels;
   readonly isUnschedulable: boolean;
-  /** The release of Kubernetes that the node reports, if it runs Trivet. */
-  readonly release?: string | undefined;
-  readonly predatesCsi: boolean;
   readonly taints: readonly Taint[];
   readonly allocatable: Amounts;
   /** The sizes in bytes of the container images on the node, by name. */
@@ -28,8 +24,6 @@ export function nodeFacts(object: ObjectLike<Node>): NodeFacts {
     name: metadata?.name ?? '',
     labels: metadata?.labels ?? {},
     isUnschedulable: spec?.unschedulable === true,
-    release: /^v(1\.\d+)\.\d+\+trivet/.exec(status?.nodeInfo?.kubeletVersion ?? '')?.[1],
-    predatesCsi: predatesCsi(object),
     taints: taintsOf(object as unknown as Node),
     allocatable: amountsOf(status?.allocatable ?? status?.capacity),
     images: new Map(images),

@@ -11,7 +11,6 @@ import type { NodeFacts } from '../cluster/node-facts.ts';
 import type { Snapshot } from '../cluster/snapshot.ts';
 import { type Filter, fits } from './filter.ts';
 
-const isOutdated = ['node(s) need an update of Trivet to mount CSI volumes'];
 const isFull = ['node(s) did not have enough free storage'];
 
 export const volumeDrivers: Filter = {
@@ -25,10 +24,7 @@ export const volumeDrivers: Filter = {
     const tests = claims
       .filter((claim) => futureDriverOf(claim, cluster)?.spec?.storageCapacity)
       .map((claim) => testCapacity(claim, cluster));
-    return ({ facts }) => {
-      if (facts.predatesCsi) return isOutdated;
-      return tests.every((hasRoom) => hasRoom(facts)) ? fits : isFull;
-    };
+    return ({ facts }) => (tests.every((hasRoom) => hasRoom(facts)) ? fits : isFull);
   },
 };
 

@@ -3,15 +3,12 @@
  * zones listed in its volume's labels.
  * (pkg/scheduler/framework/plugins/volumerestrictions, volumezone) Pure.
  */
-import { since } from '../../../base/kubernetes-release.ts';
 import { stringAt, stringsAt } from '../../api/objects/read-path.ts';
 import { labelAt } from '../rules/label-rules.ts';
 import { type Filter, fits } from './filter.ts';
 
 const isInUse = () => [
-  since(36)
-    ? 'node(s) unavailable due to PersistentVolumeClaim with ReadWriteOncePod access mode already in-use by another pod'
-    : 'node has pod using PersistentVolumeClaim with the same name and ReadWriteOncePod access mode',
+  'node(s) unavailable due to PersistentVolumeClaim with ReadWriteOncePod access mode already in-use by another pod',
 ];
 const isOtherZone = ['node(s) had no available volume zone'];
 const zoneKeys = ['topology.kubernetes.io/zone', 'topology.kubernetes.io/region'];

@@ -163,8 +163,8 @@ t.test('a new CSI volume needs reported capacity, and a node that calls drivers'
     { nodeTopology: undefined },
   ])
     t.match(place(fields), '2 node(s) did not have enough free storage');
-  const old = [node('b', { status: { nodeInfo: { kubeletVersion: 'v1.36.4+trivet.0.3.0' } } })];
-  t.match(place({}, old), 'need an update of Trivet');
+  const recipe = [node('b', { status: { nodeInfo: { kubeletVersion: 'v1.36.4+trivet.0.2.0' } } })];
+  t.equal(place({}, recipe), 'b', 'the version in a Node can be that of a recipe');
   const inline = pod('p', { spec: { volumes: [{ name: 'v', csi: { driver: 'd' } }] } });
-  t.match(choose(inline, { nodes: old }), 'need an update of Trivet');
+  t.equal(choose(inline, { nodes: recipe }), 'b');
 });

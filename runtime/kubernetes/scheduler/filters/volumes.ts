@@ -4,7 +4,6 @@
  * (pkg/scheduler/framework/plugins/volumebinding) Pure.
  */
 
-import { since } from '../../../base/kubernetes-release.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { isSet, stringAt } from '../../api/objects/read-path.ts';
 import type { StorageClass } from '../../api/schemas/generated/types/api-storage-v1.ts';
@@ -19,11 +18,7 @@ import type { Snapshot } from '../cluster/snapshot.ts';
 import { labelAt } from '../rules/label-rules.ts';
 import { type Filter, fits, type NodeTest } from './filter.ts';
 
-const isElsewhere = () => [
-  since(33)
-    ? "node(s) didn't match PersistentVolume's node affinity"
-    : 'node(s) had volume node affinity conflict',
-];
+const isElsewhere = ["node(s) didn't match PersistentVolume's node affinity"];
 const isTaken = ['node(s) cannot mount a replicated volume that a pod on another node has'];
 const isDiskTaken = ['node(s) cannot mount a ReadWriteOnce disk that a pod on another node has'];
 const isUnbound = ['pod has unbound immediate PersistentVolumeClaims'];
@@ -56,7 +51,7 @@ function testClaim(cluster: Snapshot, namespace: string, name: string): NodeTest
   const isDisk = isExclusiveDisk(volume);
   const users = recordOf(volume) === null && !isDisk ? new Set() : cluster.nodesOfClaim(namespace, name);
   return ({ facts }) => {
-    if (!reaches(facts, volume)) return isElsewhere();
+    if (!reaches(facts, volume)) return isElsewhere;
     if (users.size === 0 || users.has(facts.name)) return fits;
     return isDisk ? isDiskTaken : isTaken;
   };
@@ -76,7 +71,7 @@ function testUnbound(cluster: Snapshot, claim: ApiObject, nodes: ReadonlySet<str
   if (cluster.node(selected) !== null) return ({ facts }) => (facts.name === selected ? fits : hasNoVolume);
   const terms = allowedTopologies ?? [];
   return ({ facts: { name, labels } }) => {
-    if (nodes.size > 0) return nodes.has(name) ? fits : isElsewhere();
+    if (nodes.size > 0) return nodes.has(name) ? fits : isElsewhere;
     const isAllowed = terms.some(({ matchLabelExpressions = [] }) =>
       matchLabelExpressions.every(({ key, values }) => values.includes(labelAt(labels, key) ?? '')),
     );

@@ -1,6 +1,5 @@
 /** The checks of the baseline level. (k8s.io/pod-security-admission/policy) Pure. */
 
-import { since } from '../../../../base/kubernetes-release.ts';
 import type { PodSpec, SELinuxOptions } from '../../../api/schemas/generated/types/api-core-v1.ts';
 import type { Check } from './checks.ts';
 import { checkProbeHosts } from './probe-hosts.ts';
@@ -15,7 +14,7 @@ export const baselineChecks: readonly Check[] = [
   {
     id: 'hostProbesAndHostLifecycle',
     since: 34,
-    check: ({ spec }) => (since(34) ? checkProbeHosts(spec) : null),
+    check: ({ spec }) => checkProbeHosts(spec),
   },
   { id: 'privileged', since: 0, check: ({ spec }) => checkPrivileged(spec) },
   { id: 'procMount', since: 0, check: ({ spec }) => checkProcMount(spec) },

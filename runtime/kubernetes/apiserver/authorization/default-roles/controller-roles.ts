@@ -1,6 +1,6 @@
 /**
  * Default roles of the controllers. The role `system:controller:NAME` is bound to the service account `NAME`
- * in kube-system. Contains the roles of Kubernetes 1.32, except those for features that are off by default.
+ * in kube-system. Roles for features that are off by default are left out. `later-roles.ts` has more.
  * Pure data.
  */
 

@@ -1,6 +1,5 @@
 /** All default roles and bindings as objects. (plugin/pkg/auth/authorizer/rbac/bootstrappolicy) Pure data. */
 
-import { since } from '../../../../base/kubernetes-release.ts';
 import { viewersGroup } from '../../../../config/viewers-group.ts';
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
 import type { PolicyRule } from '../policy-rule.ts';
@@ -53,10 +52,15 @@ const localBindings: readonly DefaultBinding[] = [
   ),
 ];
 
-const firstRoles = [...userRoles, ...componentRoles, ...controllerRoles, ...localRoles];
+const extended = [...userRoles, ...componentRoles, ...controllerRoles, ...localRoles].map((role) => ({
+  ...role,
+  rules: [...role.rules.map(withWatch), ...(laterRules[role.name] ?? [])],
+}));
 
-/** The roles and bindings of the oldest release. `servedRbacDefaults` follows the served one. */
-export const defaultRoles: readonly ApiObject[] = firstRoles.map(roleObject);
+export const defaultRoles: readonly ApiObject[] = [
+  ...extended,
+  ...Object.entries(laterControllers).map(([name, rules]) => clusterRole(`system:controller:${name}`, rules)),
+].map(roleObject);
 
 export const defaultBindings: readonly ApiObject[] = [
   ...Object.entries(clusterBindings).map(([role, subjects]) =>
@@ -70,22 +74,8 @@ export const defaultBindings: readonly ApiObject[] = [
   }),
   ...controllerNames.map(controllerBinding),
   ...localBindings.map(bindingObject),
+  ...Object.keys(laterControllers).map(controllerBinding),
 ];
-
-export function servedRbacDefaults(): Record<'roles' | 'bindings', readonly ApiObject[]> {
-  if (!since(36)) return { roles: defaultRoles, bindings: defaultBindings };
-  const extended = firstRoles.map((role) => ({
-    ...role,
-    rules: [...role.rules.map(withWatch), ...(laterRules[role.name] ?? [])],
-  }));
-  const added = Object.entries(laterControllers).map(([name, rules]) =>
-    clusterRole(`system:controller:${name}`, rules),
-  );
-  return {
-    roles: [...extended, ...added].map(roleObject),
-    bindings: [...defaultBindings, ...Object.keys(laterControllers).map(controllerBinding)],
-  };
-}
 
 /** Newer clients list by a watch. */
 function withWatch(one: PolicyRule): PolicyRule {

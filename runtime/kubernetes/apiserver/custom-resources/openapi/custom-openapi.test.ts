@@ -1,7 +1,6 @@
 /**
  * Checks the OpenAPI documents of custom resources. Client generators and all versions of kubectl read them.
  */
-import '../../../../testing/oldest-release.ts';
 import t from 'tap';
 import { until } from '../../../../testing/until.ts';
 import { openServer } from '../../http/testing/open-server.ts';

@@ -3,7 +3,6 @@
  * update has not changed that value, the client gets only a warning. A broken rule that reads `oldSelf`
  * always causes an error. (k8s.io/apiextensions-apiserver/pkg/apiserver/schema/cel/validation.go) Pure.
  */
-import { since } from '../../../../base/kubernetes-release.ts';
 import type { ValidationRule } from '../../../api/schemas/generated/types/apiextensions-v1.ts';
 import { isObject, isSameJson, type JsonValue } from '../../../api/schemas/protobuf/json-value.ts';
 import type { FieldError } from '../../../api/status.ts';
@@ -104,7 +103,7 @@ function ask(run: Run, tree: RuleTree, { source, compiled }: RuleAtPath, positio
       if (outcome.value === true) return;
       const words = messageOf(message, bindings, run.budget) ?? usualMessage(source);
       const scalar = typeof position.value === 'object' ? undefined : position.value;
-      const error = errorOf(source, path, since(35) ? scalar : typeName, words);
+      const error = errorOf(source, path, scalar, words);
       if (usesOldSelf || !isUnchanged) run.errors.push(error);
       else run.warnings.push(`${error.field}: ${error.message}`);
     }

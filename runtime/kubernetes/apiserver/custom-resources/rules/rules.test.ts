@@ -1,5 +1,4 @@
 /** Evaluates the rules of schemas for objects that are created and updated. */
-import '../../../../testing/oldest-release.ts';
 import t from 'tap';
 import type { JsonValue } from '../../../api/schemas/protobuf/json-value.ts';
 import type { Schema } from '../schema/schema.ts';

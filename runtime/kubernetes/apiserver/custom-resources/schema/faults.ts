@@ -3,7 +3,6 @@
  * (k8s.io/apimachinery/pkg/util/validation/field/errors.go)
  */
 
-import { since } from '../../../../base/kubernetes-release.ts';
 import { shortPath } from '../../../api/objects/short-path.ts';
 import { stringifyJson } from '../../../api/schemas/json-text.ts';
 import type { FieldError } from '../../../api/status.ts';
@@ -15,7 +14,7 @@ import type { FieldError } from '../../../api/status.ts';
 const maxShownLength = 10_000;
 
 function show(value: unknown): string {
-  const text = stringifyJson(value ?? (since(34) ? null : 'null'));
+  const text = stringifyJson(value ?? null);
   return text.length > maxShownLength ? `${text.slice(0, maxShownLength)}...` : text;
 }
 

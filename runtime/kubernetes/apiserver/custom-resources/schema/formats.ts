@@ -2,7 +2,6 @@
  * Checks text by the `format` of a schema. Unknown formats accept any text.
  * (k8s.io/apiextensions-apiserver/pkg/apiserver/validation/formats.go) Pure.
  */
-import { since } from '../../../../base/kubernetes-release.ts';
 import { dnsLabel, dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import { parseDuration, parseTimestamp } from '../../cel/times.ts';
 import type { Schema } from './schema.ts';
@@ -89,7 +88,7 @@ export function fitsFormat(value: number | bigint, { type, format }: Schema): bo
 
 export function hasFormat(format: string, text: string): boolean {
   const name = format.replaceAll('-', '');
-  const rule = since(34) ? nameFormats.get(name) : undefined;
+  const rule = nameFormats.get(name);
   if (rule !== undefined) return rule(text).length === 0;
   if (!Object.hasOwn(formats, name)) return true;
   if (text.length > maxTextLength && name !== 'byte') return false;

@@ -4,7 +4,6 @@
  * exponential time.
  */
 
-import { since } from '../../../../base/kubernetes-release.ts';
 import {
   isObject,
   isSameJson,
@@ -121,7 +120,7 @@ function isSet<Value>(value: Value | null | undefined): value is Value {
 }
 
 function* checkNumber(value: number | bigint, schema: Schema, path: string): Generator<FieldError> {
-  if (since(36) && !fitsFormat(value, schema))
+  if (!fitsFormat(value, schema))
     yield invalidAt(
       path,
       value,

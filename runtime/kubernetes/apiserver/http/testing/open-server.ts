@@ -84,7 +84,7 @@ export async function openServer(
     health: [{ name: 'ping', readinessOnly: false, run: async () => {} }],
     special: {},
     documents: () => [],
-    version: { major: '1', minor: '32', gitVersion: 'v1.32.3' },
+    version: { major: '1', minor: '36', gitVersion: 'v1.36.4' },
     ownAddress: () => '192.0.2.1:6443',
     around: (asked, run) => run(asked.request),
     onFault: (error) => faults.push(error),

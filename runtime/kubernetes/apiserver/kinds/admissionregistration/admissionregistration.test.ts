@@ -1,4 +1,3 @@
-import '../../../../testing/oldest-release.ts';
 import t from 'tap';
 import { empty } from '../../../../testing/empty.ts';
 import type { Strategy } from '../../handlers/served-kind.ts';

@@ -22,7 +22,7 @@ import {
   inList,
   when,
 } from '../meta/field-checks.ts';
-import { goStrings } from '../meta/go-syntax.ts';
+import { goText } from '../meta/go-syntax.ts';
 import { checkLabelSelector } from '../meta/label-selector.ts';
 import { withChanged } from '../meta/set-defaults.ts';
 import { checkMatch, setMatchDefaults } from './match-resources.ts';
@@ -56,7 +56,7 @@ export function checkBindingBasics(spec: ValidatingAdmissionPolicyBindingSpec): 
 function checkActions(given: readonly string[], field: string): FieldError[] {
   const both =
     'must not contain both Deny and Warn (repeating the same validation failure information in the API response and headers serves no purpose)';
-  const shown = goStrings(given, 'admissionregistration.ValidationAction');
+  const shown = goText(given);
   return [
     ...inList(given, field, (action, at) => checkOneOf(action, at, actions)),
     ...checkUnique(given, field, (action) => action),

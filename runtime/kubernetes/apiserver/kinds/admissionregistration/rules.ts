@@ -17,7 +17,7 @@ import {
   inList,
   when,
 } from '../meta/field-checks.ts';
-import { goStrings } from '../meta/go-syntax.ts';
+import { goText } from '../meta/go-syntax.ts';
 
 const operations = ['*', 'CONNECT', 'CREATE', 'DELETE', 'UPDATE'];
 const scopes = ['*', 'Cluster', 'Namespaced'];
@@ -37,7 +37,7 @@ export function checkNamedRule(rule: NamedRuleWithOperations, field: string): Fi
 
 export function checkRule(rule: RuleWithOperations, field: string): FieldError[] {
   const [asked, apiVersions] = [rule.operations ?? [], rule.apiVersions ?? []];
-  const ofOperations = goStrings(asked, 'admissionregistration.OperationType');
+  const ofOperations = goText(asked);
   return [
     ...checkStar(asked, `${field}.operations`, 'operations', ofOperations),
     ...inList(asked, `${field}.operations`, (operation, at) => checkOneOf(operation, at, operations)),
@@ -54,7 +54,7 @@ function checkStar(
   list: readonly string[],
   field: string,
   what: string,
-  shown = goStrings(list),
+  shown = goText(list),
 ): readonly FieldError[] {
   if (list.length === 0) return [required(field)];
   const why = `if '*' is present, must not specify other ${what}`;
@@ -69,7 +69,7 @@ function checkResources(resources: readonly string[], field: string): FieldError
   const hasOther = plain.length > 0 && plain.at(-1) !== '*';
   const all = "if '*/*' is present, must not specify other resources";
   const some = "if '*' is present, must not specify other resources without subresources";
-  const shown = goStrings(resources);
+  const shown = goText(resources);
   const before = new Set<string>();
   return [
     ...when(resources.length === 0, required(field)),

@@ -11,7 +11,7 @@ import { duplicate, invalidShown, invalidValue, notSupported, required } from '.
 import { kindStrategy } from '../kind.ts';
 import { checkQualifiedName } from '../meta/domain-names.ts';
 import { checkName, checkOptionalOneOf, inList, repeatedIndexes, when } from '../meta/field-checks.ts';
-import { goStrings } from '../meta/go-syntax.ts';
+import { goText } from '../meta/go-syntax.ts';
 import { checkLabelSelector } from '../meta/label-selector.ts';
 import { each, withChanged, withDefaults } from '../meta/set-defaults.ts';
 import { checkMatchConditions } from './match-conditions.ts';
@@ -111,7 +111,7 @@ function checkReviewVersions(versions: readonly string[], field: string): FieldE
     ),
     ...when(
       !versions.some((version) => reviewVersions.includes(version)),
-      invalidShown(field, goStrings(versions), `must include at least one of ${list}`),
+      invalidShown(field, goText(versions), `must include at least one of ${list}`),
     ),
   ];
 }

@@ -2,7 +2,6 @@
  * Definitions of custom resources. (k8s.io/apiextensions-apiserver/pkg/registry/customresourcedefinition)
  * Pure.
  */
-import { since } from '../../../../base/kubernetes-release.ts';
 import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
 import type {
@@ -36,7 +35,7 @@ export const customResourceDefinitionStrategy: Strategy = {
   checkCreate: (object) => check(asDefinition(object), null),
   checkUpdate: (next, old) => check(asDefinition(next), asDefinition(old)),
   checkStatusUpdate: (next) => checkStatus(asDefinition(next)),
-  warn: (next, old) => (since(34) ? warnOfFormats(next, old) : []),
+  warn: warnOfFormats,
   // True until the definition is marked as deleted. So a delete request only marks the definition.
   // `markDeleted` then adds a finalizer, which keeps the definition until its custom resources are deleted.
   isHeld: ({ metadata }) => (metadata.deletionTimestamp ?? null) === null,

@@ -1,4 +1,3 @@
-import '../../../../testing/oldest-release.ts';
 import t from 'tap';
 import {
   created,

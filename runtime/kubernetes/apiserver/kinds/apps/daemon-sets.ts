@@ -11,7 +11,7 @@ import type { FieldError } from '../../../api/status.ts';
 import { invalidShown, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import { checkAllNotNegative, isSame, when } from '../meta/field-checks.ts';
-import { goIntOrString, goPointer, goSelector, goStruct, goText, notSupportedGo } from '../meta/go-syntax.ts';
+import { goText, notSupportedGo } from '../meta/go-syntax.ts';
 import { amountOf, checkAtMost100Percent, checkIntOrPercent } from '../meta/int-or-percent.ts';
 import { checkLabelSelector } from '../meta/label-selector.ts';
 import { isEmptySelector, selects } from '../meta/selection.ts';
@@ -99,10 +99,7 @@ function checkSpec(spec: DaemonSetSpec): FieldError[] {
     ...(selects(selector, template?.metadata?.labels) === false
       ? [labelsError(template, 'spec.template')]
       : []),
-    ...when(
-      selector && isEmptySelector(selector),
-      invalidShown('spec.selector', goSelector(selector), words),
-    ),
+    ...when(selector && isEmptySelector(selector), invalidShown('spec.selector', goText(selector), words)),
     ...checkTemplate(template, 'spec.template'),
     ...checkSharedDisks(template, 'spec.template.spec.volumes'),
     ...checkRunsForever(template, 'spec.template.spec', 'DaemonSet'),
@@ -121,10 +118,7 @@ function checkStrategy({ type = '', rollingUpdate }: DaemonSetUpdateStrategy): F
       if (!rollingUpdate) return [required(`${field}.rollingUpdate`)];
       return checkRollingUpdate(rollingUpdate, `${field}.rollingUpdate`);
     default: {
-      const shown = goStruct(
-        { type, rollingUpdate },
-        `apps.DaemonSetUpdateStrategy{Type:${goText(type)}, RollingUpdate:${goPointer('apps.RollingUpdateDaemonSet', rollingUpdate)}}`,
-      );
+      const shown = goText({ type, rollingUpdate });
       return [notSupportedGo(field, shown, ['RollingUpdate', 'OnDelete'])];
     }
   }
@@ -143,7 +137,7 @@ function checkRollingUpdate(
     ...checkIntOrPercent(maxSurge, surge),
     ...checkAtMost100Percent(maxUnavailable, unavailable),
     ...checkAtMost100Percent(maxSurge, surge),
-    ...when(hasUnavailable && hasSurge, invalidShown(surge, goIntOrString(maxSurge), both)),
+    ...when(hasUnavailable && hasSurge, invalidShown(surge, goText(maxSurge ?? 0), both)),
     ...when(!hasUnavailable && !hasSurge, required(unavailable, 'cannot be 0 when maxSurge is 0')),
   ];
 }

@@ -11,7 +11,7 @@ import { forbiddenField, invalidShown, invalidValue, required } from '../field-e
 import { withRaisedGeneration } from '../generation.ts';
 import { kindStrategy } from '../kind.ts';
 import { checkAllNotNegative, isSame, when } from '../meta/field-checks.ts';
-import { goIntOrString, goPointer, goStruct, goText, notSupportedGo } from '../meta/go-syntax.ts';
+import { goText, notSupportedGo } from '../meta/go-syntax.ts';
 import { amountOf, checkAtMost100Percent, checkIntOrPercent } from '../meta/int-or-percent.ts';
 import { withChanged, withDefaults } from '../meta/set-defaults.ts';
 import { keepLabels } from '../status-metadata.ts';
@@ -124,10 +124,7 @@ function checkStrategy(strategy: DeploymentStrategy): FieldError[] {
       if (rollingUpdate) return checkRollingUpdate(rollingUpdate, field);
       return [required(field, 'this should be defaulted and never be nil')];
     default: {
-      const shown = goStruct(
-        { type, rollingUpdate },
-        `apps.DeploymentStrategy{Type:${goText(type)}, RollingUpdate:${goPointer('apps.RollingUpdateDeployment', rollingUpdate)}}`,
-      );
+      const shown = goText({ type, rollingUpdate });
       return [notSupportedGo('spec.strategy', shown, ['Recreate', 'RollingUpdate'])];
     }
   }
@@ -143,7 +140,7 @@ function checkRollingUpdate(
   return [
     ...checkIntOrPercent(maxUnavailable, unavailable),
     ...checkIntOrPercent(maxSurge, `${field}.maxSurge`),
-    ...when(standsStill, invalidShown(unavailable, goIntOrString(maxUnavailable), words)),
+    ...when(standsStill, invalidShown(unavailable, goText(maxUnavailable ?? 0), words)),
     ...checkAtMost100Percent(maxUnavailable, unavailable),
   ];
 }

@@ -1,5 +1,4 @@
 /** Tests workloads through HTTP, with a real store. */
-import '../../../../testing/oldest-release.ts';
 import t from 'tap';
 import { openServer } from '../../http/testing/open-server.ts';
 import { ObjectStore } from '../../storage/object-store.ts';

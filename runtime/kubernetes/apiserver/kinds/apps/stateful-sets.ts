@@ -1,5 +1,4 @@
 /** Stateful sets. (pkg/apis/apps, pkg/registry/apps/statefulset) Pure. */
-import { since } from '../../../../base/kubernetes-release.ts';
 import { dnsSubdomain, labelKey } from '../../../api/objects/name-rules.ts';
 import type {
   StatefulSet,
@@ -15,7 +14,7 @@ import { warnOfClaimSpec } from '../core/volumes/claim-spec.ts';
 import { forbiddenField, invalidShown, invalidValue, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import { checkAllNotNegative, checkNotNegative, checkOptionalOneOf, isSame } from '../meta/field-checks.ts';
-import { goPointer, goSelector, goStruct, goText } from '../meta/go-syntax.ts';
+import { goText } from '../meta/go-syntax.ts';
 import { checkLabels } from '../meta/label-selector.ts';
 import { selects } from '../meta/selection.ts';
 import { each, withChanged, withDefaults } from '../meta/set-defaults.ts';
@@ -131,7 +130,7 @@ function checkSpec(spec: StatefulSetSpec): FieldError[] {
     ...checkNotNegative(ordinals?.start, 'spec.ordinals.start'),
     ...checkOwnSelector(selector, 'empty selector is invalid for statefulset'),
     ...checkTemplateOfSet(selector, template),
-    ...(since(34) ? checkStatefulPods(spec) : []),
+    ...checkStatefulPods(spec),
     ...checkRunsForever(template, 'spec.template.spec', 'StatefulSet'),
   ];
 }
@@ -150,28 +149,21 @@ function checkStrategy({ type = '', rollingUpdate }: StatefulSetUpdateStrategy):
       return [required(field)];
     case 'OnDelete': {
       if (!rollingUpdate) return [];
-      const shown = goStruct(
-        rollingUpdate,
-        `apps.RollingUpdateStatefulSetStrategy{Partition:${rollingUpdate.partition ?? 0}, MaxUnavailable:(*intstr.IntOrString)(nil)}`,
-      );
+      const shown = goText(rollingUpdate);
       const words = "only allowed for updateStrategy 'RollingUpdate'";
       return [invalidShown(`${field}.rollingUpdate`, shown, words)];
     }
     case 'RollingUpdate':
       return checkAllNotNegative(rollingUpdate, `${field}.rollingUpdate`, 'partition');
     default: {
-      const pointer = goPointer('apps.RollingUpdateStatefulSetStrategy', rollingUpdate);
-      const shown = goStruct(
-        { type, rollingUpdate },
-        `apps.StatefulSetUpdateStrategy{Type:${goText(type)}, RollingUpdate:${pointer}}`,
-      );
+      const shown = goText({ type, rollingUpdate });
       return [invalidShown(field, shown, "must be 'RollingUpdate' or 'OnDelete'")];
     }
   }
 }
 
 /**
- * Checks only the metadata of the template. Before 1.34, its spec is checked only when pods are created.
+ * Checks only the metadata of the template. `checkStatefulPods` checks its spec.
  */
 function checkTemplateOfSet(
   selector: StatefulSetSpec['selector'] | undefined,
@@ -179,7 +171,7 @@ function checkTemplateOfSet(
 ): FieldError[] {
   const { labels = {}, annotations = {} } = template?.metadata ?? {};
   const matches = selects(selector, labels);
-  if (matches === null) return [invalidShown('spec.selector', goSelector(selector), '')];
+  if (matches === null) return [invalidShown('spec.selector', goText(selector), '')];
   const field = 'spec.template';
   return [
     ...(matches ? [] : [labelsError(template, field)]),
@@ -195,14 +187,14 @@ function checkUnchanged(next: StatefulSet, old: StatefulSet): FieldError[] {
   return [
     forbiddenField(
       'spec',
-      `updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', 'updateStrategy', ${since(33) ? "'revisionHistoryLimit', " : ''}'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden`,
+      `updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', 'updateStrategy', 'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden`,
     ),
   ];
 }
 
 function fixedPart(spec: StatefulSetSpec | undefined): unknown {
   const changeable = [
-    ...(since(33) ? ['revisionHistoryLimit'] : []),
+    'revisionHistoryLimit',
     'replicas',
     'ordinals',
     'template',

@@ -11,7 +11,7 @@ import type { FieldError } from '../../../api/status.ts';
 import { checkPodTemplate, setPodTemplateDefaults, warnOfPodTemplate } from '../core/pod-template.ts';
 import { forbiddenField, invalidShown, invalidValue, notSupported, required } from '../field-errors.ts';
 import { checkUnchanged, inList, isSame, when } from '../meta/field-checks.ts';
-import { goSelector, goStringMap } from '../meta/go-syntax.ts';
+import { goText } from '../meta/go-syntax.ts';
 import { checkLabelSelector } from '../meta/label-selector.ts';
 import { isEmptySelector, selects } from '../meta/selection.ts';
 
@@ -27,8 +27,7 @@ export function checkTemplate(template: PodTemplateSpec | undefined, field: stri
 export function checkReplicaTemplate({ selector, template, replicas }: ReplicaSpec): FieldError[] {
   const field = 'spec.template';
   const matches = selects(selector, template?.metadata?.labels);
-  if (matches === null)
-    return [invalidShown('spec.selector', goSelector(selector), 'invalid label selector')];
+  if (matches === null) return [invalidShown('spec.selector', goText(selector), 'invalid label selector')];
   return [
     ...(matches ? [] : [labelsError(template, field)]),
     ...checkTemplate(template, field),
@@ -45,7 +44,7 @@ interface ReplicaSpec {
 
 export function labelsError(template: PodTemplateSpec | undefined, field: string): FieldError {
   const why = '`selector` does not match template `labels`';
-  return invalidShown(`${field}.metadata.labels`, goStringMap(template?.metadata?.labels), why);
+  return invalidShown(`${field}.metadata.labels`, goText(template?.metadata?.labels), why);
 }
 
 /** @param kind the kind that the message names */
@@ -86,7 +85,7 @@ export function checkOwnSelector(
   if (!selector) return [required(field)];
   return [
     ...checkLabelSelector(selector as JsonObject, field),
-    ...when(isEmptySelector(selector), invalidShown(field, goSelector(selector), emptyWords)),
+    ...when(isEmptySelector(selector), invalidShown(field, goText(selector), emptyWords)),
   ];
 }
 
@@ -111,7 +110,7 @@ interface Templated {
 /** Checks that an update keeps the selector. */
 export function checkSelectorKept(next: Selecting | undefined, old: Selecting | undefined): FieldError[] {
   const { selector } = next ?? {};
-  return checkUnchanged(selector, old?.selector, 'spec.selector', () => goSelector(selector));
+  return checkUnchanged(selector, old?.selector, 'spec.selector', () => goText(selector));
 }
 
 interface Selecting {

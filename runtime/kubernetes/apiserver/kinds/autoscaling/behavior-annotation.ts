@@ -2,7 +2,6 @@
  * Converts `spec.behavior` of an autoscaler to and from the annotation that stores it in autoscaling/v1. The
  * JSON in the annotation uses the field names of Go's structs. Pure.
  */
-import { since } from '../../../../base/kubernetes-release.ts';
 import { isSet, listAt, numberAt, objectAt, stringAt } from '../../../api/objects/read-path.ts';
 import type { JsonObject, JsonValue } from '../../../api/schemas/protobuf/json-value.ts';
 import { canonicalQuantity } from '../../../api/schemas/quantity.ts';
@@ -34,13 +33,12 @@ function rulesToGo(behavior: unknown, name: string): JsonValue {
       : null,
     SelectPolicy: isSet(rules, 'selectPolicy') ? stringAt(rules, 'selectPolicy') : null,
     Policies: isSet(rules, 'policies') ? policies : null,
-    ...(since(33) && { Tolerance: stringAt(rules, 'tolerance') || null }),
+    Tolerance: stringAt(rules, 'tolerance') || null,
   };
 }
 
 function rulesFromGo(rules: unknown): JsonObject {
-  const tolerance =
-    since(35) && isSet(rules, 'Tolerance') ? canonicalQuantity(stringAt(rules, 'Tolerance')) : null;
+  const tolerance = isSet(rules, 'Tolerance') ? canonicalQuantity(stringAt(rules, 'Tolerance')) : null;
   const policies = listAt(rules, 'Policies').map((policy) => ({
     type: stringAt(policy, 'Type'),
     value: numberAt(policy, 'Value'),

@@ -13,7 +13,7 @@ import type { FieldError } from '../../../api/status.ts';
 import { checkContainerResourceName } from '../core/resource-names.ts';
 import { forbiddenField, invalidShown, invalidValue, notSupported, required } from '../field-errors.ts';
 import { checkFilledName, checkName, inList, when } from '../meta/field-checks.ts';
-import { goQuantity } from '../meta/go-syntax.ts';
+import { goText } from '../meta/go-syntax.ts';
 
 type SourceName = 'object' | 'external' | 'pods' | 'resource' | 'containerResource';
 
@@ -155,7 +155,7 @@ function checkTarget(target: MetricTarget | undefined, field: string): FieldErro
     ...when(!isType, invalidValue(`${field}.type`, type, words)),
     ...amounts
       .filter((name) => nanosOf(target?.[name]) <= 0n)
-      .map((name) => invalidShown(`${field}.${name}`, goQuantity(target?.[name] ?? ''), 'must be positive')),
+      .map((name) => invalidShown(`${field}.${name}`, goText(target?.[name] ?? ''), 'must be positive')),
     ...when(
       isSet(target, 'averageUtilization') && (utilization ?? 0) < 1,
       invalidValue(`${field}.averageUtilization`, utilization, 'must be greater than 0'),

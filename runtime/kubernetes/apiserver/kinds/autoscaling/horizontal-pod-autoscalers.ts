@@ -2,7 +2,6 @@
  * Horizontal pod autoscalers. Objects of v1 are converted to v2 before they are checked.
  * (pkg/apis/autoscaling, pkg/registry/autoscaling) Pure.
  */
-import { since } from '../../../../base/kubernetes-release.ts';
 import { dnsSubdomain, pathSegment } from '../../../api/objects/name-rules.ts';
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
 import type {
@@ -81,7 +80,7 @@ function checkReference(
   const form = kind === 'ReplicationController' ? /^[^/]*(\/[^/]*)?$/ : /^[^/]+\/[^/]*$/;
   return [
     ...when(
-      since(34) && !form.test(apiVersion),
+      !form.test(apiVersion),
       invalidValue(`${field}.apiVersion`, apiVersion, 'apiVersion must specify API group'),
     ),
     ...checkFilledName(pathSegment, kind, `${field}.kind`),

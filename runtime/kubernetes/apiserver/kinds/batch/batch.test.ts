@@ -1,4 +1,3 @@
-import '../../../../testing/oldest-release.ts';
 import t from 'tap';
 import { checkSchedule } from '../../../../base/formats/cron-schedule.ts';
 import { fc } from '../../../../testing/fast-check.ts';

@@ -8,7 +8,7 @@ import { warnOfName, warnOfTemplate } from '../apps/templates.ts';
 import { invalidShown, invalidValue, notSupported, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import { checkAllNotNegative, isSame, when } from '../meta/field-checks.ts';
-import { goSelector } from '../meta/go-syntax.ts';
+import { goText } from '../meta/go-syntax.ts';
 import { withChanged, withDefaults } from '../meta/set-defaults.ts';
 import { checkJobSpec, setJobTemplateDefaults } from './job-spec.ts';
 import { warnOfJobSpec } from './job-warnings.ts';
@@ -119,7 +119,7 @@ function checkJobTemplate(spec: JobSpec): FieldError[] {
     ...checkJobSpec(spec, field),
     ...when(
       !!selector,
-      invalidShown(`${field}.selector`, goSelector(selector), '`selector` will be auto-generated'),
+      invalidShown(`${field}.selector`, goText(selector), '`selector` will be auto-generated'),
     ),
     ...when(
       manualSelector === true,

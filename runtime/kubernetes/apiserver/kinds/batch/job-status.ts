@@ -8,7 +8,7 @@ import type { Job, JobStatus } from '../../../api/schemas/generated/types/api-ba
 import type { FieldError } from '../../../api/status.ts';
 import { duplicate, invalidShown, invalidValue, required } from '../field-errors.ts';
 import { checkAllNotNegative, inList, isSame, when } from '../meta/field-checks.ts';
-import { goText, goTime, invalidAsWhole } from '../meta/go-syntax.ts';
+import { goText, invalidAsWhole } from '../meta/go-syntax.ts';
 import { commonIndex, countIndexes } from './index-intervals.ts';
 import { type Change, checkConditions, hasChanged, hasCondition, isFinished } from './job-conditions.ts';
 
@@ -46,7 +46,7 @@ function checkTimes(change: Change): FieldError[] {
   const { startTime, completionTime } = next;
   const ofCompletion = hasChanged(change, 'Complete', 'completionTime');
   const field = 'status.completionTime';
-  const wrong = (why: string): FieldError => invalidShown(field, goTime(completionTime ?? ''), why);
+  const wrong = (why: string): FieldError => invalidShown(field, goText(completionTime ?? ''), why);
   return [
     ...(ofCompletion && completionTime && !hasCondition(next, 'Complete')
       ? [wrong('cannot set completionTime when there is no Complete=True condition')]
@@ -164,7 +164,7 @@ function checkGoneBack(change: Change): FieldError[] {
       isMoved,
       invalidShown(
         'status.completionTime',
-        goTime(next.completionTime ?? ''),
+        goText(next.completionTime ?? ''),
         'completionTime cannot be mutated',
       ),
     ),

@@ -1,5 +1,4 @@
 /** Jobs. (pkg/apis/batch, pkg/registry/batch/job) Pure. */
-import { since } from '../../../../base/kubernetes-release.ts';
 import { dnsLabel, dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import type { Job, JobSpec } from '../../../api/schemas/generated/types/api-batch-v1.ts';
 import type {
@@ -13,7 +12,7 @@ import { warnOfName, warnOfTemplate } from '../apps/templates.ts';
 import { invalidValue, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import { checkUnchanged, isSame } from '../meta/field-checks.ts';
-import { goSelector } from '../meta/go-syntax.ts';
+import { goText } from '../meta/go-syntax.ts';
 import { checkLabelSelector } from '../meta/label-selector.ts';
 import { withChanged, withDefaults } from '../meta/set-defaults.ts';
 import { checkSelector, withSelector } from './job-selector.ts';
@@ -84,13 +83,12 @@ function checkHostNames({ metadata, spec }: Job): FieldError[] {
 }
 
 /**
- * Returns whether the job's template is fixed. It can change before the first start, and since 1.36 also
+ * Returns whether the job's template is fixed. It can change before the first start, and also
  * while the job is suspended and has no active pods.
  */
 function hasStarted({ spec, status }: Job): boolean {
   if (spec?.suspend !== true) return true;
   const { startTime, active = 0, conditions = [] } = status ?? {};
-  if (!since(36)) return Boolean(startTime);
   const hasStopped = conditions.some((one) => one.type === 'Suspended' && one.status === 'True');
   return active > 0 || (Boolean(startTime) && !hasStopped);
 }
@@ -99,7 +97,7 @@ function checkFixed(next: JobSpec, old: JobSpec, isStarted: boolean): FieldError
   const template = isStarted ? old.template : withPlacementOf(next.template, old.template);
   return [
     ...checkCompletions(next, old),
-    ...checkUnchanged(next.selector, old.selector, 'spec.selector', () => goSelector(next.selector)),
+    ...checkUnchanged(next.selector, old.selector, 'spec.selector', () => goText(next.selector)),
     ...checkUnchanged(next.template, template, 'spec.template'),
     ...(
       ['completionMode', 'podFailurePolicy', 'backoffLimitPerIndex', 'managedBy', 'successPolicy'] as const
@@ -118,8 +116,7 @@ function checkCompletions(next: JobSpec, old: JobSpec): FieldError[] {
 
 /**
  * Returns the old template with the new values of the fields that may change before the first start: labels,
- * annotations, and the fields that decide on which nodes the pods run. Since 1.36, also the resources of
- * containers.
+ * annotations, and the fields that decide on which nodes the pods run. So may the resources of containers.
  */
 function withPlacementOf(
   next: PodTemplateSpec | undefined,
@@ -136,7 +133,7 @@ function withPlacementOf(
     ...old,
     metadata: withoutUndefined({ ...old.metadata, labels, annotations }),
     spec: withoutUndefined({
-      ...(since(36) ? withResourcesOf(next.spec, old.spec) : old.spec),
+      ...withResourcesOf(next.spec, old.spec),
       nodeSelector,
       tolerations,
       schedulingGates,

@@ -14,7 +14,7 @@ import type {
 import type { FieldError } from '../../../api/status.ts';
 import { duplicate, invalidShown, invalidValue, notSupported, required, tooMany } from '../field-errors.ts';
 import { checkName, inList, repeatedIndexes, when } from '../meta/field-checks.ts';
-import { goNumbers, invalidAsWhole } from '../meta/go-syntax.ts';
+import { goText, invalidAsWhole } from '../meta/go-syntax.ts';
 
 const maxRules = 20;
 const maxExitCodes = 255;
@@ -73,7 +73,7 @@ function checkExitCodes(
   field: string,
 ): FieldError[] {
   const codes = values ?? [];
-  const [at, shown] = [`${field}.values`, goNumbers('int32', values)];
+  const [at, shown] = [`${field}.values`, goText(values)];
   const repeated = repeatedIndexes(codes);
   const isUnknown = (containerName ?? null) !== null && !containers.has(containerName!);
   const unknown = 'must be one of the container or initContainer names in the pod template';

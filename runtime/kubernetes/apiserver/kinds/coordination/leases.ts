@@ -23,10 +23,7 @@ export const leases = kindStrategy<Lease>({
   check: ({ spec }) => checkSpec(spec ?? {}),
 });
 
-/**
- * Removes the fields of coordinated leader election, an alpha feature that is off by default in Kubernetes
- * 1.32.
- */
+/** Removes the fields of coordinated leader election, a feature that is off by default in Kubernetes. */
 function withoutStrategy(lease: Lease): Lease {
   return withChanged(lease, {
     spec: ({ strategy: _, preferredHolder: __, ...others }) => others,

@@ -2,7 +2,6 @@
  * `pods/binding` assigns a pod to a node, which is possible only once. (pkg/registry/core/pod/storage,
  * BindingREST) Pure.
  */
-import { since } from '../../../../base/kubernetes-release.ts';
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
 import type { Binding, Pod, PodCondition } from '../../../api/schemas/generated/types/api-core-v1.ts';
 import { ApiError, conflict, invalid } from '../../../api/status.ts';
@@ -20,7 +19,7 @@ export function bindPod(pod: ApiObject, binding: ApiObject, now: string): ApiObj
   if (why !== '') throw conflict({ group: '', resource: 'pods/binding' }, name, why);
   const { spec, status } = pod as unknown as Pod;
   const annotations = { ...(pod.metadata.annotations as object), ...metadata?.annotations };
-  const added = since(35) ? metadata?.labels : undefined;
+  const added = metadata?.labels;
   const errors = checkLabels(added ?? {}, 'metadata.labels');
   if (errors.length > 0) throw invalid({ group: '', kind: 'Binding' }, name, errors);
   const { nominatedNodeName: _, ...unnominated } = status ?? {};
@@ -32,7 +31,7 @@ export function bindPod(pod: ApiObject, binding: ApiObject, now: string): ApiObj
       ...(added && { labels: { ...pod.metadata.labels, ...added } }),
     },
     spec: { ...spec, nodeName: target.name },
-    status: { ...(since(35) ? unnominated : status), conditions: scheduled(status?.conditions ?? [], now) },
+    status: { ...unnominated, conditions: scheduled(status?.conditions ?? [], now) },
   };
 }
 

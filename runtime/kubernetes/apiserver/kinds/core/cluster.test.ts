@@ -1,4 +1,3 @@
-import '../../../../testing/oldest-release.ts';
 import t from 'tap';
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
 import { created, describeErrors, errorsOfNew, updated, withDefaults } from '../testing/strategy-steps.ts';

@@ -31,10 +31,7 @@ export const endpoints: Strategy = {
   countsGenerations: false,
   hasStatus: false,
   createsOnUpdate: true,
-  deprecation: {
-    since: 33,
-    text: 'v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice',
-  },
+  deprecation: 'v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice',
   setDefaults: (object) => ({ ...object, ...setDefaults(object as unknown as Endpoints) }),
   prepareCreate: prepare,
   prepareUpdate: prepare,

@@ -3,7 +3,6 @@
  * (pkg/registry/core/node, pkg/apis/core/validation) Pure.
  */
 import { readRange } from '../../../../base/ip-address.ts';
-import { since } from '../../../../base/kubernetes-release.ts';
 import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
 import { type Quantities, roundUpToMilli } from '../../../api/quantities.ts';
@@ -13,8 +12,7 @@ import type { Strategy } from '../../handlers/served-kind.ts';
 import { duplicate, forbiddenField, invalidShown, invalidValue } from '../field-errors.ts';
 import { checkRangeOfAddresses, isDualStack } from '../meta/addresses.ts';
 import { checkUnique, inList, when } from '../meta/field-checks.ts';
-import { goStrings } from '../meta/go-syntax.ts';
-import { withoutDisabled } from '../meta/set-defaults.ts';
+import { goText } from '../meta/go-syntax.ts';
 import { checkNodeAnnotations } from './node-annotations.ts';
 import { checkQuantity } from './resource-names.ts';
 import { checkTaints } from './taints.ts';
@@ -62,12 +60,10 @@ function withoutConfigSource(object: ApiObject): ApiObject {
   return { ...object, spec };
 }
 
-/**
- * Removes `config`, which reported how a kubelet used `configSource`. 1.32 also removes `features`.
- */
+/** Removes `config`, which reported how a kubelet used `configSource`. */
 function withoutOldStatus(object: ApiObject): ApiObject {
   const { config: _, ...status } = (object as unknown as Node).status ?? {};
-  return { ...object, status: withoutDisabled(status, { features: 33 }) };
+  return { ...object, status };
 }
 
 function check(object: ApiObject): readonly FieldError[] {
@@ -119,9 +115,8 @@ function checkPodRanges(ranges: readonly string[]): readonly FieldError[] {
     ...inList(ranges, field, checkRangeOfAddresses),
     ...when(
       isTooMany,
-      invalidShown(field, goStrings(ranges), 'may specify no more than one CIDR for each IP family'),
+      invalidShown(field, goText(ranges), 'may specify no more than one CIDR for each IP family'),
     ),
-    ...(since(33) ? [] : checkUnique(ranges, field, (range) => range)),
   ];
 }
 

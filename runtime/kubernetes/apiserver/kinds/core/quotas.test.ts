@@ -1,4 +1,3 @@
-import '../../../../testing/oldest-release.ts';
 import t from 'tap';
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
 import { describeErrors, errorsOfNew, withDefaults } from '../testing/strategy-steps.ts';

@@ -11,7 +11,7 @@ import type { FieldError } from '../../../api/status.ts';
 import type { Strategy } from '../../handlers/served-kind.ts';
 import { forbiddenField, invalidShown, invalidValue, notSupported, required } from '../field-errors.ts';
 import { checkNotNegative, when } from '../meta/field-checks.ts';
-import { goStringMap } from '../meta/go-syntax.ts';
+import { goText } from '../meta/go-syntax.ts';
 import { checkPodTemplate, setPodTemplateDefaults, warnOfPodTemplate } from './pod-template.ts';
 
 export const replicationControllers: Strategy = {
@@ -81,7 +81,7 @@ function checkTemplate(
       !isSelected,
       invalidShown(
         `${field}.metadata.labels`,
-        goStringMap(template.metadata?.labels),
+        goText(template.metadata?.labels),
         '`selector` does not match template `labels`',
       ),
     ),

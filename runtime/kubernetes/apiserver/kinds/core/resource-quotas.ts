@@ -1,7 +1,6 @@
 /**
  * Resource quotas: how much all objects of a namespace may request together. (pkg/apis/core/validation) Pure.
  */
-import { since } from '../../../../base/kubernetes-release.ts';
 import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
 import { compareQuantities, roundUpToMilli } from '../../../api/quantities.ts';
@@ -14,7 +13,7 @@ import type { FieldError } from '../../../api/status.ts';
 import type { Strategy } from '../../handlers/served-kind.ts';
 import { invalidShown, invalidValue, required } from '../field-errors.ts';
 import { when } from '../meta/field-checks.ts';
-import { goStrings } from '../meta/go-syntax.ts';
+import { goText } from '../meta/go-syntax.ts';
 import { checkQuantities, checkQuotaResourceName, isQuotaResource } from './resource-names.ts';
 
 export const resourceQuotas: Strategy = {
@@ -25,7 +24,7 @@ export const resourceQuotas: Strategy = {
   check: (object) => checkSpec((object as unknown as ResourceQuota).spec ?? {}),
   checkUpdate: checkScopesKept,
   checkStatusUpdate: (next) => checkStatus(next as unknown as ResourceQuota),
-  warn: (object, old) => (since(34) && old === null ? warnOfLimits(object as ResourceQuota) : []),
+  warn: (object, old) => (old === null ? warnOfLimits(object as ResourceQuota) : []),
 };
 
 const scopes = [
@@ -70,7 +69,7 @@ function checkSpec(spec: ResourceQuotaSpec): readonly FieldError[] {
 }
 
 function checkScopes(given: readonly string[], hard: readonly string[]): readonly FieldError[] {
-  const shown = goStrings(given, 'core.ResourceQuotaScope');
+  const shown = goText(given);
   const wrong = (why: string): FieldError => invalidShown('spec.scopes', shown, why);
   return [
     // Report each scope only once, because each error shows the whole list, which can be long.
@@ -85,7 +84,7 @@ function checkScopes(given: readonly string[], hard: readonly string[]): readonl
 function checkSelector(spec: ResourceQuotaSpec, hard: readonly string[]): readonly FieldError[] {
   const field = 'spec.scopeSelector.matchExpressions';
   const requirements = spec.scopeSelector?.matchExpressions ?? [];
-  const shown = goStrings(spec.scopes, 'core.ResourceQuotaScope');
+  const shown = goText(spec.scopes);
   const unfitting = invalidValue(field, spec.scopeSelector ?? null, 'unsupported scope applied to resource');
   return [
     ...requirements.flatMap((requirement) => [
@@ -121,7 +120,7 @@ function checkOperator(
     case 'Exists':
     case 'DoesNotExist': {
       const sentence = "must be no value when `operator` is 'Exist' or 'DoesNotExist' for scope selector";
-      const error = invalidShown(`${field}.values`, goStrings(values), sentence);
+      const error = invalidShown(`${field}.values`, goText(values), sentence);
       return [...ofScope, ...when(values.length > 0, error)];
     }
     default:
@@ -147,7 +146,7 @@ function checkScopesKept(next: ApiObject, old: ApiObject): readonly FieldError[]
     (object as unknown as ResourceQuota).spec?.scopes ?? [];
   const [after, before] = [new Set(scopesOf(next)), new Set(scopesOf(old))];
   const isSame = after.size === before.size && [...after].every((scope) => before.has(scope));
-  const shown = goStrings(scopesOf(next), 'core.ResourceQuotaScope');
+  const shown = goText(scopesOf(next));
   return when(!isSame, invalidShown('spec.scopes', shown, 'field is immutable'));
 }
 
@@ -159,7 +158,7 @@ function checkStatus({ status }: ResourceQuota): readonly FieldError[] {
 }
 
 function isScope(name: string): boolean {
-  return scopes.includes(name) || (name === claimScope && since(34));
+  return scopes.includes(name) || name === claimScope;
 }
 
 function warnOfLimits({ spec }: ResourceQuota): readonly string[] {

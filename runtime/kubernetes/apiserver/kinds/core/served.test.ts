@@ -1,5 +1,4 @@
 /** Tests kinds of the core group with the handlers and a real store. */
-import '../../../../testing/oldest-release.ts';
 import t from 'tap';
 import { merging, openKind } from '../../handlers/testing/open-kind.ts';
 import { nodes } from './nodes.ts';

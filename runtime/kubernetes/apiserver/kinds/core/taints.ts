@@ -4,7 +4,7 @@ import type { Taint, Toleration } from '../../../api/schemas/generated/types/api
 import type { FieldError } from '../../../api/status.ts';
 import { invalidValue } from '../field-errors.ts';
 import { checkFilledOneOf, checkName, checkOneOf, inList, when } from '../meta/field-checks.ts';
-import { goStruct } from '../meta/go-syntax.ts';
+import { goText } from '../meta/go-syntax.ts';
 
 const effects = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
 
@@ -67,9 +67,5 @@ function checkOperator({ operator = '', value = '' }: Toleration, field: string)
 }
 
 function showTaint({ key, value = '', effect }: Taint): string {
-  const words = [key, value, effect].map((word) => JSON.stringify(word));
-  return goStruct(
-    { key, value, effect },
-    `core.Taint{Key:${words[0]}, Value:${words[1]}, Effect:${words[2]}, TimeAdded:<nil>}`,
-  );
+  return goText({ key, value, effect });
 }

@@ -1,5 +1,4 @@
 /** Tests endpoints, events, replication controllers and pod templates. */
-import '../../../../testing/oldest-release.ts';
 import t from 'tap';
 import type { JsonObject } from '../../../api/schemas/protobuf/json-value.ts';
 import { created, describeErrors, errorsOfNew, withDefaults } from '../testing/strategy-steps.ts';

@@ -1,6 +1,5 @@
 /** Endpoint slices. (pkg/apis/discovery, pkg/registry/discovery/endpointslice) Pure. */
 import { readAddress } from '../../../../base/ip-address.ts';
-import { since } from '../../../../base/kubernetes-release.ts';
 import { dnsLabel, dnsSubdomain, labelKey, labelValueOf } from '../../../api/objects/name-rules.ts';
 import type {
   Endpoint,
@@ -52,9 +51,7 @@ export const endpointSlices = kindStrategy<EndpointSlice>({
   ],
   checkUpdate: (next, old) => checkUnchanged(next.addressType, old.addressType, 'addressType'),
   warn: ({ addressType }, old) =>
-    since(33) && old === null && addressType === 'FQDN'
-      ? ['spec.addressType: FQDN endpoints are deprecated']
-      : [],
+    old === null && addressType === 'FQDN' ? ['spec.addressType: FQDN endpoints are deprecated'] : [],
 });
 
 function setPortDefaults(port: EndpointPort): EndpointPort {
@@ -113,7 +110,7 @@ function checkAddresses(addresses: readonly string[], family: string, field: str
 
 function checkAddressOf(family: 'IPv4' | 'IPv6', address: string, field: string): readonly FieldError[] {
   const isOne = readAddress(address)?.family === (family === 'IPv4' ? 4 : 6);
-  if (isOne && since(36)) return checkName(canonicalAddress, address, field);
+  if (isOne) return checkName(canonicalAddress, address, field);
   return when(!isOne, invalidValue(field, address, `must be a valid ${family} address`));
 }
 

@@ -77,14 +77,6 @@ export const suggestedFlowSchemas: readonly FlowSchema[] = [
     subjects: [...managers, ...scheduler, ...serviceAccounts('*')],
     resourceRules: [leases],
   }),
-  schema('endpoint-controller', 'workload-high', 150, 'ByUser', {
-    subjects: [...managers, ...serviceAccounts('endpoint-controller', 'endpointslicemirroring-controller')],
-    resourceRules: [resources(leaderVerbs, '', ['endpoints'], false)],
-  }),
-  schema('workload-leader-election', 'leader-election', 200, 'ByUser', {
-    subjects: serviceAccounts('*'),
-    resourceRules: [resources(leaderVerbs, '', ['endpoints', 'configmaps'], false), leases],
-  }),
   schema('kube-controller-manager', 'workload-high', 800, 'ByNamespace', { subjects: managers, ...all }),
   schema('kube-scheduler', 'workload-high', 800, 'ByNamespace', { subjects: scheduler, ...all }),
   schema('kube-system-service-accounts', 'workload-high', 900, 'ByNamespace', {

@@ -12,7 +12,7 @@ import type {
 import type { FieldError } from '../../../api/status.ts';
 import { forbiddenField, invalidShown, invalidValue, notSupported, required } from '../field-errors.ts';
 import { checkFilled, checkFilledName, checkName, inList, when } from '../meta/field-checks.ts';
-import { goStrings, notSupportedGo } from '../meta/go-syntax.ts';
+import { goText, notSupportedGo } from '../meta/go-syntax.ts';
 
 const verbs = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'proxy', 'update', 'watch'];
 
@@ -103,12 +103,12 @@ function checkNamespace(namespace: string, field: string): FieldError[] {
 function checkVerbs(list: readonly string[], field: string): readonly FieldError[] {
   if (list.length === 0) return [required(field, 'verbs must contain at least one value')];
   if (list.includes('*')) return checkStar(list, field, 'verbs');
-  return when(!list.every((verb) => verbs.includes(verb)), notSupportedGo(field, goStrings(list), verbs));
+  return when(!list.every((verb) => verbs.includes(verb)), notSupportedGo(field, goText(list), verbs));
 }
 
 function checkStar(list: readonly string[], field: string, what: string): readonly FieldError[] {
   const why = `if '*' is present, must not specify other ${what}`;
-  return when(list.length > 1 && list.includes('*'), invalidShown(field, goStrings(list), why));
+  return when(list.length > 1 && list.includes('*'), invalidShown(field, goText(list), why));
 }
 
 function checkPath(path: string, field: string): readonly FieldError[] {

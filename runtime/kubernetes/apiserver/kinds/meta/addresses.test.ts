@@ -1,4 +1,3 @@
-import '../../../../testing/oldest-release.ts';
 import { isIP } from 'node:net';
 import t from 'tap';
 import { readAddress, readRange } from '../../../../base/ip-address.ts';

@@ -1,12 +1,11 @@
 /** Validates IP addresses and ranges. (k8s.io/apimachinery/pkg/util/validation/ip.go) Pure. */
-import { canonicalForm, formatAddress, readAddress, readRange } from '../../../../base/ip-address.ts';
-import { since } from '../../../../base/kubernetes-release.ts';
+import { canonicalForm, readAddress, readRange } from '../../../../base/ip-address.ts';
 import type { NameRule } from '../../../api/objects/name-rules.ts';
 import type { FieldError } from '../../../api/status.ts';
 import { invalidValue } from '../field-errors.ts';
 import { checkName, when } from './field-checks.ts';
 
-/** Since 1.36, also refuses forms that programs read in different ways. */
+/** Also refuses forms that programs read in different ways. */
 export function checkAddress(text: string | undefined, field: string): readonly FieldError[] {
   return checkName(addressRule, text, field);
 }
@@ -15,18 +14,23 @@ export function checkRangeOfAddresses(text: string | undefined, field: string): 
   return checkName(rangeRule, text, field);
 }
 
+/** Whether the error is about an address that is readable, but that programs read in different ways. */
+export function isAmbiguousAddress({ message }: FieldError): boolean {
+  return Object.values(ambiguous).some((why) => message.endsWith(why));
+}
+
+const ambiguous = { zeros: 'must not have leading 0s', mapped: 'must not be an IPv4-mapped IPv6 address' };
+
 function addressRule(text: string): readonly string[] {
   const address = readAddress(text);
   if (address === null) return ['must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)'];
-  if (!since(36)) return [];
-  if (hasLeadingZero(text)) return ['must not have leading 0s'];
-  return address.family === 4 && text.includes(':') ? ['must not be an IPv4-mapped IPv6 address'] : [];
+  if (hasLeadingZero(text)) return [ambiguous.zeros];
+  return address.family === 4 && text.includes(':') ? [ambiguous.mapped] : [];
 }
 
 function rangeRule(text: string): readonly string[] {
   const range = readRange(text);
   if (range === null) return ['must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)'];
-  if (!since(36)) return [];
   if (hasLeadingZero(text)) return ['must not have leading 0s in IP or prefix length'];
   if (range.family === 4 && text.includes(':')) return ['must not have an IPv4-mapped IPv6 address'];
   const size = 1n << BigInt((range.family === 4 ? 32 : 128) - range.length);
@@ -57,9 +61,9 @@ function onlyCanonical(rule: NameRule): NameRule {
 
 /** Warns of a range in a form that is not standard, or that only older objects may have. */
 export function warnOfRange(text: string, field: string): readonly string[] {
-  return since(33)
-    ? canonicalRange(text).map((why) => `${field}: non-standard CIDR value ${JSON.stringify(text)}: ${why}`)
-    : [];
+  return canonicalRange(text).map(
+    (why) => `${field}: non-standard CIDR value ${JSON.stringify(text)}: ${why}`,
+  );
 }
 
 /**
@@ -98,22 +102,9 @@ export function isDualStack(families: readonly (4 | 6 | undefined)[]): boolean {
 export function warnOfAddress(text: string, field: string): readonly string[] {
   const address = readAddress(text);
   if (address === null || text === '') return [];
-  if (since(33)) {
-    const form = canonicalForm(text);
-    if (form === text) return [];
-    return address.family === 4
-      ? [`${field}: non-standard IP address "${text}" is invalid: use "${form}"`]
-      : [`${field}: IPv6 address "${text}" should be in RFC 5952 canonical format ("${form}")`];
-  }
-  if (!text.includes(':')) {
-    const hasZero = text.split('.').some((part) => part.length > 1 && part.startsWith('0'));
-    const why = `ParseAddr(${JSON.stringify(text)}): IPv4 field has octet with leading zero`;
-    const sentence = 'IP address was accepted, but will be invalid in a future Kubernetes release';
-    return hasZero ? [`${field}: ${sentence}: ${why}`] : [];
-  }
-  const canonical = address.family === 6 ? formatAddress(address) : text;
-  if (canonical === text) return [];
-  return [
-    `${field}: IPv6 address ${JSON.stringify(text)} is not in RFC 5952 canonical format (${JSON.stringify(canonical)}), which may cause controller apply-loops`,
-  ];
+  const form = canonicalForm(text);
+  if (form === text) return [];
+  return address.family === 4
+    ? [`${field}: non-standard IP address "${text}" is invalid: use "${form}"`]
+    : [`${field}: IPv6 address "${text}" should be in RFC 5952 canonical format ("${form}")`];
 }

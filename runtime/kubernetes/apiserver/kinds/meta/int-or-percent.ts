@@ -3,7 +3,7 @@
 import type { FieldError } from '../../../api/status.ts';
 import { invalidShown } from '../field-errors.ts';
 import { checkNotNegative, when } from './field-checks.ts';
-import { goIntOrString } from './go-syntax.ts';
+import { goText } from './go-syntax.ts';
 
 type IntOrString = number | string | null | undefined;
 
@@ -13,12 +13,12 @@ const percentWords =
 
 export function checkIntOrPercent(value: IntOrString, field: string): FieldError[] {
   if (typeof value !== 'string') return checkNotNegative(value, field);
-  return when(!percentPattern.test(value), invalidShown(field, goIntOrString(value), percentWords));
+  return when(!percentPattern.test(value), invalidShown(field, goText(value), percentWords));
 }
 
 export function checkAtMost100Percent(value: IntOrString, field: string): FieldError[] {
   const isTooMuch = typeof value === 'string' && percentPattern.test(value) && amountOf(value) > 100;
-  return when(isTooMuch, invalidShown(field, goIntOrString(value), 'must not be greater than 100%'));
+  return when(isTooMuch, invalidShown(field, goText(value), 'must not be greater than 100%'));
 }
 
 /**

@@ -2,14 +2,7 @@
  * Rules for special names. The rules that objects of all kinds use are in
  * `runtime/kubernetes/api/objects/name-rules.ts`. (k8s.io/apimachinery/pkg/util/validation) Pure.
  */
-import { since } from '../../../../base/kubernetes-release.ts';
-import {
-  dns1035Label,
-  dnsLabel,
-  dnsSubdomain,
-  labelKey,
-  type NameRule,
-} from '../../../api/objects/name-rules.ts';
+import { dnsLabel, dnsSubdomain, labelKey, type NameRule } from '../../../api/objects/name-rules.ts';
 
 /** Names of ports: `http`, `web-2`. */
 export const portName: NameRule = (name) => [
@@ -57,7 +50,7 @@ export const driverName: NameRule = (name) => dnsSubdomain(name.toLowerCase());
 /** Names of namespaces must be DNS labels. Names of service accounts may have dots. */
 export const namespaceName: NameRule = dnsLabel;
 export const serviceAccountName: NameRule = dnsSubdomain;
-export const serviceNameRule: NameRule = (name) => (since(36) ? dnsLabel : dns1035Label)(name);
+export const serviceNameRule: NameRule = dnsLabel;
 
 const ownFinalizers = new Set(['kubernetes', 'orphan', 'foregroundDeletion']);
 

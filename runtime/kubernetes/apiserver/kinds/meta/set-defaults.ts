@@ -2,7 +2,6 @@
  * Helpers that fill in defaults. The objects are normalized (see `ServedKind.normalize`), so empty fields are
  * usually absent. Pure.
  */
-import { since } from '../../../../base/kubernetes-release.ts';
 
 /**
  * Returns the object with the defaults for fields that are absent, null or ''. Returns the same object if no
@@ -34,21 +33,9 @@ export function each<T>(change: (item: T) => T): (items: readonly T[]) => readon
   return (items) => items.map(change);
 }
 
-/** For `withoutDisabled`: the feature is off in all served releases. */
-export const stillOff = Number.POSITIVE_INFINITY;
-
-/**
- * Removes the fields of features that are off in the served release.
- * @param firstMinors for each field, the minor version of the first release that keeps it
- */
-export function withoutDisabled<T extends object>(
-  object: T,
-  firstMinors: NoInfer<{ readonly [K in keyof T]?: number }>,
-): T {
-  const names = (Object.keys(firstMinors) as (keyof T)[]).filter(
-    (name) => name in object && !since(firstMinors[name]!),
-  );
-  if (names.length === 0) return object;
+/** Removes the fields of features that are off by default. Returns the same object if it has none. */
+export function withoutDisabled<T extends object>(object: T, ...names: NoInfer<keyof T>[]): T {
+  if (!names.some((name) => name in object)) return object;
   const kept = { ...object };
   for (const name of names) delete kept[name];
   return kept;

@@ -14,7 +14,7 @@ import { kindStrategy } from '../kind.ts';
 import { checkAddress } from '../meta/addresses.ts';
 import { wildcardSubdomain } from '../meta/domain-names.ts';
 import { checkName, checkOptionalName, inList, when } from '../meta/field-checks.ts';
-import { goStruct } from '../meta/go-syntax.ts';
+import { goText } from '../meta/go-syntax.ts';
 import { checkBackend, checkPath } from './ingress-backends.ts';
 
 const classAnnotation = 'kubernetes.io/ingress.class';
@@ -48,7 +48,7 @@ function checkClassNames({ metadata, spec }: Ingress): readonly FieldError[] {
 
 function checkSpec({ rules, defaultBackend, tls, ingressClassName }: IngressSpec): FieldError[] {
   const isEmpty = (rules ?? []).length === 0 && !defaultBackend;
-  const shown = goStruct(rules, rules ? '[]networking.IngressRule{}' : '[]networking.IngressRule(nil)');
+  const shown = goText(rules);
   return [
     ...when(isEmpty, invalidShown('spec', shown, 'either `defaultBackend` or `rules` must be specified')),
     ...(defaultBackend ? checkBackend(defaultBackend, 'spec.defaultBackend') : []),

@@ -14,7 +14,7 @@ import { forbiddenField, invalidShown, invalidValue, required } from '../field-e
 import { kindStrategy } from '../kind.ts';
 import { checkRangeOfAddresses, warnOfRange } from '../meta/addresses.ts';
 import { checkFilled, checkOptionalOneOf, inList, when } from '../meta/field-checks.ts';
-import { goStrings } from '../meta/go-syntax.ts';
+import { goText } from '../meta/go-syntax.ts';
 import { checkLabelSelector } from '../meta/label-selector.ts';
 import { checkPortOrName } from '../meta/port-or-name.ts';
 import { each, withChanged } from '../meta/set-defaults.ts';
@@ -62,7 +62,7 @@ function checkSpec({ podSelector, ingress, egress, policyTypes }: NetworkPolicyS
 
 function checkDirections(types: readonly string[], field: string): readonly FieldError[] {
   if (types.length > directions.length) {
-    const shown = goStrings(types, 'networking.PolicyType');
+    const shown = goText(types);
     return [invalidShown(field, shown, 'may not specify more than two policyTypes')];
   }
   return inList(types, field, (type, at) => checkOptionalOneOf(type, at, directions));

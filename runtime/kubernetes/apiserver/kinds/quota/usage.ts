@@ -3,7 +3,6 @@
  * services and volume claims also use other resources, such as memory, node ports or storage.
  * (pkg/quota/v1/evaluator/core) Pure.
  */
-import { since } from '../../../../base/kubernetes-release.ts';
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
 import type { Quantities } from '../../../api/quantities.ts';
 import type {
@@ -123,7 +122,7 @@ function resourceOf(name: string): GroupResource | null {
     const [resource = '', ...group] = name.slice('count/'.length).split('.');
     return resource === '' ? null : { group: group.join('.'), resource };
   }
-  if (since(34) && name.endsWith(devicesSuffix)) return deviceClaims;
+  if (name.endsWith(devicesSuffix)) return deviceClaims;
   const isOfClaims = name === 'requests.storage' || name.includes('.storageclass.storage.k8s.io/');
   if (isOfClaims || name === 'persistentvolumeclaims')
     return { group: '', resource: 'persistentvolumeclaims' };

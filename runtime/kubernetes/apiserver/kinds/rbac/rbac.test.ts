@@ -1,4 +1,3 @@
-import '../../../../testing/oldest-release.ts';
 import t from 'tap';
 import { errorsOfNew, errorsOfUpdate, patched, withDefaults } from '../testing/strategy-steps.ts';
 import { clusterRoleBindings, clusterRoles, roleBindings, roles } from './roles.ts';

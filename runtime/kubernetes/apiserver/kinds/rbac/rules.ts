@@ -4,7 +4,7 @@ import type { PolicyRule } from '../../../api/schemas/generated/types/api-rbac-v
 import type { FieldError } from '../../../api/status.ts';
 import { invalidShown, required } from '../field-errors.ts';
 import { inList, when } from '../meta/field-checks.ts';
-import { goStrings } from '../meta/go-syntax.ts';
+import { goText } from '../meta/go-syntax.ts';
 
 export function checkRules(
   rules: readonly PolicyRule[] | null | undefined,
@@ -17,7 +17,7 @@ export function checkRules(
 }
 
 function checkPaths(rule: PolicyRule, isNamespaced: boolean, field: string): FieldError[] {
-  const [at, shown] = [`${field}.nonResourceURLs`, goStrings(rule.nonResourceURLs)];
+  const [at, shown] = [`${field}.nonResourceURLs`, goText(rule.nonResourceURLs)];
   const isMixed = ![rule.apiGroups, rule.resources, rule.resourceNames].every(isNone);
   const mixed = 'rules cannot apply to both regular resources and non-resource URLs';
   return [

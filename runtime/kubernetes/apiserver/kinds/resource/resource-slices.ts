@@ -21,7 +21,7 @@ import {
   inShortList,
   when,
 } from '../meta/field-checks.ts';
-import { each, stillOff, withChanged, withDefaults, withoutDisabled } from '../meta/set-defaults.ts';
+import { each, withChanged, withDefaults, withoutDisabled } from '../meta/set-defaults.ts';
 import { checkDriverName } from '../storage/driver-name.ts';
 import {
   checkBindingConditions,
@@ -56,10 +56,10 @@ function withDevices(slice: ResourceSlice, change: (device: Device) => Device): 
 }
 
 function removeDisabled(device: Device): Device {
-  const ofLists = { ints: stillOff, bools: stillOff, strings: stillOff, versions: stillOff };
-  return withChanged(withoutDisabled(device, { nodeAllocatableResourceMappings: stillOff }), {
+  const ofLists = ['ints', 'bools', 'strings', 'versions'] as const;
+  return withChanged(withoutDisabled(device, 'nodeAllocatableResourceMappings'), {
     attributes: (all) =>
-      Object.fromEntries(Object.entries(all).map(([name, one]) => [name, withoutDisabled(one, ofLists)])),
+      Object.fromEntries(Object.entries(all).map(([name, one]) => [name, withoutDisabled(one, ...ofLists)])),
   });
 }
 

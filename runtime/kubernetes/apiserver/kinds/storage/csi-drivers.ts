@@ -18,8 +18,8 @@ import {
   repeatedIndexes,
   when,
 } from '../meta/field-checks.ts';
-import { goStrings } from '../meta/go-syntax.ts';
-import { stillOff, withoutDisabled } from '../meta/set-defaults.ts';
+import { goText } from '../meta/go-syntax.ts';
+import { withoutDisabled } from '../meta/set-defaults.ts';
 
 const minTokenSeconds = 600;
 const maxTokenSeconds = 2 ** 32;
@@ -36,7 +36,7 @@ export const csiDrivers = kindStrategy<CSIDriver>({
   check: ({ spec }) => checkSpec(spec ?? {}),
   checkUpdate: (next, old) => {
     const { attachRequired, volumeLifecycleModes: modes } = next.spec ?? {};
-    const shown = (): string => goStrings(modes, 'storage.VolumeLifecycleMode');
+    const shown = (): string => goText(modes);
     return [
       ...checkUnchanged(attachRequired, old.spec?.attachRequired, 'spec.attachedRequired'),
       ...checkUnchanged(modes, old.spec?.volumeLifecycleModes, 'spec.volumeLifecycleModes', shown),
@@ -47,7 +47,7 @@ export const csiDrivers = kindStrategy<CSIDriver>({
 function setSpecDefaults(spec: CSIDriverSpec): CSIDriverSpec {
   const modes = spec.volumeLifecycleModes ?? [];
   return {
-    ...withoutDisabled(spec, { preventPodSchedulingIfMissing: stillOff }),
+    ...withoutDisabled(spec, 'preventPodSchedulingIfMissing'),
     attachRequired: spec.attachRequired ?? true,
     podInfoOnMount: spec.podInfoOnMount ?? false,
     storageCapacity: spec.storageCapacity ?? false,

@@ -1,5 +1,4 @@
 /** CSI nodes, which list the CSI drivers of a node. (pkg/apis/storage, pkg/registry/storage/csinode) Pure. */
-import { since } from '../../../../base/kubernetes-release.ts';
 import { dnsSubdomain, labelKey } from '../../../api/objects/name-rules.ts';
 import type { CSINode, CSINodeDriver } from '../../../api/schemas/generated/types/api-storage-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
@@ -37,7 +36,7 @@ export const csiNodes = kindStrategy<CSINode>({
 
 function fixedPart(driver: CSINodeDriver): CSINodeDriver {
   const { allocatable: _, ...others } = driver;
-  return since(35) ? others : driver;
+  return others;
 }
 
 function checkDriver(
@@ -45,7 +44,7 @@ function checkDriver(
   field: string,
 ): FieldError[] {
   const at = `${field}.nodeID`;
-  const maxNodeIdLength = since(33) ? 256 : 192;
+  const maxNodeIdLength = 256;
   return [
     ...checkDriverName(name ?? '', `${field}.name`),
     ...checkFilled(nodeID, at),

@@ -10,7 +10,7 @@ import type { FieldError } from '../../../api/status.ts';
 import { invalidValue } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import { checkName, checkUnchanged, when } from '../meta/field-checks.ts';
-import { goSelector } from '../meta/go-syntax.ts';
+import { goText } from '../meta/go-syntax.ts';
 import { checkLabelSelector } from '../meta/label-selector.ts';
 
 export const csiStorageCapacities = kindStrategy<CSIStorageCapacity>({
@@ -24,9 +24,7 @@ export const csiStorageCapacities = kindStrategy<CSIStorageCapacity>({
     ...checkAmount(capacity, 'capacity'),
   ],
   checkUpdate: (next, old) => [
-    ...checkUnchanged(next.nodeTopology, old.nodeTopology, 'nodeTopology', () =>
-      goSelector(next.nodeTopology),
-    ),
+    ...checkUnchanged(next.nodeTopology, old.nodeTopology, 'nodeTopology', () => goText(next.nodeTopology)),
     ...checkUnchanged(next.storageClassName, old.storageClassName, 'storageClassName'),
   ],
 });

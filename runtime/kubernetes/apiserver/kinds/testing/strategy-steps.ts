@@ -2,7 +2,6 @@
  * Runs the steps of a strategy on a test object in the same order as the request handlers. Returns the
  * resulting object, or the errors as texts.
  */
-import { servedRelease } from '../../../../base/kubernetes-release.ts';
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
 import { readGenerated, typesFile } from '../../../api/schemas/generated-files.ts';
 import { decodeObject, encodeObject } from '../../../api/schemas/protobuf/codec.ts';
@@ -13,16 +12,13 @@ import type { Strategy } from '../../handlers/served-kind.ts';
 import { applyMergePatch } from '../../patch/merge-patch.ts';
 
 export const registry = new Registry(readGenerated(typesFile).toString());
-const registries = new Map([[servedRelease(), registry]]);
 
 /**
  * Encodes the object as protobuf and decodes it again, so that empty fields have the same form as in a
  * response from kube-apiserver.
  */
 export function normalize(object: object): ApiObject {
-  const served = registries.get(servedRelease()) ?? new Registry(readGenerated(typesFile).toString());
-  registries.set(servedRelease(), served);
-  return decodeObject(served, encodeObject(served, object as JsonObject)) as ApiObject;
+  return decodeObject(registry, encodeObject(registry, object as JsonObject)) as ApiObject;
 }
 
 /** Applies a merge patch. */

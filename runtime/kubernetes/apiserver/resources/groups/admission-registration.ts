@@ -5,12 +5,12 @@ export const admissionRegistration = groupVersion('admissionregistration.k8s.io'
   [
     'mutatingadmissionpolicies',
     'MutatingAdmissionPolicy',
-    { since: 36, clusterScoped: true, categories: ['api-extensions'] },
+    { clusterScoped: true, categories: ['api-extensions'] },
   ],
   [
     'mutatingadmissionpolicybindings',
     'MutatingAdmissionPolicyBinding',
-    { since: 36, clusterScoped: true, categories: ['api-extensions'] },
+    { clusterScoped: true, categories: ['api-extensions'] },
   ],
   [
     'mutatingwebhookconfigurations',

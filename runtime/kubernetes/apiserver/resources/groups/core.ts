@@ -71,7 +71,7 @@ export const core = groupVersion('', 'v1', [
           version: 'v1',
           kind: 'PodProxyOptions',
         }),
-        { ...subresource('resize', ['get', 'patch', 'update']), since: 33 },
+        subresource('resize', ['get', 'patch', 'update']),
         status,
       ],
     },

@@ -2,8 +2,8 @@
 import { groupVersion, status } from '../resource.ts';
 
 export const deviceResources = groupVersion('resource.k8s.io', 'v1', [
-  ['deviceclasses', 'DeviceClass', { since: 34, clusterScoped: true }],
-  ['resourceclaims', 'ResourceClaim', { since: 34, subresources: [status] }],
-  ['resourceclaimtemplates', 'ResourceClaimTemplate', { since: 34 }],
-  ['resourceslices', 'ResourceSlice', { since: 34, clusterScoped: true }],
+  ['deviceclasses', 'DeviceClass', { clusterScoped: true }],
+  ['resourceclaims', 'ResourceClaim', { subresources: [status] }],
+  ['resourceclaimtemplates', 'ResourceClaimTemplate'],
+  ['resourceslices', 'ResourceSlice', { clusterScoped: true }],
 ]);

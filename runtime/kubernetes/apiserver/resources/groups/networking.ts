@@ -4,7 +4,7 @@ import { groupVersion, status } from '../resource.ts';
 export const networking = groupVersion('networking.k8s.io', 'v1', [
   ['ingressclasses', 'IngressClass', { clusterScoped: true }],
   ['ingresses', 'Ingress', { shortNames: ['ing'], storedAt: 'ingress', subresources: [status] }],
-  ['ipaddresses', 'IPAddress', { since: 33, clusterScoped: true, shortNames: ['ip'] }],
+  ['ipaddresses', 'IPAddress', { clusterScoped: true, shortNames: ['ip'] }],
   ['networkpolicies', 'NetworkPolicy', { shortNames: ['netpol'] }],
-  ['servicecidrs', 'ServiceCIDR', { since: 33, clusterScoped: true, subresources: [status] }],
+  ['servicecidrs', 'ServiceCIDR', { clusterScoped: true, subresources: [status] }],
 ]);

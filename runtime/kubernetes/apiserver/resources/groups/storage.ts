@@ -7,9 +7,5 @@ export const storage = groupVersion('storage.k8s.io', 'v1', [
   ['csistoragecapacities', 'CSIStorageCapacity'],
   ['storageclasses', 'StorageClass', { clusterScoped: true, shortNames: ['sc'] }],
   ['volumeattachments', 'VolumeAttachment', { clusterScoped: true, subresources: [status] }],
-  [
-    'volumeattributesclasses',
-    'VolumeAttributesClass',
-    { since: 34, clusterScoped: true, shortNames: ['vac'] },
-  ],
+  ['volumeattributesclasses', 'VolumeAttributesClass', { clusterScoped: true, shortNames: ['vac'] }],
 ]);

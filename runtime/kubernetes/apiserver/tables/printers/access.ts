@@ -1,9 +1,8 @@
 /** Printers for configuration, credentials and permissions. Pure. */
-import { since } from '../../../../base/kubernetes-release.ts';
 import { isSet, listAt, numberAt, objectAt, stringAt } from '../../../api/objects/read-path.ts';
 import { conditionOf } from '../format.ts';
 import { humanDuration } from '../human-duration.ts';
-import { age, column, name, type Printer, printer, text, wide } from '../printer.ts';
+import { age, column, name, printer, text, wide } from '../printer.ts';
 
 function entryCount(object: unknown, ...fields: readonly string[]): number {
   return fields.reduce((sum, field) => sum + Object.keys(objectAt(object, field)).length, 0);
@@ -22,13 +21,7 @@ export const secrets = printer([
   age,
 ]);
 
-export function serviceAccounts(): Printer {
-  return printer([
-    name,
-    ...(since(35) ? [] : [column('Secrets', (object) => listAt(object, 'secrets').length)]),
-    age,
-  ]);
-}
+export const serviceAccounts = printer([name, age]);
 
 /** For RoleBindings and ClusterRoleBindings. */
 export const roleBindings = printer([

@@ -1,8 +1,7 @@
 /** Printers for nodes, namespaces, quotas, component statuses and APIServices. Pure. */
-import { since } from '../../../../base/kubernetes-release.ts';
 import { listAt, objectAt, stringAt, textEntriesAt } from '../../../api/objects/read-path.ts';
 import { compareText, conditionOf } from '../format.ts';
-import { age, type Column, column, name, type Printer, printer, text, wide } from '../printer.ts';
+import { age, type Column, column, name, printer, text, wide } from '../printer.ts';
 
 const roleLabel = 'node-role.kubernetes.io/';
 const oldRoleLabel = 'kubernetes.io/role';
@@ -18,7 +17,7 @@ export const nodes = printer([
   nodeInfo('OS-Image', 'osImage'),
   wide('Kernel-Version', (node) => {
     const { kernelVersion, architecture } = objectAt(node, 'status', 'nodeInfo');
-    return `${kernelVersion || '<unknown>'}${since(36) && architecture ? ` (${architecture})` : ''}`;
+    return `${kernelVersion || '<unknown>'}${architecture ? ` (${architecture})` : ''}`;
   }),
   nodeInfo('Container-Runtime', 'containerRuntimeVersion'),
 ]);
@@ -42,11 +41,8 @@ export const componentStatuses = printer([
   column('Error', (object) => stringAt(conditionOf(object, 'Healthy', 'conditions'), 'error')),
 ]);
 
-export function resourceQuotas(): Printer {
-  return printer(since(33) ? [name, ...quotaColumns, age] : [name, age, ...quotaColumns]);
-}
-
-const quotaColumns = [
+export const resourceQuotas = printer([
+  name,
   column('Request', (object) => formatQuota(object, false), {
     description: 'Request represents a minimum amount of cpu/memory that a container may consume.',
   }),
@@ -54,7 +50,8 @@ const quotaColumns = [
     description:
       'Limits control the maximum amount of cpu/memory that a container may use independent of contention on the node.',
   }),
-];
+  age,
+]);
 
 export const apiServices = printer([
   name,

@@ -1,5 +1,4 @@
 /** Printers for services, endpoints and ingresses. Pure. */
-import { since } from '../../../../base/kubernetes-release.ts';
 import { isSet, listAt, numberAt, objectAt, stringAt, stringsAt } from '../../../api/objects/read-path.ts';
 import { balancerAddresses, formatLabels, formatMany, selectorOrNone } from '../format.ts';
 import { age, column, name, nameOf, printer, text, wide } from '../printer.ts';
@@ -63,7 +62,7 @@ export const ingressClasses = printer([
     'Name',
     (object) => {
       const mark = stringAt(object, 'metadata', 'annotations', 'ingressclass.kubernetes.io/is-default-class');
-      return `${nameOf(object)}${since(36) && mark === 'true' ? ' (default)' : ''}`;
+      return `${nameOf(object)}${mark === 'true' ? ' (default)' : ''}`;
     },
     name.definition,
   ),

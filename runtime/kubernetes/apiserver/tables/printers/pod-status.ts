@@ -1,5 +1,4 @@
 /** Finds the status that `kubectl get pods` shows, from the states of the pod's containers. Pure. */
-import { since } from '../../../../base/kubernetes-release.ts';
 import { booleanAt, isSet, listAt, numberAt, objectAt, stringAt } from '../../../api/objects/read-path.ts';
 import { conditionOf, hasCondition, isDeleted } from '../format.ts';
 import { parseTimestamp } from '../human-duration.ts';
@@ -108,7 +107,7 @@ function readContainers(pod: unknown, before: Progress): Progress {
     (one) => numberAt(one, 'state', 'terminated', 'exitCode') !== 0,
   );
   if (hasRunning && hasCondition(pod, 'Ready')) progress.reason = 'Running';
-  else if (failed !== undefined && since(34)) progress.reason = terminationReason(failed);
+  else if (failed !== undefined) progress.reason = terminationReason(failed);
   else if (hasRunning) progress.reason = 'NotReady';
   return progress;
 }

@@ -1,5 +1,4 @@
 /** Printers for resources that create pods: apps, batch, replication controllers and pod templates. Pure. */
-import { since } from '../../../../base/kubernetes-release.ts';
 import { booleanAt, isSet, listAt, numberAt, objectAt, stringAt } from '../../../api/objects/read-path.ts';
 import {
   containerColumns,
@@ -140,7 +139,7 @@ function jobStatus(job: unknown): string {
   if (hasCondition(job, 'Complete')) return 'Complete';
   if (hasCondition(job, 'Failed')) return 'Failed';
   if (isDeleted(job)) return 'Terminating';
-  const others = ['Suspended', 'FailureTarget', ...(since(34) ? ['SuccessCriteriaMet'] : [])];
+  const others = ['Suspended', 'FailureTarget', 'SuccessCriteriaMet'];
   return others.find((type) => hasCondition(job, type)) ?? 'Running';
 }
 

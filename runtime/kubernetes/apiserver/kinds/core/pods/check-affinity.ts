@@ -2,7 +2,6 @@
  * Checks the fields `affinity` and `topologySpreadConstraints` of a pod. These fields decide on which nodes,
  * and near which other pods, the pod runs. (pkg/apis/core/validation) Pure.
  */
-import { since } from '../../../../../base/kubernetes-release.ts';
 import { labelKey } from '../../../../api/objects/name-rules.ts';
 import type {
   Affinity,
@@ -133,28 +132,9 @@ export function checkSpread(
       ...when(hasDomains && action !== 'DoNotSchedule', invalidValue(`${at}.minDomains`, minDomains, only)),
       ...checkOptionalOneOf(constraint.nodeAffinityPolicy, `${at}.nodeAffinityPolicy`, policies),
       ...checkOptionalOneOf(constraint.nodeTaintsPolicy, `${at}.nodeTaintsPolicy`, policies),
-      ...(since(34)
-        ? [...checkKeys(constraint, 'matchLabelKeys', at), ...checkKeysInSelector(constraint, at)]
-        : checkSpreadKeys(constraint, `${at}.matchLabelKeys`)),
+      ...checkKeys(constraint, 'matchLabelKeys', at),
+      ...checkKeysInSelector(constraint, at),
       ...checkLabelSelector(constraint.labelSelector as JsonObject | undefined, `${at}.labelSelector`),
     ];
   });
-}
-
-function checkSpreadKeys(constraint: TopologySpreadConstraint, field: string): readonly FieldError[] {
-  const { labelSelector, matchLabelKeys = [] } = constraint;
-  const selected = new Set([
-    ...Object.keys(labelSelector?.matchLabels ?? {}),
-    ...(labelSelector?.matchExpressions ?? []).map(({ key }) => key),
-  ]);
-  return [
-    ...when(
-      matchLabelKeys.length > 0 && labelSelector === undefined,
-      forbiddenField(field, 'must not be specified when labelSelector is not set'),
-    ),
-    ...inList(matchLabelKeys, field, (key, at) => [
-      ...checkName(labelKey, key, at),
-      ...when(selected.has(key), invalidValue(at, key, 'exists in both matchLabelKeys and labelSelector')),
-    ]),
-  ];
 }

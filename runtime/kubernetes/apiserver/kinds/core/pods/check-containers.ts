@@ -2,7 +2,6 @@
  * Checks the containers of a pod, with the special rules for init containers and ephemeral containers.
  * (pkg/apis/core/validation) Pure.
  */
-import { since } from '../../../../../base/kubernetes-release.ts';
 import type {
   Container,
   EphemeralContainer,
@@ -43,11 +42,7 @@ function checkMainContainers(spec: PodSpec, volumes: Volumes, field: string): re
         ...checkContainer(container, spec, volumes, at),
         ...when(isRepeated, duplicate(`${at}.name`, container.name)),
         ...checkHooks(container, grace, at),
-        ...(since(35) ? checkRestartRules(container, at) : []),
-        ...when(
-          container.restartPolicy !== undefined && !since(35),
-          forbiddenField(`${at}.restartPolicy`, 'may not be set for non-init containers'),
-        ),
+        ...checkRestartRules(container, at),
       ];
     }),
     ...checkHostPorts(containers, field),

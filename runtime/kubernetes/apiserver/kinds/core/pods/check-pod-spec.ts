@@ -1,5 +1,4 @@
 /** Checks the spec of a pod, or of a template for pods. (pkg/apis/core/validation, ValidatePodSpec) Pure. */
-import { since } from '../../../../../base/kubernetes-release.ts';
 import {
   dnsLabel,
   dnsSubdomain,
@@ -20,7 +19,7 @@ import {
   inList,
   when,
 } from '../../meta/field-checks.ts';
-import { goStrings } from '../../meta/go-syntax.ts';
+import { goText } from '../../meta/go-syntax.ts';
 import { checkLabels } from '../../meta/label-selector.ts';
 import { serviceAccountName } from '../../meta/names.ts';
 import { checkRequirements } from '../resource-requirements.ts';
@@ -101,8 +100,8 @@ function checkHostnameOverride(spec: PodSpec, field: string): readonly FieldErro
 }
 
 function checkSearchDomain(domain: string, field: string): readonly FieldError[] {
-  if (since(33) && domain === '.') return [];
-  return checkName(since(33) ? dnsSubdomainWithUnderscores : dnsSubdomain, domain.replace(/\.$/, ''), field);
+  if (domain === '.') return [];
+  return checkName(dnsSubdomainWithUnderscores, domain.replace(/\.$/, ''), field);
 }
 
 function checkRest(spec: PodSpec, field: string): readonly FieldError[] {
@@ -165,12 +164,12 @@ function checkDns({ dnsPolicy, dnsConfig }: PodSpec, field: string): readonly Fi
 function checkDnsConfig(config: PodDNSConfig, field: string): readonly FieldError[] {
   const { nameservers = [], searches = [], options } = config;
   const at = `${field}.searches`;
-  const shown = goStrings(searches);
+  const shown = goText(searches);
   const tooWide = 'must not have more than 2048 characters (including spaces) in the search list';
   return [
     ...when(
       nameservers.length > 3,
-      invalidShown(`${field}.nameservers`, goStrings(nameservers), 'must not have more than 3 nameservers'),
+      invalidShown(`${field}.nameservers`, goText(nameservers), 'must not have more than 3 nameservers'),
     ),
     ...inList(nameservers, `${field}.nameservers`, checkAddress),
     ...when(searches.length > 32, invalidShown(at, shown, 'must not have more than 32 search paths')),

@@ -3,11 +3,10 @@
  * ValidatePodStatusUpdate) Pure.
  */
 import { readAddress } from '../../../../../base/ip-address.ts';
-import { since } from '../../../../../base/kubernetes-release.ts';
 import { dnsSubdomain, labelKey } from '../../../../api/objects/name-rules.ts';
 import type { Pod, PodSpec, PodStatus } from '../../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../../api/status.ts';
-import { duplicate, forbiddenField, invalidValue } from '../../field-errors.ts';
+import { forbiddenField, invalidValue } from '../../field-errors.ts';
 import { checkAddress, isDualStack } from '../../meta/addresses.ts';
 import { checkName, checkNotNegative, inList, when } from '../../meta/field-checks.ts';
 import { restartTestOf } from './check-restarts.ts';
@@ -20,13 +19,13 @@ export function checkPodStatus(next: Pod, old: Pod): readonly FieldError[] {
   const nominated = after.nominatedNodeName ?? '';
   const isNominated = nominated !== '' && nominated !== before.nominatedNodeName;
   return [
-    ...inList(after.conditions, since(33) ? 'status.conditions' : 'metadata.conditions', (one, at) => [
+    ...inList(after.conditions, 'status.conditions', (one, at) => [
       ...checkNotNegative(one.observedGeneration, `${at}.observedGeneration`),
       ...(ownConditions.includes(one.type) ? [] : checkName(labelKey, one.type, `${at}.Type`)),
     ]),
     ...checkNotNegative(after.observedGeneration, 'status.observedGeneration'),
     ...when(
-      since(35) && isNominated && Boolean(spec.nodeName),
+      isNominated && Boolean(spec.nodeName),
       forbiddenField('status.nominatedNodeName', 'may not be set on pods that are already bound to a node'),
     ),
     ...(isNominated ? checkName(dnsSubdomain, nominated, 'status.nominatedNodeName') : []),
@@ -88,13 +87,5 @@ function checkFamilies(addresses: readonly { readonly ip: string }[], field: str
   if (addresses.length < 2) return [];
   const families = addresses.map(({ ip }) => readAddress(ip)?.family);
   const isWrong = addresses.length > 2 || !isDualStack(families);
-  const seen = new Set<string>();
-  return [
-    ...when(isWrong, invalidValue(field, addresses, 'may specify no more than one IP for each IP family')),
-    ...inList(addresses, field, (address, at) => {
-      const isRepeated = seen.has(address.ip);
-      seen.add(address.ip);
-      return when(isRepeated && !since(33), duplicate(at, address));
-    }),
-  ];
+  return when(isWrong, invalidValue(field, addresses, 'may specify no more than one IP for each IP family'));
 }

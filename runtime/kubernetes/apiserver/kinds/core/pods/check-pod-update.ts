@@ -16,7 +16,7 @@ import type { FieldError } from '../../../../api/status.ts';
 import { forbiddenField, invalidShown, invalidValue } from '../../field-errors.ts';
 import { describeChanges } from '../../meta/changes.ts';
 import { inList, when } from '../../meta/field-checks.ts';
-import { goStringMap } from '../../meta/go-syntax.ts';
+import { goText } from '../../meta/go-syntax.ts';
 
 const changeable = [
   '`spec.containers[*].image`',
@@ -144,7 +144,7 @@ function checkGatedChanges(next: PodSpec, old: PodSpec): readonly FieldError[] {
   const isKept = Object.entries(old.nodeSelector ?? {}).every(([key, value]) => selector[key] === value);
   const why = 'only additions to spec.nodeSelector are allowed (no mutations or deletions)';
   return [
-    ...when(!isKept, invalidShown('spec.nodeSelector', goStringMap(next.nodeSelector), why)),
+    ...when(!isKept, invalidShown('spec.nodeSelector', goText(next.nodeSelector), why)),
     ...checkNodeAffinityKept(next.affinity?.nodeAffinity, old.affinity?.nodeAffinity),
   ];
 }

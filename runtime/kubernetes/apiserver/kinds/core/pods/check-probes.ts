@@ -2,7 +2,6 @@
  * Checks the probes of a container, and the hooks that the kubelet calls when the container starts or stops.
  * Pure.
  */
-import { since } from '../../../../../base/kubernetes-release.ts';
 import type {
   Lifecycle,
   LifecycleHandler,
@@ -125,10 +124,8 @@ function checkAction(
       return checkPort(handler.grpc!.port, `${field}.port`);
     case 'sleep': {
       const { seconds } = handler.sleep!;
-      const isWrong = grace !== undefined && (seconds < (since(33) ? 0 : 1) || seconds > grace);
-      const why = since(33)
-        ? `must be non-negative and less than terminationGracePeriodSeconds (${grace})`
-        : `must be greater than 0 and less than terminationGracePeriodSeconds (${grace}). Enable AllowPodLifecycleSleepActionZeroValue feature gate for zero sleep.`;
+      const isWrong = grace !== undefined && (seconds < 0 || seconds > grace);
+      const why = `must be non-negative and less than terminationGracePeriodSeconds (${grace})`;
       return when(isWrong, invalidValue(field, seconds, why));
     }
   }

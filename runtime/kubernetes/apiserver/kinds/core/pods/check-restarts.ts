@@ -1,5 +1,4 @@
 /** Checks the fields that say when a container restarts: after it has ended, or for a resize. Pure. */
-import { since } from '../../../../../base/kubernetes-release.ts';
 import type { Container, PodSpec } from '../../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../../api/status.ts';
 import { invalidValue, required } from '../../field-errors.ts';
@@ -57,7 +56,6 @@ export function checkResizePolicy(
 
 export function checkInitRestarts(container: Container, field: string): readonly FieldError[] {
   const { restartPolicy, resizePolicy } = container;
-  if (!since(35)) return checkOptionalOneOf(restartPolicy, `${field}.restartPolicy`, ['Always']);
   const why = "must not be set to 'RestartContainer' for non-sidecar initContainers";
   return [
     ...checkRestartRules(container, field),

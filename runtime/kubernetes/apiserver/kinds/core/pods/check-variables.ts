@@ -2,7 +2,6 @@
  * Checks the environment variables of containers, and the sources of their values. (pkg/apis/core/validation)
  * Pure.
  */
-import { since } from '../../../../../base/kubernetes-release.ts';
 import { dnsLabel, dnsSubdomain } from '../../../../api/objects/name-rules.ts';
 import type {
   ConfigMapKeySelector,
@@ -62,9 +61,7 @@ function checkValueFrom({ value = '', valueFrom }: EnvVar, field: string): reado
   const { fieldRef, resourceFieldRef, configMapKeyRef, secretKeyRef } = valueFrom;
   const sources = [fieldRef, resourceFieldRef, configMapKeyRef, secretKeyRef, valueFrom.fileKeyRef];
   const count = sources.filter((source) => source !== undefined).length;
-  const words = since(35)
-    ? '`fieldRef`, `resourceFieldRef`, `configMapKeyRef`, `secretKeyRef` or `fileKeyRef`'
-    : '`fieldRef`, `resourceFieldRef`, `configMapKeyRef` or `secretKeyRef`';
+  const words = '`fieldRef`, `resourceFieldRef`, `configMapKeyRef`, `secretKeyRef` or `fileKeyRef`';
   const isDouble = count > 0 && value !== '';
   return [
     ...(fieldRef === undefined ? [] : checkFieldSelector(fieldRef, fieldsOfVariables, `${field}.fieldRef`)),

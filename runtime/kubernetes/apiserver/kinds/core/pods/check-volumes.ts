@@ -1,5 +1,4 @@
 /** Checks the volumes of a pod. (pkg/apis/core/validation, ValidateVolumes) Pure. */
-import { since } from '../../../../../base/kubernetes-release.ts';
 import { dnsLabel, dnsSubdomain } from '../../../../api/objects/name-rules.ts';
 import { compareQuantities } from '../../../../api/quantities.ts';
 import type { Volume, VolumeSource } from '../../../../api/schemas/generated/types/api-core-v1.ts';
@@ -132,9 +131,7 @@ const kinds = Object.keys(checks) as readonly (keyof Sources)[];
 const oddNames: Readonly<Record<string, string>> = { cephfs: 'cephFS', downwardAPI: 'downwarAPI' };
 
 function checkSource(volume: Volume, podName: string | null, field: string): readonly FieldError[] {
-  const [first, ...others] = kinds.filter(
-    (kind) => volume[kind] !== undefined && (kind !== 'image' || since(35)),
-  );
+  const [first, ...others] = kinds.filter((kind) => volume[kind] !== undefined);
   if (first === undefined) return [required(field, 'must specify a volume type')];
   const check = checks[first] as Check<keyof Sources>;
   const claim = `${podName}-${volume.name}`;

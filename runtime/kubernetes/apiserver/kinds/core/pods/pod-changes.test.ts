@@ -2,7 +2,6 @@
  * Tests which fields of an existing pod can change: by an ordinary update, through
  * `pods/ephemeralcontainers`, and through `pods/binding`.
  */
-import '../../../../../testing/oldest-release.ts';
 import t from 'tap';
 import type { ApiObject } from '../../../../api/objects/object-bytes.ts';
 import { ApiError } from '../../../../api/status.ts';

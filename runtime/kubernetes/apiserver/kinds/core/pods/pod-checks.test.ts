@@ -1,5 +1,4 @@
 /** Tests the errors for invalid pods, one part of the spec after the other. */
-import '../../../../../testing/oldest-release.ts';
 import t from 'tap';
 import { errorsOfNew } from '../../testing/strategy-steps.ts';
 import { pods } from './pods.ts';

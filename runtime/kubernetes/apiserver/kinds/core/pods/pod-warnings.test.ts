@@ -1,4 +1,3 @@
-import '../../../../../testing/oldest-release.ts';
 import t from 'tap';
 import type { JsonObject } from '../../../../api/schemas/protobuf/json-value.ts';
 import { created } from '../../testing/strategy-steps.ts';

@@ -1,5 +1,4 @@
 /** Warnings for valid pods that are probably not as intended. (pkg/api/pod/warnings.go) Pure. */
-import { since } from '../../../../../base/kubernetes-release.ts';
 import type { PodSpec, Volume } from '../../../../api/schemas/generated/types/api-core-v1.ts';
 import { warnOfAddress } from '../../meta/addresses.ts';
 import { warnOfClaimSpec } from '../volumes/claim-spec.ts';
@@ -26,14 +25,14 @@ export function warnOfPodSpec(spec: PodSpec, annotations: Texts, path: string): 
     ...warnOfFractions(spec.overhead, `${field}.overhead`),
     ...warnOfProfiles(spec, annotations, ofAnnotations, path !== ''),
     ...warnOfContainers(spec, field),
-    ...(since(34) ? warnOfPortNames(spec, field) : []),
+    ...warnOfPortNames(spec, field),
     ...(grace !== undefined && grace < 0
       ? [
           `${field}.terminationGracePeriodSeconds: must be >= 0; negative values are invalid and will be treated as 1`,
         ]
       : []),
     ...warnOfPodAffinity(spec, field),
-    ...(since(33) ? warnOfAddresses(spec, field) : []),
+    ...warnOfAddresses(spec, field),
   ];
 }
 
@@ -67,7 +66,7 @@ const oldAnnotations: Texts = {
 
 const oldVolumes: readonly (readonly [kind: keyof Volume, name: string, why: string])[] = [
   ['photonPersistentDisk', 'photonPersistentDisk', 'deprecated in v1.11, non-functional in v1.16+'],
-  ['gitRepo', 'gitRepo', 'deprecated in v1.11'],
+  ['gitRepo', 'gitRepo', 'deprecated in v1.11, and disabled by default in v1.33+'],
   ['scaleIO', 'scaleIO', 'deprecated in v1.16, non-functional in v1.22+'],
   ['flocker', 'flocker', 'deprecated in v1.22, non-functional in v1.25+'],
   ['storageos', 'storageOS', 'deprecated in v1.22, non-functional in v1.25+'],
@@ -93,14 +92,13 @@ function warnOfFiles({ name, secret, configMap, downwardAPI, projected }: Volume
 }
 
 function warnOfVolumes(volumes: readonly Volume[], field: string): readonly string[] {
-  const ofGit = since(33) ? ', and disabled by default in v1.33+' : '';
   return volumes.flatMap((volume, index) => {
     const claim = volume.ephemeral?.volumeClaimTemplate?.spec;
     return [
       ...oldVolumes
         .filter(([kind]) => volume[kind] !== undefined)
-        .map(([, name, why]) => `${field}[${index}].${name}: ${why}${name === 'gitRepo' ? ofGit : ''}`),
-      ...(since(33) ? warnOfFiles(volume) : []),
+        .map(([, name, why]) => `${field}[${index}].${name}: ${why}`),
+      ...warnOfFiles(volume),
       ...(claim === undefined
         ? []
         : warnOfClaimSpec(claim, `${field}[${index}].ephemeral.volumeClaimTemplate.spec`)),

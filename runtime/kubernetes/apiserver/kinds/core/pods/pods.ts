@@ -1,5 +1,4 @@
 /** Pods. (pkg/registry/core/pod, pkg/apis/core/validation) Pure. */
-import { since } from '../../../../../base/kubernetes-release.ts';
 import { dnsLabel, dnsSubdomain } from '../../../../api/objects/name-rules.ts';
 import type { ApiObject } from '../../../../api/objects/object-bytes.ts';
 import type { Pod, PodStatus } from '../../../../api/schemas/generated/types/api-core-v1.ts';
@@ -23,9 +22,7 @@ import { podResize } from './resize.ts';
 
 export const pods: Strategy = {
   name: dnsSubdomain,
-  get countsGenerations() {
-    return since(33);
-  },
+  countsGenerations: true,
   hasStatus: true,
   resets: { '': ['status'], status: ['spec', 'metadata.deletionTimestamp', 'metadata.ownerReferences'] },
   setDefaults,
@@ -54,7 +51,7 @@ function graceSeconds(object: ApiObject, requested: number | null): number {
   const hasEnded = status?.phase === 'Succeeded' || status?.phase === 'Failed';
   if (!spec?.nodeName || hasEnded) return 0;
   const seconds = requested ?? Number(spec.terminationGracePeriodSeconds ?? defaultGraceSeconds);
-  // A pod from an earlier version may have a negative grace period, which counts as 1.
+  // A stored pod may have a negative grace period, which counts as 1.
   return seconds < 0 ? 1 : seconds;
 }
 
@@ -105,7 +102,6 @@ function prepareStatusUpdate(next: ApiObject, old: ApiObject): ApiObject {
 
 /** Clients that do not know `observedGeneration` must not erase it. */
 function keepObserved(next: PodStatus, old: PodStatus): PodStatus {
-  if (!since(34)) return next;
   const ofConditions = new Map(old.conditions?.map((one) => [one.type, one.observedGeneration]));
   return withChanged(withDefaults(next, { observedGeneration: old.observedGeneration }), {
     conditions: each((one) => withDefaults(one, { observedGeneration: ofConditions.get(one.type) })),

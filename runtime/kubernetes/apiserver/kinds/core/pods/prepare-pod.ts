@@ -2,7 +2,6 @@
  * Sets the fields of a new pod that the server decides. (pkg/registry/core/pod/strategy.go, PrepareForCreate)
  * Pure.
  */
-import { since } from '../../../../../base/kubernetes-release.ts';
 import type { ApiObject } from '../../../../api/objects/object-bytes.ts';
 import type {
   AppArmorProfile,
@@ -63,7 +62,7 @@ function withSelectedLabels(spec: PodSpec, labels: Texts): PodSpec {
     });
   return withChanged(spec, {
     affinity: (affinity) => withChanged(affinity, { podAffinity: ofAffinity, podAntiAffinity: ofAffinity }),
-    topologySpreadConstraints: each((one) => (since(34) ? withExpressions(one, labels) : one)),
+    topologySpreadConstraints: each((one) => withExpressions(one, labels)),
   });
 }
 
@@ -82,24 +81,17 @@ function withExpressions<T extends PodAffinityTerm>(term: T, labels: Texts): T {
   return { ...term, labelSelector: { ...selector, matchExpressions } };
 }
 
-/**
- * Copies AppArmor profiles from fields to annotations, and from annotations to fields. Older kubelets read
- * the annotations, and newer kubelets read the fields.
- */
+/** Copies AppArmor profiles from the deprecated annotations to the fields, which kubelets read. */
 function withProfiles(object: ApiObject): ApiObject {
   const { metadata, spec } = object as unknown as Pod;
   if (spec === undefined || spec.os?.name === 'windows') return object;
-  const annotations: Record<string, string> = { ...metadata?.annotations };
+  const annotations = metadata?.annotations ?? {};
   const ofPod = spec.securityContext?.appArmorProfile;
   const synced = (container: Container): Container => {
     const key = `${appArmorPrefix}${container.name}`;
     const own = container.securityContext?.appArmorProfile;
     const annotation = Object.hasOwn(annotations, key) ? annotations[key] : undefined;
-    if (annotation === undefined) {
-      const text = annotationOf(own ?? ofPod);
-      if (text !== '' && !since(34)) annotations[key] = text;
-      return container;
-    }
+    if (annotation === undefined) return container;
     const profile = own === undefined ? profileOfAnnotation(annotation) : null;
     if (profile === null || checkAppArmor(profile, '').length > 0 || isSameProfile(profile, ofPod)) {
       return container;
@@ -110,22 +102,7 @@ function withProfiles(object: ApiObject): ApiObject {
     initContainers: each(synced),
     containers: each(synced),
   });
-  const isAnnotated = Object.keys(annotations).length > 0;
-  const { metadata: own } = object;
-  return { ...object, metadata: isAnnotated ? { ...own, annotations } : own, spec: changed };
-}
-
-function annotationOf(profile: AppArmorProfile | undefined): string {
-  switch (profile?.type) {
-    case 'Unconfined':
-      return 'unconfined';
-    case 'RuntimeDefault':
-      return 'runtime/default';
-    case 'Localhost':
-      return profile.localhostProfile === undefined ? '' : `localhost/${profile.localhostProfile}`;
-    default:
-      return '';
-  }
+  return { ...object, spec: changed };
 }
 
 function isSameProfile(a: AppArmorProfile, b: AppArmorProfile | undefined): boolean {

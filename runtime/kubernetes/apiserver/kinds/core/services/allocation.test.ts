@@ -1,4 +1,3 @@
-import '../../../../../testing/oldest-release.ts';
 import t from 'tap';
 import { type AddressRange, readAddressRange } from '../../../../../base/cluster-network.ts';
 import { fc } from '../../../../../testing/fast-check.ts';

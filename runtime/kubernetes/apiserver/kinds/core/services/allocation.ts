@@ -21,7 +21,7 @@ import type {
 import type { FieldError } from '../../../../api/status.ts';
 import { invalidShown, invalidValue } from '../../field-errors.ts';
 import { inList, when } from '../../meta/field-checks.ts';
-import { goStrings } from '../../meta/go-syntax.ts';
+import { goText } from '../../meta/go-syntax.ts';
 import { isHeadless } from './cluster-addresses.ts';
 import { checkFamilyPolicy } from './ip-families.ts';
 import { hasAddresses, hasNodePorts, needsHealthCheck } from './kept-values.ts';
@@ -63,12 +63,12 @@ export function allocateService(
 export function claimsOfService(object: ApiObject): readonly string[] {
   const { spec = {} } = object as unknown as Service;
   const addresses = hasAddresses(spec) && !isHeadless(spec) ? (spec.clusterIPs ?? []) : [];
-  // Include the node ports of services whose type does not use them, such as `ExternalName`. Version 0.1.0
-  // has stored claims for these ports too, and they must be released with the service.
+  // Include the node ports of services whose type does not use them, such as `ExternalName`. Claims can be
+  // stored for these ports too, and they must be released with the service.
   const ports = [...(spec.ports ?? []).map(({ nodePort }) => nodePort), spec.healthCheckNodePort];
   const used = new Set(ports.filter((port) => port !== undefined && port !== 0));
   return [
-    // An IPv4 address keeps its spelling, because earlier versions have stored its claim in that way.
+    // An IPv4 address keeps its spelling, because its claim is stored under that key.
     ...addresses.map((one) => `${claimSorts.address}/${familyOf(one) === 'IPv6' ? canonicalForm(one) : one}`),
     ...[...used].map((port) => `${claimSorts.port}/${port}`),
   ];
@@ -79,7 +79,7 @@ export function serviceClaimError(object: ApiObject, claim: string): FieldError 
   const [sort, value = ''] = claim.split('/');
   if (sort === claimSorts.address) {
     const why = `failed to allocate IP ${value}: provided IP is already allocated`;
-    return invalidShown('spec.clusterIPs', goStrings(spec.clusterIPs), why);
+    return invalidShown('spec.clusterIPs', goText(spec.clusterIPs), why);
   }
   const at = (spec.ports ?? []).findIndex(({ nodePort }) => nodePort === Number(value));
   const field = at < 0 ? 'spec.healthCheckNodePort' : `spec.ports[${at}].nodePort`;
@@ -100,7 +100,7 @@ export function checkAllocation(range: AddressRange, spec: ServiceSpec): readonl
   const outside = (isHeadless(spec) ? [] : clusterIPs).flatMap((address) => {
     const valid = rangeOf(familyOf(address), range);
     const why = `failed to allocate IP ${address}: the provided IP (${address}) is not in the valid range. The range of valid IPs is ${valid}`;
-    return when(!isUsable(address, valid), invalidShown('spec.clusterIPs', goStrings(clusterIPs), why));
+    return when(!isUsable(address, valid), invalidShown('spec.clusterIPs', goText(clusterIPs), why));
   });
   return [
     ...checkFamilyPolicy(spec),

@@ -1,5 +1,4 @@
 /** Checks services. (pkg/apis/core/validation, ValidateService) Pure. */
-import { since } from '../../../../../base/kubernetes-release.ts';
 import { dnsLabel, dnsSubdomain, labelKey } from '../../../../api/objects/name-rules.ts';
 import type {
   Service,
@@ -18,7 +17,7 @@ import {
   inList,
   when,
 } from '../../meta/field-checks.ts';
-import { goStruct } from '../../meta/go-syntax.ts';
+import { goText } from '../../meta/go-syntax.ts';
 import { checkLabels } from '../../meta/label-selector.ts';
 import { checkPortOrName } from '../../meta/port-or-name.ts';
 import { protocols } from '../endpoints.ts';
@@ -147,11 +146,10 @@ function checkPairs(ports: readonly ServicePort[]): readonly FieldError[] {
     const key = `${protocol}/${port}`;
     const isRepeated = seen.has(key);
     seen.add(key);
-    const shown = `core.ServicePort{Name:"", Protocol:${JSON.stringify(protocol)}, AppProtocol:(*string)(nil), Port:${port}, TargetPort:intstr.IntOrString{Type:0, IntVal:0, StrVal:""}, NodePort:0}`;
     return when(isRepeated, {
       reason: 'FieldValueDuplicate',
       field: at,
-      message: `Duplicate value: ${goStruct({ protocol, port }, shown)}`,
+      message: `Duplicate value: ${goText({ protocol, port })}`,
     });
   });
 }
@@ -197,7 +195,8 @@ function checkBalancer(spec: ServiceSpec): readonly FieldError[] {
       : []),
     ...checkOptionalOneOf(trafficDistribution, 'spec.trafficDistribution', [
       'PreferClose',
-      ...(since(34) ? ['PreferSameZone', 'PreferSameNode'] : []),
+      'PreferSameZone',
+      'PreferSameNode',
     ]),
   ];
 }

@@ -9,7 +9,7 @@ import type { FieldError } from '../../../../api/status.ts';
 import { duplicate, invalidShown, invalidValue, notSupported, required } from '../../field-errors.ts';
 import { checkAddress, isDualStack } from '../../meta/addresses.ts';
 import { checkOptionalOneOf, inList, when } from '../../meta/field-checks.ts';
-import { goStrings } from '../../meta/go-syntax.ts';
+import { goText } from '../../meta/go-syntax.ts';
 
 const field = 'spec.clusterIPs';
 const families = ['IPv4', 'IPv6'];
@@ -55,7 +55,7 @@ export function checkAddressesKept(next: ServiceSpec, old: ServiceSpec): readonl
   if (next.type === 'ExternalName' || old.type === 'ExternalName') return [];
   if (isHeadless(next) && isHeadless(old)) return [];
   const [after, before] = [next.clusterIPs ?? [], old.clusterIPs ?? []];
-  const shown = goStrings(next.clusterIPs);
+  const shown = goText(next.clusterIPs);
   const changed = (index: number): FieldError =>
     invalidShown(`${field}[${index}]`, shown, 'may not change once set');
   if (after.length === before.length) {
@@ -77,7 +77,7 @@ export function checkFamiliesKept(next: ServiceSpec, old: ServiceSpec): readonly
   if (isHeadless(next) || isHeadless(old)) return [];
   const [after, before] = [next.ipFamilies ?? [], old.ipFamilies ?? []];
   const at = 'spec.ipFamilies[0]';
-  const shown = goStrings(next.ipFamilies, 'core.IPFamily');
+  const shown = goText(next.ipFamilies);
   if (after.length === before.length) {
     const isChanged = before.some((family, index) => family !== after[index]);
     return when(isChanged, invalidShown(at, shown, 'may not change once set'));
@@ -89,7 +89,7 @@ export function checkFamiliesKept(next: ServiceSpec, old: ServiceSpec): readonly
       isReduced && (next.clusterIPs ?? []).length === 0,
       invalidShown(at, shown, 'primary ipFamily can not be unset'),
     ),
-    ...when(isMoved, invalidShown(at, goStrings(next.clusterIPs), 'may not change once set')),
+    ...when(isMoved, invalidShown(at, goText(next.clusterIPs), 'may not change once set')),
     ...when(
       isReduced && after.length === 1 && next.ipFamilyPolicy !== 'SingleStack',
       mustBeSingle(next, 'ipFamily'),
@@ -103,7 +103,7 @@ function mustBeSingle({ ipFamilyPolicy }: ServiceSpec, what: string): FieldError
 }
 
 function wrong(addresses: readonly string[], why: string): FieldError {
-  return invalidShown(field, goStrings(addresses), why);
+  return invalidShown(field, goText(addresses), why);
 }
 
 function checkFirstAddress(

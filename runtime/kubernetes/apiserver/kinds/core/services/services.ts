@@ -4,7 +4,6 @@
  */
 import { type AddressRange, readAddressRange, usualRanges } from '../../../../../base/cluster-network.ts';
 import { readAddress } from '../../../../../base/ip-address.ts';
-import { oldestRelease, since, underRelease } from '../../../../../base/kubernetes-release.ts';
 import { dnsSubdomain } from '../../../../api/objects/name-rules.ts';
 import type { ApiObject } from '../../../../api/objects/object-bytes.ts';
 import type {
@@ -15,7 +14,7 @@ import type {
 import type { FieldError } from '../../../../api/status.ts';
 import type { Strategy } from '../../../handlers/served-kind.ts';
 import { forbiddenField, invalidValue, required } from '../../field-errors.ts';
-import { checkAddress, warnOfAddress, warnOfRange } from '../../meta/addresses.ts';
+import { checkAddress, isAmbiguousAddress, warnOfAddress, warnOfRange } from '../../meta/addresses.ts';
 import { checkOneOf, checkOptionalName, inList, when } from '../../meta/field-checks.ts';
 import { serviceNameRule } from '../../meta/names.ts';
 import { allocateService, checkAllocation, claimsOfService, serviceClaimError } from './allocation.ts';
@@ -67,9 +66,8 @@ function specOf(object: ApiObject): ServiceSpec {
 function check(range: AddressRange, object: ApiObject): readonly FieldError[] {
   const spec = specOf(object);
   const malformed = checkClusterAddresses(spec);
-  // An update may keep an address that only 1.36 refuses, so such an error must not hide the others.
-  if (malformed.length > 0 && underRelease(oldestRelease, () => checkClusterAddresses(spec)).length > 0)
-    return malformed;
+  // An update may keep an address in an ambiguous form, so such an error must not hide the others.
+  if (malformed.some((error) => !isAmbiguousAddress(error))) return malformed;
   const errors = spec.type === 'ExternalName' ? [] : checkAllocation(range, spec);
   return [...malformed, ...(errors.length > 0 ? errors : checkService(object as unknown as Service))];
 }
@@ -143,11 +141,11 @@ function warn(object: ApiObject): readonly string[] {
     [isHeadless && hasAddresses, 'spec.externalIPs is ignored for headless services'],
     [isHeadless && spec.sessionAffinity !== 'None', 'spec.SessionAffinity is ignored for headless services'],
     [
-      since(36) && hasAddresses && !isHeadless && !isAlias,
+      hasAddresses && !isHeadless && !isAlias,
       'spec.externalIPs is deprecated and may no longer be implemented in some clusters',
     ],
     [
-      since(34) && spec.trafficDistribution === 'PreferClose',
+      spec.trafficDistribution === 'PreferClose',
       'spec.trafficDistribution: "PreferClose" is deprecated; use "PreferSameZone"',
     ],
     [isAlias && hasAddresses, 'spec.externalIPs is ignored when spec.type is "ExternalName"'],

@@ -1,5 +1,4 @@
 /** Checks `volumeAttributesClassName` in the spec of a claim or a volume. Pure. */
-import { since } from '../../../../../base/kubernetes-release.ts';
 import { dnsSubdomain } from '../../../../api/objects/name-rules.ts';
 import type { ApiObject } from '../../../../api/objects/object-bytes.ts';
 import { stringAt } from '../../../../api/objects/read-path.ts';
@@ -16,7 +15,7 @@ export function checkVolumeClass({
   volumeAttributesClassName,
   csi,
 }: PersistentVolumeSpec): readonly FieldError[] {
-  if (!since(34) || volumeAttributesClassName === undefined) return [];
+  if (volumeAttributesClassName === undefined) return [];
   return [
     ...checkFilledName(dnsSubdomain, volumeAttributesClassName, field),
     ...when(!csi, required('spec.csi', 'has to be specified when using volumeAttributesClassName')),
@@ -26,10 +25,6 @@ export function checkVolumeClass({
 /** @param isApplied whether the volume already has the attributes of a class */
 export function checkClassChange(next: Spec, old: Spec, isApplied: boolean): readonly FieldError[] {
   if (next.volumeAttributesClassName === old.volumeAttributesClassName) return [];
-  if (!since(34))
-    return [
-      forbiddenField(field, 'update is forbidden when the VolumeAttributesClass feature gate is disabled'),
-    ];
   return when(
     isApplied && !next.volumeAttributesClassName,
     forbiddenField(field, 'a class that is applied can only be replaced'),

@@ -19,7 +19,7 @@ import {
   checkRange,
   when,
 } from '../../meta/field-checks.ts';
-import { goStrings } from '../../meta/go-syntax.ts';
+import { goText } from '../../meta/go-syntax.ts';
 import { driverName } from '../../meta/names.ts';
 import { checkNoBacksteps } from './paths.ts';
 
@@ -126,7 +126,7 @@ export const checkFibreChannel: Check<'fc'> = ({ targetWWNs = [], wwids = [], lu
     ),
     ...when(
       isNamed && wwids.length > 0,
-      invalidShown(at, goStrings(targetWWNs), 'targetWWNs and wwids can not be specified simultaneously'),
+      invalidShown(at, goText(targetWWNs), 'targetWWNs and wwids can not be specified simultaneously'),
     ),
     ...when(
       isNamed && lun === undefined,

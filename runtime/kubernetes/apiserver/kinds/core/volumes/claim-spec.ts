@@ -1,5 +1,4 @@
 /** Checks the spec of a PersistentVolumeClaim, or of a claim template. (pkg/apis/core/validation) Pure. */
-import { since } from '../../../../../base/kubernetes-release.ts';
 import { dnsSubdomain } from '../../../../api/objects/name-rules.ts';
 import { compareQuantities, isWholeQuantity } from '../../../../api/quantities.ts';
 import type {
@@ -33,9 +32,7 @@ export function checkClaimSpec(spec: PersistentVolumeClaimSpec, field: string): 
     ...checkOptionalName(dnsSubdomain, spec.storageClassName, `${field}.storageClassName`),
     ...checkOptionalOneOf(spec.volumeMode, `${field}.volumeMode`, volumeModes),
     ...checkSources(spec, field),
-    ...(since(34)
-      ? checkOptionalName(dnsSubdomain, spec.volumeAttributesClassName, `${field}.volumeAttributesClassName`)
-      : []),
+    ...checkOptionalName(dnsSubdomain, spec.volumeAttributesClassName, `${field}.volumeAttributesClassName`),
   ];
 }
 

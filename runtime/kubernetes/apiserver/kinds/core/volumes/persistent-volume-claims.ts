@@ -1,5 +1,4 @@
 /** PersistentVolumeClaims. (pkg/registry/core/persistentvolumeclaim, pkg/apis/core/validation) Pure. */
-import { since } from '../../../../../base/kubernetes-release.ts';
 import { dnsSubdomain, labelKey } from '../../../../api/objects/name-rules.ts';
 import type { ApiObject } from '../../../../api/objects/object-bytes.ts';
 import { compareQuantities, roundUpToMilli, roundUpToWhole } from '../../../../api/quantities.ts';
@@ -39,7 +38,6 @@ export const persistentVolumeClaims: Strategy = {
     status: { phase: 'Pending' },
   }),
   prepareUpdate,
-  prepareStatusUpdate: withoutModification,
   check: (object) => checkClaimSpec(specOf(object), 'spec'),
   checkUpdate,
   checkStatusUpdate,
@@ -71,19 +69,17 @@ function prepareUpdate(next: ApiObject, old: ApiObject): ApiObject {
 }
 
 /**
- * Removes two fields of features that are off by default: `volumeAttributesClassName` before 1.34, and a
- * `dataSourceRef` with a namespace. A field is kept if the old claim already has it.
+ * Removes a `dataSourceRef` with a namespace, because that feature is off by default. The field is kept if
+ * the old claim already has it.
  */
 function withoutDisabledFields(
   spec: PersistentVolumeClaimSpec,
   before: PersistentVolumeClaimSpec,
 ): PersistentVolumeClaimSpec {
-  const { volumeAttributesClassName: name, dataSourceRef, ...others } = spec;
-  const keepsClass = name !== undefined && (since(34) || before.volumeAttributesClassName !== undefined);
+  const { dataSourceRef, ...others } = spec;
   const isForeign = (dataSourceRef?.namespace ?? '') !== '' && before.dataSourceRef === undefined;
   return {
     ...others,
-    ...(keepsClass ? { volumeAttributesClassName: name } : {}),
     ...(dataSourceRef === undefined || isForeign ? {} : { dataSourceRef }),
   };
 }
@@ -111,17 +107,6 @@ function withBothSources(spec: PersistentVolumeClaimSpec): PersistentVolumeClaim
   if (dataSourceRef === undefined || dataSource !== undefined) return spec;
   const { namespace = '', ...source } = dataSourceRef;
   return namespace === '' ? { ...spec, dataSource: source } : spec;
-}
-
-function withoutModification(next: ApiObject, old: ApiObject): ApiObject {
-  if (since(34)) return next;
-  const { status = {} } = next as unknown as PersistentVolumeClaim;
-  const before = (old as unknown as PersistentVolumeClaim).status ?? {};
-  const dropped = (['currentVolumeAttributesClassName', 'modifyVolumeStatus'] as const).filter(
-    (name) => before[name] === undefined,
-  );
-  const kept = Object.entries(status).filter(([name]) => !dropped.includes(name as (typeof dropped)[number]));
-  return { ...next, status: Object.fromEntries(kept) };
 }
 
 function checkUpdate(next: ApiObject, old: ApiObject): readonly FieldError[] {
@@ -171,7 +156,7 @@ function withOldValues(next: ApiObject, old: ApiObject): PersistentVolumeClaimSp
     const storage = before.resources?.requests?.storage;
     spec.resources = { ...resources, requests: storage === undefined ? requests : { ...requests, storage } };
   }
-  if (isBound && (since(34) || spec.volumeAttributesClassName !== undefined)) {
+  if (isBound) {
     spec.volumeAttributesClassName = before.volumeAttributesClassName;
   }
   return Object.fromEntries(Object.entries(spec).filter(([, value]) => value !== undefined));

@@ -2,7 +2,6 @@
  * Persistent volumes. (pkg/registry/core/persistentvolume, pkg/api/persistentvolume,
  * pkg/apis/core/validation) Pure.
  */
-import { since } from '../../../../../base/kubernetes-release.ts';
 import { dnsSubdomain } from '../../../../api/objects/name-rules.ts';
 import type { ApiObject } from '../../../../api/objects/object-bytes.ts';
 import { stringAt } from '../../../../api/objects/read-path.ts';
@@ -40,12 +39,7 @@ export const persistentVolumes: Strategy = {
   countsGenerations: false,
   hasStatus: true,
   setDefaults,
-  prepareCreate: (object) => ({
-    ...object,
-    spec: withoutDisabledFields(specOf(object), {}),
-    status: { phase: 'Pending' },
-  }),
-  prepareUpdate: (next, old) => ({ ...next, spec: withoutDisabledFields(specOf(next), specOf(old)) }),
+  prepareCreate: (object) => ({ ...object, status: { phase: 'Pending' } }),
   stamp,
   check: (object) => [
     ...checkVolumeSpec(specOf(object), object.metadata.name ?? '', 'spec'),
@@ -78,19 +72,6 @@ function setDefaults(object: ApiObject): ApiObject {
     }),
     status: { ...status, phase: status?.phase || 'Pending' },
   };
-}
-
-/**
- * Removes `volumeAttributesClassName`, unless the old volume had this field. The field belongs to a feature
- * that is off before 1.34.
- */
-function withoutDisabledFields(
-  spec: PersistentVolumeSpec,
-  before: PersistentVolumeSpec,
-): PersistentVolumeSpec {
-  if (since(34) || before.volumeAttributesClassName !== undefined) return spec;
-  const { volumeAttributesClassName: _, ...others } = spec;
-  return others;
 }
 
 /** Sources that accept mount options. */

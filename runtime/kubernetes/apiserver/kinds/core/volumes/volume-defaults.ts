@@ -2,7 +2,6 @@
  * The defaults of volumes and of PersistentVolumeClaims. (k8s.io/kubernetes/pkg/apis/core/v1/defaults.go)
  * Pure.
  */
-import { since } from '../../../../../base/kubernetes-release.ts';
 import type {
   DownwardAPIVolumeFile,
   PersistentVolumeClaimSpec,
@@ -42,9 +41,9 @@ export function setClaimSpecDefaults(spec: PersistentVolumeClaimSpec): Persisten
 
 function setSourceDefaults(source: VolumeSource): VolumeSource {
   return withChanged(source, {
-    // 1.32 ignores `image` beside another source. A default would change such a stored template.
+    // A stored template can have `image` beside another source. A default would change that template.
     image: (volume) =>
-      since(35) && Object.keys(source).length === 1
+      Object.keys(source).length === 1
         ? withDefaults(volume, { pullPolicy: defaultPullPolicy(volume.reference ?? '') })
         : volume,
     hostPath: (volume) => withDefaults(volume, hostPathDefaults),

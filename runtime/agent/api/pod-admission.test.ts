@@ -1,11 +1,11 @@
-/** Tests the parts of the API of 1.36 that need admission. */
+/** Tests resizes, device claims and other parts of the API that need admission. */
 import t from 'tap';
-import { patched } from '../../../kubernetes/apiserver/kinds/testing/strategy-steps.ts';
-import { named, open, pod } from '../testing/admitting-server.ts';
+import { patched } from '../../kubernetes/apiserver/kinds/testing/strategy-steps.ts';
+import { named, open, pod } from './testing/admitting-server.ts';
 
 const shop = '/api/v1/namespaces/shop';
 
-t.test('the API of 1.36', async (t) => {
+t.test('the API with admission', async (t) => {
   const { send, faults } = await open(t);
   const labels = { 'topology.kubernetes.io/zone': 'z' };
   await send('POST', '/api/v1/namespaces', named('Namespace', 'shop'));

@@ -1,0 +1,19 @@
+/**
+ * Switches the data of a cluster that served Kubernetes 1.32, or never started its API, to 1.36. The objects
+ * stay as they are, because an update may keep the errors of a stored object.
+ */
+import path from 'node:path';
+import { rmSync } from '../../base/host/files.ts';
+import { storeRelease } from '../../cluster/release/release-record.ts';
+import type { ClusterMigration } from '../migration.ts';
+import { savedReleaseFile } from '../obstacles/kubernetes-release.ts';
+
+export const switchKubernetes: ClusterMigration = {
+  name: 'kubernetes-1.36',
+  protocol: 2,
+  run: async ({ member, objects }) => {
+    await storeRelease(member, objects);
+    // If this machine later holds no data, the file would make the obstacle take it for one of a 1.32 site.
+    rmSync(path.join(member.settings.now.dataDirectory, savedReleaseFile), { force: true });
+  },
+};
