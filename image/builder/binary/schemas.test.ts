@@ -19,7 +19,7 @@ t.test(
       bundledFiles: [reader],
     });
     const files = readdirSync(bundleDirectory);
-    t.ok(files.includes('1.32-kubernetes-types.json') && files.includes('1.36-openapi-v3.json'));
+    t.ok(files.includes('kubernetes-types.json') && files.includes('openapi-v3.json'));
     t.notOk(files.includes('types') || files.includes('stamp'));
     for (const file of files) {
       const made = readFileSync(path.join(generatedDirectory, file));

@@ -36,6 +36,18 @@ function encode(object: JsonObject, name: string): Buffer {
     : encodeObject(registry, object);
 }
 
+/**
+ * The golden objects are those of 1.32. These types have since got a field that Go writes even if it is empty,
+ * so their bytes differ, and only their content is compared.
+ */
+const grown = ['core.v1.ListOptions', 'core.v1.Pod', 'core.v1.PodStatusResult'];
+
+function isEncodedAs(object: JsonObject, name: string, bytes: Buffer): boolean {
+  const encoded = encode(object, name);
+  if (!grown.includes(name)) return encoded.equals(bytes);
+  return JSON.stringify(decode(encoded, name)) === JSON.stringify(decode(bytes, name));
+}
+
 function namesIn(directory: string): readonly string[] {
   const files = readdirSync(directory).filter((file) => file.endsWith('.pb') && !file.includes('.after_'));
   return files.map((file) => file.replace(/\.pb$/, '')).sort();
@@ -53,9 +65,9 @@ t.test('codec converts every golden object of Kubernetes 1.32 between JSON, YAML
     const fromJson = JSON.parse(json) as JsonObject;
     const checks: Readonly<Record<string, boolean>> = {
       'protobuf to JSON, byte for byte': `${JSON.stringify(object, null, 2)}` === json.trimEnd(),
-      'protobuf to protobuf': encode(object, name).equals(bytes),
-      'JSON to protobuf': encode(fromJson, name).equals(bytes),
-      'YAML to protobuf': encode(parse(read('yaml').toString('utf8')) as JsonObject, name).equals(bytes),
+      'protobuf to protobuf': isEncodedAs(object, name, bytes),
+      'JSON to protobuf': isEncodedAs(fromJson, name, bytes),
+      'YAML to protobuf': isEncodedAs(parse(read('yaml').toString('utf8')) as JsonObject, name, bytes),
     };
     const failed = Object.keys(checks).filter((check) => !checks[check]);
     t.same(failed, [], name);
@@ -75,7 +87,7 @@ for (const version of ['v1.30.0', 'v1.31.0']) {
         return readFileSync(path.join(directory, present.has(changed) ? changed : `${name}.${extension}`));
       };
       const object = decode(readFileSync(path.join(directory, `${name}.pb`)), name);
-      t.ok(encode(object, name).equals(after('pb')), `${name} in protobuf`);
+      t.ok(isEncodedAs(object, name, after('pb')), `${name} in protobuf`);
       t.equal(JSON.stringify(object, null, 2), after('json').toString('utf8').trimEnd(), `${name} in JSON`);
       compared += 1;
     }

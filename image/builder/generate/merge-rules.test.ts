@@ -32,6 +32,31 @@ const yaml = /typed\.YAMLObject\(`([\s\S]*)`\)/.exec(readFileSync(source, 'utf8'
 const theirs = (parse(yaml) as { readonly types: readonly TheirNamedType[] }).types;
 const theirTypes = new Map(theirs.map((type) => [type.name, type]));
 
+/** The client's schema is that of 1.32. These fields are newer, by the name of their type. */
+const newerFields: Readonly<Record<string, string>> = {
+  DeploymentStatus: 'terminatingReplicas',
+  ReplicaSetStatus: 'terminatingReplicas',
+  HPAScalingRules: 'tolerance',
+  Container: 'restartPolicyRules',
+  ContainerStatus: 'stopSignal',
+  EnvVarSource: 'fileKeyRef',
+  EphemeralContainer: 'restartPolicyRules',
+  Lifecycle: 'stopSignal',
+  NodeStatus: 'declaredFeatures',
+  NodeSystemInfo: 'swap',
+  PodCondition: 'observedGeneration',
+  PodSpec: 'hostnameOverride schedulingGroup',
+  PodStatus:
+    'observedGeneration extendedResourceClaimStatus allocatedResources resources nodeAllocatableResourceClaimStatuses',
+  ResourceHealth: 'message',
+  VolumeMountStatus: 'volumeStatus',
+  VolumeProjection: 'podCertificate',
+  EndpointHints: 'forNodes',
+  CSIDriverSpec:
+    'nodeAllocatableUpdatePeriodSeconds serviceAccountTokenInSecrets preventPodSchedulingIfMissing',
+  VolumeError: 'errorCode',
+};
+
 /** The merge rule of a field in the client's schema, as one string. */
 function theirRule(type: TheirType): string {
   if (type.list !== undefined) {
@@ -74,7 +99,9 @@ t.test(
         return found === theirRule(type) ? [] : [`${name}: ${found}, theirs ${theirRule(type)}`];
       });
       const surplus = [...ownFields.keys()].filter((name) => !expected.some((field) => field.name === name));
-      t.same([...differences, ...surplus], [], their.name);
+      const isStable = !/alpha|beta/.test(their.name);
+      const newer = (isStable && newerFields[their.name.split('.').at(-1)!]?.split(' ')) || [];
+      t.same([...differences, ...surplus], newer, their.name);
       t.equal(our.isAtomic, their.map?.elementRelationship === 'atomic', `isAtomic of ${their.name}`);
       fields += expected.length;
     }

@@ -2,6 +2,7 @@ import t from 'tap';
 import { ApiError } from '../api/status.ts';
 import { jsonAnswer } from '../apiserver/http/plain-answers.ts';
 import { resources } from '../client/object-ref.ts';
+import { fakeClaims } from './testing/fake-claims.ts';
 import { namespaceOf, runControllers } from './testing/open-cluster.ts';
 import { clock, openVirtualCluster, until } from './testing/virtual-time.ts';
 
@@ -33,7 +34,7 @@ t.test('startControllers creates the default objects of a new cluster', async (t
     client.find({ ...resources.endpointSlices, ...ref }),
   );
   t.has(slice, { endpoints: [{ addresses: ['192.0.2.1'] }, { addresses: ['192.0.2.2'] }] });
-  const counts = { priorityClasses: 2, flowSchemas: 13, priorityLevels: 8 } as const;
+  const counts = { priorityClasses: 2, flowSchemas: 11, priorityLevels: 8 } as const;
   for (const [name, count] of Object.entries(counts)) {
     const { items } = await client.list<unknown>({
       ...resources[name as keyof typeof counts],
@@ -72,8 +73,9 @@ t.test('startControllers fills a new namespace, and restores deleted or changed 
 t.test('startControllers runs the controllers on one node at a time', async (t) => {
   const cluster = await openVirtualCluster(t);
   const { client } = cluster;
-  const one = runControllers(t, cluster, { identity: 'one' });
-  const two = runControllers(t, cluster, { identity: 'two' });
+  const claimOf = fakeClaims(cluster.clock);
+  const one = runControllers(t, cluster, { identity: 'one', claim: claimOf('one') });
+  const two = runControllers(t, cluster, { identity: 'two', claim: claimOf('two') });
   const first = await until('one of the nodes leads', async () =>
     [one, two].find(({ isLeading }) => isLeading()),
   );

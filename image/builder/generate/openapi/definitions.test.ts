@@ -74,6 +74,48 @@ const changedSince130 = [
   'meta.v1.DeleteOptions x-kubernetes-group-version-kind',
   'meta.v1.Status x-kubernetes-group-version-kind',
   'meta.v1.WatchEvent x-kubernetes-group-version-kind',
+  // From 1.33 to 1.36:
+  'apps.v1.DeploymentStatus properties terminatingReplicas',
+  'apps.v1.ReplicaSetStatus properties terminatingReplicas',
+  'apps.v1.StatefulSetSpec required',
+  'authentication.v1.TokenRequest required',
+  'authentication.v1.TokenRequestSpec required',
+  'authentication.v1.TokenRequestStatus required',
+  'autoscaling.v2.HPAScalingRules properties tolerance',
+  'batch.v1.PodFailurePolicyOnPodConditionsPattern required',
+  'certificates.v1.CertificateSigningRequestSpec properties request x-kubernetes-list-type',
+  'certificates.v1.CertificateSigningRequestStatus properties certificate x-kubernetes-list-type',
+  'core.v1.Container properties restartPolicyRules',
+  'core.v1.ContainerStatus properties stopSignal',
+  'core.v1.EnvVarSource properties fileKeyRef',
+  'core.v1.EphemeralContainer properties restartPolicyRules',
+  'core.v1.Lifecycle properties stopSignal',
+  'core.v1.NodeStatus properties declaredFeatures',
+  'core.v1.NodeSystemInfo properties swap',
+  'core.v1.PodCondition properties observedGeneration',
+  'core.v1.PodSpec properties hostnameOverride',
+  'core.v1.PodSpec properties schedulingGroup',
+  'core.v1.PodStatus properties allocatedResources',
+  'core.v1.PodStatus properties extendedResourceClaimStatus',
+  'core.v1.PodStatus properties nodeAllocatableResourceClaimStatuses',
+  'core.v1.PodStatus properties observedGeneration',
+  'core.v1.PodStatus properties resources',
+  'core.v1.VolumeMountStatus properties volumeStatus',
+  'core.v1.VolumeProjection properties podCertificate',
+  'discovery.v1.EndpointHints properties forNodes',
+  'discovery.v1.EndpointSlice required',
+  'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionCondition properties observedGeneration',
+  'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionStatus properties observedGeneration',
+  'meta.v1.ListMeta properties shardInfo',
+  'meta.v1.Status properties details x-kubernetes-list-type',
+  'networking.v1.NetworkPolicySpec required',
+  'policy.v1.PodDisruptionBudgetStatus required',
+  'rbac.v1.RoleRef required',
+  'scheduling.v1.PriorityClass required',
+  'storage.v1.CSIDriverSpec properties nodeAllocatableUpdatePeriodSeconds',
+  'storage.v1.CSIDriverSpec properties preventPodSchedulingIfMissing',
+  'storage.v1.CSIDriverSpec properties serviceAccountTokenInSecrets',
+  'storage.v1.VolumeError properties errorCode',
 ];
 
 t.test(
@@ -87,7 +129,7 @@ t.test(
     const short = found.map((place) => place.replace(/^io\.k8s\.(api|apimachinery\.pkg\.apis)\./, ''));
     // Many descriptions differ, because upstream reworded them and removed alpha and beta notes.
     const described = short.filter((place) => place.endsWith(' description'));
-    t.ok(described.length < 100, `${described.length} descriptions changed`);
+    t.ok(described.length < 200, `${described.length} descriptions changed`);
     t.same(short.filter((place) => !place.endsWith(' description')).sort(), [...changedSince130].sort());
   },
 );

@@ -31,7 +31,7 @@ t.test(
     const bytes = unpacked(openApiV2('pb'));
     const document = type.toObject(type.decode(bytes), { longs: Number, defaults: false }) as Message;
     t.equal(document.swagger, '2.0');
-    t.match(document.info, { title: 'Kubernetes', version: /^v1\.32\./ });
+    t.match(document.info, { title: 'Kubernetes', version: /^v1\.36\./ });
     const definitions = namedList(document.definitions, 'additional_properties');
     t.same(
       definitions.map(({ name }) => name),

@@ -16,7 +16,7 @@ function read(name: string): Document {
 
 t.test('makeVersion3 makes a document for each group-version, each group and the common paths', async (t) => {
   const names = [...documents.keys()];
-  t.equal(names.filter((name) => /^(api|apis\/[^/]+)\/v\d+$/.test(name)).length, 21);
+  t.equal(names.filter((name) => /^(api|apis\/[^/]+)\/v\d+$/.test(name)).length, 22);
   for (const name of [
     'api',
     'apis',

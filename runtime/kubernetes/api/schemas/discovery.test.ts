@@ -1,4 +1,4 @@
-/** Compares the generated schemas with the discovery documents of a real API server 1.32. */
+/** Compares the generated schemas with the discovery documents of a real API server. */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
@@ -55,15 +55,15 @@ function kindOf(kind: Kind, place: { readonly group: string; readonly version: s
 }
 
 t.test('the registry has every kind of the discovery documents', async (t) => {
-  t.equal(groupVersions.length, 21);
+  t.equal(groupVersions.length, 22);
   const resources = groupVersions.flatMap((place) =>
     place.resources.map((resource) => ({ place, resource })),
   );
-  t.equal(resources.length, 59);
+  t.equal(resources.length, 68);
   const kinds = resources.flatMap(({ place, resource }) =>
     [resource, ...(resource.subresources ?? [])].map(({ responseKind }) => kindOf(responseKind, place)),
   );
-  t.equal(kinds.length, 59 + 42);
+  t.equal(kinds.length, 68 + 42);
   t.same(
     kinds.filter((kind) => registry.kind(kind) === null),
     [],

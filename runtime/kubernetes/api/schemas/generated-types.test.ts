@@ -70,7 +70,7 @@ t.test(
     const pod = roundTrip<Pod>({ kind: 'Pod', apiVersion: 'v1' });
     t.equal(
       JSON.stringify(pod),
-      '{"kind":"Pod","apiVersion":"v1","metadata":{"creationTimestamp":null},"spec":{"containers":null},"status":{}}',
+      '{"kind":"Pod","apiVersion":"v1","metadata":{},"spec":{"containers":null},"status":{}}',
     );
   },
 );

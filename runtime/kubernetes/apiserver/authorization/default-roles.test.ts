@@ -14,13 +14,13 @@ function placeOf({ kind, metadata }: ApiObject): string {
 }
 
 t.test(
-  'defaultRoles contains the roles of Kubernetes 1.32, and every binding refers to one of them',
+  'defaultRoles contains the roles of Kubernetes 1.36, and every binding refers to one of them',
   async (t) => {
     const places = [...defaultRoles, ...defaultBindings].map(placeOf);
     t.equal(new Set(places).size, places.length, 'the names are unique');
-    t.equal(defaultRoles.filter(({ kind }) => kind === 'ClusterRole').length, 66);
+    t.equal(defaultRoles.filter(({ kind }) => kind === 'ClusterRole').length, 68);
     t.equal(defaultRoles.filter(({ kind }) => kind === 'Role').length, 7);
-    t.equal(defaultBindings.length, 54);
+    t.equal(defaultBindings.length, 56);
     for (const binding of defaultBindings) {
       const namespace = binding.metadata.namespace ?? '';
       const role = `${stringAt(binding, 'roleRef', 'kind')} ${namespace}/${stringAt(binding, 'roleRef', 'name')}`;

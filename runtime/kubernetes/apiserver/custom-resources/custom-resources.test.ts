@@ -167,7 +167,7 @@ t.test('invalid objects get the messages of kube-apiserver, and requests for pro
   const { ask } = server;
   await define(t, server);
   const blocked =
-    '<nil>: Invalid value: "null": some validation rules were not checked because the object was invalid; correct the existing errors to complete validation';
+    '<nil>: Invalid value: null: some validation rules were not checked because the object was invalid; correct the existing errors to complete validation';
   for (const [spec, sentence] of [
     [{ size: 0 }, 'spec.size: Invalid value: 0: spec.size in body should be greater than or equal to 1'],
     [{ size: 11 }, 'spec.size: Invalid value: 11: spec.size in body should be less than or equal to 10'],
@@ -188,7 +188,7 @@ t.test('invalid objects get the messages of kube-apiserver, and requests for pro
     ],
     [{ size: 1, tags: ['a', 'a'] }, 'spec.tags[1]: Duplicate value: "a"'],
     [{ size: 1, parts: [{ name: 'a' }, { name: 'a' }] }, 'spec.parts[1]: Duplicate value: {"name":"a"}'],
-    [{ size: 1, color: 'green' }, 'spec: Invalid value: "object": green ones are large'],
+    [{ size: 1, color: 'green' }, 'spec: Invalid value: green ones are large'],
   ] as const) {
     const reply = await ask('POST', widgets, { body: widget('a', spec) });
     t.equal(reply.code, 422, reply.text);
@@ -215,10 +215,7 @@ t.test('custom objects can be patched, scaled, applied and deleted', async (t) =
   t.match(JSON.parse(merged.text), { spec: { size: 3 }, metadata: { generation: 2 } });
   t.notOk('status' in JSON.parse(merged.text));
   const shrunk = await patch('application/merge-patch+json', { spec: { size: 2 } });
-  t.equal(
-    messageOf(shrunk.text),
-    'Widget.ex.io "a" is invalid: spec: Invalid value: "object": cannot shrink to 2',
-  );
+  t.equal(messageOf(shrunk.text), 'Widget.ex.io "a" is invalid: spec: Invalid value: cannot shrink to 2');
   t.match(await patch('application/json-patch+json', [{ op: 'replace', path: '/spec/size', value: 4 }]), {
     code: 200,
   });

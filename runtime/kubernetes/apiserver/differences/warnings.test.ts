@@ -34,16 +34,20 @@ t.test('a pod gets warnings for ignored and dropped fields, but not for harmless
   const initContainers = [{ ...container, name: 'i', securityContext: { seLinuxOptions: { type: 't' } } }];
   t.same(
     await create({
-      hostUsers: false,
+      schedulingGroup: { podGroupName: 'g' },
       initContainers,
       volumes: [
         { name: 'v', flexVolume },
         { name: 'w', csi: { driver: 'd' } },
       ],
     }),
-    ['spec.hostUsers', 'spec.initContainers[0].securityContext.seLinuxOptions', 'spec.volumes[0].flexVolume'],
+    [
+      'spec.initContainers[0].securityContext.seLinuxOptions',
+      'spec.schedulingGroup',
+      'spec.volumes[0].flexVolume',
+    ],
   );
-  await t.rejects(create({ volumes: [{ name: 'v', image: { reference: 'i' } }] }), /specify a volume type/);
+  await t.rejects(create({ hostUsers: false }), /no user namespaces/);
   const volumes = Array.from({ length: 500 }, (_, index) => ({ name: `v${index}`, flexVolume }));
   t.equal((await create({ volumes })).length, 21, 'the number of warnings is limited');
 });
@@ -53,12 +57,18 @@ t.test('templates get warnings when they are applied or changed', async (t) => {
   const labels = { a: 'b' };
   const spec = {
     selector: { matchLabels: labels },
-    template: { metadata: { labels }, spec: { containers: [container], hostUsers: false } },
+    template: {
+      metadata: { labels },
+      spec: { containers: [container], schedulingGroup: { podGroupName: 'g' } },
+    },
     volumeClaimTemplates: [{ metadata, spec: { ...claim, volumeMode: 'Block' } }],
   };
   const path = '/apis/apps/v1/namespaces/d/statefulsets/a?fieldManager=m';
   const set = { kind: 'StatefulSet', apiVersion: 'apps/v1', metadata, spec };
-  const [dropped, kept] = ['spec.template.spec.hostUsers', 'spec.volumeClaimTemplates[0].spec.volumeMode'];
+  const [dropped, kept] = [
+    'spec.template.spec.schedulingGroup',
+    'spec.volumeClaimTemplates[0].spec.volumeMode',
+  ];
   t.same(await send('PATCH', path, set, 'apply-patch+yaml'), [dropped, kept]);
   t.same(await send('PATCH', path, set, 'apply-patch+yaml'), [dropped]);
   t.same(await send('PATCH', path, { metadata: { labels } }, 'merge-patch+json'), []);

@@ -14,7 +14,7 @@ export interface AggregatedDiscovery {
 }
 
 interface GroupDiscovery {
-  readonly metadata: { readonly name?: string; readonly creationTimestamp: null };
+  readonly metadata: { readonly name?: string };
   readonly versions: readonly {
     readonly version: string;
     readonly resources: readonly ResourceDiscovery[];
@@ -50,7 +50,7 @@ export function aggregatedDiscovery(
     apiVersion: `apidiscovery.k8s.io/${version}`,
     metadata: {},
     items: groups.map((group) => ({
-      metadata: { ...(group === '' ? {} : { name: group }), creationTimestamp: null },
+      metadata: group === '' ? {} : { name: group },
       versions: groupVersions
         .filter((item) => item.group === group)
         .map((item) => ({

@@ -1,4 +1,4 @@
-/** Compares discovery with the answers of a real API server 1.32. */
+/** Compares discovery with the answers of a real API server. */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';

@@ -6,7 +6,7 @@ import { builtInGroupVersions } from '../resources/built-in.ts';
 import { checkFields, fieldRulesOf, hasFields } from './select-fields.ts';
 
 /**
- * The answers of kube-apiserver 1.32 to a selector with the unknown field `zz`, by `GROUP/VERSION/RESOURCE`.
+ * The answers of kube-apiserver to a selector with the unknown field `zz`, by `GROUP/VERSION/RESOURCE`.
  */
 const measured = JSON.parse(
   readFileSync(path.join(import.meta.dirname, '../testing/measured/field-selectors.json'), 'utf8'),

@@ -236,7 +236,7 @@ t.test(
     t.has(made, { code: 201, warnings: ['first'], data: { k: 'v', made: 'yes' } });
     await t.rejects(json('PUT', `${base}/a`, { body: configMap }), {
       code: 422,
-      message: /metadata\.resourceVersion: Invalid value: 0x0: must be specified for an update/,
+      message: /metadata\.resourceVersion: Invalid value: 0: must be specified for an update/,
     });
     const { resourceVersion } = made.metadata;
     const next = { ...configMap, metadata: { ...configMap.metadata, resourceVersion }, data: { k: 'w' } };

@@ -47,6 +47,8 @@ t.test(
     for (const request of [() => ask('GET', '/metrics', { headers }), () => askOverHttp2(connect2())]) {
       seen.length = 0;
       await request();
+      // The first question is whether the user may impersonate in the constrained way.
+      t.match(seen.shift(), { verb: 'impersonate-on:user-info:get', user: { name: 'eve' } });
       const asked = seen.map((one) => (one.kind === 'resource' ? `${one.resource} ${one.name}` : one.user));
       t.same(asked, ['users Adá', 'groups 开发', 'groups b, c', 'userextras x', 'userextras y', acting]);
     }

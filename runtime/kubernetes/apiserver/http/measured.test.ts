@@ -1,5 +1,5 @@
 /**
- * Compares this API with recorded answers of a real API server 1.32, over HTTP: discovery, table columns, and
+ * Compares this API with recorded answers of a real API server, over HTTP: discovery, table columns, and
  * errors about field selectors. Each difference is printed, and must have a reason in `reasons`.
  */
 import { readFileSync } from 'node:fs';
@@ -253,7 +253,7 @@ t.test('the columns of tables equal those of kube-apiserver', async (t) => {
     const { columnDefinitions = [] } = body as { columnDefinitions?: readonly Record<string, unknown>[] };
     ours[name] = columnDefinitions.map(({ description: _, ...column }) => column);
   }
-  t.equal(Object.keys(columns).length, 53);
+  t.equal(Object.keys(columns).length, 62);
   check(t, 'columns', differences('columns ', ours, columns));
   t.same(faults, []);
 });
@@ -266,7 +266,7 @@ t.test('errors about field selectors equal those of kube-apiserver', async (t) =
     const { message } = body as { message: string };
     if (code === 400) ours[name] = message;
   }
-  t.equal(Object.keys(refusals).length, 53);
+  t.equal(Object.keys(refusals).length, 62);
   check(t, 'selectors', differences('selectors ', ours, refusals));
   t.same(faults, []);
 });

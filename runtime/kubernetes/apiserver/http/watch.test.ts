@@ -100,7 +100,7 @@ t.test(
   },
 );
 
-t.test('a streamed list ends with a blueprint of the list, and is never sent as a table', async (t) => {
+t.test('a streamed list ends with a blueprint of the list', async (t) => {
   const server = await openServer(t);
   await server.ask('POST', base, { body: named('a') });
   const query = 'sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true';
@@ -108,7 +108,6 @@ t.test('a streamed list ends with a blueprint of the list, and is never sent as 
   const partial = 'application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io';
   for (const [accept, blueprint] of [
     ['application/json', '{"kind":"ConfigMapList","apiVersion":"v1","metadata":{},"items":null}\n'],
-    [`${table},application/json`, '{"kind":"ConfigMapList","apiVersion":"v1","metadata":{},"items":null}\n'],
     [
       partial,
       '{"kind":"PartialObjectMetadataList","apiVersion":"meta.k8s.io/v1","metadata":{},"items":null}\n',
@@ -119,8 +118,9 @@ t.test('a streamed list ends with a blueprint of the list, and is never sent as 
     const { annotations } = watch.events()[1]?.object.metadata ?? {};
     t.equal(Buffer.from(annotations?.[key] ?? '', 'base64').toString(), blueprint, accept);
   }
-  const refused = await server.ask('GET', `${base}?watch=1&${query}`, { headers: { accept: table } });
-  t.match(JSON.parse(refused.text), { code: 406, reason: 'NotAcceptable' });
+  const rows = await watching(t, server, query, { accept: table });
+  await until('the objects arrive as tables', () => rows.events().length >= 1);
+  t.match(rows.events()[0], { type: 'ADDED', object: { kind: 'Table' } });
   const proto = await watching(t, server, query, { accept: 'application/vnd.kubernetes.protobuf' });
   await until('the end is marked in protobuf', () => proto.bytes().includes(key));
   // "k8s\0" in Base64.

@@ -121,7 +121,7 @@ t.test('convertStored uses annotations for autoscaler fields that v1 lacks, and 
   const { annotations } = old.metadata as { annotations: Record<string, string> };
   t.equal(
     annotations['autoscaling.alpha.kubernetes.io/behavior'],
-    '{"ScaleUp":{"StabilizationWindowSeconds":0,"SelectPolicy":"Max","Policies":[{"Type":"Pods","Value":4,"PeriodSeconds":15}]},"ScaleDown":{"StabilizationWindowSeconds":null,"SelectPolicy":null,"Policies":[{"Type":"Percent","Value":10,"PeriodSeconds":60}]}}',
+    '{"ScaleUp":{"StabilizationWindowSeconds":0,"SelectPolicy":"Max","Policies":[{"Type":"Pods","Value":4,"PeriodSeconds":15}],"Tolerance":null},"ScaleDown":{"StabilizationWindowSeconds":null,"SelectPolicy":null,"Policies":[{"Type":"Percent","Value":10,"PeriodSeconds":60}],"Tolerance":null}}',
   );
   t.same(normalize(convertStored(old, v2)), normalize(autoscaler));
 });

@@ -90,7 +90,7 @@ t.test(
         replicas: 1,
         selector: { matchLabels: { app: 'web' } },
         template: {
-          metadata: { creationTimestamp: null, labels: { app: 'web' } },
+          metadata: { labels: { app: 'web' } },
           spec: { containers: [web], restartPolicy: 'Always', securityContext: {} },
         },
         strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: '25%', maxSurge: '25%' } },

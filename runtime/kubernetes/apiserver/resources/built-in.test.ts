@@ -9,10 +9,10 @@ function find(group: string, version: string, resource: string): Resource {
   return found;
 }
 
-t.test('the built-in resources are those that Kubernetes 1.32 serves by default', async (t) => {
-  t.equal(builtInGroupVersions().length, 21);
-  t.equal(all.length, 59);
-  t.equal(all.flatMap(({ subresources }) => subresources).length, 42);
+t.test('the built-in resources are those that Kubernetes 1.36 serves by default', async (t) => {
+  t.equal(builtInGroupVersions().length, 22);
+  t.equal(all.length, 68);
+  t.equal(all.flatMap(({ subresources }) => subresources).length, 45);
   t.equal(findResource(builtInGroupVersions(), { group: 'apps', version: 'v1', resource: 'pods' }), null);
   t.equal(findResource(builtInGroupVersions(), { group: 'apps', version: 'v9', resource: 'x' }), null);
 });

@@ -1,4 +1,4 @@
-/** Compares the columns of every resource with those of Kubernetes 1.32, and prints random objects. */
+/** Compares the columns of every resource with those of kube-apiserver, and prints random objects. */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';

@@ -117,6 +117,23 @@ t.test(
   },
 );
 
+t.test('planNodeHealth keeps new pods away from a member whose protocol is too old', async (t) => {
+  const node = {
+    ...newNode(observation, now),
+    spec: {},
+    status: { conditions: [{ type: 'Ready', status: 'True' }] },
+  };
+  const [write] = planNodeHealth({
+    node,
+    now,
+    member: { ...member, isOutdated: true },
+    silentMilliseconds: 0,
+  });
+  t.same(listAt(write, 'patch', 'body', 'spec', 'taints'), [
+    { key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' },
+  ]);
+});
+
 t.test('planNodeHealth taints a node by its conditions, and keeps all other taints', async (t) => {
   const other = { key: 'example.com/own', effect: 'NoSchedule' };
   const withState = (status: string, taints: readonly object[], more: object = {}): ApiObject => {
@@ -276,14 +293,8 @@ t.test('planOwnNode keeps a Node ready while its agent resumes, but not after a 
   t.equal(planOwnNode({ ...observed, observation: { ...unready, bootId: 'next' } }).length, 1);
 });
 
-t.test('a Node names the port for metrics once all members are updated, and then keeps it', async (t) => {
+t.test('a Node names the port for metrics, and the port of the API', async (t) => {
   const { client, server } = await openVirtualCluster(t);
-  const earlier = {
-    apiVersion: 'v1',
-    kind: 'Node',
-    metadata: { name: 'old', annotations: { 'trivet-member-id': '2' } },
-  };
-  await client.create(resources.nodes, earlier);
   let metricsPort: number | null = 10_250;
   const agent = startNodeAgentApi({
     clock,
@@ -297,10 +308,6 @@ t.test('a Node names the port for metrics once all members are updated, and then
     const node = await client.get({ ...resources.nodes, namespace: '', name: 'pi-1' });
     return [kubeletPortOf(node), apiPortOf(node)];
   };
-  t.same(await ports(), [6443, 6443]);
-  await client.remove({ ...resources.nodes, namespace: '', name: 'old' });
-  t.same(await ports(), [10_250, 6443]);
-  await client.create(resources.nodes, earlier);
   t.same(await ports(), [10_250, 6443]);
   metricsPort = null;
   t.same(await ports(), [6443, 6443]);

@@ -83,7 +83,9 @@ t.test('planReplicaSet reports in the status why pods are missing', async (t) =>
   const [status] = plan(replicaSet(1), [], failure);
   const conditions = [{ type: 'ReplicaFailure', status: 'True', ...failure }];
   t.match(status, { write: { subresource: 'status', object: { status: { replicas: 0, conditions } } } });
-  const reported = replicaSet(1, { status: { replicas: 0, observedGeneration: 1, conditions } });
+  const reported = replicaSet(1, {
+    status: { replicas: 0, terminatingReplicas: 0, observedGeneration: 1, conditions },
+  });
   t.match(plan(reported, [], { ...failure, message: 'another pod' }), [{ kind: 'create pods' }]);
   const after = plan(reported, [pod('a', {}, ready(1))], failure);
   t.match(after, [{ kind: 'write' }, { kind: 'forget failure' }]);

@@ -67,7 +67,7 @@ t.test('the OpenAPI documents of custom resources are as complete as those of bu
     requestBody: { content: { 'application/json': ref, 'application/yaml': ref }, required: true },
     responses: { 200: Object, 201: Object, 202: Object, 401: Object },
   });
-  t.equal(many.get.parameters.length, 10);
+  t.equal(many.get.parameters.length, 11);
   t.same(
     many.parameters.map((one: Json) => one.name),
     ['namespace', 'pretty'],

@@ -23,23 +23,14 @@ const withRules = (rules: Rules, properties: Record<string, Schema> = { size }):
 
 t.test('a failed rule gives its reason, field and message', async (t) => {
   for (const [rule, expected] of [
-    [{ rule: 'self.size > 1' }, '<nil>: Invalid value: "object": failed rule: self.size > 1'],
-    [{ rule: 'self.size > 1', message: ' too small ' }, '<nil>: Invalid value: "object": too small'],
-    [
-      { rule: 'self.size > 1', fieldPath: '.size' },
-      'size: Invalid value: "object": failed rule: self.size > 1',
-    ],
+    [{ rule: 'self.size > 1' }, '<nil>: Invalid value: failed rule: self.size > 1'],
+    [{ rule: 'self.size > 1', message: ' too small ' }, '<nil>: Invalid value: too small'],
+    [{ rule: 'self.size > 1', fieldPath: '.size' }, 'size: Invalid value: failed rule: self.size > 1'],
     [{ rule: 'false', reason: 'FieldValueForbidden', message: 'm' }, '<nil>: Forbidden: m'],
     [{ rule: 'false', reason: 'FieldValueRequired', message: 'm' }, '<nil>: Required value: m'],
-    [{ rule: 'false', reason: 'FieldValueDuplicate' }, '<nil>: Duplicate value: "object"'],
-    [
-      { rule: 'false', messageExpression: "'size ' + string(self.size)" },
-      '<nil>: Invalid value: "object": size 1',
-    ],
-    [
-      { rule: 'false', messageExpression: "'a' + string(1 / 0)", message: 'm' },
-      '<nil>: Invalid value: "object": m',
-    ],
+    [{ rule: 'false', reason: 'FieldValueDuplicate' }, '<nil>: Duplicate value'],
+    [{ rule: 'false', messageExpression: "'size ' + string(self.size)" }, '<nil>: Invalid value: size 1'],
+    [{ rule: 'false', messageExpression: "'a' + string(1 / 0)", message: 'm' }, '<nil>: Invalid value: m'],
     [
       { rule: '1 / (self.size - 1) > 0' },
       '<nil>: Invalid value: "object": division by zero evaluating rule: 1 / (self.size - 1) > 0',
@@ -110,7 +101,7 @@ t.test('an error in an unchanged part becomes a warning', async (t) => {
     properties: { a: withRules([{ rule: 'self.size > 1' }]), b: size },
   };
   const outcome = ask(schema, { a: { size: 1 }, b: 2 }, { a: { size: 1 }, b: 1 });
-  t.same(outcome, { errors: [], warnings: ['a: Invalid value: "object": failed rule: self.size > 1'] });
+  t.same(outcome, { errors: [], warnings: ['a: Invalid value: failed rule: self.size > 1'] });
   t.equal(ask(schema, { a: { size: 0 }, b: 1 }, { a: { size: 1 }, b: 1 }).errors.length, 1);
 });
 
@@ -130,7 +121,7 @@ t.test('rules in maps, lists and allOf are evaluated', async (t) => {
     },
   };
   const { errors } = ask(schema, { map: { k: 0 }, list: [1, 0], both: 7, when: '1999-01-01T00:00:00Z' });
-  t.match(errors, [/^map\[k\]: /, /^list\[1\]: /, /^both: /, /^when: Invalid value: "string"/]);
+  t.match(errors, [/^map\[k\]: /, /^list\[1\]: /, /^both: /, /^when: Invalid value: "\d{4}-/]);
 });
 
 t.test('no further rules are evaluated after a rule has exceeded its cost limit', async (t) => {

@@ -80,13 +80,13 @@ const cases: readonly (readonly [change: object, ...errors: readonly string[]])[
   [
     { admissionReviewVersions: ['v2', 'v2'] },
     `${at}.admissionReviewVersions[1]: Invalid value: "v2": duplicate version`,
-    `${at}.admissionReviewVersions: Invalid value: []string{"v2", "v2"}: must include at least one of v1, v1beta1`,
+    `${at}.admissionReviewVersions: Invalid value: ["v2","v2"]: must include at least one of v1, v1beta1`,
   ],
   [
     rules({ operations: ['*', 'X'], resources: ['*', 'pods'] }),
-    `${at}.rules[0].operations: Invalid value: []admissionregistration.OperationType{"*", "X"}: if '*' is present, must not specify other operations`,
+    `${at}.rules[0].operations: Invalid value: ["*","X"]: if '*' is present, must not specify other operations`,
     `${at}.rules[0].operations[1]: Unsupported value: "X": supported values: "*", "CONNECT", "CREATE", "DELETE", "UPDATE"`,
-    `${at}.rules[0].resources: Invalid value: []string{"*", "pods"}: if '*' is present, must not specify other resources without subresources`,
+    `${at}.rules[0].resources: Invalid value: ["*","pods"]: if '*' is present, must not specify other resources without subresources`,
   ],
   [
     rules({ apiGroups: [], resources: ['pods/*', 'pods/log'], scope: 'Some' }),
@@ -259,7 +259,7 @@ t.test('policy bindings get the defaults of the API, and are checked', async (t)
       'spec.paramRef.name: Forbidden: name and selector are mutually exclusive',
       'spec.paramRef.selector: Forbidden: name and selector are mutually exclusive',
       'spec.paramRef.parameterNotFoundAction: Unsupported value: "Maybe": supported values: "Deny", "Allow"',
-      'spec.validationActions: Invalid value: []admissionregistration.ValidationAction{"Deny", "Warn"}: must not contain both Deny and Warn (repeating the same validation failure information in the API response and headers serves no purpose)',
+      'spec.validationActions: Invalid value: ["Deny","Warn"]: must not contain both Deny and Warn (repeating the same validation failure information in the API response and headers serves no purpose)',
     ],
   );
   t.same(errorsOfNew(bindings, patched(binding, { spec: { paramRef: {}, validationActions: null } })), [

@@ -87,7 +87,7 @@ t.test('a change of annotations raises the generation of a deployment', async (t
   t.equal(deployments.prepareUpdate?.(old, old).metadata.generation, 4);
 });
 
-const differ = `spec.template.metadata.labels: Invalid value: map[string]string{"app":"b"}: \`selector\` does not match template \`labels\``;
+const differ = `spec.template.metadata.labels: Invalid value: {"app":"b"}: \`selector\` does not match template \`labels\``;
 const otherLabels = { template: { metadata: { labels: { app: 'b' } } } };
 const negative = 'must be greater than or equal to 0';
 
@@ -101,13 +101,13 @@ const cases: readonly (readonly [kind: Kind, spec: object, ...errors: readonly s
   [
     'Deployment',
     { selector: { matchLabels: null } },
-    'spec.selector: Invalid value: v1.LabelSelector{MatchLabels:map[string]string(nil), MatchExpressions:[]v1.LabelSelectorRequirement(nil)}: empty selector is invalid for deployment',
+    'spec.selector: Invalid value: {}: empty selector is invalid for deployment',
   ],
   ['Deployment', { selector: null }, 'spec.selector: Required value', differ.replace('"b"', '"a"')],
   [
     'Deployment',
     { strategy: { type: 'Fast' } },
-    'spec.strategy: Unsupported value: apps.DeploymentStrategy{Type:"Fast", RollingUpdate:(*apps.RollingUpdateDeployment)(nil)}: supported values: "Recreate", "RollingUpdate"',
+    'spec.strategy: Unsupported value: {"Type":"Fast","RollingUpdate":null}: supported values: "Recreate", "RollingUpdate"',
   ],
   [
     'Deployment',
@@ -117,13 +117,13 @@ const cases: readonly (readonly [kind: Kind, spec: object, ...errors: readonly s
   [
     'Deployment',
     { strategy: { rollingUpdate: { maxUnavailable: 0, maxSurge: '0%' } } },
-    'spec.strategy.rollingUpdate.maxUnavailable: Invalid value: intstr.IntOrString{Type:0, IntVal:0, StrVal:""}: may not be 0 when `maxSurge` is 0',
+    'spec.strategy.rollingUpdate.maxUnavailable: Invalid value: 0: may not be 0 when `maxSurge` is 0',
   ],
   [
     'Deployment',
     { strategy: { rollingUpdate: { maxUnavailable: '150%', maxSurge: 'x' } } },
-    "spec.strategy.rollingUpdate.maxSurge: Invalid value: intstr.IntOrString{Type:1, IntVal:0, StrVal:\"x\"}: a valid percent string must be a numeric string followed by an ending '%' (e.g. '1%',  or '93%', regex used for validation is '[0-9]+%')",
-    'spec.strategy.rollingUpdate.maxUnavailable: Invalid value: intstr.IntOrString{Type:1, IntVal:0, StrVal:"150%"}: must not be greater than 100%',
+    "spec.strategy.rollingUpdate.maxSurge: Invalid value: \"x\": a valid percent string must be a numeric string followed by an ending '%' (e.g. '1%',  or '93%', regex used for validation is '[0-9]+%')",
+    'spec.strategy.rollingUpdate.maxUnavailable: Invalid value: "150%": must not be greater than 100%',
   ],
   [
     'Deployment',
@@ -144,13 +144,13 @@ const cases: readonly (readonly [kind: Kind, spec: object, ...errors: readonly s
   [
     'DaemonSet',
     { updateStrategy: { rollingUpdate: { maxSurge: 1 } } },
-    'spec.updateStrategy.rollingUpdate.maxSurge: Invalid value: intstr.IntOrString{Type:0, IntVal:1, StrVal:""}: may not be set when maxUnavailable is non-zero',
+    'spec.updateStrategy.rollingUpdate.maxSurge: Invalid value: 1: may not be set when maxUnavailable is non-zero',
   ],
   [
     'StatefulSet',
     { podManagementPolicy: 'All', updateStrategy: { type: 'OnDelete', rollingUpdate: { partition: 1 } } },
     "spec.podManagementPolicy: Invalid value: \"All\": must be 'OrderedReady' or 'Parallel'",
-    "spec.updateStrategy.rollingUpdate: Invalid value: apps.RollingUpdateStatefulSetStrategy{Partition:1, MaxUnavailable:(*intstr.IntOrString)(nil)}: only allowed for updateStrategy 'RollingUpdate'",
+    'spec.updateStrategy.rollingUpdate: Invalid value: {"Partition":1,"MaxUnavailable":null}: only allowed for updateStrategy \'RollingUpdate\'',
   ],
   [
     'StatefulSet',
@@ -167,9 +167,7 @@ for (const [kind, spec, ...errors] of cases) {
 
 t.test('updates cannot change selectors', async (t) => {
   const spec = { selector: { matchLabels: { app: 'b' } }, ...otherLabels };
-  const errors = [
-    'spec.selector: Invalid value: v1.LabelSelector{MatchLabels:map[string]string{"app":"b"}, MatchExpressions:[]v1.LabelSelectorRequirement(nil)}: field is immutable',
-  ];
+  const errors = ['spec.selector: Invalid value: {"matchLabels":{"app":"b"}}: field is immutable'];
   t.same(errorsOfUpdate(deployments, deployment, { spec }), errors);
   t.same(errorsOfUpdate(replicaSets, replicaSet, { spec }), errors);
   t.same(errorsOfUpdate(daemonSets, daemonSet, { spec }), errors);
@@ -178,7 +176,7 @@ t.test('updates cannot change selectors', async (t) => {
 t.test('updates can change only a few fields of a stateful set', async (t) => {
   t.same(errorsOfUpdate(statefulSets, statefulSet, { spec: { replicas: 3, minReadySeconds: 1 } }), []);
   t.same(errorsOfUpdate(statefulSets, statefulSet, { spec: { serviceName: 'other' } }), [
-    "spec: Forbidden: updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', 'updateStrategy', 'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden",
+    "spec: Forbidden: updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', 'updateStrategy', 'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden",
   ]);
 });
 

@@ -11,7 +11,7 @@ import type { FieldError } from '../../../api/status.ts';
 import { invalidShown, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import { checkAllNotNegative, isSame, when } from '../meta/field-checks.ts';
-import { goText, notSupportedGo } from '../meta/go-syntax.ts';
+import { goStruct, goText, notSupportedGo } from '../meta/go-syntax.ts';
 import { amountOf, checkAtMost100Percent, checkIntOrPercent } from '../meta/int-or-percent.ts';
 import { checkLabelSelector } from '../meta/label-selector.ts';
 import { isEmptySelector, selects } from '../meta/selection.ts';
@@ -118,7 +118,7 @@ function checkStrategy({ type = '', rollingUpdate }: DaemonSetUpdateStrategy): F
       if (!rollingUpdate) return [required(`${field}.rollingUpdate`)];
       return checkRollingUpdate(rollingUpdate, `${field}.rollingUpdate`);
     default: {
-      const shown = goText({ type, rollingUpdate });
+      const shown = goStruct({ Type: type, RollingUpdate: rollingUpdate });
       return [notSupportedGo(field, shown, ['RollingUpdate', 'OnDelete'])];
     }
   }

@@ -11,7 +11,7 @@ import { forbiddenField, invalidShown, invalidValue, required } from '../field-e
 import { withRaisedGeneration } from '../generation.ts';
 import { kindStrategy } from '../kind.ts';
 import { checkAllNotNegative, isSame, when } from '../meta/field-checks.ts';
-import { goText, notSupportedGo } from '../meta/go-syntax.ts';
+import { goStruct, goText, notSupportedGo } from '../meta/go-syntax.ts';
 import { amountOf, checkAtMost100Percent, checkIntOrPercent } from '../meta/int-or-percent.ts';
 import { withChanged, withDefaults } from '../meta/set-defaults.ts';
 import { keepLabels } from '../status-metadata.ts';
@@ -124,7 +124,7 @@ function checkStrategy(strategy: DeploymentStrategy): FieldError[] {
       if (rollingUpdate) return checkRollingUpdate(rollingUpdate, field);
       return [required(field, 'this should be defaulted and never be nil')];
     default: {
-      const shown = goText({ type, rollingUpdate });
+      const shown = goStruct({ Type: type, RollingUpdate: rollingUpdate });
       return [notSupportedGo('spec.strategy', shown, ['Recreate', 'RollingUpdate'])];
     }
   }

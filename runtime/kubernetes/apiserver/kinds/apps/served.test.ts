@@ -6,13 +6,18 @@ import { ObjectStore } from '../../storage/object-store.ts';
 const labels = { app: 'a' };
 const template = { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'i' }] } };
 
-t.test('claim templates are served with their kind, and stored as earlier versions store them', async (t) => {
+t.test('claim templates are served with their kind, but stored without it', async (t) => {
   const { ask, store } = await openServer(t);
   const path = '/apis/apps/v1/namespaces/d/statefulsets';
   const spec = {
     selector: { matchLabels: labels },
     template,
-    volumeClaimTemplates: [{ metadata: { name: 'data' } }],
+    volumeClaimTemplates: [
+      {
+        metadata: { name: 'data' },
+        spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1' } } },
+      },
+    ],
   };
   const body = { kind: 'StatefulSet', apiVersion: 'apps/v1', metadata: { name: 'a' }, spec };
   const made = JSON.parse((await ask('POST', path, { body })).text);

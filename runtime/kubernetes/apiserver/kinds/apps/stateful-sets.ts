@@ -14,7 +14,7 @@ import { warnOfClaimSpec } from '../core/volumes/claim-spec.ts';
 import { forbiddenField, invalidShown, invalidValue, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import { checkAllNotNegative, checkNotNegative, checkOptionalOneOf, isSame } from '../meta/field-checks.ts';
-import { goText } from '../meta/go-syntax.ts';
+import { goStruct, goText } from '../meta/go-syntax.ts';
 import { checkLabels } from '../meta/label-selector.ts';
 import { selects } from '../meta/selection.ts';
 import { each, withChanged, withDefaults } from '../meta/set-defaults.ts';
@@ -149,14 +149,17 @@ function checkStrategy({ type = '', rollingUpdate }: StatefulSetUpdateStrategy):
       return [required(field)];
     case 'OnDelete': {
       if (!rollingUpdate) return [];
-      const shown = goText(rollingUpdate);
+      const shown = goStruct({
+        Partition: rollingUpdate.partition ?? 0,
+        MaxUnavailable: rollingUpdate.maxUnavailable,
+      });
       const words = "only allowed for updateStrategy 'RollingUpdate'";
       return [invalidShown(`${field}.rollingUpdate`, shown, words)];
     }
     case 'RollingUpdate':
       return checkAllNotNegative(rollingUpdate, `${field}.rollingUpdate`, 'partition');
     default: {
-      const shown = goText({ type, rollingUpdate });
+      const shown = goStruct({ Type: type, RollingUpdate: rollingUpdate });
       return [invalidShown(field, shown, "must be 'RollingUpdate' or 'OnDelete'")];
     }
   }

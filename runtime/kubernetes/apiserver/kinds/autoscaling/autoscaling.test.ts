@@ -6,7 +6,7 @@ const v2 = {
   kind: 'HorizontalPodAutoscaler',
   apiVersion: 'autoscaling/v2',
   metadata: { name: 'a' },
-  spec: { scaleTargetRef: { kind: 'Deployment', name: 'd' }, maxReplicas: 3 },
+  spec: { scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'd' }, maxReplicas: 3 },
 };
 const v1 = { ...v2, apiVersion: 'autoscaling/v1' };
 
@@ -74,7 +74,7 @@ const cases: readonly (readonly [spec: object, ...errors: readonly string[]])[] 
     metric({ type: 'Pods', pods: { metric: { name: '' }, target: { type: 'X', averageValue: '-1' } } }),
     `${at}.pods.metric.name: Required value: must specify a metric name`,
     `${at}.pods.target.type: Invalid value: "X": must be either Utilization, Value, or AverageValue`,
-    `${at}.pods.target.averageValue: Invalid value: resource.Quantity{i:resource.int64Amount{value:-1, scale:0}, d:resource.infDecAmount{Dec:(*inf.Dec)(nil)}, s:"-1", Format:"DecimalSI"}: must be positive`,
+    `${at}.pods.target.averageValue: Invalid value: "-1": must be positive`,
   ],
   [
     metric({ type: 'ContainerResource', containerResource: { name: 'cpu', target: { type: 'Value' } } }),

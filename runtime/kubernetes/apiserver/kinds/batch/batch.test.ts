@@ -92,7 +92,7 @@ const cases: readonly (readonly [spec: object, ...errors: readonly string[]])[] 
     'spec.podFailurePolicy.rules[0].onExitCodes.containerName: Invalid value: "x": must be one of the container or initContainer names in the pod template',
     'spec.podFailurePolicy.rules[0].onExitCodes.values[1]: Invalid value: 0: must not be 0 for the In operator',
     'spec.podFailurePolicy.rules[0].onExitCodes.values[2]: Duplicate value: 3',
-    'spec.podFailurePolicy.rules[0].onExitCodes.values: Invalid value: []int32{3, 0, 3}: must be ordered',
+    'spec.podFailurePolicy.rules[0].onExitCodes.values: Invalid value: [3,0,3]: must be ordered',
   ],
   [
     { podFailurePolicy: { rules: [{ action: '', onPodConditions: [{ type: 'A' }] }] } },
@@ -113,7 +113,7 @@ const cases: readonly (readonly [spec: object, ...errors: readonly string[]])[] 
   ],
   [
     { template: { metadata: { labels: { 'job-name': 'x' } } } },
-    'spec.template.metadata.labels[job-name]: Invalid value: map[string]string{"batch.kubernetes.io/controller-uid":"u", "batch.kubernetes.io/job-name":"j", "controller-uid":"u", "job-name":"x"}: must be \'j\'',
+    'spec.template.metadata.labels[job-name]: Invalid value: {"batch.kubernetes.io/controller-uid":"u","batch.kubernetes.io/job-name":"j","controller-uid":"u","job-name":"x"}: must be \'j\'',
   ],
 ];
 
@@ -160,7 +160,7 @@ const statuses: readonly (readonly [before: object, after: object, ...errors: re
   [
     { startTime: start },
     { startTime: start, completionTime: end },
-    'status.completionTime: Invalid value: 2026-01-01 00:00:02 +0000 UTC: cannot set completionTime when there is no Complete=True condition',
+    'status.completionTime: Invalid value: "2026-01-01T00:00:02Z": cannot set completionTime when there is no Complete=True condition',
   ],
   [
     {},
@@ -171,7 +171,7 @@ const statuses: readonly (readonly [before: object, after: object, ...errors: re
   [
     finished,
     { ...finished, conditions: [condition('SuccessCriteriaMet')] },
-    'status.completionTime: Invalid value: 2026-01-01 00:00:02 +0000 UTC: cannot set completionTime when there is no Complete=True condition',
+    'status.completionTime: Invalid value: "2026-01-01T00:00:02Z": cannot set completionTime when there is no Complete=True condition',
     'status.conditions: Invalid value: cannot disable the terminal Complete=True condition',
   ],
   [{ failed: 2 }, { failed: 1 }, 'status.failed: Invalid value: 1: cannot decrease the failed counter'],
@@ -288,7 +288,7 @@ t.test('cron jobs get the defaults of the API, and are checked', async (t) => {
   const selector = { matchLabels: { a: 'b' } };
   const own = patched(cronJob, { spec: { jobTemplate: { spec: { selector, manualSelector: true } } } });
   t.same(errorsOfNew(cronJobs, own), [
-    'spec.jobTemplate.spec.selector: Invalid value: v1.LabelSelector{MatchLabels:map[string]string{"a":"b"}, MatchExpressions:[]v1.LabelSelectorRequirement(nil)}: `selector` will be auto-generated',
+    'spec.jobTemplate.spec.selector: Invalid value: {"matchLabels":{"a":"b"}}: `selector` will be auto-generated',
     'spec.jobTemplate.spec.manualSelector: Unsupported value: true: supported values: "nil", "false"',
   ]);
 });

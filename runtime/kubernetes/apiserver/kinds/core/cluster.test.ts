@@ -72,7 +72,7 @@ t.test('a new node keeps its status, gets defaults, and loses unsupported fields
   };
   const plain = created(nodes, { ...node, ...old });
   t.same(plain.spec, {});
-  t.match(plain.status, { config: undefined, features: undefined });
+  t.match(plain.status, { config: undefined, features: old.status.features });
 });
 
 t.test('invalid nodes are refused with the messages of kube-apiserver', async (t) => {
@@ -82,7 +82,7 @@ t.test('invalid nodes are refused with the messages of kube-apiserver', async (t
     [
       { taints: [taint, taint] },
       [
-        'metadata.taints[1]: Duplicate value: core.Taint{Key:"a", Value:"b", Effect:"NoSchedule", TimeAdded:<nil>}: taints must be unique by key and effect pair',
+        'metadata.taints[1]: Duplicate value: {"Key":"a","Value":"b","Effect":"NoSchedule","TimeAdded":null}: taints must be unique by key and effect pair',
       ],
     ],
     [
@@ -95,7 +95,7 @@ t.test('invalid nodes are refused with the messages of kube-apiserver', async (t
     [
       { podCIDRs: ['10.0.0.0/24', '10.1.0.0/24'] },
       [
-        'spec.podCIDRs: Invalid value: []string{"10.0.0.0/24", "10.1.0.0/24"}: may specify no more than one CIDR for each IP family',
+        'spec.podCIDRs: Invalid value: ["10.0.0.0/24","10.1.0.0/24"]: may specify no more than one CIDR for each IP family',
       ],
     ],
     [{ podCIDRs: ['10.0.0.0/24', 'fd00::/64'] }, []],

@@ -38,7 +38,7 @@ t.test('invalid quotas are refused with the messages of kube-apiserver', async (
     ],
     [
       { scopes: ['Terminating', 'NotTerminating'] },
-      [`${scopes}{"Terminating", "NotTerminating"}: conflicting scopes`],
+      [`${scopes}{"Terminating","NotTerminating"}: conflicting scopes`],
     ],
     [
       { scopeSelector: { matchExpressions: [{ scopeName: 'PriorityClass', operator: 'In' }] } },
@@ -54,7 +54,7 @@ t.test('invalid quotas are refused with the messages of kube-apiserver', async (
 t.test('updates cannot change the scopes of a quota', async (t) => {
   const [old, next] = [quota({ scopes: ['BestEffort'] }), quota({ scopes: ['Terminating'] })] as ApiObject[];
   t.same(describeErrors(resourceQuotas.checkUpdate?.(next!, old!)), [
-    'spec.scopes: Invalid value: []core.ResourceQuotaScope{"Terminating"}: field is immutable',
+    'spec.scopes: Invalid value: ["Terminating"]: field is immutable',
   ]);
   t.same(resourceQuotas.checkUpdate?.(old!, old!), []);
 });

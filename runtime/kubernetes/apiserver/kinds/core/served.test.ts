@@ -18,7 +18,7 @@ t.test('a pod can get a new image, a status and ephemeral containers, but no new
     status: { phase: 'Pending', qosClass: 'BestEffort' },
     spec: { dnsPolicy: 'ClusterFirst' },
   });
-  t.notOk('generation' in made.metadata);
+  t.equal(made.metadata.generation, 1);
   const changed = await update(merging({ spec: { containers: [{ ...container, image: 'i:2' }] } }));
   t.match(changed.spec, { containers: [{ image: 'i:2' }] });
   await t.rejects(update(merging({ spec: { hostname: 'h' } })), {
@@ -78,7 +78,7 @@ t.test('a service gets an address and keeps it', async (t) => {
   t.match(changed.spec, { clusterIP, clusterIPs: [clusterIP], ports: [{ port: 81, targetPort: 81 }] });
   await t.rejects(update(merging({ spec: { clusterIP: '10.96.9.9', clusterIPs: ['10.96.9.9'] } })), {
     message:
-      'Service "a" is invalid: spec.clusterIPs[0]: Invalid value: []string{"10.96.9.9"}: may not change once set',
+      'Service "a" is invalid: spec.clusterIPs[0]: Invalid value: ["10.96.9.9"]: may not change once set',
   });
 });
 

@@ -4,7 +4,7 @@ import type { Taint, Toleration } from '../../../api/schemas/generated/types/api
 import type { FieldError } from '../../../api/status.ts';
 import { invalidValue } from '../field-errors.ts';
 import { checkFilledOneOf, checkName, checkOneOf, inList, when } from '../meta/field-checks.ts';
-import { goText } from '../meta/go-syntax.ts';
+import { goStruct } from '../meta/go-syntax.ts';
 
 const effects = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
 
@@ -66,6 +66,6 @@ function checkOperator({ operator = '', value = '' }: Toleration, field: string)
   return when(value !== '', invalidValue(field, value, "value must be empty when `operator` is 'Exists'"));
 }
 
-function showTaint({ key, value = '', effect }: Taint): string {
-  return goText({ key, value, effect });
+function showTaint({ key, value = '', effect, timeAdded }: Taint): string {
+  return goStruct({ Key: key, Value: value, Effect: effect, TimeAdded: timeAdded });
 }

@@ -127,7 +127,7 @@ t.test('invalid replication controllers are refused with the messages of kube-ap
     [
       { selector: { app: 'b' } },
       [
-        'spec.template.metadata.labels: Invalid value: map[string]string{"app":"a"}: `selector` does not match template `labels`',
+        'spec.template.metadata.labels: Invalid value: {"app":"a"}: `selector` does not match template `labels`',
       ],
     ],
     [

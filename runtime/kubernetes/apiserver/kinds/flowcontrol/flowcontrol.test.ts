@@ -28,7 +28,7 @@ t.test('the default objects are valid, and all their priority levels exist', asy
       'a default priority level needs no further defaults',
     );
   }
-  t.equal(new Set([...schemas, ...levels].map((one) => `${one.kind} ${one.metadata?.name}`)).size, 21);
+  t.equal(new Set([...schemas, ...levels].map((one) => `${one.kind} ${one.metadata?.name}`)).size, 19);
 });
 
 const [catchAll, exempt] = mandatoryPriorityLevels as [object, object];
@@ -115,13 +115,13 @@ const cases: readonly (readonly [schema: object, ...errors: readonly string[]])[
   ],
   [
     schema({ subjects: [user], nonResourceRules: [{ verbs: ['*', 'get'], nonResourceURLs: ['a', '/*/b'] }] }),
-    `${at}.nonResourceRules[0].verbs: Invalid value: []string{"*", "get"}: if '*' is present, must not specify other verbs`,
+    `${at}.nonResourceRules[0].verbs: Invalid value: ["*","get"]: if '*' is present, must not specify other verbs`,
     `${at}.nonResourceRules[0].nonResourceURLs[0]: Invalid value: "a": must start with slash`,
     `${at}.nonResourceRules[0].nonResourceURLs[1]: Invalid value: "/*/b": wildcard can only do suffix matching`,
   ],
   [
     schema({ subjects: [user], resourceRules: [{ verbs: ['look'], apiGroups: [''], resources: ['pods'] }] }),
-    `${at}.resourceRules[0].verbs: Unsupported value: []string{"look"}: supported values: "create", "delete", "deletecollection", "get", "list", "patch", "proxy", "update", "watch"`,
+    `${at}.resourceRules[0].verbs: Unsupported value: ["look"]: supported values: "create", "delete", "deletecollection", "get", "list", "patch", "proxy", "update", "watch"`,
     `${at}.resourceRules[0].namespaces: Required value: resource rules that are not cluster scoped must supply at least one namespace`,
   ],
   [

@@ -71,7 +71,7 @@ t.test('warnOfAddress warns of addresses that are written in an unusual way', as
     t.same(warnOfAddress(address, 'ip'), [], address);
   }
   t.same(warnOfAddress('010.0.0.1', 'ip'), [
-    'ip: IP address was accepted, but will be invalid in a future Kubernetes release: ParseAddr("010.0.0.1"): IPv4 field has octet with leading zero',
+    'ip: non-standard IP address "010.0.0.1" is invalid: use "10.0.0.1"',
   ]);
   for (const [address, canonical] of [
     ['2001:DB8::1', '2001:db8::1'],
@@ -79,7 +79,7 @@ t.test('warnOfAddress warns of addresses that are written in an unusual way', as
     ['1:0:0:2:0:0:0:3', '1:0:0:2::3'],
   ] as const) {
     t.same(warnOfAddress(address, 'ip'), [
-      `ip: IPv6 address "${address}" is not in RFC 5952 canonical format ("${canonical}"), which may cause controller apply-loops`,
+      `ip: IPv6 address "${address}" should be in RFC 5952 canonical format ("${canonical}")`,
     ]);
   }
 });

@@ -16,6 +16,11 @@ export function notSupportedGo(field: string, shown: string, known: readonly str
   return { reason: 'FieldValueNotSupported', field, message };
 }
 
+/** Writes one of upstream's internal structs. These have Go's field names, and show missing fields as null. */
+export function goStruct(fields: Readonly<Record<string, unknown>>): string {
+  return goText(Object.fromEntries(Object.entries(fields).map(([name, value]) => [name, value ?? null])));
+}
+
 /** Writes a value as JSON. A missing value is `null`. */
 export function goText(value: unknown): string {
   return stringifyJson(value ?? null);

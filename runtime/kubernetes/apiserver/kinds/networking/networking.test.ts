@@ -26,10 +26,7 @@ const at = 'spec.rules[0].http.paths[0]';
 
 const cases: readonly (readonly [spec: object, ...errors: readonly string[]])[] = [
   [{}],
-  [
-    { rules: null },
-    'spec: Invalid value: []networking.IngressRule(nil): either `defaultBackend` or `rules` must be specified',
-  ],
+  [{ rules: null }, 'spec: Invalid value: null: either `defaultBackend` or `rules` must be specified'],
   [path({ pathType: undefined }), `${at}.pathType: Required value: pathType must be specified`],
   [
     path({ pathType: 'Regex' }),

@@ -10,7 +10,7 @@ import { invalidShown } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import { checkConditions } from '../meta/conditions.ts';
 import { checkAllNotNegative, checkOptionalOneOf, when } from '../meta/field-checks.ts';
-import { goText } from '../meta/go-syntax.ts';
+import { goStruct } from '../meta/go-syntax.ts';
 import { checkAtMost100Percent, checkIntOrPercent } from '../meta/int-or-percent.ts';
 import { checkLabelSelector } from '../meta/label-selector.ts';
 
@@ -39,7 +39,7 @@ function checkSpec(spec: PodDisruptionBudgetSpec): FieldError[] {
   const isSet = (value: unknown): boolean => value !== undefined && value !== null;
   const both = 'minAvailable and maxUnavailable cannot be both set';
   return [
-    ...when(isSet(minAvailable) && isSet(maxUnavailable), invalidShown('spec', goText(spec), both)),
+    ...when(isSet(minAvailable) && isSet(maxUnavailable), invalidShown('spec', showSpec(spec), both)),
     ...checkIntOrPercent(minAvailable, 'spec.minAvailable'),
     ...checkAtMost100Percent(minAvailable, 'spec.minAvailable'),
     ...checkIntOrPercent(maxUnavailable, 'spec.maxUnavailable'),
@@ -47,4 +47,13 @@ function checkSpec(spec: PodDisruptionBudgetSpec): FieldError[] {
     ...checkLabelSelector(selector as JsonObject | undefined, 'spec.selector'),
     ...checkOptionalOneOf(policy, 'spec.unhealthyPodEvictionPolicy', ['AlwaysAllow', 'IfHealthyBudget']),
   ];
+}
+
+function showSpec(spec: PodDisruptionBudgetSpec): string {
+  return goStruct({
+    MinAvailable: spec.minAvailable,
+    Selector: spec.selector,
+    MaxUnavailable: spec.maxUnavailable,
+    UnhealthyPodEvictionPolicy: spec.unhealthyPodEvictionPolicy,
+  });
 }

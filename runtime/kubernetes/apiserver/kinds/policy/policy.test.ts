@@ -36,8 +36,8 @@ t.test('podDisruptionBudgets reports invalid fields of the spec and the status',
     patched(budget, { spec: { maxUnavailable: '200%', unhealthyPodEvictionPolicy: 'X' } }),
   );
   t.match(errors, [
-    /^spec: Invalid value: policy\.PodDisruptionBudgetSpec\{.*\}: minAvailable and maxUnavailable cannot be both set$/,
-    'spec.maxUnavailable: Invalid value: intstr.IntOrString{Type:1, IntVal:0, StrVal:"200%"}: must not be greater than 100%',
+    /^spec: Invalid value: \{"MinAvailable":1,"Selector":.*\}: minAvailable and maxUnavailable cannot be both set$/,
+    'spec.maxUnavailable: Invalid value: "200%": must not be greater than 100%',
     'spec.unhealthyPodEvictionPolicy: Unsupported value: "X": supported values: "AlwaysAllow", "IfHealthyBudget"',
   ]);
   const conditions = [{ type: 'A', status: 'Maybe', reason: '', message: '', lastTransitionTime: now }];

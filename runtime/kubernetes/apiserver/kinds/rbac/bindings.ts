@@ -11,7 +11,7 @@ import type {
 import type { FieldError } from '../../../api/status.ts';
 import { invalidShown, notSupported, required } from '../field-errors.ts';
 import { checkFilledName, checkName, inList, isSame, when } from '../meta/field-checks.ts';
-import { goText } from '../meta/go-syntax.ts';
+import { goStruct } from '../meta/go-syntax.ts';
 import { each, withChanged, withDefaults } from '../meta/set-defaults.ts';
 
 const rbacGroup = 'rbac.authorization.k8s.io';
@@ -51,7 +51,8 @@ export function checkBinding(
  */
 export function checkRoleKept(next: Binding, old: Binding): FieldError[] {
   if (isSame(next.roleRef, old.roleRef)) return [];
-  const shown = goText(next.roleRef);
+  const { apiGroup, kind, name } = next.roleRef;
+  const shown = goStruct({ APIGroup: apiGroup, Kind: kind, Name: name });
   return [invalidShown('roleRef', shown, 'cannot change roleRef')];
 }
 

@@ -18,10 +18,10 @@ t.test('roles are checked', async (t) => {
   const paths = { verbs: ['get'], nonResourceURLs: ['/x'] };
   t.same(errorsOfNew(clusterRoles, role('ClusterRole', paths)), []);
   t.same(errorsOfNew(roles, role('Role', paths)), [
-    'rules[0].nonResourceURLs: Invalid value: []string{"/x"}: namespaced rules cannot apply to non-resource URLs',
+    'rules[0].nonResourceURLs: Invalid value: ["/x"]: namespaced rules cannot apply to non-resource URLs',
   ]);
   t.same(errorsOfNew(clusterRoles, role('ClusterRole', { ...paths, ...pods })), [
-    'rules[0].nonResourceURLs: Invalid value: []string{"/x"}: rules cannot apply to both regular resources and non-resource URLs',
+    'rules[0].nonResourceURLs: Invalid value: ["/x"]: rules cannot apply to both regular resources and non-resource URLs',
   ]);
   t.same(errorsOfNew(clusterRoles, { ...role('ClusterRole', pods), aggregationRule: {} }), [
     'aggregationRule.clusterRoleSelectors: Required value: at least one clusterRoleSelector required if aggregationRule is non-nil',
@@ -60,7 +60,7 @@ t.test('bindings get the defaults of the API, and are checked', async (t) => {
     'subjects[0].kind: Unsupported value: "Robot": supported values: "ServiceAccount", "User", "Group"',
   ]);
   t.same(errorsOfUpdate(roleBindings, binding, { roleRef: { name: 'x' } }), [
-    `roleRef: Invalid value: rbac.RoleRef{APIGroup:"${group}", Kind:"Role", Name:"x"}: cannot change roleRef`,
+    `roleRef: Invalid value: {"APIGroup":"${group}","Kind":"Role","Name":"x"}: cannot change roleRef`,
   ]);
   t.ok(
     [roles, clusterRoles, roleBindings, clusterRoleBindings].every(({ createsOnUpdate }) => createsOnUpdate),

@@ -63,7 +63,7 @@ t.test('updates cannot add scheduling gates, and can only restrict the nodes of 
   const old = { schedulingGates: gates, nodeSelector: { a: '1' } };
   t.same(update({ schedulingGates: gates, nodeSelector: { a: '1', b: '2' } }, old), []);
   t.same(update({ schedulingGates: gates, nodeSelector: { b: '2' } }, old), [
-    'spec.nodeSelector: Invalid value: map[string]string{"b":"2"}: only additions to spec.nodeSelector are allowed (no mutations or deletions)',
+    'spec.nodeSelector: Invalid value: {"b":"2"}: only additions to spec.nodeSelector are allowed (no mutations or deletions)',
   ]);
   const affinity = (key: string): object => ({
     nodeAffinity: {

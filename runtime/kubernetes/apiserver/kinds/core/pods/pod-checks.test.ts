@@ -47,10 +47,7 @@ test('pods.check checks containers', [
       `${at}.terminationMessagePolicy: Unsupported value: "x": supported values: "File", "FallbackToLogsOnError"`,
     ],
   ],
-  [
-    withContainer({ restartPolicy: 'Always' }),
-    [`${at}.restartPolicy: Forbidden: may not be set for non-init containers`],
-  ],
+  [withContainer({ restartPolicy: 'Always' }), []],
 ]);
 
 test('pods.check checks init containers', [
@@ -64,8 +61,10 @@ test('pods.check checks init containers', [
   ],
   [{ initContainers: [main] }, ['spec.initContainers[0].name: Duplicate value: "c"']],
   [
-    { initContainers: [{ name: 'i', image: 'i', restartPolicy: 'Never' }] },
-    ['spec.initContainers[0].restartPolicy: Unsupported value: "Never": supported values: "Always"'],
+    { initContainers: [{ name: 'i', image: 'i', restartPolicy: 'Odd' }] },
+    [
+      'spec.initContainers[0].restartPolicy: Unsupported value: "Odd": supported values: "Always", "Never", "OnFailure"',
+    ],
   ],
   [
     { initContainers: [{ name: 'i', image: 'i', livenessProbe: { exec: { command: ['x'] } } }] },
@@ -122,7 +121,7 @@ test('pods.check checks environment variables', [
   [
     withContainer({ env: [{ name: 'A', valueFrom: {} }] }),
     [
-      `${at}.env[0].valueFrom: Invalid value: "": must specify one of: \`fieldRef\`, \`resourceFieldRef\`, \`configMapKeyRef\` or \`secretKeyRef\``,
+      `${at}.env[0].valueFrom: Invalid value: "": must specify one of: \`fieldRef\`, \`resourceFieldRef\`, \`configMapKeyRef\`, \`secretKeyRef\` or \`fileKeyRef\``,
     ],
   ],
   [
@@ -231,7 +230,7 @@ test('pods.check checks probes and hooks', [
   [
     withContainer({ lifecycle: { preStop: { sleep: { seconds: 31 } } } }),
     [
-      `${at}.lifecycle.preStop.sleep: Invalid value: 31: must be greater than 0 and less than terminationGracePeriodSeconds (30). Enable AllowPodLifecycleSleepActionZeroValue feature gate for zero sleep.`,
+      `${at}.lifecycle.preStop.sleep: Invalid value: 31: must be non-negative and less than terminationGracePeriodSeconds (30)`,
     ],
   ],
 ]);
@@ -252,10 +251,7 @@ test('pods.check checks volumes', [
     { volumes: [{ name: 'v', emptyDir: {}, hostPath: { path: '/' } }] },
     ['spec.volumes[0].hostPath: Forbidden: may not specify more than 1 volume type'],
   ],
-  [
-    { volumes: [{ name: 'v', image: { reference: 'i' } }] },
-    ['spec.volumes[0]: Required value: must specify a volume type'],
-  ],
+  [{ volumes: [{ name: 'v', image: { reference: 'i' } }] }, []],
   [{ volumes: [{ name: 'v', secret: {} }] }, ['spec.volumes[0].secret.secretName: Required value']],
   [
     { volumes: [{ name: 'v', configMap: { name: 'm', defaultMode: 512 } }] },

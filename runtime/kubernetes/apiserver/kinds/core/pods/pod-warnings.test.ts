@@ -21,7 +21,7 @@ t.test('pods.warn returns the warnings of kube-apiserver', async (t) => {
     ],
     [
       { volumes: [{ name: 'v', gitRepo: { repository: 'r' } }] },
-      ['spec.volumes[0].gitRepo: deprecated in v1.11'],
+      ['spec.volumes[0].gitRepo: deprecated in v1.11, and disabled by default in v1.33+'],
     ],
     [
       {

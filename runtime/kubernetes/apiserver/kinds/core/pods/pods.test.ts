@@ -110,19 +110,13 @@ t.test('fields of features that are off are removed', async (t) => {
   const filled = withDefaults(
     pods,
     pod({
-      hostUsers: false,
       resources: { limits: { cpu: '1' } },
-      resourceClaims: [{ name: 'r' }],
-      containers: [{ ...main, resizePolicy: [{ resourceName: 'cpu', restartPolicy: 'NotRequired' }] }],
-      securityContext: { supplementalGroupsPolicy: 'Strict' },
+      schedulingGroup: { podGroupName: 'g' },
+      containers: [{ ...main, lifecycle: { stopSignal: 'SIGINT' } }],
     }),
   );
-  t.notMatch(filled.spec, { hostUsers: false });
-  t.same(
-    Object.keys(filled.spec as object).filter((name) => name.startsWith('resource')),
-    [],
-  );
-  t.same((filled.spec as { securityContext: object }).securityContext, {});
+  t.notMatch(JSON.stringify(filled.spec), /schedulingGroup|lifecycle/);
+  t.match(filled.spec, { resources: { limits: { cpu: '1' } } });
 });
 
 t.test('a new pod with scheduling gates gets the condition PodScheduled with status False', async (t) => {
@@ -156,10 +150,10 @@ t.test(
   },
 );
 
-t.test('AppArmor profiles are copied between annotations and fields', async (t) => {
+t.test('AppArmor profiles are copied from annotations to fields, but not back', async (t) => {
   const key = 'container.apparmor.security.beta.kubernetes.io/c';
   const securityContext = { appArmorProfile: { type: 'RuntimeDefault' } };
-  t.match(created(pods, pod({ securityContext })).metadata, { annotations: { [key]: 'runtime/default' } });
+  t.equal(created(pods, pod({ securityContext })).metadata.annotations, undefined);
   t.has(created(pods, pod({}, { annotations: { [key]: 'localhost/p' } })).spec, {
     containers: [{ securityContext: { appArmorProfile: { type: 'Localhost', localhostProfile: 'p' } } }],
   });
@@ -167,7 +161,10 @@ t.test('AppArmor profiles are copied between annotations and fields', async (t) 
 
 t.test('an update of the status keeps the QoS class and drops fields of features that are off', async (t) => {
   const old = created(pods, pod());
-  const next = { ...old, status: { phase: 'Running', resize: 'Proposed' } };
+  const next = {
+    ...old,
+    status: { phase: 'Running', nodeAllocatableResourceClaimStatuses: [{ resourceClaimName: 'c' }] },
+  };
   t.same(normalize(pods.prepareStatusUpdate!(next, old)).status, {
     phase: 'Running',
     qosClass: 'BestEffort',

@@ -104,7 +104,7 @@ t.test(
       'a node port is checked even if `allocateLoadBalancerNodePorts` is false',
     );
     t.same(sentences({ clusterIPs: ['192.0.2.1'] }), [
-      'spec.clusterIPs: Invalid value: []string{"192.0.2.1"}: failed to allocate IP 192.0.2.1: the provided IP (192.0.2.1) is not in the valid range. The range of valid IPs is 10.96.0.0/12',
+      'spec.clusterIPs: Invalid value: ["192.0.2.1"]: failed to allocate IP 192.0.2.1: the provided IP (192.0.2.1) is not in the valid range. The range of valid IPs is 10.96.0.0/12',
     ]);
     t.match(sentences({ clusterIPs: ['10.96.0.1', '2001:db8::1'] }), [/valid IPs is fd42:7472:6977::\/108$/]);
     t.same(sentences({ type: 'LoadBalancer', ports: [{ port: 80, nodePort: 80 }] }), [

@@ -146,10 +146,11 @@ function checkPairs(ports: readonly ServicePort[]): readonly FieldError[] {
     const key = `${protocol}/${port}`;
     const isRepeated = seen.has(key);
     seen.add(key);
+    const shown = { Name: '', Protocol: protocol, AppProtocol: null, Port: port, TargetPort: 0, NodePort: 0 };
     return when(isRepeated, {
       reason: 'FieldValueDuplicate',
       field: at,
-      message: `Duplicate value: ${goText({ protocol, port })}`,
+      message: `Duplicate value: ${goText(shown)}`,
     });
   });
 }

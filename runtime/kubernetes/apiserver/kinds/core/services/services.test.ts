@@ -68,7 +68,7 @@ t.test('invalid services are refused with the messages of kube-apiserver', async
         ],
       },
       [
-        'spec.ports[1]: Duplicate value: core.ServicePort{Name:"", Protocol:"TCP", AppProtocol:(*string)(nil), Port:80, TargetPort:intstr.IntOrString{Type:0, IntVal:0, StrVal:""}, NodePort:0}',
+        'spec.ports[1]: Duplicate value: {"Name":"","Protocol":"TCP","AppProtocol":null,"Port":80,"TargetPort":0,"NodePort":0}',
       ],
     ],
     [
@@ -120,12 +120,12 @@ t.test('invalid services are refused with the messages of kube-apiserver', async
     ],
     [
       { clusterIP: '10.96.0.1', clusterIPs: ['10.96.0.2'] },
-      ['spec.clusterIPs: Invalid value: []string{"10.96.0.2"}: first value must match `clusterIP`'],
+      ['spec.clusterIPs: Invalid value: ["10.96.0.2"]: first value must match `clusterIP`'],
     ],
     [
       { clusterIP: '10.96.0.1', clusterIPs: ['10.96.0.1', '10.96.0.2'] },
       [
-        'spec.clusterIPs: Invalid value: []string{"10.96.0.1", "10.96.0.2"}: may specify no more than one IP for each IP family',
+        'spec.clusterIPs: Invalid value: ["10.96.0.1","10.96.0.2"]: may specify no more than one IP for each IP family',
       ],
     ],
     [
@@ -175,7 +175,9 @@ t.test('invalid services are refused with the messages of kube-apiserver', async
     ],
     [
       { trafficDistribution: 'Odd' },
-      ['spec.trafficDistribution: Unsupported value: "Odd": supported values: "PreferClose"'],
+      [
+        'spec.trafficDistribution: Unsupported value: "Odd": supported values: "PreferClose", "PreferSameZone", "PreferSameNode"',
+      ],
     ],
   ] as const) {
     t.same(errorsOfNew(services, service(spec)), expected, JSON.stringify(spec));
@@ -219,10 +221,10 @@ t.test('updates of a service can add a second address and family, but not change
   };
   t.same(update({}), []);
   t.same(update({ clusterIP: '10.96.0.2' }), [
-    'spec.clusterIPs[0]: Invalid value: []string{"10.96.0.2"}: may not change once set',
+    'spec.clusterIPs[0]: Invalid value: ["10.96.0.2"]: may not change once set',
   ]);
   t.same(update({ ipFamilies: ['IPv6'] }), [
-    'spec.ipFamilies[0]: Invalid value: []core.IPFamily{"IPv6"}: may not change once set',
+    'spec.ipFamilies[0]: Invalid value: ["IPv6"]: may not change once set',
   ]);
   t.same(update({ clusterIPs: ['10.96.0.1', 'fd00::1'], ipFamilies: ['IPv4', 'IPv6'] }), []);
 });
