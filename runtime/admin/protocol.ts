@@ -32,6 +32,8 @@ export type NodeRole = 'voter' | 'standby' | 'spare';
 export interface ClusterStatus {
   /** Set if the cluster has a leader that this node does not reach, although it reaches another voter. */
   readonly isCutOff?: boolean;
+  /** Set if this version does not run the site, in full sentences (`agent/refusing.ts`). */
+  readonly refusal?: string;
   /** The protocol that every member speaks, and has passed its trial with. Read it with `protocolOf`. */
   readonly protocol?: number;
   /** Whether a member with a version before 0.4.0 has reported. Missing if such a member leads. */

@@ -26,6 +26,7 @@ import { isComplete } from '../config/layers.ts';
 import { type ConfigPaths, type LoadedConfig, loadConfig } from '../config/load.ts';
 import { explainOtherSystems } from '../machine/disks/other-systems.ts';
 import type { Saving } from '../machine/journal/save-regularly.ts';
+import { isUpdateOfSite } from '../migrations/update-of-site.ts';
 import { recordOperator } from './administration/audit-log.ts';
 import { ConfigReporter } from './administration/config-report.ts';
 import { answerLogs, type DeviceLogOptions, keepDeviceLog } from './administration/device-log.ts';
@@ -35,6 +36,7 @@ import { SystemMethods } from './administration/system-methods.ts';
 import { applyTimeServers } from './apply-time-servers.ts';
 import { forgetKeptSecrets, forgetSecrets } from './forget-secrets.ts';
 import type { Joining } from './joining.ts';
+import { findRefusal, startRefusing } from './refusing.ts';
 import { keepMallocTrimmed, settleAfterStart } from './settle.ts';
 import { connectServiceManager, type ServiceManager } from './systemd.ts';
 import { explainRestart, recordStart, recordStop } from './unplanned-restart.ts';
@@ -100,6 +102,7 @@ export class Running {
   readonly #syslog = new LogForwarding();
   #loaded: LoadedConfig;
   #work: Work;
+  #isRefusing = false;
   #witnessWarnings: readonly string[] = [];
 
   static async start(
@@ -109,8 +112,15 @@ export class Running {
     ended: PromiseWithResolvers<void>,
   ): Promise<Running> {
     const running = new Running(paths, systemd, logging, ended);
-    recordStart(running.#loaded.config.dataDirectory);
-    await running.#begin();
+    const { config } = running.#loaded;
+    const refusal = isComplete(config) && isUpdateOfSite(config) ? await findRefusal(config) : '';
+    if (refusal) {
+      running.#work = startRefusing(running.#loaded, refusal, systemd, logging.log);
+      running.#isRefusing = true;
+      return running;
+    }
+    recordStart(config.dataDirectory);
+    await running.#begin(refusal === null);
     return running;
   }
 
@@ -185,7 +195,7 @@ export class Running {
   }
 
   stop(): Promise<void> {
-    recordStop(this.#loaded.config.dataDirectory);
+    if (!this.#isRefusing) recordStop(this.#loaded.config.dataDirectory);
     return this.#work.stop();
   }
 
@@ -193,7 +203,8 @@ export class Running {
     return this.#work.close().finally(() => this.#syslog.close());
   }
 
-  async #begin(): Promise<void> {
+  /** @param isUnchecked whether the node must still ask the other members for obstacles to the update */
+  async #begin(isUnchecked = false): Promise<void> {
     const loaded = this.#loaded;
     const { config, base } = await this.#inForce(loaded);
     const { log } = this.#logging;
@@ -206,6 +217,7 @@ export class Running {
           askStatus: () => this.answer(localCall('status', { withLogs: true })),
           onSettings: (live) => this.#syslog.use(live),
           fail: this.#ended.reject,
+          isUnchecked,
           onEnrolled: () => forgetSecrets(loaded, this.#paths.bootPartition, log),
         })
       : startWaiting(loaded, this.#systemd, log, () => this.#lookAgain());

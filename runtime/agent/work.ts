@@ -7,6 +7,7 @@ import type { ClusterStatus, SettingsAnswer } from '../admin/protocol.ts';
 import { type AdminCall, AdminRefusal, dispatch } from '../admin/server.ts';
 import { clearInterval, setInterval } from '../base/host/time.ts';
 import type { Log } from '../base/logging/log.ts';
+import { messageOf } from '../base/message-of.ts';
 import { withoutLogs } from '../base/problems/sentences.ts';
 import type { ConfigInForce } from '../config/cluster-settings.ts';
 import type { LoadedConfig } from '../config/load.ts';
@@ -14,9 +15,11 @@ import { realClock } from '../datastore/clock.ts';
 import { startEtcdServer } from '../datastore/etcd/server.ts';
 import { askStore, ServingCondition } from '../datastore/etcd/serving-condition.ts';
 import { type SigningOrder, SigningRefused } from '../kubernetes/controllers/certificates/signer.ts';
+import { noteOpened } from '../migrations/update-of-site.ts';
 import { ApiPort } from './api/port.ts';
 import { CoreClient } from './core/core-client.ts';
 import { openExternalStore } from './core/data-store.ts';
+import { askRefusal } from './refusing.ts';
 import type { ServiceManager } from './systemd.ts';
 import { answerWaiting, explainWaiting, waitingStatus } from './waiting.ts';
 import { makeWaitingKey, openWaitingPort } from './waiting-port.ts';
@@ -46,17 +49,19 @@ export interface NodeEvents {
   readonly fail: (error: unknown) => void;
   /** Called when the node is a member, and does not need its secret or token any more. */
   readonly onEnrolled: () => void;
+  /** Whether the API and the pods wait until the other members were asked for obstacles to the update. */
+  readonly isUnchecked: boolean;
 }
 
 export async function startNode(
   config: ConfigInForce,
   systemd: ServiceManager,
   { log, writeLine }: Logging,
-  { askStatus, fail, onEnrolled, onSettings }: NodeEvents,
+  { askStatus, fail, onEnrolled, onSettings, isUnchecked }: NodeEvents,
 ): Promise<Work> {
   const store = await openExternalStore(config);
   const core: CoreClient = new CoreClient(config, store, {
-    onCredentials: (credentials) => api.use(credentials),
+    onCredentials: (credentials) => void checked.then(() => refusal === '' && api.use(credentials)),
     onApiKeys: (keys) => api.takeKeys(keys),
     onSettings: (live) => {
       api.takeConfig(live);
@@ -70,6 +75,12 @@ export async function startNode(
     onAskStatus: askStatus,
     onFatal: (message) => fail(new Error(message)),
   });
+  let refusal = '';
+  const checked = (async () => {
+    if (isUnchecked) refusal = await askRefusal(config, core.store);
+    if (refusal === '') noteOpened(config);
+    else log.error(refusal);
+  })().catch((error: unknown) => log.warn(`The version could not be noted: ${messageOf(error)}`));
   const serving = new ServingCondition({
     clock: realClock,
     electionMilliseconds: config.datastore.electionMilliseconds,
@@ -101,6 +112,7 @@ export async function startNode(
         if (ofMachine !== null) return await ofMachine;
       }
       const answer = await core.request(method, params, { emit, signal });
+      if (method === 'status' && refusal !== '') return { ...(answer as ClusterStatus), refusal };
       return method === 'status' ? await withProblems(answer as ClusterStatus, api) : answer;
     },
     stop: async () => {

@@ -22,6 +22,25 @@ export function protocolOfReport(report: {
 
 // The cluster
 
+/** The own key without which 0.5.0 puts the operator's key into kubeconfigs. */
+export const previousReleaseMark = 'kubeconfig-keys';
+
+/** Without these fields of a report, a leader of 0.5.0 removes that mark. */
+export const reportForPreviousRelease = { knowsKubeconfigs: true } as const;
+
+/**
+ * The own key, the file and the field of the leader's answer that choose a cluster's defaults in 0.5.0. The
+ * number is 0 in a cluster that has `firstEditionDefaults`, until a migration has made them settings.
+ */
+export const editionName = 'edition';
+export const lastEdition = 1;
+export const firstEditionDefaults = { localCopy: 'voters', blockedForPods: [] } as const;
+
+export function parseEdition(stored: string | Uint8Array | null | undefined): number {
+  const text = stored instanceof Uint8Array ? new TextDecoder().decode(stored) : (stored ?? '');
+  return /^\d{1,6}$/.test(text) ? Number(text) : 0;
+}
+
 // Kubernetes
 
 // Components and fleets

@@ -1,14 +1,15 @@
 import t from 'tap';
 import { settableFields } from '../config/cluster-settings.ts';
+import type { KeyValue } from '../datastore/state-machine/model.ts';
 import type { StateView } from '../datastore/state-machine/reading.ts';
-import { foundingEdition, readEdition, type StoredRecord } from './edition-record.ts';
 import { encodeEnrolment, enrolmentKey, readEnrolment } from './enrolment/records.ts';
 import { keptByRecovery, keptByRestore } from './kept-records.ts';
 import { predecessorsKey } from './members/roster.ts';
+import { foundingEdition, readEdition } from './previous-records.ts';
 import { readSettings, settingsKeyOf } from './settings.ts';
 import { sharedParts } from './settings-keeper.ts';
 
-function viewOf(...records: readonly StoredRecord[]): StateView {
+function viewOf(...records: readonly Pick<KeyValue, 'key' | 'value'>[]): StateView {
   const get = (wanted: Uint8Array) => records.find(({ key }) => Buffer.compare(key, wanted) === 0) ?? null;
   return { get } as unknown as StateView;
 }

@@ -3,16 +3,21 @@
  * settings stay, so that a new setting needs no entry here. Only the exceptions are listed.
  */
 import { encodeSettings, parseSettings } from '../config/cluster-settings.ts';
+import type { KeyValue } from '../datastore/state-machine/model.ts';
 import type { StateView } from '../datastore/state-machine/reading.ts';
-import { editionKey, type StoredRecord } from './edition-record.ts';
 import { firstRecord } from './enrolment/admission.ts';
 import { encodeEnrolment, enrolmentKey, readEnrolment } from './enrolment/records.ts';
 import { apiKeysDueKey } from './members/roster.ts';
+import { clusterProgress, objectProgress } from './migration-records.ts';
+import { keyOf } from './own-records.ts';
+import { editionKey } from './previous-records.ts';
 import { readSettings, settingsKeyOf } from './settings.ts';
 import { furtherParts } from './settings-keeper.ts';
 
+type Kept = Pick<KeyValue, 'key' | 'value'>;
+
 /** The new cluster's clock begins at zero, so an open window of enrolment is counted from there. */
-export function keptByRecovery(view: StateView): readonly StoredRecord[] {
+export function keptByRecovery(view: StateView): readonly Kept[] {
   return [
     ...keptAlways(view),
     ...[view.get(settingsKeyOf('settings')) ?? []].flat(),
@@ -24,7 +29,7 @@ export function keptByRecovery(view: StateView): readonly StoredRecord[] {
  * The limits of enrolment stay behind, because they may admit only the lost machines. So does the choice of
  * disks, which may erase a disk of a new machine. An enrolment secret that was withdrawn stays withdrawn.
  */
-export function keptByRestore(view: StateView): readonly StoredRecord[] {
+export function keptByRestore(view: StateView): readonly Kept[] {
   const kept = Object.entries(parseSettings(readSettings(view).text) ?? {}).filter(
     ([name]) => !name.startsWith('cluster.enrolment.') && name !== 'node.disks',
   );
@@ -40,8 +45,9 @@ export function keptByRestore(view: StateView): readonly StoredRecord[] {
 }
 
 /** A removed node knows the keys of the API, so their replacement stays due. */
-function keptAlways(view: StateView): readonly StoredRecord[] {
-  return [editionKey, apiKeysDueKey, ...furtherParts.map(settingsKeyOf)].flatMap(
+function keptAlways(view: StateView): readonly Kept[] {
+  const migrated = [editionKey, keyOf(clusterProgress), keyOf(objectProgress)];
+  return [...migrated, apiKeysDueKey, ...furtherParts.map(settingsKeyOf)].flatMap(
     (key) => view.get(key) ?? [],
   );
 }

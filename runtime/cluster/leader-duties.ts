@@ -8,6 +8,7 @@ import { clearInterval, dateNow, monotonicNow, setInterval } from '../base/host/
 import type { Problem } from '../base/problems/problem.ts';
 import { problemOf } from '../base/problems/problem.ts';
 import { listedProblems } from '../base/problems/sentences.ts';
+import { oldestProtocol } from '../base/protocol.ts';
 import type { Store } from '../datastore/store.ts';
 import { RpcError } from '../peers/rpc.ts';
 import type { NodeId, RaftStatus } from '../raft/types.ts';
@@ -22,7 +23,6 @@ import {
   rotateIfDue,
 } from './certificates/authority-rotation.ts';
 import { type Duty, DutyRound } from './duty-round.ts';
-import { foundingEdition, readEdition } from './edition-record.ts';
 import { closeInTime } from './enrolment/handler.ts';
 import {
   type ApiKeysParams,
@@ -49,8 +49,11 @@ import {
 } from './members/roster.ts';
 import { RosterKeeper } from './members/roster-keeper.ts';
 import { StatusObserver } from './members/status-observer.ts';
+import { clusterProgress, foundingProgress } from './migration-records.ts';
 import { RangesDuty } from './network/ranges-duty.ts';
 import { overdueEventsDuty } from './overdue-events.ts';
+import { readRecord } from './own-records.ts';
+import { foundingEdition, readEdition } from './previous-records.ts';
 import { ReleaseDuty } from './release/release-duty.ts';
 import { hearOwnSettings, partsFor, readSettings } from './settings.ts';
 import { TeamDuty } from './team/team-duty.ts';
@@ -73,6 +76,8 @@ export interface LeaderDutiesOptions {
   readonly charter: OwnCharter | null;
   readonly authorityStored: () => void;
   readonly ownReport: () => Report;
+  /** @param readReports returns the report of each member; null for one that is offline */
+  readonly migrate: (readReports: () => readonly (Report | null)[]) => Promise<void>;
   readonly ownAddress: () => string;
   /** The datastore with the objects of the Kubernetes API. */
   readonly objects: Store;
@@ -264,7 +269,12 @@ export class LeaderDuties {
         ...this.team.problems(),
       ],
     });
-    return { ...status, hasMembersBefore040: this.team.outdated().length > 0 };
+    const { migrated } = readRecord(this.#context.replica.machine.view, clusterProgress);
+    const lowest = Math.min(
+      Math.max(migrated, oldestProtocol),
+      ...status.nodes.flatMap((node) => node.protocol ?? []),
+    );
+    return { ...status, protocol: lowest, hasMembersBefore040: this.team.outdated().length > 0 };
   }
 
   async #round(): Promise<void> {
@@ -332,9 +342,19 @@ export class LeaderDuties {
       { name: 'delete overdue events', run: overdueEventsDuty(context.store, context.clock) },
       // These duties are the last, because they use the users' data, which can be in an external etcd that
       // does not answer.
+      { name: 'migrate the stored data', run: () => this.#options.migrate(() => this.#reports()) },
       { name: 'choose the ranges of addresses', run: () => this.#ranges.run() },
       { name: 'switch the version of Kubernetes', run: () => this.#release.run() },
     ];
+  }
+
+  /** The report of each member; null for one that is offline. */
+  #reports(): readonly (Report | null)[] {
+    const now = monotonicNow();
+    return this.#roster.members().map(({ id }) => {
+      if (id === this.#context.identity.id) return this.#options.ownReport();
+      return this.#book.isFresh(id, now) ? (this.#book.get(id)?.report ?? null) : null;
+    });
   }
 
   async #makeApiKeys(): Promise<void> {
@@ -365,9 +385,8 @@ export class LeaderDuties {
           key: authoritySealedKey,
           value: sealText(privateKey, sealingKey),
         },
-        ...foundingEdition(this.#context.replica.machine.view).map(
-          (record) => ({ operation: 'put', ...record }) as const,
-        ),
+        ...foundingEdition(this.#context.replica.machine.view),
+        ...foundingProgress(this.#context.replica.machine.view),
         ...foundingRecords(this.#options.charter, this.#context.identity.id, sealingKey),
       ],
     });

@@ -8,13 +8,13 @@ import { hash } from 'node:crypto';
 import type { BackgroundFiles } from '../base/files/background-files.ts';
 import { readTextIfPresent } from '../base/files/durable.ts';
 import type { Log } from '../base/logging/log.ts';
+import { editionName, parseEdition } from '../base/previous-release.ts';
 import {
   type ConfigInForce,
   joinParts,
   parseSettings,
   validateSettings,
 } from '../config/cluster-settings.ts';
-import { parseEdition } from '../config/editions.ts';
 import { type LiveConfig, liveConfig } from '../config/live-config.ts';
 import { settingsFile } from '../config/member-file.ts';
 import { emptyTeam, parseTeam } from '../config/team.ts';
@@ -32,7 +32,7 @@ export interface SettingsKeeper {
    * leader.
    */
   hear(text: string, part?: SharedPart): void;
-  /** Takes the edition of the cluster's defaults (`config/editions.ts`). */
+  /** Takes the edition of the cluster's defaults (`base/previous-release.ts`). */
   hearEdition(edition: number): void;
   /** Identifies the text of a part that this node has. */
   digestOf(part: SharedPart): string;
@@ -57,7 +57,7 @@ export function openSettingsKeeper(
   let team = parseTeam(known.team) ?? emptyTeam;
   // The saved record may be from a cluster that this one has replaced.
   let highestSerial = team.clusterId === clusterId ? team.serial : 0;
-  let edition = parseEdition(readTextIfPresent(settingsFile(dataDirectory, 'edition')));
+  let edition = parseEdition(readTextIfPresent(settingsFile(dataDirectory, editionName)));
   let now = liveConfig(config);
   let saved = Promise.resolve();
   const apply = (): void => {
@@ -114,7 +114,7 @@ export function openSettingsKeeper(
       if (heard === edition) return;
       edition = heard;
       apply();
-      save('edition', String(edition));
+      save(editionName, String(edition));
     },
   };
 }

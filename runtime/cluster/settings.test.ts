@@ -166,7 +166,7 @@ t.test(
   async (t) => {
     const directory = t.testdir({});
     const { keeper } = keep(t, directory);
-    t.same([keeper.now.localCopy, keeper.now.blockedForPods], ['voters', null]);
+    t.same([keeper.now.localCopy, keeper.now.blockedForPods], ['voters', []]);
     keeper.hearEdition(1);
     await keeper.saved;
     const { keeper: again, evictAfterSeconds: changes } = keep(t, directory);

@@ -135,7 +135,7 @@ export const clusterFields = z.strictObject({
     .enum(['all', 'voters', 'off'])
     .optional()
     .describe(
-      'Which nodes keep a copy on disk of what their pods need, so that they can start the pods without a quorum. Default: `all`, but `voters` in clusters created by version 0.2.0 or earlier.',
+      'Which nodes keep a copy on disk of what their pods need, so that they can start the pods without a quorum. Default: `all`.',
     ),
   imageSharing: z
     .enum(['copies', 'layers', 'off'])
@@ -167,9 +167,7 @@ export const clusterFields = z.strictObject({
     ),
   blockedForPods: blockedSchema
     .optional()
-    .describe(
-      'The addresses and ports that pods may not reach. Default: `[metadata, peers]`, but none in clusters created by version 0.2.0 or earlier.',
-    ),
+    .describe('The addresses and ports that pods may not reach. Default: `[metadata, peers]`.'),
   address: z
     .string()
     .superRefine((text, context) => {

@@ -29,7 +29,7 @@ export type ObjectMigration = Migration<{ readonly client: ApiClient; readonly l
 /** The data of a machine, read without a change, before the agent starts. */
 export interface StoredSite {
   readonly config: Config;
-  /** Returns a value of the datastore, such as `/trivet/kubernetes`; null if the key does not exist. */
+  /** Returns a value of the datastore, also one below `ownPrefix`; null if the key does not exist. */
   readonly get: (key: string) => Promise<Uint8Array | null>;
   /** Returns the objects below a key such as `/registry/ingress/`. Secrets cannot be read. */
   readonly objects: (prefix: string) => Promise<readonly unknown[]>;

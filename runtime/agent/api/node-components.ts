@@ -13,6 +13,7 @@ import { problemSources } from '../../components/problems/sources.ts';
 import { ComponentRunner } from '../../components/runner/component-runner.ts';
 import type { Member } from '../../kubernetes/controllers/nodes/watch-nodes.ts';
 import type { RunningNode } from '../../kubernetes/node/start-node.ts';
+import { migrations } from '../../migrations/component.ts';
 import { listAddons } from '../addons/serve-addons.ts';
 import { startWorker } from '../core/start-worker.ts';
 import { type Candidate, openCandidate } from './candidate.ts';
@@ -79,7 +80,11 @@ export function startComponents(
     clock: { ...realClock, wallNow: members.nowMilliseconds },
   };
   const candidate = openCandidate(services);
-  const runner = new ComponentRunner(components, services, electWith(services, candidate, readSettings));
+  const runner = new ComponentRunner(
+    [...components, migrations],
+    services,
+    electWith(services, candidate, readSettings),
+  );
   const collector: Collector = new Collector({
     clock: services.clock,
     sources: () => problemSources(services, runner),

@@ -35,6 +35,7 @@ import type { StateView } from '../../datastore/state-machine/reading.ts';
 import { StorageThread } from '../../datastore/storage-thread.ts';
 import type { Store, StoreMember } from '../../datastore/store.ts';
 import type { StoreCore } from '../../datastore/store-core.ts';
+import { migrateCluster } from '../../migrations/migrate-cluster.ts';
 import { type Copy, InstanceGuard } from '../../peers/instances.ts';
 import { RaftLinks } from '../../peers/raft-links.ts';
 import { RpcLinks } from '../../peers/rpc-links.ts';
@@ -188,13 +189,15 @@ export class MemberNode {
       refusingMember: () => this.#reporter.refusingMember,
       save: (renewed) => saveRenewal(parts.files, config.dataDirectory, renewed),
     });
+    const objects = options.externalStore ?? context.store;
     this.#duties = new LeaderDuties(context, {
       authority: membership.authority,
       charter: membership.charter,
       authorityStored: () => forgetAuthorityKey(config.dataDirectory),
       ownReport: () => this.#reporter.report(),
       ownAddress: () => ownAddress.current(),
-      objects: options.externalStore ?? context.store,
+      objects,
+      migrate: (readReports) => migrateCluster(context, objects, readReports),
       problems: () => this.#problems(),
     });
     this.requests = new MemberRequests({

@@ -2,14 +2,17 @@
  * The members and the cluster's other records in the datastore. Their keys begin with a zero byte. The APIs
  * for users neither show nor change such keys.
  */
+
 import * as z from 'zod';
 import { after, prefixEnd } from '../../datastore/state-machine/model.ts';
 import type { StateView } from '../../datastore/state-machine/reading.ts';
 import type { NodeId } from '../../raft/types.ts';
 import { bundleOf, type CertificateAuthority, openSealedText } from '../certificates/authority.ts';
+import { ownPrefix } from '../own-records.ts';
 
 const text = new TextEncoder();
-export const ownPrefix = '\u0000trivet/';
+
+export { ownPrefix };
 
 /** The prefix of all keys of the cluster itself. */
 export const systemPrefix = text.encode(ownPrefix);

@@ -24,7 +24,7 @@ export async function askAgent(socket: string): Promise<HealthLook['agent']> {
   if (client === null) return null;
   try {
     const info = await client.request('node.info', {}, patience);
-    const { self, leader, nodes, failingComponents, addonStates } = await client.request(
+    const { self, leader, nodes, failingComponents, addonStates, refusal } = await client.request(
       'status',
       {},
       patience,
@@ -36,6 +36,7 @@ export async function askAgent(socket: string): Promise<HealthLook['agent']> {
       seesLeader: leader !== null,
       votersOnline: voters.filter((node) => node.online).length,
       voters: voters.length,
+      ...(refusal && { refusal }),
       ...(failingComponents && { failingComponents }),
       ...(addonStates && { addons: addonStates }),
     };

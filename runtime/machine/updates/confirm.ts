@@ -41,12 +41,15 @@ export async function confirmUpdate(device: Device, options: TrialProbes): Promi
   const terms = { version, before: readBefore(device.paths), healthSeconds: limit, canFallBack };
   const verdict = await judgeTrial(terms, options);
   if (verdict.kind !== 'good') {
-    replaceSlotNote(device.paths, { ...verdict, version });
-    // Only the previous version can tell a wrong setting from an outage, so further tries would not help.
-    if (verdict.kind === 'noContact') await switchToOtherSlot(device);
+    const { isRefusal, ...failure } = verdict;
+    replaceSlotNote(device.paths, { ...failure, version });
+    // Only the previous version can tell a wrong setting from an outage, or remove an obstacle. So further
+    // tries would not help.
+    const isFinal = verdict.kind === 'noContact' || (isRefusal && boot.other.state === 'good');
+    if (isFinal) await switchToOtherSlot(device);
     const subject = device.image.target === packageTarget ? 'Trivet' : 'The machine';
     const rollback =
-      isPi5 || verdict.kind === 'noContact'
+      isPi5 || isFinal
         ? `${subject} restarts with the previous version.`
         : `${subject} restarts; after three failed tries the previous version runs again.`;
     throw new UpdateError('unhealthy', `${verdict.reason} ${rollback}`);

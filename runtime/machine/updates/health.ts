@@ -19,6 +19,8 @@ export interface HealthLook {
     /** How many of the cluster's voters this node can reach, itself included. */
     readonly votersOnline: number;
     readonly voters: number;
+    /** Why this version does not run the site, in full sentences. */
+    readonly refusal?: string;
     readonly failingComponents?: readonly string[];
     readonly addons?: ClusterStatus['addonStates'];
   } | null;
@@ -30,9 +32,9 @@ export interface HealthLook {
 export interface HealthBefore {
   readonly wasMember: boolean;
   readonly ranContainers?: boolean | undefined;
-  /** The addons that worked. Versions before 0.4.0 do not record them. */
+  /** The addons that worked. */
   readonly addons?: readonly string[] | undefined;
-  /** Recorded only just before a planned restart, and not by versions before 0.5.0. */
+  /** Recorded only just before a planned restart. */
   readonly contacts?: readonly Contact[] | undefined;
   readonly networkDevices: number;
 }

@@ -23,8 +23,10 @@ export interface TrialProbes extends ContactProbe {
   readonly tell: (sentence: string) => void;
 }
 
-/** `why` is a clause. */
-export type TrialVerdict = { readonly kind: 'good'; readonly why: string } | TrialFailure;
+/** `why` is a clause. `isRefusal`: the agent has found an obstacle, which each try would find again. */
+export type TrialVerdict =
+  | { readonly kind: 'good'; readonly why: string }
+  | (TrialFailure & { readonly isRefusal?: true });
 
 const pauseSeconds = 1;
 /**
@@ -46,6 +48,7 @@ export async function judgeTrial(
   const unhealthy = (reason: string): TrialVerdict => ({ kind: 'unhealthy', reason });
   const deadline = probes.now() + healthSeconds;
   const health = await waitForHealth(before, probes, deadline);
+  if (health.kind === 'refused') return { kind: 'unhealthy', reason: health.reason, isRefusal: true };
   if (health.kind === 'unhealthy')
     return unhealthy(`Version ${version} did not become healthy within ${healthSeconds} s: ${health.why}.`);
   const contacts = canFallBack ? (before?.contacts ?? []) : [];
@@ -70,7 +73,9 @@ async function waitForHealth(
   deadline: number,
 ) {
   for (;;) {
-    const verdict = decideHealth(await look(), before);
+    const seen = await look();
+    if (seen.agent?.refusal) return { kind: 'refused', reason: seen.agent.refusal } as const;
+    const verdict = decideHealth(seen, before);
     if (verdict.kind === 'healthy' || now() >= deadline) return verdict;
     await pause(pauseSeconds);
   }

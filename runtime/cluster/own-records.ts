@@ -1,0 +1,32 @@
+/** Reads and writes declared records (`base/records/record.ts`) among the cluster's own keys. */
+import type { StoredRecord } from '../base/records/record.ts';
+import type { PutOperation } from '../datastore/state-machine/model.ts';
+import type { StateView } from '../datastore/state-machine/reading.ts';
+
+/** No key of a user begins like this. */
+export const ownPrefix = '\u0000trivet/';
+
+const text = new TextEncoder();
+
+/** @param id replaces the capitals at the end of the place, as in `nodes/ID` */
+export function keyOf({ place }: Pick<StoredRecord<unknown>, 'place'>, id = ''): Uint8Array {
+  if (!('datastore' in place)) throw new Error('The record is not in the datastore.');
+  return text.encode(ownPrefix + place.datastore.replace(/[A-Z]+$/, () => id));
+}
+
+/** @throws RecordError */
+export function readRecord<Value, Empty>(
+  view: Pick<StateView, 'get'>,
+  record: StoredRecord<Value, Empty>,
+  id?: string,
+): Value | Empty {
+  return record.decode(view.get(keyOf(record, id))?.value);
+}
+
+export function putRecord<Value, Empty>(
+  record: StoredRecord<Value, Empty>,
+  value: Value,
+  id?: string,
+): PutOperation {
+  return { operation: 'put', key: keyOf(record, id), value: text.encode(record.encode(value)) };
+}
