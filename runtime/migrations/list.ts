@@ -1,4 +1,6 @@
 /** All migrations, each list in the order in which they run, and all obstacles. */
+
+import { editionAsSettings } from './cluster/edition-as-settings.ts';
 import { switchKubernetes } from './cluster/kubernetes-release.ts';
 import { rewriteTemplates } from './cluster/template-form.ts';
 import type { ClusterMigration, ObjectMigration, Obstacle } from './migration.ts';
@@ -6,6 +8,7 @@ import { oldKubernetes } from './obstacles/kubernetes-release.ts';
 import { uncheckedWorkloads } from './obstacles/unchecked-workloads.ts';
 
 export const clusterMigrations: readonly ClusterMigration[] = [
+  editionAsSettings,
   // cluster/
   switchKubernetes,
   rewriteTemplates,

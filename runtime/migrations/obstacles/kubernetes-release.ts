@@ -14,6 +14,6 @@ export const oldKubernetes: Obstacle = async ({ config, get, objects }) => {
   const isOld = saved ? saved === '1.32' : (await objects('/registry/services/specs/')).length > 0;
   if (!isOld) return [];
   return [
-    'This cluster serves Kubernetes 1.32, and the new version serves only 1.36. While all machines run Trivet 0.5.0, make a backup and run trivet upgrade-kubernetes. Then update again.',
+    'This cluster serves Kubernetes 1.32, and the new version serves only 1.36. While all machines run Trivet 0.5.0, make a backup and run trivet upgrade-kubernetes, or set api.version to 1.36 in the settings of your fleet. Then update again.',
   ];
 };

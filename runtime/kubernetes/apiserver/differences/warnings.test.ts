@@ -118,7 +118,7 @@ t.test('the API refuses the fields of ephemeral containers that the table lists 
   };
   const names = namesIn(fieldTable.EphemeralContainerCommon?.refused?.[0]?.fields);
   t.ok(names.length > 0);
-  // 1.32 drops these two fields. The cases of 1.36 cover them.
+  // The cases in `kinds/cases/` cover these two fields.
   for (const name of names.filter((one) => one !== 'resizePolicy' && one !== 'restartPolicyRules')) {
     const spec = { ephemeralContainers: [{ ...container, name: 'e', [name]: values[name] ?? action }] };
     await t.rejects(

@@ -115,6 +115,12 @@ export const specialRules: ReadonlyMap<string, FieldRules> = new Map([
       refusal: (field) => `field label ${JSON.stringify(field)} not supported for Job`,
     },
   ],
-  ['resource.k8s.io/resourceslices', rules({ ...name, ...plain('spec.nodeName', 'spec.driver') })],
+  [
+    'resource.k8s.io/resourceslices',
+    {
+      fields: { ...name, ...plain('spec.nodeName', 'spec.driver') },
+      refusal: (field) => `field label not supported for resource.k8s.io/v1, Kind=ResourceSlice: ${field}`,
+    },
+  ],
   ['certificates.k8s.io/certificatesigningrequests', rules({ ...name, ...plain('spec.signerName') })],
 ]);

@@ -87,7 +87,7 @@ t.test('discovery, OpenAPI documents and health checks are served', async (t) =>
   t.match(await ask('GET', url.replace(/hash=.*/, 'hash=old')), { code: 301, headers: { location: url } });
   t.has(JSON.parse((await ask('GET', url)).text), { openapi: '3.0.0' });
   t.equal((await ask('GET', '/openapi/v2')).code, 200);
-  t.match(JSON.parse((await ask('GET', '/version')).text), { gitVersion: 'v1.32.3' });
+  t.match(JSON.parse((await ask('GET', '/version')).text), { gitVersion: 'v1.36.4' });
   t.match(await ask('GET', '/livez'), { code: 200, text: 'ok' });
   t.match(await ask('GET', '/readyz?verbose'), { code: 200, text: '[+]ping ok\nreadyz check passed\n' });
   t.match(await ask('HEAD', '/livez'), { code: 200, text: '' });

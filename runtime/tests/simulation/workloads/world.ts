@@ -74,7 +74,7 @@ export function openWorld(state: Buffer | null, random: Random, fail: World['fai
     health: [],
     special: subresources,
     documents: () => [],
-    version: { major: '1', minor: '32', gitVersion: 'v1.32.3' },
+    version: { major: '1', minor: '36', gitVersion: 'v1.36.4' },
     ownAddress: () => '192.0.2.1:6443',
     around: (asked, run) => run(asked.request),
     onFault: (error) => fail('no crash', `the API server: ${error instanceof Error ? error.stack : error}`),
