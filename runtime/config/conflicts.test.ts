@@ -39,6 +39,7 @@ t.test('findConflicts finds fields that contradict each other', async (t) => {
       'peers: { address: 192.0.2.1 }\ndatastore: { etcdApi: { port: 7443, tls: { ca: /a, certificate: /b, key: /c } } }',
       /datastore\.etcdApi\.port: peers and datastore\.etcdApi cannot both/,
     ],
+    ['api: { version: 1.32 }', /api\.version: .*not 1\.32: remove api\.version.*trivet upgrade-kubernetes/],
     ['datastore: { heartbeatMilliseconds: 400 }', /datastore\.electionMilliseconds: must be at least twice/],
     ['discovery: { mdns: false, mdnsInterface: 192.0.2.1 }', /mdnsInterface: is for multicast DNS/],
   ];

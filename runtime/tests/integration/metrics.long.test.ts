@@ -6,11 +6,12 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import t from 'tap';
+import { releasedCommits } from '../../../image/dev/released-versions.ts';
 import type { LocalNode } from '../../../image/local/up/local-node.ts';
-import { busyboxImage, upOlderCluster, withNodes } from '../../../image/local/up/testing/up-cluster.ts';
+import { busyboxImage, upCluster, withNodes } from '../../../image/local/up/testing/up-cluster.ts';
 import { killInside } from '../../base/private-host/private-host.ts';
 import { until } from '../../testing/until.ts';
-import { secondRelease, unpackReleasedProgram } from './testing/released.ts';
+import { unpackReleasedProgram } from './testing/released.ts';
 import { scrape } from './testing/scrape.ts';
 
 t.setTimeout(1_200_000);
@@ -30,7 +31,7 @@ used=$(cat memory.current memory.usage_in_bytes 2>/dev/null)
 echo $(((used - $(grep inactive_file memory.stat | tail -1 | cut -d' ' -f2)) / 1048576))`;
 
 t.test('metrics and autoscaling', withNodes, async (t) => {
-  const { nodes, network, kubectl } = await upOlderCluster(t, 3);
+  const { nodes, network, kubectl } = await upCluster(t, 3);
   const [first, second, third] = nodes as [LocalNode, LocalNode, LocalNode];
   const run = (line: string): Promise<string> => kubectl(line.split(' '));
   const untilPort = (node: LocalNode, port: number) =>
@@ -113,7 +114,7 @@ t.test('metrics and autoscaling', withNodes, async (t) => {
     t.match(await until('the built-in metrics return', () => run('top pods')), 'steady');
   });
 
-  await t.test('a pod can have the port, and a member of 0.2.0 still reaches all pods', async (t) => {
+  await t.test('a pod can have the port, and a member of 0.5.0 still reaches all pods', async (t) => {
     const overrides = JSON.stringify({
       spec: { nodeName: third.name, hostNetwork: true, terminationGracePeriodSeconds: 1 },
     });
@@ -124,14 +125,14 @@ t.test('metrics and autoscaling', withNodes, async (t) => {
     await until('the pod listens', async () =>
       (await run('exec hook -- busybox netstat -ltn')).match(/:10250 /),
     );
-    if (unpackReleasedProgram(t, secondRelease, first.disk) !== null) {
+    if (unpackReleasedProgram(t, releasedCommits['0.5.0'], first.disk) !== null) {
       await first.killProgram('agent');
       const agent = first.host.spawn(
-        `/var/trivet-${secondRelease}`,
+        `/var/trivet-${releasedCommits['0.5.0']}`,
         ['agent', '--config', '/var/trivet.json'],
         'ignore',
       );
-      await untilPort(first, 6443);
+      await until('0.5.0 runs', async () => (await run(`get node ${first.name}`)).includes('trivet.0.5.0'));
       await untilPort(second, 10_250);
       t.equal(await run('logs steady'), 'started');
       t.equal(await run('exec steady -- busybox echo hello'), 'hello');

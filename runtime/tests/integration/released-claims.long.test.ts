@@ -1,10 +1,11 @@
-/** Replaces the agent of a node by the released 0.2.0 and back, while a StatefulSet writes to its claim. */
+/** Replaces the agent of a node by the released 0.5.0 and back, while a StatefulSet writes to its claim. */
 import t from 'tap';
-import { busyboxImage, upOlderCluster, withNodes } from '../../../image/local/up/testing/up-cluster.ts';
+import { releasedCommits } from '../../../image/dev/released-versions.ts';
+import { busyboxImage, upCluster, withNodes } from '../../../image/local/up/testing/up-cluster.ts';
 import { killInside } from '../../base/private-host/private-host.ts';
 import { version } from '../../base/version.ts';
 import { until } from '../../testing/until.ts';
-import { secondRelease, unpackReleasedProgram } from './testing/released.ts';
+import { unpackReleasedProgram } from './testing/released.ts';
 
 t.setTimeout(900_000);
 
@@ -28,10 +29,10 @@ spec:
       spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Mi } } }
 `;
 
-t.test('a claim of 0.2.0 keeps its data through an update and a rollback', withNodes, async (t) => {
-  const { nodes, kubectl } = await upOlderCluster(t, 1);
+t.test('a claim of 0.5.0 keeps its data through an update and a rollback', withNodes, async (t) => {
+  const { nodes, kubectl } = await upCluster(t, 1);
   const node = nodes[0]!;
-  if (unpackReleasedProgram(t, secondRelease, node.disk) === null) return;
+  if (unpackReleasedProgram(t, releasedCommits['0.5.0'], node.disk) === null) return;
   const untilServedBy = (wanted: string): Promise<boolean> =>
     until(
       `${wanted} runs the node`,
@@ -41,11 +42,11 @@ t.test('a claim of 0.2.0 keeps its data through an update and a rollback', withN
   const withReleased = async (work: () => Promise<void>): Promise<void> => {
     await node.killProgram('agent');
     const agent = node.host.spawn(
-      `/var/trivet-${secondRelease}`,
+      `/var/trivet-${releasedCommits['0.5.0']}`,
       ['agent', '--config', '/var/trivet.json'],
       'ignore',
     );
-    await untilServedBy('0.2.0');
+    await untilServedBy('0.5.0');
     await work();
     await killInside(agent);
     node.startProgram('agent');
@@ -65,7 +66,7 @@ t.test('a claim of 0.2.0 keeps its data through an update and a rollback', withN
   let volumes = '';
   await withReleased(async () => {
     await kubectl(['apply', '-f', '-'], manifest);
-    await expectStarts(1, '0.2.0 runs the pod');
+    await expectStarts(1, '0.5.0 runs the pod');
     volumes = await readVolumes();
   });
   await kubectl(['apply', '-f', '-'], manifest);
@@ -74,7 +75,7 @@ t.test('a claim of 0.2.0 keeps its data through an update and a rollback', withN
   await expectStarts(2, 'a pod of this version has the data');
   await withReleased(async () => {
     await replacePod();
-    await expectStarts(3, '0.2.0 removes that pod, and keeps the data');
+    await expectStarts(3, '0.5.0 removes that pod, and keeps the data');
   });
   await replacePod();
   await expectStarts(4, 'the second update keeps the data too');

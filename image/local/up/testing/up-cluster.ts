@@ -90,13 +90,6 @@ async function releaseLive(plan: ClusterPlan, cluster: LocalCluster, recipeFile:
   }
 }
 
-/** Like `upCluster`, with the release of Kubernetes and the kind of kubeconfig that Trivet 0.2.0 has. */
-export async function upOlderCluster(t: Test, nodes: number): Promise<UpCluster> {
-  const cluster = await upCluster(t, nodes, 'test', path.join(import.meta.dirname, 'busybox-1.32.yaml'));
-  await writeOlderKubeconfig(cluster);
-  return cluster;
-}
-
 /** Members before 0.5.0 accept only a kubeconfig with the operator's own key. */
 export async function writeOlderKubeconfig(
   cluster: Pick<UpCluster, 'plan' | 'endpoints' | 'paths'>,

@@ -60,8 +60,7 @@ export const clusterCodes = {
     help: "The ranges for pods or Services are missing, or do not fit the site's network. Follow the message.",
   },
   KubernetesReleaseWaits: {
-    followsOffline: true,
-    help: 'The cluster does not serve the wanted version of Kubernetes. The message says what it waits for.',
+    help: 'The cluster does not serve the wanted version of Kubernetes. The message says what to change.',
   },
   WrongClock: {
     command: 'trivet check-hardware',

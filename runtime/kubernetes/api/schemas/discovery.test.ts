@@ -63,7 +63,7 @@ t.test('the registry has every kind of the discovery documents', async (t) => {
   const kinds = resources.flatMap(({ place, resource }) =>
     [resource, ...(resource.subresources ?? [])].map(({ responseKind }) => kindOf(responseKind, place)),
   );
-  t.equal(kinds.length, 68 + 42);
+  t.equal(kinds.length, 68 + 45);
   t.same(
     kinds.filter((kind) => registry.kind(kind) === null),
     [],

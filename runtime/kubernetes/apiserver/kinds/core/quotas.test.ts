@@ -14,7 +14,7 @@ const range = (...limits: object[]): object => ({
 });
 
 t.test('invalid quotas are refused with the messages of kube-apiserver', async (t) => {
-  const scopes = 'spec.scopes: Invalid value: []core.ResourceQuotaScope';
+  const scopes = 'spec.scopes: Invalid value: ';
   for (const [spec, expected] of [
     [{ hard: { pods: '10', 'requests.cpu': '1500m', 'count/jobs.batch': '3' } }, []],
     [{ hard: { pods: '1500m' } }, ['spec.hard[pods]: Invalid value: "1500m": must be an integer']],
@@ -31,14 +31,14 @@ t.test('invalid quotas are refused with the messages of kube-apiserver', async (
       ['spec.hard[storage]: Invalid value: "storage": must be a standard resource for quota'],
     ],
     [{ hard: { pods: '1' }, scopes: ['BestEffort'] }, []],
-    [{ scopes: ['Odd'] }, [`${scopes}{"Odd"}: unsupported scope`]],
+    [{ scopes: ['Odd'] }, [`${scopes}["Odd"]: unsupported scope`]],
     [
       { hard: { cpu: '1' }, scopes: ['BestEffort'] },
-      [`${scopes}{"BestEffort"}: unsupported scope applied to resource`],
+      [`${scopes}["BestEffort"]: unsupported scope applied to resource`],
     ],
     [
       { scopes: ['Terminating', 'NotTerminating'] },
-      [`${scopes}{"Terminating","NotTerminating"}: conflicting scopes`],
+      [`${scopes}["Terminating","NotTerminating"]: conflicting scopes`],
     ],
     [
       { scopeSelector: { matchExpressions: [{ scopeName: 'PriorityClass', operator: 'In' }] } },
