@@ -88,15 +88,16 @@ t.test('a site of a fleet', { timeout }, async (t) => {
     t.notOk(await hasSecret());
   });
 
-  await step('it refuses older and damaged configurations, and reports a refused setting', async (t) => {
+  await step('it refuses older and damaged configurations, and an ended release of Kubernetes', async (t) => {
     server.files.set('orders/oslo.configuration', firstFile);
     await untilProblem(/is older than/);
     server.files.set('orders/oslo.configuration', firstFile.subarray(1));
     await untilProblem(/cannot be trusted/);
     t.notOk(await hasSecret());
     write({ 'fleet/sites/oslo/settings.yaml': 'api: { version: 1.32 }\nupdates: { strict: true }' });
-    await apply();
-    t.equal((await untilProblem(/api.version is not applied/)).configuration?.isApplied, false);
+    t.match(await trivet('fleet apply'), /^[^0].*remove api.version/s);
+    write({ 'fleet/sites/oslo/settings.yaml': 'updates: { strict: true }' });
+    await untilApplied(await apply());
     t.match(await settings(), /strict/);
     rmSync(at('fleet/sites'), { recursive: true });
     await untilApplied(await apply());
