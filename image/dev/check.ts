@@ -4,7 +4,9 @@
  */
 
 import { spawnSync } from 'node:child_process';
+import { readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
+import { version } from '../base/checkout.ts';
 import { checkAssertions } from './assertions.ts';
 import { checkBannedCalls } from './banned-calls.ts';
 import { checkComments } from './comments.ts';
@@ -12,6 +14,7 @@ import { checkErasing } from './erasing.ts';
 import { checkHostCalls } from './host-calls.ts';
 import { checkImports } from './imports.ts';
 import { checkLinksOf, readPages } from './links.ts';
+import { checkOldVersions } from './old-versions.ts';
 import { checkPauses } from './pauses.ts';
 import { readSources } from './sources.ts';
 import { checkTables } from './tables.ts';
@@ -45,11 +48,24 @@ const gates: readonly Gate[] = [
     name: 'one filter for terminal output',
     run: () => checkTerminalOutput(readSources(checkout)).join('\n'),
   },
+  {
+    name: 'released versions are named in two places',
+    run: () => checkOldVersions(readTrackedTexts(), version).join('\n'),
+  },
   { name: 'comments', run: () => checkComments(readSources(checkout)).join('\n') },
   { name: 'links in Markdown files', run: () => checkLinksOf(checkout).join('\n') },
   { name: 'tables in Markdown files', run: () => checkTables(readPages(checkout)).join('\n') },
   { name: 'dead files, exports, dependencies (knip)', run: () => program('knip', ['--no-progress']) },
 ];
+
+/** Returns all files of the repository, except data that programs have written. */
+function readTrackedTexts() {
+  const names = spawnSync('git', ['ls-files', '-z'], { cwd: checkout, encoding: 'utf8' }).stdout.split('\0');
+  return names
+    .filter((name) => !/\.(json|tsv|zst|png|svg|gif)$/.test(name))
+    .filter((name) => statSync(path.join(checkout, name), { throwIfNoEntry: false })?.isFile())
+    .map((name) => ({ path: name, text: readFileSync(path.join(checkout, name), 'utf8') }));
+}
 
 /** Runs a program of node_modules. Returns its output if it fails. */
 function program(name: string, programArguments: readonly string[]): string {

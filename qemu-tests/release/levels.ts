@@ -43,7 +43,7 @@ const rotatingFiles = {
     'team-upgrade',
     'scenarios/self-update',
     'from-release',
-    'released-claim',
+    'one-machine/refused-update',
     'released-pc',
   ],
   // These need charts and programs that a person must build or fetch.

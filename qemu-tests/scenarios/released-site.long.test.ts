@@ -1,6 +1,6 @@
 /**
- * A site of three machines with Trivet 0.4.0 updates itself to the current version. It has an ingress,
- * backups in a bucket, and a replicated volume. One machine falls back once, while a visitor reads and
+ * A site of three machines with Trivet 0.5.0 updates itself to the current version. It has an ingress,
+ * backups in a bucket, and an SQLite database on a replicated volume. One machine falls back once, while a visitor reads and
  * writes.
  */
 import t, { type Test } from 'tap';
@@ -9,6 +9,7 @@ import { startSeaweed, withSeaweed } from '../../image/fleet/testing/seaweed.ts'
 import { askInfo, askStatus, readStatus, waitForHa } from '../../image/local/qemu/lab/observe.ts';
 import { waitUntil } from '../../image/local/qemu/lab/wait.ts';
 import type { SystemStatus } from '../../runtime/admin/protocol.ts';
+import { protocol } from '../../runtime/base/protocol.ts';
 import { commit } from '../../runtime/base/version.ts';
 import { waitForSystem } from '../rollback/cell.ts';
 import { buildRecipe } from '../trivet-command.ts';
@@ -28,7 +29,7 @@ const updateLimitSeconds = 10_800;
 t.setTimeout(timeout);
 
 t.test(
-  'a site of 0.4.0 loses nothing',
+  'a site of 0.5.0 loses nothing',
   { skip: needsHistory.skip || withSeaweed.skip, timeout },
   async (t) => {
     const { site, release } = await prepareSite(t);
@@ -50,8 +51,8 @@ t.test(
     const members = await readMembers();
     const backup = { id: '', records: [] as readonly string[] };
 
-    await step('version 0.4.0 serves the shop, and makes a backup', async (t) => {
-      await expectCommit(t, nodes, releasedCommits['0.4.0']);
+    await step('version 0.5.0 serves the shop, and makes a backup', async (t) => {
+      await expectCommit(t, nodes, releasedCommits['0.5.0']);
       await createClaim(node, site.lab.directory, nodes.length);
       await expectRecords(t, visitor, 1);
       visitor.start();
@@ -73,8 +74,12 @@ t.test(
       t.has(system, { version: '1', slot: 'a', other: { version: '2', state: 'failed' } });
       await waitForHa(site.lab.machines, { limitSeconds: updateLimitSeconds });
       await untilComplete(nodes);
-      await patiently('the failure is reported', async () =>
-        /failed/.exec(await node.trivet('update', 'status')),
+      await patiently(
+        'the fallback is reported',
+        async () =>
+          (await readStatus(node.machine)).problems?.find(({ code }) =>
+            /^Update(Postponed|Failed)/.test(code),
+          ) ?? null,
       );
     });
     await step('the second attempt updates all machines', async (t) => {
@@ -88,7 +93,11 @@ t.test(
       for (const [index, member] of (await readMembers()).entries())
         t.equal(member.id, members[index]!.id, 'the machine has kept its identity');
       await expectCommit(t, nodes, commit());
-      // The visitor still trusts only the CA that version 0.4.0 has made.
+      await patiently(
+        'the site is migrated',
+        async () => (await readStatus(node.machine)).protocol === protocol || null,
+      );
+      // The visitor still trusts only the CA that version 0.5.0 has made.
       await expectWrites(t, 2);
       await untilComplete(nodes);
       await untilHealthy(node);
@@ -127,7 +136,7 @@ t.test(
 async function prepareSite(t: Test) {
   const { before, after } = writeUpgradeRecipes();
   note('building both versions');
-  const old = await buildRelease(releasedCommits['0.4.0'], before);
+  const old = await buildRelease(releasedCommits['0.5.0'], before);
   const source = await openUpdateSource(t, stageDirectory(t), await startSeaweed(t));
   const first = await source.publish(old.file);
   const { release } = await source.publish(await buildRecipe(after, { quiet: true }));
@@ -138,7 +147,7 @@ async function prepareSite(t: Test) {
   };
 }
 
-/** Agents report the version of their recipe, so only the commit tells which Trivet runs. */
+/** Agents of 0.5.0 report the version of their recipe, so only the commit tells which Trivet runs. */
 async function expectCommit(t: Test, nodes: readonly SiteNode[], wanted: string): Promise<void> {
   for (const { name, kubectl } of nodes) {
     const answer = await patiently(`${name} tells its version`, () => kubectl('get', '--raw', '/version'));

@@ -32,6 +32,7 @@ export async function runMigrations<Context>(run: MigrationRun<Context>): Promis
     log.info({ migration: name }, 'stored data is migrated');
   }
   await save({ migrated: protocol, done: [] });
+  log.info({ record: record.title }, 'all migrations have run');
 }
 
 export async function readProgress({

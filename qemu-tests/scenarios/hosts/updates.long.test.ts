@@ -2,9 +2,10 @@
 import { copyFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
+import { releasedCommits } from '../../../image/dev/released-versions.ts';
 import { waitUntil } from '../../../image/local/qemu/lab/wait.ts';
 import { personalDirectory } from '../../../runtime/cluster/operator/operator-key.ts';
-import { fourthRelease, unpackReleasedProgram } from '../../../runtime/tests/integration/testing/released.ts';
+import { unpackReleasedProgram } from '../../../runtime/tests/integration/testing/released.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../../kubectl-command.ts';
 import { trivet } from '../../trivet-command.ts';
 import { compareInventory, takeInventory } from '../testing/foreign-machine.ts';
@@ -24,7 +25,7 @@ const secondPage = `images:
 
 t.test('an installed machine updates itself, and falls back', hostOptions, async (t) => {
   const directory = stageDirectory(t);
-  const released = unpackReleasedProgram(t, fourthRelease, directory);
+  const released = unpackReleasedProgram(t, releasedCommits['0.5.0'], directory);
   if (released === null) return;
   await trivet(['binary', '--engine', '--out', directory]);
   const first = await buildShop(t, 'x86_64');
@@ -77,7 +78,7 @@ t.test('an installed machine updates itself, and falls back', hostOptions, async
   const pods = await listPods();
   t.ok(
     guest.every((id) => pods.split('\n').includes(id)),
-    'the pod of 0.4.0 has not restarted',
+    'the pod of 0.5.0 has not restarted',
   );
   await t.rejects(operate('reboot'), { message: /only on a machine with an image/ });
   const readAgent = () => run('systemctl show --property=MainPID trivet');

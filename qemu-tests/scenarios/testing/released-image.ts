@@ -3,6 +3,8 @@
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import type { Test } from 'tap';
 import {
   firstImage,
   hasCommit,
@@ -10,12 +12,15 @@ import {
   unpackSources,
   whyMissing,
 } from '../../../image/dev/released-versions.ts';
+import { makeUpdateDisk } from '../../../image/local/qemu/lab/update-disk.ts';
 import { type BootImage, openImage } from '../../../image/local/qemu/machine/image.ts';
+import type { MachineOptions } from '../../../image/local/qemu/machine/machine.ts';
+import { previousRelease } from '../../../runtime/base/previous-release.ts';
+import { waitForSystem } from '../../rollback/cell.ts';
+import { imageOf, installUpdate, makeMachine, type Subject } from '../../rollback/subject.ts';
 import { buildRecipe, readBuildReport } from '../../trivet-command.ts';
 
 export const release = '0.1.0';
-
-export const hasReleasedImage = existsSync(firstImage);
 
 /** The options of a test that needs the image. */
 export const needsReleasedImage = { skip: whyMissing(firstImage) };
@@ -44,4 +49,34 @@ export async function buildRelease(commit: string, recipe: string): Promise<Boot
   mkdirSync(path.dirname(copy), { recursive: true });
   copyFileSync(recipe, copy);
   return openImage(await buildRecipe(recipe, { checkout, quiet: true }));
+}
+
+/**
+ * Updates the disk of an older machine to the previous release, as its owner must do first.
+ * @returns a disk on which that release has passed its trial
+ */
+export async function updateToPrevious(
+  t: Test,
+  subject: Subject,
+  options: Pick<MachineOptions, 'copyOfDisk' | 'firmwareStrings'>,
+): Promise<string> {
+  const { file } = await buildRelease(releasedCommits[previousRelease], subject.first.recipe);
+  const updateDisk = path.join(subject.directory, 'previous-update.raw');
+  await makeUpdateDisk(file.replace(/raw$/, 'update'), updateDisk);
+  const image = imageOf(await installUpdate({ ...subject, updateDisk }, options));
+  const machine = await makeMachine(subject, 'previous', {
+    image,
+    firmwareStrings: options.firmwareStrings ?? [],
+  });
+  t.teardown(() => machine.close());
+  await machine.powerOn();
+  await waitForSystem(
+    machine,
+    'it is good',
+    ({ version, state }) => version === previousRelease && state === 'good',
+  );
+  // The leader notices the end of a trial within ten seconds.
+  await pause(30_000);
+  await machine.powerOff();
+  return machine.diskFile;
 }

@@ -25,7 +25,7 @@ export async function buildShop(version: 1 | 2 | 3): Promise<{ raw: string; upda
 }
 
 /**
- * Writes the recipes of a shop that updates itself from the lab's router. Trivet 0.4.0 can build the first.
+ * Writes the recipes of a shop that updates itself from the lab's router. Trivet 0.5.0 can build the first.
  * @returns their paths in the checkout
  */
 export function writeUpgradeRecipes(): { readonly before: string; readonly after: string } {

@@ -3,12 +3,12 @@
  * that the current version works with them.
  */
 
-import { execFileSync } from 'node:child_process';
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { zstdDecompressSync } from 'node:zlib';
 import type { Test } from 'tap';
 import { releasedCommits, releasedExecutable, whyMissing } from '../../../../image/dev/released-versions.ts';
+import { unpackFixture } from '../../fixtures/testing/archives.ts';
 
 export const {
   '0.1.0': firstRelease,
@@ -36,6 +36,5 @@ export function unpackReleasedProgram(t: Test, commit: string, directory: string
 
 /** Unpacks the data directory of a cluster member that ran the released version. */
 export function unpackReleasedMember(commit: string, directory: string): void {
-  const archive = readFileSync(path.join(import.meta.dirname, 'members', `${commit}.tar.zst`));
-  execFileSync('tar', ['-x', '-C', directory], { input: zstdDecompressSync(archive) });
+  unpackFixture(`members/${commit}`, directory);
 }

@@ -1,14 +1,17 @@
-/** A machine with version 0.2.0 and a claim takes the current version, falls back, and takes it again. */
+/** A machine with version 0.4.0 refuses the current version, says why, and serves as before. */
 import path from 'node:path';
 import t from 'tap';
+import { releasedCommits } from '../../../image/dev/released-versions.ts';
 import { waitUntil } from '../../../image/local/qemu/lab/wait.ts';
 import { version } from '../../../runtime/base/version.ts';
+import { Command } from '../../../runtime/testing/command.ts';
+import { unpackReleasedProgram } from '../../../runtime/tests/integration/testing/released.ts';
 import { copyOperatorKey } from '../../kubectl-command.ts';
 import { waitForSystem } from '../../rollback/cell.ts';
 import { readBuildReport, trivet } from '../../trivet-command.ts';
 import { buildRelease, needsHistory } from '../testing/released-image.ts';
 import { stageImage, stageLab } from '../testing/stage.ts';
-import { announcingStarts, countLines, useUpTries } from '../testing/use-up-tries.ts';
+import { announcingStarts, countLines } from '../testing/use-up-tries.ts';
 
 t.setTimeout(10_800_000);
 
@@ -16,10 +19,12 @@ const recipe = 'qemu-tests/scenarios/testing/till.yaml';
 /** Covers a restart and the start of the pod. */
 const limitSeconds = 1_200;
 
-t.test('the claim keeps its data under both versions', needsHistory, async (t) => {
+t.test('the update fails its trial before a pod starts', needsHistory, async (t) => {
+  const program = unpackReleasedProgram(t, releasedCommits['0.4.0'], t.testdir());
+  if (program === null) return;
   const out = path.dirname((await stageImage(recipe)).file);
   const update = path.join(out, readBuildReport(out).files.update);
-  const lab = stageLab(t, await buildRelease('b9ca5c5', recipe), { memoryMebibytes: 768 });
+  const lab = stageLab(t, await buildRelease(releasedCommits['0.4.0'], recipe), { memoryMebibytes: 768 });
   const { peerPort, pagePort } = (await lab.addGateway(1)).forwards[0]!;
   const machine = await lab.addMachine(announcingStarts);
   await machine.powerOn();
@@ -35,15 +40,18 @@ t.test('the claim keeps its data under both versions', needsHistory, async (t) =
     t.has(await waitForSystem(machine, 'the agent answers', () => true), system);
   };
 
-  await expectStart(1, { version: '0.2.0', slot: 'a' });
-  await trivet(['update', 'install', update, ...server]);
-  await expectStart(2, { version, slot: 'b', state: 'trial' });
+  const advice = /First update every machine to Trivet 0\.5\.0/;
+  const released = new Command('trivet', [program], { suffix: server, timeout: limitSeconds * 1_000 });
 
-  await useUpTries(machine);
-  await expectStart(3, { version: '0.2.0', slot: 'a', other: { state: 'failed' } });
-
-  await trivet(['update', 'install', update, '--retry', ...server]);
-  await expectStart(4, { version, slot: 'b' });
-  await waitForSystem(machine, 'the version is good', ({ state }) => state === 'good');
-  t.equal(countLines(machine, /This version has started a container/), 1);
+  await expectStart(1, { version: '0.4.0', slot: 'a' });
+  await t.rejects(
+    trivet(['update', 'install', update, ...server]),
+    { message: /0\.5\.0/ },
+    'the command sends nothing',
+  );
+  await released.output(['update', 'install', update]);
+  await expectStart(2, { version: '0.4.0', slot: 'a', other: { version, state: 'failed' } });
+  t.ok(countLines(machine, advice) > 0, 'the console has the step to take');
+  t.equal(countLines(machine, /Linux version/), 3, 'the version has had one try');
+  t.match(await released.output(['logs']), advice, 'so has the log that version 0.4.0 shows');
 });

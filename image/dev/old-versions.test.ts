@@ -1,0 +1,17 @@
+import t from 'tap';
+import { removedIn } from '../../runtime/base/previous-release.ts';
+import { checkOldVersions } from './old-versions.ts';
+
+const check = (path: string, text: string) => checkOldVersions([{ path, text }], '0.6.0');
+
+t.test('checkOldVersions finds released versions in product files and in the manual', async (t) => {
+  for (const text of ['// Version 0.3.0 drops it.', 'built by Trivet 0.2 or earlier', 'as in 0.5.0.'])
+    for (const path of ['runtime/a.ts', 'docs/a.md']) t.match(check(path, `\n${text}`), [`${path}:2 names`]);
+  for (const text of ['10.0.1.0/24', '0.5 CPUs', 'v1.0.4.0', '0.4.0.1', 'cniVersion 0.4.0', 'version 0.25'])
+    t.strictSame(check('runtime/a.ts', text), []);
+  t.strictSame(check('runtime/migrations/a.ts', '0.2.0'), []);
+});
+
+t.test('checkOldVersions fails when the file for the previous release has expired', async (t) => {
+  t.match(checkOldVersions([], removedIn), [/has expired/]);
+});
