@@ -8,6 +8,7 @@ import { type Json, realName, sampleOf, yaml } from './samples.ts';
 
 /** The minor version of the kube-apiserver that is the judge. Later resources are not compared. */
 export const judgedMinor = 34;
+const laterResources = ['mutatingadmissionpolicies', 'mutatingadmissionpolicybindings'];
 
 export function comparedResources(): readonly Resource[] {
   const subresources = [{ name: 'status', kind: null, verbs: allVerbs }];
@@ -18,7 +19,7 @@ export function comparedResources(): readonly Resource[] {
   );
   return [...builtInGroupVersions(), ...custom]
     .flatMap(({ resources }) => resources)
-    .filter(({ since = 0 }) => since <= judgedMinor);
+    .filter(({ resource }) => !laterResources.includes(resource));
 }
 
 export function baseOf({ group, version }: Resource): string {

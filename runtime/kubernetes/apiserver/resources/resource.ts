@@ -17,12 +17,7 @@ export const allVerbs = [
 ] as const;
 export type ResourceVerb = (typeof allVerbs)[number];
 
-interface Introduced {
-  /** The minor version of the first release of Kubernetes that serves it. Default: all do. */
-  readonly since?: number;
-}
-
-export interface Subresource extends Introduced {
+export interface Subresource {
   readonly name: string;
   /** The kind of the object that is sent and returned; null if it is the same as the resource's kind. */
   readonly kind: GroupVersionKind | null;
@@ -38,7 +33,7 @@ export interface ResourceStorage {
 }
 
 /** A resource in one version. */
-export interface Resource extends GroupVersionKind, Introduced {
+export interface Resource extends GroupVersionKind {
   /** The plural name in paths. */
   readonly resource: string;
   readonly singular: string;
@@ -61,7 +56,7 @@ export interface GroupVersion {
   readonly resources: readonly Resource[];
 }
 
-export interface ResourceOptions extends Introduced {
+export interface ResourceOptions {
   readonly clusterScoped?: boolean;
   readonly verbs?: readonly ResourceVerb[];
   readonly shortNames?: readonly string[];
@@ -120,7 +115,6 @@ function makeResource(
     version,
     resource,
     kind,
-    ...(options.since && { since: options.since }),
     singular: kind.toLowerCase(),
     namespaced: options.clusterScoped !== true,
     verbs: options.verbs ?? allVerbs,
