@@ -46,7 +46,7 @@ t.test('JSON is indented for curl, but the parameter `pretty` takes precedence',
   t.equal(await shown('a?pretty=0', 'curl/8.5.0'), plain);
   t.match(await shown('none?pretty=1', 'x'), /^\{\n {2}"kind": "Status",\n/);
   t.match((await ask('GET', '/apis?pretty=1')).text, /^\{\n {2}"kind": "APIGroupList"/);
-  t.match((await ask('GET', '/version')).text, /^\{\n {2}"major": "1",\n {2}"minor": "32",/);
+  t.match((await ask('GET', '/version')).text, /^\{\n {2}"major": "1",\n {2}"minor": "36",/);
   t.equal((await ask('POST', base, { body: big })).code, 201);
 });
 
