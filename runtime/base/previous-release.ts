@@ -56,8 +56,8 @@ interface TemplateHolder {
 }
 
 /**
- * Whether a built-in object has a template with `creationTimestamp: null`, as Kubernetes 1.32 stored it. Until
- * the migration `template-form` has run, an update must not take the loss of this field for a change.
+ * Whether a built-in object has a template with `creationTimestamp: null`, as Kubernetes 1.32 stored it.
+ * Until the migration `template-form` has run, an update must not take the loss of this field for a change.
  */
 export function hasTemplateTimestamp(object: object): boolean {
   const { template, spec } = object as TemplateHolder;
@@ -71,8 +71,8 @@ export function hasTemplateTimestamp(object: object): boolean {
 export const admittedMarkName = 'admitted';
 
 /**
- * Until this feature is on, the previous release elects the leaders of controllers by their Lease objects alone.
- * So this version switches it on at once, and is no candidate before.
+ * Until this feature is on, the previous release elects the leaders of controllers by their Lease objects
+ * alone. So this version switches it on at once, and is no candidate before.
  */
 export const electionFeature = 'leader-leases';
 

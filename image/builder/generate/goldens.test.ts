@@ -37,8 +37,8 @@ function encode(object: JsonObject, name: string): Buffer {
 }
 
 /**
- * The golden objects are those of 1.32. These types have since got a field that Go writes even if it is empty,
- * so their bytes differ, and only their content is compared.
+ * The golden objects are those of 1.32. These types have since got a field that Go writes even if it is
+ * empty, so their bytes differ, and only their content is compared.
  */
 const grown = ['core.v1.ListOptions', 'core.v1.Pod', 'core.v1.PodStatusResult'];
 

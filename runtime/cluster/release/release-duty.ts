@@ -1,4 +1,6 @@
-/** The leader's duty to record the cluster's release of Kubernetes, and to refuse writes of outdated members. */
+/**
+ * The leader's duty to record the cluster's release of Kubernetes, and to refuse writes of outdated members.
+ */
 
 import { explainEndedRelease, servedRelease } from '../../base/kubernetes-release.ts';
 import { electionFeature, protocolOfReport } from '../../base/previous-release.ts';

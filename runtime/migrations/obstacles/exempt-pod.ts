@@ -1,4 +1,6 @@
-/** Says what would change for the pods of an exempt workload (`unchecked-workloads.ts`), and the step to take. */
+/**
+ * Says what would change for the pods of an exempt workload (`unchecked-workloads.ts`), and the step to take.
+ */
 import { statSync } from '../../base/host/files.ts';
 import type {
   Node,

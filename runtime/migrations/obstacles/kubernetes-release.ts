@@ -1,4 +1,6 @@
-/** Finds a running site that still serves Kubernetes 1.32. The switch has no way back, so a person starts it. */
+/**
+ * Finds a running site that still serves Kubernetes 1.32. The switch has no way back, so a person starts it.
+ */
 import path from 'node:path';
 import { readTextIfPresent } from '../../base/files/durable.ts';
 import { releaseKey } from '../../cluster/release/release-record.ts';

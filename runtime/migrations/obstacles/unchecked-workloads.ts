@@ -66,7 +66,9 @@ async function readWorkloads({ objects }: StoredSite): Promise<ReadonlyMap<strin
   return workloads;
 }
 
-/** Returns a kind and a name that are the same for all ReplicaSets of a Deployment, and all Jobs of a CronJob. */
+/**
+ * Returns a kind and a name that are the same for all ReplicaSets of a Deployment, and all Jobs of a CronJob.
+ */
 function ownerOf({ metadata = {} }: Pod): readonly [string, string] {
   const { kind = 'Pod', name = metadata.name ?? '' } =
     metadata.ownerReferences?.find((one) => one.controller) ?? {};

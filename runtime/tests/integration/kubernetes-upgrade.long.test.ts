@@ -1,6 +1,6 @@
 /**
- * Three members begin with 0.2.0, take 0.5.0 and switch to Kubernetes 1.36. Then they are updated under writes,
- * and one falls back.
+ * Three members begin with 0.2.0, take 0.5.0 and switch to Kubernetes 1.36. Then they are updated under
+ * writes, and one falls back.
  */
 import type { ChildProcess } from 'node:child_process';
 import { closeSync, openSync, readFileSync, rmSync } from 'node:fs';

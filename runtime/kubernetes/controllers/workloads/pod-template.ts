@@ -24,8 +24,8 @@ export function templateHash(template: PodTemplateSpec, collisions: number): str
 }
 
 /**
- * Whether two templates make the same pods. Missing defaults are filled in first, because a stored template can
- * be older than a default. The label `ignoredLabel` does not count.
+ * Whether two templates make the same pods. Missing defaults are filled in first, because a stored template
+ * can be older than a default. The label `ignoredLabel` does not count.
  */
 export function isSameTemplate(a: PodTemplateSpec, b: PodTemplateSpec, ignoredLabel: string): boolean {
   const [first, second] = [a, b].map((template) =>

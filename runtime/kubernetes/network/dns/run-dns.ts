@@ -50,7 +50,7 @@ export function runDns(options: DnsOptions): void {
     // missing. Meanwhile, questions wait in the sockets from systemd.
     await services.synced;
     const given = await listenAt(sockets);
-    // Until a reboot, systemd keeps the sockets that it has opened, also if their unit now names another port.
+    // Until a reboot, systemd keeps its open sockets, also if their unit now names another port.
     const needsOwn = sockets.every((socket, index) => 'fd' in socket && given[index] !== dnsPort);
     const ports = needsOwn ? await listenAt(ownSockets) : given;
     if (!signal.aborted) options.onPorts?.(ports);

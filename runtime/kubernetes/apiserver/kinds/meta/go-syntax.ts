@@ -16,7 +16,9 @@ export function notSupportedGo(field: string, shown: string, known: readonly str
   return { reason: 'FieldValueNotSupported', field, message };
 }
 
-/** Writes one of upstream's internal structs. These have Go's field names, and show missing fields as null. */
+/**
+ * Writes one of upstream's internal structs. These have Go's field names, and show missing fields as null.
+ */
 export function goStruct(fields: Readonly<Record<string, unknown>>): string {
   return goText(Object.fromEntries(Object.entries(fields).map(([name, value]) => [name, value ?? null])));
 }

@@ -116,7 +116,7 @@ t.test('fields of features that are off are removed', async (t) => {
     }),
   );
   t.notMatch(JSON.stringify(filled.spec), /schedulingGroup|lifecycle/);
-  t.match(filled.spec, { resources: { limits: { cpu: '1' } } });
+  t.has(filled.spec, { resources: { limits: { cpu: '1' } } });
 });
 
 t.test('a new pod with scheduling gates gets the condition PodScheduled with status False', async (t) => {
