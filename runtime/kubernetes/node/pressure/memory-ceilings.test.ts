@@ -53,14 +53,14 @@ t.test('MemoryCeilings follow the available memory, and threaten only the larges
   });
   setAvailable(528);
   await ceilings.limit(pods[0]!);
-  t.same(limits(), [402, null, null, null, null], 'a new pod has its ceiling at once');
+  t.same(limits(), [402, null, null, null], 'a new pod has its ceiling at once');
   void ceilings.run(() => (counts.alarms += 1));
   await clock.advance(100_000);
   t.same(counts, { writes: 2, alarms: 0 }, 'nothing is written at rest');
   setUse(groupOf('hog'), 402);
   setAvailable(127);
   await clock.advance(2_000);
-  t.same(limits(), [418, 418, null, null, null]);
+  t.same(limits(), [418, 418, null, null]);
   t.equal(counts.alarms, 1);
   setUse(groupOf('hog'), 428);
   setAvailable(101);
@@ -68,7 +68,7 @@ t.test('MemoryCeilings follow the available memory, and threaten only the larges
   t.equal(limits()[0], 433, 'slow growth ends just beyond the threshold for evictions');
   setAvailable(8_000);
   await clock.advance(2_000);
-  t.same(limits(), [null, null, null, null, null]);
+  t.same(limits(), [null, null, null, null]);
 });
 
 t.test('planCeiling stays between the request and the limit of a pod', async (t) => {
