@@ -193,7 +193,7 @@ t.test('standForLeader leads again after the server did not answer for a while',
   isAnswering = false;
   one.setAnswering(false);
   await clock.advance(10_000);
-  await one.stop();
+  await Promise.all([one.stop(), passTime(t, clock, [one], 3)]);
   t.notOk(one.leads(), 'a candidate can be stopped while the server does not answer');
 });
 
