@@ -3,7 +3,7 @@ import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { stringify } from 'yaml';
 import { personalKeysDirectory } from '../../runtime/cluster/operator/operator-key.ts';
-import { newestEdition } from '../../runtime/config/release-schema.ts';
+import { edition } from '../../runtime/config/release-schema.ts';
 import { BuildError } from '../base/build-error.ts';
 import { findComposeFiles } from '../builder/application/compose/load/load-project.ts';
 import { findRecipe, publishedRecipe } from '../builder/recipe/find-recipe.ts';
@@ -43,8 +43,8 @@ extends: ${base}
 name: ${quoted}
 ${application}# Names the keys, which are outside of this folder, with the cluster's secret: trivet keys show
 keyFingerprint: ${await fingerprintOfDirectory(keys)}
-# The newest defaults for workloads.
-edition: ${newestEdition}
+# The format of this file.
+edition: ${edition}
 # Manifests that the cluster would refuse stop the build.
 strict: true
 ${base === 'linux' ? '' : sizes}

@@ -43,7 +43,7 @@ function describeImplied(
   directory: string,
 ): string {
   const images = recipe.images.slice(given.recipe.images.length);
-  const text = stringify({ edition: written.edition, addons: written.addons, images }, (key, value) => {
+  const text = stringify({ addons: written.addons, images }, (key, value) => {
     if (key === 'privateFiles') return undefined;
     if (key === 'args') return Object.keys(value).length > 0 ? '(as in the Compose file)' : undefined;
     return key === 'source' || key === 'context' ? path.relative(directory, value) || '.' : value;

@@ -1,14 +1,15 @@
 /**
  * The rules of a release's trial: the recipe's field `release`. They travel as a ConfigMap among the
- * release's manifests, so sources and fleets have them too, and earlier versions are not disturbed.
+ * release's manifests, so sources and fleets have them too.
  */
 import * as z from 'zod';
 
 /** The ConfigMap with the rules has this label, and its key `rules` has them as YAML. */
 export const rulesLabel = 'trivet/release-rules';
 
-/** Recipes and rules that name this edition get the defaults of `manifests/defaults/`. */
-export const newestEdition = 2027;
+/** The name of the format of recipes and rules. It selects no behaviour. */
+export const edition = 2027;
+export const editionRule = `must be ${edition}: correct it, or take it out`;
 
 const checkSchema = z.strictObject({
   url: z

@@ -71,8 +71,7 @@ export async function provideImages(
     const { name, place, need } = image;
     if (need === 'possible' || !isMissing(image)) continue;
     const fault = findNameFault(name);
-    // A site can also get such an image by `trivet image load`, so released recipes must still build.
-    const report = recipe.edition && need === 'required' ? context.fault : context.warn;
+    const report = need === 'required' ? context.fault : context.warn;
     if (fault !== null) report(`${place()}: ${fault}`);
     else if (!recipe.pullImages) left.add(nameOnNode(name));
     else

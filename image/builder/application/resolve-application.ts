@@ -93,10 +93,8 @@ export async function resolveApplication(
   const rendered = await renderAll(resolved, plain, context);
   const { warn } = options;
   const merged = mergeManifests(withRecipeSecrets(mergeManifests(rendered.manifests, warn), resolved), warn);
-  const { edition, release } = resolved.recipe;
-  // Recipes without an edition have built with a wrong annotation, also with `strict`.
-  const complete = applyDefaults(merged, { warn, fault: edition ? fault : warn }, edition);
-  const manifests = withReleaseRules(complete, release, file);
+  const complete = applyDefaults(merged, { warn, fault });
+  const manifests = withReleaseRules(complete, resolved.recipe.release, file);
   if (!options.isReleased) await requireNoSecretsInRecipe(secrets, resolved, manifests, file);
   const aboutUndo = askForUndo(complete, located.written);
   if (aboutUndo !== null) warn(aboutUndo);
@@ -109,7 +107,7 @@ export async function resolveApplication(
         `${placeOf()}: ${titleOf(object)} does not set the kept field ${field}: correct it, or take it out.`,
       );
   // This check is fast and depends on the whole recipe, so its result is not cached.
-  checkApplication(forms, siteOfRecipe(resolved.recipe, merged), context);
+  checkApplication(forms, siteOfRecipe(resolved.recipe), context);
   // The API's code is large, so only recipes with objects load it.
   const { addons } = resolved.recipe;
   const check = async (own: typeof context) =>

@@ -36,8 +36,7 @@ export async function composeImage(
     );
   for (const file of image.files ?? [])
     placeFile(root, file.path, contentOf(file), Number.parseInt(file.mode, 8));
-  // An account changes HOME and the default group, so the images of released recipes get none.
-  if (user !== undefined && image.rules !== undefined) await addAccount(root, user);
+  if (user !== undefined) await addAccount(root, user);
   if (workingDirectory !== undefined) provideDirectory(root, workingDirectory);
   return { ...base, settings: changeSettings(defaults, image) };
 }

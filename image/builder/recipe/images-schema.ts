@@ -92,8 +92,8 @@ export type BuildSource = z.infer<typeof buildSchema> & {
 
 /** The facts that resolving adds to an image. They are not fields of a recipe. */
 interface Resolved {
-  /** Decides which faults stop a build (`containers/checks/findings.ts`). Absent for released recipes. */
-  readonly rules?: 'edition' | 'strict';
+  /** The recipe's `strict`, with which every finding stops a build (`containers/checks/findings.ts`). */
+  readonly isStrict?: boolean;
   /** The archive of a Node project's packages in the cache, and the hash of what it was installed from. */
   readonly installed?: { readonly inputs: string; readonly digest: string };
 }

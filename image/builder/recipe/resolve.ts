@@ -25,7 +25,7 @@ export async function resolveRecipe({ recipe, written }: ParsedRecipe, file: str
   const directory = path.dirname(file);
   const files = await Promise.all(recipe.files.map((one) => withContent(one, directory)));
   const images = await Promise.all(
-    recipe.images.map((one) => resolveImage(withRules(one, recipe), file, recipe.keys)),
+    recipe.images.map((one) => resolveImage({ ...one, isStrict: recipe.strict }, file, recipe.keys)),
   );
   const certificates = await Promise.all(recipe.certificates.map((one) => certificateText(one, directory)));
   const registries = await Promise.all(recipe.registries.map((one) => withCaText(one, directory)));
@@ -47,7 +47,7 @@ export async function resolveRecipe({ recipe, written }: ParsedRecipe, file: str
 export function withImages({ recipe, written }: ParsedRecipe, images: RecipeImage[]): ParsedRecipe {
   // Archives and folders are too large to embed. They must be beside the recipe when the image is built
   // again. The archive that an engine has built replaces `build`, whose arguments can be secrets.
-  const portable = images.map(({ build: _build, rules: _rules, installed: _installed, ...image }) => ({
+  const portable = images.map(({ build: _build, isStrict: _isStrict, installed: _installed, ...image }) => ({
     ...image,
     ...(image.archive && { archive: path.basename(image.archive) }),
     ...(image.node && { node: { ...image.node, source: image.name } }),
@@ -59,12 +59,6 @@ export function withImages({ recipe, written }: ParsedRecipe, images: RecipeImag
     recipe: { ...recipe, images },
     written: { ...written, ...(images.length === 0 ? {} : { images: portable }) },
   };
-}
-
-/** A recipe that released versions accept must still build, so its images get no rules. */
-function withRules(image: RecipeImage, { edition, strict }: Recipe): RecipeImage {
-  const isNew = (edition ?? image.from ?? image.node ?? image.build) !== undefined;
-  return isNew ? { ...image, rules: strict ? 'strict' : 'edition' } : image;
 }
 
 /** Embeds the files of a container image, and records the digests of its archive or folders. */

@@ -14,7 +14,7 @@ import { recipeProxySchema } from '../../../runtime/config/machine/proxy.ts';
 import { sysctlsSchema } from '../../../runtime/config/machine/sysctls.ts';
 import { operatorsSchema } from '../../../runtime/config/operators-schema.ts';
 import { recipeRegistriesSchema } from '../../../runtime/config/registries-schema.ts';
-import { newestEdition, releaseSchema } from '../../../runtime/config/release-schema.ts';
+import { edition, editionRule, releaseSchema } from '../../../runtime/config/release-schema.ts';
 import { configSchema, memberClusterSchema, nodeSchema } from '../../../runtime/config/schema.ts';
 import { recipeSecretsSchema } from '../../../runtime/config/secrets-schema.ts';
 import { keyFingerprintSchema } from '../../../runtime/machine/updates/encryption.ts';
@@ -163,10 +163,10 @@ export const recipeFields = z.strictObject({
       '`true`: include every container image that the manifests, charts and kustomizations name. Those of `compose` are included unless you write `false`.',
     ),
   edition: z
-    .literal(newestEdition)
+    .literal(edition, editionRule)
     .optional()
     .describe(
-      'Chooses safer defaults for workloads: a PVC gets one writer and a fast failover, and a changed ConfigMap or Secret restarts its pods.',
+      'The name of the recipe’s format. It changes no behaviour.',
     ),
   strict: z
     .boolean()

@@ -109,7 +109,11 @@ class SourceFollower {
       this.requestedMilliseconds = outcome.retryMilliseconds ?? 0;
       throw new SourceError(outcome.problem);
     }
-    await this.#store.write({ settings: this.#settings, revision: outcome.revision }, outcome.packed);
+    const about = { settings: this.#settings, revision: outcome.revision };
+    // An archive that was only signed again is no new release, so it must not get newer defaults.
+    if (hasList && originOf(stored.about.revision) === originOf(outcome.revision))
+      return await this.#store.describe(about);
+    await this.#store.write(about, outcome.packed);
     log.info({ source: source.name }, `accepted new manifests: ${originOf(outcome.revision)}`);
     await this.keep(await this.#store.read());
   }

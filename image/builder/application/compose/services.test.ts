@@ -45,7 +45,6 @@ services:
     recipe.images.map(({ pull, name }) => pull ?? name),
     ['docker.io/library/postgres:17', 'docker.io/library/web:1', 'compose-tools'],
   );
-  t.equal(recipe.edition, 2027);
 });
 
 t.test('ports are published by the load balancer, except on loopback, and give probes', async (t) => {

@@ -1,8 +1,7 @@
-/** Adds to a recipe what its field `compose` implies: objects, images, addons and the edition. */
+/** Adds to a recipe what its field `compose` implies: objects, images and addons. */
 import path from 'node:path';
 import type { ParsedManifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
 import { addonsSchema, expandNames } from '../../../../runtime/config/addons/schema.ts';
-import { newestEdition } from '../../../../runtime/config/release-schema.ts';
 import { objectAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import type { Architecture } from '../../../base/architecture.ts';
 import type { RecipeCompose } from '../../recipe/compose-schema.ts';
@@ -50,7 +49,6 @@ export async function withCompose(
     named[name] === false ? false : { ...settings, ...objectAt(named[name]) },
   ]);
   const addons = { ...named, ...Object.fromEntries(needed) };
-  const edition = recipe.edition ?? newestEdition;
   return {
     manifests,
     located: {
@@ -58,11 +56,10 @@ export async function withCompose(
       recipe: {
         ...recipe,
         compose: undefined,
-        edition,
         addons: addonsSchema.parse(addons),
         images: images.entries.map(({ image }) => image),
       },
-      written: { ...written, edition, addons },
+      written: { ...written, addons },
       placeOf: (field, index) =>
         field === 'images' ? images.entries[index]!.place : located.placeOf(field, index),
     },

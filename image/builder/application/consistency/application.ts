@@ -7,8 +7,6 @@ import { type PodTemplate, podTemplateOf } from './pod-templates.ts';
 
 /** The facts about the site. A fleet does not know the image, so it leaves most fields out. */
 export interface Site {
-  /** Without an edition, each finding is a warning, because released recipes must still build. */
-  readonly hasEdition: boolean;
   readonly isOff: (addon: AddonName) => boolean;
   /** Whether a fleet, a source or the image can add objects and settings that the check does not see. */
   readonly isPartial: boolean;

@@ -1,6 +1,5 @@
 import t from 'tap';
 import { parseTexts } from '../../../../runtime/components/manifests/parse/list-manifests.ts';
-import { newestEdition } from '../../../../runtime/config/release-schema.ts';
 import { openProject } from '../testing/open-project.ts';
 import type { Site } from './application.ts';
 import { checkApplication } from './check-application.ts';
@@ -64,7 +63,7 @@ function check(text: string, site: Partial<Site> = {}): string {
   const lines: string[] = [];
   checkApplication(
     parseTexts([{ name: 'a.yaml', text }]).flat(),
-    { hasEdition: true, isPartial: false, isOff: () => true, expectedNodes: 1, files: [], ...site },
+    { isPartial: false, isOff: () => true, expectedNodes: 1, files: [], ...site },
     { warn: (line) => lines.push(`warning ${line}`), fault: (line) => lines.push(`fault ${line}`) },
   );
   return lines.join('\n');
@@ -106,7 +105,6 @@ t.test('checkApplication names the line and the correction', async (t) => {
     [object('Gateway', 'a', 'spec: { gatewayClassName: trivet }'), /^fault .* addon ingress/],
     [claim('replicated'), /^fault .* addon storage/],
     [claim('replicated'), /^warning .* addon storage/, { isPartial: true }],
-    [claim('replicated'), /^warning .* addon storage/, { hasEdition: false }],
     [claim('local-path'), /^warning .* no StorageClass local-path/],
     [mounting('hostPath: { path: /home/pi/data }'), /^fault .* \/home\/pi\/data is absent/],
     [mounting('hostPath: { path: /variable }'), /^warning .* absent/, { hasPackages: true }],
@@ -171,7 +169,7 @@ t.test('checkApplication is silent about objects that work, or that something el
 });
 
 await t.test(
-  'only a strict recipe with an edition fails, also if the same objects have passed',
+  'a strict recipe fails, also if the same objects have passed',
   async (t) => {
     const { write, resolve } = openProject(t);
     write({ 'a.yaml': web(hostPort) + withKey('name: db, key: a').replace('name: web }', 'name: b }') });
@@ -181,10 +179,8 @@ await t.test(
         { codeKey: 'same' },
       );
     const single = `cluster: { name: a, secret: ${'a'.repeat(32)}, expect: 1 }`;
-    const edition = `edition: ${newestEdition}\n`;
-    t.strictSame((await build(edition)).warnings, []);
-    t.match((await build(single)).warnings, [/Recreate/]);
-    await t.rejects(build(edition + single), /a\.yaml, line 10: .*Recreate/);
+    t.strictSame((await build('')).warnings, []);
+    await t.rejects(build(single), /a\.yaml, line 10: .*Recreate/);
     write({ 'a.yaml': 'name: shop\nservices: { web: { image: a, restart: no } }' });
     await t.rejects(build(''), /a\.yaml, line 2: this is a Compose file.*"compose"/);
   },

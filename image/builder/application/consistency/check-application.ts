@@ -37,7 +37,7 @@ export function checkApplication(forms: readonly ParsedManifest[], site: Site, r
     const text = describeFinding(finding);
     if (reported.has(text)) continue;
     reported.add(text);
-    (finding.isCertain && site.hasEdition ? reports.fault : reports.warn)(text);
+    (finding.isCertain ? reports.fault : reports.warn)(text);
   }
 }
 

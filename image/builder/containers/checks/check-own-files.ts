@@ -44,7 +44,7 @@ export async function checkOwnFiles(
   own: OwnFiles,
   { architecture, libc, project }: OwnTarget,
 ): Promise<readonly Finding[]> {
-  const findings = [...(await checkAccount(own))];
+  const findings: Finding[] = [];
   const foreign = findForeign(own.binaries, architecture, libc);
   if (foreign.length > 0) {
     const isCopied = project === null && foreign.some((one) => one.path.includes('/node_modules/'));
@@ -86,16 +86,4 @@ export async function checkOwnCommand(
   const isDebian = debianPackagesOf(image) !== undefined;
   const text = await checkCommand(own, { architecture, made: null, isComplete, isDebian });
   return text === null ? [] : [{ text, isFatal: true }];
-}
-
-/** Only the images of released recipes can lack the account, because `composeImage` adds it to the others. */
-async function checkAccount({ image, root }: OwnFiles): Promise<readonly Finding[]> {
-  const [user, group] = image.user?.split(':') ?? [];
-  const lacking = [
-    ...(user === undefined || (await findAccount(root, '/etc/passwd', user)) ? [] : ['/etc/passwd']),
-    ...(group === undefined || (await findAccount(root, '/etc/group', group)) ? [] : ['/etc/group']),
-  ];
-  if (lacking.length === 0) return [];
-  const text = `the user ${image.user} has no line in ${lacking.join(' and ')}, which programs such as PostgreSQL need: set "edition", which adds the account, or supply it under "files"`;
-  return [{ text, isFatal: false }];
 }

@@ -31,8 +31,7 @@ await t.test('a command that cannot start stops a new recipe, and warns a releas
     [{ files: [run(foreign)] }, /\/opt\/run.* arm64|\/opt\/run \(arm64\)/],
     [shell, /the command web is not in the image/],
   ] as const) {
-    await t.rejects(make(`edition: 2027\n${imageOf(fields)}`), { code: 'recipe', message });
-    t.match((await make(`strict: true\n${imageOf(fields)}`)).warnings, { length: 1, 0: message });
+    await t.rejects(make(imageOf(fields)), { code: 'recipe', message });
   }
 });
 
@@ -48,12 +47,12 @@ await t.test('a command is found through PATH, links, env and the working direct
     { command: ['run'], environment: { PATH: '/none:/opt' }, files: [run(native)] },
     { command: ['/bin/sh', '-c', 'cd /opt && ./run'], files: [fileOf('/bin/sh', native)] },
   ])
-    t.strictSame((await make(`edition: 2027\nstrict: true\n${imageOf(fields)}`)).warnings, []);
+    t.strictSame((await make(`strict: true\n${imageOf(fields)}`)).warnings, []);
 });
 
 await t.test('the check without downloads, and local nodes, follow the recipe’s architecture', async (t) => {
   const { make, check } = await openImages(t);
-  const start = `${recipeFor('arm64')}edition: 2027\n`;
+  const start = recipeFor('arm64');
   for (const step of [check, make])
     await t.rejects(step(start + imageOf({ files: [run(native)] })), {
       message: /line 6: images\[0\]: .* is a program for x86_64, but the recipe is for arm64/,
@@ -84,17 +83,14 @@ await t.test('addons for another platform are named, unless the right one is bes
     'app/node_modules/one/a.node': foreign,
   });
   const message = /mac\/a\.node \(macOS\), \/app\/node_modules\/one\/a\.node \(arm64\): use "node"/;
-  for (const start of ['strict: true', 'edition: 2027'])
-    t.match((await check(`${start}\n${recipe}`)).warnings, [message]);
-  await t.rejects(check(`strict: true\nedition: 2027\n${recipe}`), { message });
+  t.match((await check(recipe)).warnings, [message]);
+  await t.rejects(check(`strict: true\n${recipe}`), { message });
 });
 
-await t.test('a user gets an account only with an edition', async (t) => {
-  const { make, check } = await openImages(t);
+await t.test('a user gets an account in the image', async (t) => {
+  const { make } = await openImages(t);
   const recipe = imageOf({ user: '999:998', files: [run(native)] });
-  t.match((await check(recipe)).warnings, [/999:998 has no line in \/etc\/passwd and \/etc\/group/]);
-  t.notMatch(await readTextAt((await make(recipe)).root, '/etc/passwd'), ':999:');
-  const { root, warnings } = await make(`edition: 2027\n${recipe}`);
+  const { root, warnings } = await make(recipe);
   t.match(await readTextAt(root, '/etc/passwd'), ':999:998:');
   t.strictSame(warnings, []);
 });

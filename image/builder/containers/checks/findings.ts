@@ -9,17 +9,14 @@ export interface Finding {
   readonly isFatal: boolean;
 }
 
-/**
- * An image without `rules` belongs to a released recipe, which must still build: it gets only warnings.
- * @throws BuildError `recipe` for fatal findings, and with `strict` for all findings
- */
+/** @throws BuildError `recipe` for fatal findings, and with `strict` for all findings */
 export function reportFindings(
-  { name, rules }: RecipeImage,
+  { name, isStrict = false }: RecipeImage,
   findings: readonly Finding[],
   warn: (text: string) => void,
 ): void {
   const lineOf = ({ text }: Finding): string => `image ${name}: ${text}`;
-  const stops = ({ isFatal }: Finding): boolean => rules === 'strict' || (rules === 'edition' && isFatal);
+  const stops = ({ isFatal }: Finding): boolean => isStrict || isFatal;
   for (const line of new Set(findings.filter((one) => !stops(one)).map(lineOf))) warn(line);
   const lines = [...new Set(findings.filter(stops).map((one) => `${lineOf(one)}.`))];
   if (lines.length === 0) return;

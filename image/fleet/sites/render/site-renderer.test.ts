@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs';
 import t from 'tap';
 import { listManifests } from '../../../../runtime/components/manifests/parse/list-manifests.ts';
-import { newestEdition } from '../../../../runtime/config/release-schema.ts';
 import { stringAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { writeFleet } from '../change-fleet.ts';
 import { readFleet } from '../fleet-directory.ts';
@@ -141,15 +140,10 @@ t.test('Spool returns its texts in any order', async (t) => {
   );
 });
 
-t.test('the whole application of each site is checked, and refused only with an edition', async (t) => {
-  const { write, apply, warnings } = await openTeam(t, 'site,machines\noslo,1\nrome,1');
-  const misspelled = marked(manifestOf('ConfigMap', 'sign', 'a'), 'trivet/kepp: data');
-  write({ 'fleet/all/sign.yaml': misspelled });
-  await apply();
-  t.match(warnings, [/sign\.yaml, line 3: .* did you mean trivet\/keep\?/]);
-  const rules = `{ name: rules, labels: { trivet/release-rules: "true" } }\ndata: { rules: "edition: ${newestEdition}" }`;
-  write({ 'fleet/sites/rome/rules.yaml': `apiVersion: v1\nkind: ConfigMap\nmetadata: ${rules}` });
-  await t.rejects(apply(), /The site rome: .*trivet\/keep\?\nNothing was published/);
+t.test('the whole application of each site is checked', async (t) => {
+  const { write, apply } = await openTeam(t, 'site,machines\noslo,1\nrome,1');
+  write({ 'fleet/sites/rome/sign.yaml': marked(manifestOf('ConfigMap', 'sign', 'a'), 'trivet/kepp: data') });
+  await t.rejects(apply(), /The site rome: .*sign\.yaml, line 3: .*trivet\/keep\?\nNothing was published/);
 });
 
 t.test('a Compose file gets each site’s values, addons and patches', async (t) => {

@@ -6,7 +6,6 @@ import { newestRelease, servedRelease, serveRelease } from '../../../../runtime/
 import { oneAtATime } from '../../../../runtime/components/backup/site.ts';
 import {
   applyDefaults,
-  hasEditionInRules,
 } from '../../../../runtime/components/manifests/defaults/apply-defaults.ts';
 import { withStandIns } from '../../../../runtime/components/manifests/generated/declarations.ts';
 import { formsOf } from '../../../../runtime/components/manifests/hooks/forms.ts';
@@ -16,7 +15,6 @@ import type {
   ParsedManifest,
 } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
 import { addonsSchema } from '../../../../runtime/config/addons/schema.ts';
-import { newestEdition } from '../../../../runtime/config/release-schema.ts';
 import { YamlFaultsError } from '../../../../runtime/config/yaml-faults.ts';
 import { booleanAt, stringAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { BuildError } from '../../../base/build-error.ts';
@@ -117,16 +115,12 @@ export class SiteRenderer implements Disposable {
     const compose = applications.findLast((one) => one?.compose)?.compose;
     const composed = compose ? await this.#renderings.ofCompose(compose, composeSiteOf(settings)) : [];
     const written = await this.#objectsOf(folders, { applications, composed }, scope);
-    const edition = compose ? newestEdition : undefined;
     const objects = mergeManifests(
-      applyDefaults(written, { warn: this.#context.warn, fault: refuse }, edition),
+      applyDefaults(written, { warn: this.#context.warn, fault: refuse }),
       () => {},
     );
     const content = planConfiguration(site, settings, objects, this.#fleet.readers);
-    await this.#check(objects, site, {
-      settings,
-      hasEdition: edition !== undefined || hasEditionInRules(written),
-    });
+    await this.#check(objects, site, settings);
     return { ...content, ...this.#imagesFor(objects.map(({ object }) => object)) };
   }
 
@@ -178,23 +172,23 @@ export class SiteRenderer implements Disposable {
     return one;
   }
 
-  async #check(objects: readonly ParsedManifest[], site: SiteEntry, facts: SiteFacts): Promise<void> {
+  async #check(objects: readonly ParsedManifest[], site: SiteEntry, settings: Content['settings']): Promise<void> {
     const keys = objects.map(({ object }) =>
       hash('sha256', servedRelease() + JSON.stringify(object), 'base64'),
     );
     const isFresh = (key: string): boolean => !this.#checked.has(key) && Boolean(this.#checked.add(key));
     const fresh = new Set(objects.filter((_, index) => isFresh(keys[index]!)));
     requireNoSecretsInObjects(this.#secrets.all, fresh);
-    requireNoSecretsInValue(this.#secrets.all, facts.settings, 'its settings.yaml');
+    requireNoSecretsInValue(this.#secrets.all, settings, 'its settings.yaml');
     // Known objects can lack something in another combination.
-    const addons = Object.entries(facts.settings).filter(([name]) => name.startsWith('addons.'));
-    if (!isFresh(hash('sha256', JSON.stringify([keys, addons, facts.hasEdition]), 'base64'))) return;
+    const addons = Object.entries(settings).filter(([name]) => name.startsWith('addons.'));
+    if (!isFresh(hash('sha256', JSON.stringify([keys, addons]), 'base64'))) return;
     const forms = objects.flatMap((one) =>
       formsOf(one.object).map((form) => ({ ...one, object: withStandIns(form), isChecked: !fresh.has(one) })),
     );
     const { warn, fault } = this.#context;
     const reports = { warn, fault: (text: string) => fault(`The site ${site.name}: ${text}`) };
-    checkApplication(forms, describeSite(facts), reports);
+    checkApplication(forms, describeSite(settings), reports);
     if (fresh.size === 0) return;
     const context = { ...reports, api: await this.#api() };
     await (await import('../../../builder/application/check-manifests.ts')).checkManifests(forms, context);
@@ -225,12 +219,10 @@ function composeSiteOf(settings: Content['settings']) {
   return siteOf(addonsSchema.parse(Object.fromEntries(addons)), address, false);
 }
 
-type SiteFacts = Pick<Content, 'settings'> & Pick<Site, 'hasEdition'>;
 
 /** The site's image can have further objects and addons, so only an addon that the fleet disables is off. */
-function describeSite({ settings, hasEdition }: SiteFacts): Site {
+function describeSite(settings: Content['settings']): Site {
   return {
-    hasEdition,
     isPartial: true,
     isOff: (name) => booleanAt(settings, `addons.${name}`, 'enabled') === false,
   };

@@ -30,11 +30,13 @@ function fetched(...objects: readonly object[]) {
   };
 }
 
-t.test('without an edition, a writer stays as it is, and gets a warning', async (t) => {
-  t.has(fetched(database(), settings('1')), { strategy: '', checksum: '', warnings: 1 });
+t.test('the edition in the rules changes nothing', async (t) => {
+  const objects = [database(), settings('1')];
+  t.strictSame(fetched(edition, ...objects), fetched(rulesOf({ undo: 'never' }), ...objects));
+  t.has(fetched(...objects), { strategy: 'Recreate', isFast: true, warnings: 0 });
 });
 
-t.test('the edition gives Recreate only to a single writer without a strategy', async (t) => {
+t.test('only a single writer without a strategy gets Recreate', async (t) => {
   t.has(fetched(edition, database()), {
     strategy: 'Recreate',
     warnings: 0,
@@ -47,29 +49,28 @@ t.test('the edition gives Recreate only to a single writer without a strategy', 
     withField(database(), [...container, 'volumeMounts', '0', 'readOnly'], true),
     withAnnotation(database(), 'trivet/shares-claims', 'true'),
   ])
-    t.has(fetched(edition, other), { strategy: '', warnings: 0 });
+    t.has(fetched(other), { strategy: '', warnings: 0 });
   t.has(fetched(edition, database({ strategy: { type: 'RollingUpdate' } })), { warnings: 1 });
   t.throws(() => fetched(rulesOf({ edition: 2031 })), /a.json, line 1: edition must be 2027/);
 });
 
-t.test('the edition asks for a fast failover, unless the pod has chosen', async (t) => {
+t.test('a pod with a claim gets a fast failover, unless it has chosen', async (t) => {
   const inPod = (path: readonly string[], value: unknown) =>
     withField(database(), ['spec', 'template', ...path], value);
   const toleration = { key: 'node.kubernetes.io/unreachable', operator: 'Exists', tolerationSeconds: 20 };
   t.ok(fetched(edition, database()).isFast);
-  t.notOk(fetched(database()).isFast);
-  t.notOk(fetched(edition, inPod(['spec', 'volumes'], [])).isFast);
-  t.notOk(fetched(edition, inPod(['spec', 'tolerations'], [toleration])).isFast);
-  t.notOk(fetched(edition, inPod(['metadata', 'annotations'], { 'trivet/fast-failover': 'false' })).isFast);
+  t.notOk(fetched(inPod(['spec', 'volumes'], [])).isFast);
+  t.notOk(fetched(inPod(['spec', 'tolerations'], [toleration])).isFast);
+  t.notOk(fetched(inPod(['metadata', 'annotations'], { 'trivet/fast-failover': 'false' })).isFast);
 });
 
 t.test('a changed ConfigMap replaces the pod, which ends first', async (t) => {
   const marked = (choice: string) => withAnnotation(database(), 'trivet/restart-on-change', choice);
-  for (const objects of [[edition, database()], [marked('true')]]) {
+  for (const objects of [[database()], [marked('true')]]) {
     const [first, second] = ['1', '2'].map((port) => fetched(...objects, settings(port)));
     t.not(first?.checksum, second?.checksum);
     t.equal(second?.strategy, 'Recreate');
   }
-  t.equal(fetched(edition, marked('false'), settings('1')).checksum, '');
+  t.equal(fetched(marked('false'), settings('1')).checksum, '');
   t.throws(() => fetched(marked('yes')), /must be "true" or "false"/);
 });

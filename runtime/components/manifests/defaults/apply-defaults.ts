@@ -1,9 +1,9 @@
 /**
- * Writes the defaults of an edition into a list's objects: at the build, at `trivet fleet apply`, or when a
- * source is fetched. The stored list is then plain, so every version of Trivet applies it alike. Pure.
+ * Writes the safe defaults into a list's objects: at the build, at `trivet fleet apply`, or when a source is
+ * fetched. The stored list is then plain, so a change of these defaults reaches only new releases. Pure.
  */
 import { parse, stringify } from 'yaml';
-import { newestEdition } from '../../../config/release-schema.ts';
+import { edition, editionRule } from '../../../config/release-schema.ts';
 import { isSet, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { usedClaims } from '../../claim-use.ts';
 import { fastFailoverAnnotation, tolerationsOfLoss } from '../../fast-failover.ts';
@@ -14,31 +14,22 @@ import type { Manifest, ParsedManifest } from '../parse/parse-manifests.ts';
 import { isRules, maxRulesCharacters } from '../trial/read-rules.ts';
 import { type Reports, withChecksums } from './restart-on-change.ts';
 
-/** @param ofRecipe the recipe's field `edition`. Sources and fleets have it in their release's rules. */
-export function applyDefaults(
-  all: readonly ParsedManifest[],
-  reports: Reports,
-  ofRecipe?: number,
-): readonly ParsedManifest[] {
-  const rules = all.find(({ object }) => isRules(object));
-  const { edition, ...others } = parseRules(rules?.object);
-  const isInRules = String(edition) === String(newestEdition);
-  if (edition !== undefined && !isInRules)
-    reports.fault(`${rules?.placeOf(['data', 'rules'])}: edition must be ${newestEdition}.`);
-  if (!isInRules && ofRecipe === undefined) return withChecksums(all, false, reports);
+export function applyDefaults(all: readonly ParsedManifest[], reports: Reports): readonly ParsedManifest[] {
   const changed = all.map((one) => ({
     ...one,
-    object:
-      one === rules && isInRules
-        ? withField(one.object, ['data', 'rules'], stringify(others))
-        : inAllForms(one.object, (form) => withFastFailover(withDefaultStrategy(form))),
+    object: isRules(one.object)
+      ? withoutEdition(one, reports)
+      : inAllForms(one.object, (form) => withFastFailover(withDefaultStrategy(form))),
   }));
-  return withChecksums(changed, true, reports);
+  return withChecksums(changed, reports);
 }
 
-/** Call this before `applyDefaults`, which takes the edition out of the rules. */
-export function hasEditionInRules(all: readonly ParsedManifest[]): boolean {
-  return parseRules(all.find(({ object }) => isRules(object))?.object).edition !== undefined;
+/** Rules may name their format, but `releaseSchema` has no such field. */
+function withoutEdition({ object, placeOf }: ParsedManifest, { fault }: Reports): Manifest {
+  const { edition: named, ...others } = parseRules(object);
+  if (named === undefined) return object;
+  if (String(named) !== String(edition)) fault(`${placeOf(['data', 'rules'])}: edition ${editionRule}.`);
+  return withField(object, ['data', 'rules'], stringify(others));
 }
 
 function withDefaultStrategy(object: Manifest): Manifest {
@@ -58,7 +49,7 @@ function withFastFailover(object: Manifest): Manifest {
 }
 
 /** `readRules` reports invalid rules. */
-function parseRules(map: Manifest | undefined) {
+function parseRules(map: Manifest) {
   const text = stringAt(map, 'data', 'rules');
   try {
     return objectAt(text.length > maxRulesCharacters ? null : parse(text, { logLevel: 'error' }));

@@ -24,10 +24,9 @@ const [sourceKinds, workloadKinds] = [
   ['Deployment', 'StatefulSet', 'DaemonSet'],
 ];
 
-/** Either side can ask for restarts, and either can decline them with `false`. */
+/** Either side can decline the restarts with `false`. */
 export function withChecksums(
   all: readonly ParsedManifest[],
-  isDefault: boolean,
   { warn, fault }: Reports,
 ): readonly ParsedManifest[] {
   for (const one of all)
@@ -36,7 +35,6 @@ export function withChecksums(
         `${one.placeOf(['metadata', 'annotations', annotation])}: ${annotation} must be "true" or "false", in quotes.`,
       );
   const unused = new Set(all.filter((one) => choiceOf(one) === 'true'));
-  if (unused.size === 0 && !isDefault) return all;
   const sources = new Map(
     all.filter(({ object }) => sourceKinds.includes(object.kind)).map((one) => [titleOf(one.object), one]),
   );
@@ -46,10 +44,7 @@ export function withChecksums(
     const watched = [...new Set(referencesOf(object).map(({ title }) => title))]
       .sort()
       .flatMap((title) => sources.get(title) ?? [])
-      .filter((source) => {
-        const both = [workload, source].map(choiceOf);
-        return (isDefault || both.includes('true')) && !both.includes('false');
-      });
+      .filter((source) => ![workload, source].map(choiceOf).includes('false'));
     if (watched.length === 0) return workload;
     for (const one of [workload, ...watched]) unused.delete(one);
     const checksum = hash('sha256', JSON.stringify(watched.map(contentOf))).slice(0, 16);
