@@ -45,11 +45,7 @@ export const groups = [
 ].join('');
 
 /** Returns the fields of the line of /etc/passwd or /etc/group that has this ID. */
-export async function findAccount(
-  root: DirectoryNode,
-  file: string,
-  id: string,
-): Promise<string[] | undefined> {
+async function findAccount(root: DirectoryNode, file: string, id: string): Promise<string[] | undefined> {
   const lines = ((await readTextAt(root, file)) ?? '').split('\n').map((line) => line.split(':'));
   return lines.find((fields) => fields[2] !== undefined && Number(fields[2]) === Number(id));
 }

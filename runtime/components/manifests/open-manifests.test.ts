@@ -1,9 +1,14 @@
+import { hash } from 'node:crypto';
+import { gzipSync } from 'node:zlib';
 import t from 'tap';
+import { parse } from 'yaml';
+import * as z from 'zod';
 import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { until } from '../../testing/until.ts';
 import { mapOf, openSourceServer } from './fetch/testing/source-server.ts';
 import { imageInventory, inventoryOf, inventoryRef } from './inventory.ts';
+import { openStoredList } from './stored-list.ts';
 import { openSite } from './testing/open-site.ts';
 import { trialRef } from './trial/verdicts.ts';
 
@@ -123,4 +128,42 @@ t.test('each source prunes only its own objects, and two sources do not overwrit
   set();
   await machine.isQuiet();
   t.equal(await maps(), 'a=1 b=1 both=2', 'the objects of a removed source stay');
+});
+
+t.test('a stored list keeps its objects until the next release, whichever machine leads', async (t) => {
+  const { client, openMachine, has, set, polled } = await openSite(t, root);
+  const container = { name: 'web', image: 'web:1', envFrom: [{ configMapRef: { name: 'a' } }] };
+  const pod = { metadata: { labels: { app: 'web' } }, spec: { containers: [container] } };
+  const spec = { replicas: 0, selector: { matchLabels: pod.metadata.labels }, template: pod };
+  const workload = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'web' }, spec };
+  const filesOf = (serial: string) => ({ serial, 'a.yaml': mapOf('a'), 'b.json': JSON.stringify(workload) });
+  const { archive, sha256 } = publish('plain', filesOf('1'), key);
+  const signers = [key.line, makeKey('bob').line];
+  // This is how a leader without the present defaults has stored the list.
+  const settings = hash('sha256', JSON.stringify({ name: 'plain', archive, signers }));
+  const revision = { kind: 'archive', sha256, signed: { serial: 1, signatureHash: 'another signature' } };
+  const items = [parse(mapOf('a')), workload];
+  const store = openStoredList(client, inventoryOf('plain'), z.unknown());
+  await store.write({ settings, revision }, gzipSync(JSON.stringify({ items })));
+  const checksum = async () => {
+    const live = await client.find({ ...resources.deployments, namespace: 'default', name: 'web' });
+    return live && stringAt(live, 'spec', 'template', 'metadata', 'annotations', 'trivet/checksum');
+  };
+  set({ name: 'plain', archive, signers, pollSeconds: 5 });
+  const term = (await openMachine('k1', null)).lead();
+  await has('a=1');
+  await polled(3);
+  term.abort();
+  (await openMachine('k2', null)).lead();
+  await polled(3);
+  t.equal(await checksum(), '');
+  t.strictSame((await store.read())?.objects, items);
+  t.has(
+    await store.about(),
+    { settings },
+    'a leader of the previous release has no reason to fetch it again',
+  );
+  publish('plain', filesOf('2'), key);
+  await until('the next release has the defaults', checksum);
+  t.match(stringAt(await client.find(trialRef(inventoryOf('plain'))), 'data', 'verdicts'), /serial 2/);
 });

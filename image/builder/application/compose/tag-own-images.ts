@@ -47,7 +47,7 @@ export function tagOwnImages(
 }
 
 /** These fields depend on the builder's computer or on the architecture, or do not change the image. */
-const localFields = ['source', 'archive', 'build', 'installed', 'rules', 'exclude'];
+const localFields = ['source', 'archive', 'build', 'installed', 'isStrict', 'exclude'];
 
 function withTags(object: Manifest, tags: ReadonlyMap<string, string>): Manifest {
   let result = object;

@@ -12,7 +12,7 @@ import type { Libc } from '../inspect-image.ts';
 import { checkAddons, checkStartPackage } from '../node/check-packages.ts';
 import { projectDirectory } from '../node/node-image.ts';
 import type { NodeProject } from '../node/read-project.ts';
-import { findAccount, groups, users } from '../users.ts';
+import { groups, users } from '../users.ts';
 import type { ImageContent } from '../write-image.ts';
 import { checkCommand, commandOf, firstCommandOfShell } from './check-command.ts';
 import type { Finding } from './findings.ts';
