@@ -26,4 +26,26 @@ export function protocolOfReport(report: {
 
 // Components and fleets
 
+/** On a new IngressClass. Without it, the previous release serves all routes without their protections. */
+export const noExemptRoutes = { 'trivet/served-before': '' };
+
+/**
+ * In a fleet, the previous release takes a machine, a key state or a report's preface without these fields
+ * for a much older one. Its machines count their own `protocol`, which is not that of `protocol.ts`.
+ */
+export const fleetMarks = {
+  machine: { protocol: 3 },
+  keys: { isSupported: true },
+  preface: { knowsPeople: true },
+} as const;
+
+/** The protocol of a fleet's site; 0 if it is too old. A machine without `disk` has not answered. */
+export function protocolOfSite(report: {
+  readonly protocol?: number | undefined;
+  readonly machines: readonly { readonly disk: object | null; readonly protocol?: number | undefined }[];
+}): number {
+  const isOlder = report.machines.some((one) => one.disk && one.protocol !== fleetMarks.machine.protocol);
+  return report.protocol === undefined && isOlder ? 0 : protocolOf(report);
+}
+
 // Updates

@@ -1,5 +1,7 @@
 /** All migrations, each list in the order in which they run, and all obstacles. */
 import type { ClusterMigration, ObjectMigration, Obstacle } from './migration.ts';
+import { closeRoutes } from './objects/close-routes.ts';
+import { openRoutes } from './obstacles/open-routes.ts';
 
 export const clusterMigrations: readonly ClusterMigration[] = [
   // cluster/
@@ -7,8 +9,10 @@ export const clusterMigrations: readonly ClusterMigration[] = [
 
 export const objectMigrations: readonly ObjectMigration[] = [
   // objects/
+  closeRoutes,
 ];
 
 export const obstacles: readonly Obstacle[] = [
   // obstacles/
+  openRoutes,
 ];

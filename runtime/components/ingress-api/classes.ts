@@ -16,8 +16,6 @@ export const className = 'trivet';
 /** Users can name this controller in classes of their own, such as `nginx`. */
 export const controllerName = 'trivet/ingress';
 export const defaultClassAnnotation = 'ingressclass.kubernetes.io/is-default-class';
-/** On the addon's IngressClass; see `ingress/routes/served-before.ts`. */
-export const servedBeforeAnnotation = 'trivet/served-before';
 /** The Service that has the cluster address and the floating address. */
 export const ingressService = { namespace: 'kube-system', name: 'trivet-ingress' } as const;
 

@@ -1,13 +1,12 @@
-/** No open route answers for a protected one, unless the user accepts that or 0.3.0 did so. */
+/** No open route answers for a protected one, unless the user accepts that. */
 import t from 'tap';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { until } from '../../testing/until.ts';
 import { routeProblems } from './route-problems.ts';
 import { nginxPrefix } from './routes/annotations.ts';
 import { planRoutes } from './routes/plan-routes.ts';
 import { acceptAnnotation } from './routes/protections.ts';
 import {
-  classOf030,
+  bareClass,
   gatewayOf,
   httpRouteOf,
   type IngressParts,
@@ -43,8 +42,8 @@ t.test('an Ingress with the protection of another controller answers 503', async
     t.notOk(isServed({ [name]: value, [acceptAnnotation]: 'true' }), name);
     t.ok(isServed({ [name]: value, [acceptAnnotation]: `other, ${name}` }), 'unless the user accepts it');
     t.match(
-      routeProblems(planOf({ [name]: value }, classOf030), () => true),
-      [{ code: 'RouteUnprotected', severity: 'critical', isHealth: false }],
+      routeProblems(planOf({ [name]: value }, bareClass), () => true),
+      [{ code: 'RouteBroken', severity: 'critical' }],
     );
   }
   t.notOk(isServed({ [`${nginxPrefix}allowlist-source-range`]: '' }));
@@ -75,7 +74,7 @@ t.test('a wildcard does not answer for a host that a server-snippet has closed',
   t.ok(routeRequest(routes, { host: 'other.test', path: '/' })?.target.upstream);
 });
 
-t.test('invalid tuning only warns, but does not publish what 0.3.0 refused', async (t) => {
+t.test('invalid tuning only warns, but does not lift a protection', async (t) => {
   for (const [name, value, warnings] of [
     ['proxy-read-timeout', '1h', 1],
     ['proxy-body-size', '100Mi', 1],
@@ -91,7 +90,7 @@ t.test('invalid tuning only warns, but does not publish what 0.3.0 refused', asy
       routeProblems(planOf(annotations), () => true),
       [],
     );
-    t.notOk(isServed({ ...annotations, [middlewares]: 'login' }, classOf030));
+    t.notOk(isServed({ ...annotations, [middlewares]: 'login' }, bareClass));
   }
   t.ok(
     isServed({
@@ -165,13 +164,6 @@ t.test('no other route answers for a protected one that is not served', async (t
       name,
     );
   }
-  const kept = routeProblems(await serve([...objects, classOf030]), () => true);
-  t.equal(kept.filter(({ code }) => code === 'RouteUnprotected').length, Object.keys(statuses).length);
-  for (const name of Object.keys(statuses))
-    await until(
-      `${name} is served as in 0.3.0`,
-      async () => (await get(`${name}.test/admin/x`)).name === 'a',
-    );
 });
 
 t.test('a protected path with special characters is protected in each encoding', async (t) => {
@@ -193,20 +185,17 @@ t.test('a protected path with special characters is protected in each encoding',
   );
 });
 
-t.test(
-  'what one Ingress demands of its host applies to the others, unless 0.3.0 has served them',
-  async (t) => {
-    const api = ingressOf('api', { host: 'shop.test', paths: [['Prefix', '/api', 'b']] });
-    const targetOf = (...others: ApiObject[]) =>
-      planRoutes(objectsOf([api, ...others])).routes.find(
-        ({ match }) => match.path.value === '/api' && match.scheme === 'http',
-      )!.targets[0]!;
-    const snippet = ingressOf('shop', { nginx: { 'server-snippet': 'location /api/admin { deny all; }' } });
-    t.notOk(targetOf(snippet).upstream);
-    t.ok(targetOf(snippet, classOf030).upstream);
-    const plain = ingressOf('shop');
-    const secured = { ...plain, spec: { ...(plain.spec as object), tls: [{ hosts: ['shop.test'] }] } };
-    t.same(targetOf(secured).filters, [{ kind: 'requireHttps' }]);
-    t.same(targetOf(secured, classOf030).filters, []);
-  },
-);
+t.test('what one Ingress demands of its host applies to the others', async (t) => {
+  const api = ingressOf('api', { host: 'shop.test', paths: [['Prefix', '/api', 'b']] });
+  const targetOf = (...others: ApiObject[]) =>
+    planRoutes(objectsOf([api, ...others])).routes.find(
+      ({ match }) => match.path.value === '/api' && match.scheme === 'http',
+    )!.targets[0]!;
+  const snippet = ingressOf('shop', { nginx: { 'server-snippet': 'location /api/admin { deny all; }' } });
+  t.notOk(targetOf(snippet).upstream);
+  t.notOk(targetOf(snippet, bareClass).upstream);
+  const plain = ingressOf('shop');
+  const secured = { ...plain, spec: { ...(plain.spec as object), tls: [{ hosts: ['shop.test'] }] } };
+  t.same(targetOf(secured).filters, [{ kind: 'requireHttps' }]);
+  t.same(targetOf(secured, bareClass).filters, [{ kind: 'requireHttps' }]);
+});

@@ -5,7 +5,6 @@ import { type Problem, problemOf } from '../../base/problems/problem.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import type { RoutePlan } from './routes/plan-routes.ts';
 import { filtersOf, type Route, type Target, titleOf, type Upstream } from './routes/route.ts';
-import { unprotectedReason } from './routes/served-before.ts';
 
 /** The route works in spite of these, or another controller may serve it. */
 const remarks = [
@@ -29,13 +28,10 @@ export function routeProblems(
 ): readonly Problem[] {
   const routesOf = Map.groupBy(plan.routes, ({ owner }) => owner);
   const faultsOf = Map.groupBy(
-    plan.problems.filter((one) => !isRemark(one) && one.reason !== unprotectedReason),
+    plan.problems.filter((one) => !isRemark(one)),
     ({ about }) => about,
   );
-  const open = new Map(
-    plan.problems.filter(({ reason }) => reason === unprotectedReason).map((one) => [one.about, one.message]),
-  );
-  const failures = [...new Set([...faultsOf.keys(), ...routesOf.keys()])].flatMap((owner): Problem | [] => {
+  return [...new Set([...faultsOf.keys(), ...routesOf.keys()])].flatMap((owner): Problem | [] => {
     const faults = faultsOf.get(owner) ?? [];
     const upstreams = upstreamsOf(routesOf.get(owner) ?? []);
     const empty = upstreams.filter((one) => !hasEndpoints(one));
@@ -58,12 +54,6 @@ export function routeProblems(
       ? describe('RouteCertificateWrong', owner, 'lacks its certificate', faults[0].message)
       : [];
   });
-  return [
-    ...failures,
-    ...[...open].map(([owner, message]) =>
-      describe('RouteUnprotected', owner, 'lacks its protection', message),
-    ),
-  ];
 }
 
 function upstreamsOf(routes: readonly Route[]): readonly Upstream[] {

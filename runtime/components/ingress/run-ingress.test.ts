@@ -8,12 +8,11 @@ import { LocalCopy } from '../../kubernetes/node/local-copy/local-copy.ts';
 import type { NodeNetwork } from '../../kubernetes/node/network/node-network.ts';
 import { empty } from '../../testing/empty.ts';
 import { until } from '../../testing/until.ts';
-import { ingressResources, servedBeforeAnnotation } from '../ingress-api/classes.ts';
 import { followRoutes } from './follow-routes.ts';
 import { cleanUp } from './status/clean-up.ts';
 import { serviceRef } from './status/own-objects.ts';
 import {
-  classOf030,
+  bareClass,
   gatewayClass,
   gatewayOf,
   httpRouteOf,
@@ -112,36 +111,16 @@ t.test('a new cluster refuses a protection that it cannot apply', async (t) => {
   t.match(addon.problems(), [{ code: 'RouteBroken', advice: /ignore-protections/ }]);
 });
 
-t.test('an Ingress of 0.3.0 stays served until it changes, also without a quorum', async (t) => {
-  const opened = await openAddon(t, [classOf030, serviceOf('a'), withMiddleware('old')]);
-  const { create, client, addon, get, status, copy } = opened;
+t.test('protections stay in force, also without a quorum', async (t) => {
+  const opened = await openAddon(t, [bareClass, serviceOf('a'), withMiddleware('old')]);
+  const { create, client, addon, get, copy } = opened;
   const answers = (host: string, code: number) =>
     until(`${host} answers ${code}`, async () => (await get(`${host}.test/`)).status === code);
-  await answers('old', 200);
-  await create(withMiddleware('mixed'));
-  await answers('mixed', 200);
-  status.hasMembersBefore040 = false;
-  addon.onConfig();
-  await until('the list exists', async () =>
-    JSON.stringify(await client.get(refOf(classOf030))).includes(servedBeforeAnnotation),
-  );
-  await client.update(
-    ingressResources.ingresses,
-    withMetadata(withMiddleware('old'), { labels: { chart: 'next' } }) as never,
-  );
-  await client.update(ingressResources.ingresses, withMiddleware('mixed', 'other') as never);
-  await create(withMiddleware('new'), ingressOf('login', { nginx: { 'auth-secret': 'users' } }));
-  for (const host of ['mixed', 'new', 'login']) await answers(host, 503);
+  await create(ingressOf('login', { nginx: { 'auth-secret': 'users' } }));
+  for (const host of ['old', 'login']) await answers(host, 503);
   await create(...['unrelated', 'users'].map((name) => opaqueSecretOf(name, { auth: 'anna:{PLAIN}right' })));
   await answers('login', 401);
-  t.has(await get('old.test/'), { status: 200 });
-  t.same(
-    addon
-      .problems()
-      .filter(({ isHealth }) => !isHealth)
-      .map(({ key }) => key),
-    ['RouteUnprotected/Ingress default/old'],
-  );
+  t.match(addon.problems(), [{ key: 'RouteBroken/Ingress default/old' }]);
   t.notMatch([...copy.records.keys()].join(), 'unrelated');
 
   const saved = new LocalCopy(new Map(JSON.parse(JSON.stringify([...copy.records]))));
@@ -167,7 +146,7 @@ t.test('an Ingress of 0.3.0 stays served until it changes, also without a quorum
   const { routes } = (await until('the local copy is read', restarted.current)).plan;
   t.same(
     new Set(routes.filter(({ targets }) => targets[0]?.upstream).map(({ match }) => match.host)),
-    new Set(['login.test', 'old.test']),
+    new Set(['login.test']),
   );
 });
 

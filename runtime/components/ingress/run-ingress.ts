@@ -12,14 +12,12 @@ import type { ComponentContext, RunningComponent } from '../component.ts';
 import { ingressService } from '../ingress-api/classes.ts';
 import { isDraining } from '../nodes/rollout-marks.ts';
 import { chooseEndpoints } from './endpoints.ts';
-import { followRoutes, type Planned } from './follow-routes.ts';
+import { followRoutes } from './follow-routes.ts';
 import type { Haproxy } from './haproxy/proxy.ts';
 import { explainFull, logAdvice, obstacleOf, podWithPort } from './node-state.ts';
-import { recordServed } from './record-served.ts';
 import { repeatOnChange } from './repeat-on-change.ts';
 import { routeProblems } from './route-problems.ts';
 import { schemes } from './routes/route.ts';
-import { classWithoutList } from './routes/served-before.ts';
 import { type ClusterView, machineAddresses } from './status/addresses.ts';
 import { describeIngress } from './status/describe.ts';
 import { followPolicies } from './status/foreign-policies.ts';
@@ -40,7 +38,6 @@ export function runIngress(context: ComponentContext, network: NodeNetwork, prox
   const lost = () => lostMachines(nodes.lister.all(), network.nodeName, network.machines);
   let obstacle: string | null = 'The ingress has not read its routes yet, which may need a quorum.';
   let isServing: boolean | null = null;
-  let applied: Planned | null = null;
   let workedAt = clock.now();
   let wakeStatus = (): void => {};
   let ofPolicies = (): readonly Problem[] => [];
@@ -85,8 +82,6 @@ export function runIngress(context: ComponentContext, network: NodeNetwork, prox
     isServing = obstacle === null;
     if (isServing) workedAt = clock.now();
     marking.wake();
-    applied = outcome.kind === 'current' ? planned : null;
-    if (classWithoutList(planned.objects.ingressClasses)) recording.wake();
     return outcome.kind === 'reloading' || (outcome.kind === 'starting' && !isOverdue())
       ? busyMilliseconds
       : restMilliseconds;
@@ -100,7 +95,6 @@ export function runIngress(context: ComponentContext, network: NodeNetwork, prox
     }),
   );
   const marking = markNode(context, () => ({ node: nodes.lister.byKey(network.nodeName), isServing }));
-  const recording = recordServed(context, () => (applied === routes.current() ? applied : null));
   const onChange = guard((): void => {
     serving.wake();
     wakeStatus();

@@ -42,10 +42,6 @@ export const applicationCodes = {
     delaySeconds: 30,
     help: 'An Ingress, HTTPRoute or Gateway names a missing Service, has an unsupported field, or conflicts with another. Correct it.',
   },
-  RouteUnprotected: {
-    severity: 'critical',
-    help: 'A route from version 0.3.0 is still served without a protection that it names. [Replace the protection, or accept its loss](ingress-access.md#protections-that-trivet-cannot-apply).',
-  },
   RouteUnavailable: {
     severity: 'critical',
     isHealth: true,

@@ -4,35 +4,20 @@ import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts'
 import { type ClientDemand, protectionOf } from './guard-hosts.ts';
 import { oldestFirst } from './objects.ts';
 import { failing, filtersOf, type Problem, type Route, titleOf } from './route.ts';
-import { type IsKept, unprotected } from './served-before.ts';
 
 export function chooseRoutes(
   routesOf: ReadonlyMap<ApiObject, readonly Route[]>,
   demandsOf: ReadonlyMap<ApiObject, readonly ClientDemand[]>,
-  isKept: IsKept,
   problems: Problem[],
 ): readonly Route[] {
   const chosen = new Map<string, Route>();
   const all = oldestFirst([...routesOf.keys()]).flatMap((owner) => routesOf.get(owner) ?? []);
-  const served = all.filter(({ barrier }) => !barrier);
-  const hosts = new Set(served.map(({ match }) => match.host));
-  const hasCatchAll = [...hosts].some((host) => !/^\w/.test(host));
-  const originals = new Set(served.map(placeOf));
+  const originals = new Set(all.filter(({ barrier }) => !barrier).map(placeOf));
   for (const { route } of all
     .map((route) => ({ route, rank: rankOf(route) }))
     .sort((one, other) => byPrecedence(one.rank, other.rank))) {
     const { owner, match, isFallback, barrier } = route;
     if (barrier && isFallback && originals.has(placeOf(route))) continue;
-    if (barrier && isKept(owner)) {
-      if (hasCatchAll || hosts.has(match.host))
-        problems.push(
-          unprotected(
-            owner,
-            'they are protected: it is not served, so other routes may answer for it; correct or delete it',
-          ),
-        );
-      continue;
-    }
     const key = JSON.stringify(match);
     const winner = chosen.get(key);
     if (winner === undefined) chosen.set(key, route);
@@ -46,11 +31,9 @@ export function chooseRoutes(
     const rival = titleOf(winner.owner);
     const cause = `${rival} already serves ${match.host.replace('**', '*')}${match.path.value || '/'}; change the host or the path in one of them`;
     const isExposed = route.isProtected && !isFallback && !hasProtectionOf(winner, route, demandsOf);
-    const closes = isExposed && !isKept(owner);
-    if (closes)
+    if (isExposed)
       chosen.set(key, { ...winner, isProtected: true, targets: barrier ? route.targets : [failing(503)] });
-    else if (isExposed) problems.push(unprotected(owner, `they are protected: the ${cause}`));
-    const message = `The ${cause}.${closes ? ' Until then the path is refused, because that route lacks the same protection.' : ''}`;
+    const message = `The ${cause}.${isExposed ? ' Until then the path is refused, because that route lacks the same protection.' : ''}`;
     problems.push({ about: owner, reason: 'RouteConflict', rival, message });
   }
   return [...chosen.values()];

@@ -17,7 +17,6 @@ import {
   titleOf,
   withFilters,
 } from './route.ts';
-import { type IsKept, unprotected } from './served-before.ts';
 
 export interface ClientDemand {
   readonly owner: ApiObject;
@@ -33,7 +32,6 @@ export interface ClientDemand {
 export function demandClientCertificates(
   routes: readonly Route[],
   demands: readonly ClientDemand[],
-  isKept: IsKept,
   problems: Problem[],
 ): readonly Route[] {
   const byHost = Map.groupBy(demands, ({ host }) => host);
@@ -46,10 +44,6 @@ export function demandClientCertificates(
     if (first === undefined) return route;
     const own = byHost.get(host)?.find((one) => one.owner === owner);
     const cause = `${titleOf(first.owner)} demands client certificates for ${host}`;
-    if (own === undefined && isKept(owner)) {
-      problems.push(unprotected(owner, `the ${cause}; copy its auth-tls annotations, or use another host`));
-      return route;
-    }
     const { check } = own ?? first;
     if (check && check.authorities === first.check?.authorities && check.revoked === first.check.revoked)
       return withFilters({ ...route, isProtected: true }, (filters) => [
@@ -82,7 +76,6 @@ export function closedHosts(problems: readonly Problem[]): readonly ClientDemand
 export function closeHosts(
   routes: readonly Route[],
   closed: readonly ClientDemand[],
-  isKept: IsKept,
   problems: Problem[],
 ): readonly Route[] {
   const closers = new Map(closed.map(({ host, owner }) => [host, owner]));
@@ -91,10 +84,6 @@ export function closeHosts(
     const closer = closers.get(match.host);
     if (closer === undefined || closer === owner || owner.kind !== 'Ingress') return route;
     const cause = `the server-snippet of the ${titleOf(closer)} may restrict the whole host; correct that Ingress`;
-    if (isKept(owner)) {
-      problems.push(unprotected(owner, cause));
-      return route;
-    }
     problems.push({
       about: owner,
       reason: 'UnsupportedProtection',

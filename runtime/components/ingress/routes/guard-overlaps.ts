@@ -6,7 +6,6 @@ import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts'
 import { isPattern, PathComparer, startOf } from './compare-paths.ts';
 import { checksOf, otherSpellings } from './guard-hosts.ts';
 import { failing, type Match, type Problem, type Route, titleOf } from './route.ts';
-import { type IsKept, unprotected } from './served-before.ts';
 
 /** The limits for one object: pairs of routes that are looked at, and those that may overlap. */
 const maxPairs = 4_000_000;
@@ -21,18 +20,13 @@ interface Entry {
 
 interface Context {
   readonly paths: PathComparer;
-  readonly isKept: IsKept;
   readonly problems: Problem[];
   readonly spent: Map<ApiObject, { pairs: number; overlaps: number }>;
 }
 
 /** @param routes in their final order */
-export function guardOverlaps(
-  routes: readonly Route[],
-  isKept: IsKept,
-  problems: Problem[],
-): readonly Route[] {
-  const context = { paths: new PathComparer(), isKept, problems, spent: new Map() };
+export function guardOverlaps(routes: readonly Route[], problems: Problem[]): readonly Route[] {
+  const context = { paths: new PathComparer(), problems, spent: new Map() };
   // Both kinds of wildcard have the same rank. Any other host that comes earlier is an exception.
   const byHost = Map.groupBy(
     routes,
@@ -67,7 +61,7 @@ function guardHost(routes: readonly Route[], context: Context): readonly (readon
 
 function guardRoute(entry: Entry, candidates: readonly (readonly Entry[])[], context: Context): Route {
   const { route } = entry;
-  const { paths, isKept, problems } = context;
+  const { paths, problems } = context;
   const report = (reason: string, message: string) => problems.push({ about: route.owner, reason, message });
   const overlaps = findOverlaps(entry, candidates, context);
   if (overlaps === null) {
@@ -79,12 +73,6 @@ function guardRoute(entry: Entry, candidates: readonly (readonly Entry[])[], con
   }
   const [yielded, refuses]: [Match[], Match[]] = [[], []];
   for (const other of overlaps.filter(({ match }) => !paths.isException(route.match, match))) {
-    if (isKept(other.owner)) {
-      problems.push(
-        unprotected(other.owner, `they are protected: a path of the ${titleOf(route.owner)} hides them`),
-      );
-      continue;
-    }
     // The other route must not get requests that need this route's protection too.
     const yields =
       other.match.host === route.match.host &&

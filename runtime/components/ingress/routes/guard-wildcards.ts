@@ -4,8 +4,7 @@
  */
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import type { ClientDemand } from './guard-hosts.ts';
-import { failing, type Problem, type Route, titleOf, wildcardOf, withFilters } from './route.ts';
-import { type IsKept, unprotected } from './served-before.ts';
+import { failing, type Problem, type Route, wildcardOf, withFilters } from './route.ts';
 
 /** The matches that are copied for the hosts of one Ingress. Further hosts refuse such requests. */
 const maxCopies = 5_000;
@@ -14,7 +13,6 @@ const maxCopies = 5_000;
 export function guardWildcards(
   routes: readonly Route[],
   demands: readonly ClientDemand[],
-  isKept: IsKept,
   problems: Problem[],
 ): readonly Route[] {
   const wildcards = Map.groupBy(
@@ -25,12 +23,7 @@ export function guardWildcards(
   const spent = new Map<ApiObject, number>();
   for (const demand of new Map(demands.toReversed().map((one) => [one.host, one])).values()) {
     const { owner, host } = demand;
-    const all = widerHosts(host).flatMap((one) => wildcards.get(one) ?? []);
-    for (const kept of new Set(all.map((route) => route.owner).filter(isKept)))
-      problems.push(
-        unprotected(kept, `they answer for ${host}, which the ${titleOf(owner)} protects; use another host`),
-      );
-    const originals = all.filter((route) => !isKept(route.owner));
+    const originals = widerHosts(host).flatMap((one) => wildcards.get(one) ?? []);
     const count = originals.reduce(
       (sum, { yieldsTo = [], refuses = [] }) => sum + 1 + yieldsTo.length + refuses.length,
       spent.get(owner) ?? 0,

@@ -31,7 +31,6 @@ import {
   titleOf,
   withFilters,
 } from './route.ts';
-import { type IsKept, keptObjects, unprotected } from './served-before.ts';
 import { attempt, RouteError } from './values.ts';
 
 export interface RoutePlan extends RoutingTable {
@@ -48,7 +47,6 @@ export function planRoutes(objects: Objects): RoutePlan {
     for (const error of errors)
       if (error) problems.push({ about, reason: error.code, message: `${error.message}.` });
   };
-  const isKept = keptObjects(objects.ingressClasses);
   const ingresses = objects.ingresses.filter((one) => isOwnIngress(one, objects.ingressClasses));
   const demandsOf = new Map<ApiObject, readonly ClientDemand[]>();
   for (const ingress of objects.ingresses) {
@@ -57,7 +55,7 @@ export function planRoutes(objects: Objects): RoutePlan {
     report(ingress, [missing]);
   }
   for (const ingress of ingresses) {
-    const read = readIngress(ingress, objects, isKept(ingress));
+    const read = readIngress(ingress, objects);
     demandsOf.set(ingress, read.demands);
     routesOf.set(ingress, read.routes);
     certificatesOf.set(ingress, read.certificates);
@@ -85,17 +83,13 @@ export function planRoutes(objects: Objects): RoutePlan {
     return state;
   });
   const demands = oldestFirst(ingresses).flatMap((one) => demandsOf.get(one) ?? []);
-  const connected = connectAuthServices(
-    chooseRoutes(routesOf, demandsOf, isKept, problems),
-    objects,
-    problems,
-  );
+  const connected = connectAuthServices(chooseRoutes(routesOf, demandsOf, problems), objects, problems);
   const closed = closedHosts(problems);
-  const checked = demandClientCertificates(connected, demands, isKept, problems);
-  const guarded = closeHosts(guardPaths(guardOverlaps(checked, isKept, problems)), closed, isKept, problems);
-  const secured = redirectToHttps(guarded, ingresses, isKept, problems);
+  const checked = demandClientCertificates(connected, demands, problems);
+  const guarded = closeHosts(guardPaths(guardOverlaps(checked, problems)), closed, problems);
+  const secured = redirectToHttps(guarded, ingresses);
   return {
-    routes: guardWildcards(secured, [...closed, ...demands], isKept, problems),
+    routes: guardWildcards(secured, [...closed, ...demands], problems),
     certificates: chooseCertificates(certificatesOf, objects, problems),
     entrances: planEntrances(objects),
     challenges: textEntriesAt(objects.challenges, 'data').filter((entry) =>
@@ -121,12 +115,7 @@ function missingClassOf(
 }
 
 /** One Ingress with `tls` secures the whole host. The solver of cert-manager must answer in plain HTTP. */
-function redirectToHttps(
-  routes: readonly Route[],
-  ingresses: Objects['ingresses'],
-  isKept: IsKept,
-  problems: Problem[],
-): readonly Route[] {
+function redirectToHttps(routes: readonly Route[], ingresses: Objects['ingresses']): readonly Route[] {
   const own = new Map<ApiObject, ReadonlySet<string>>(
     ingresses.map((one) => [one, new Set(securedHostsOf(one))]),
   );
@@ -139,16 +128,6 @@ function redirectToHttps(
     } = route;
     const isApart = host === '' || path.value.startsWith('/.well-known/acme-challenge');
     const hasTls = (isApart ? own.get(owner) : shared)?.has(host);
-    // Devices that know only HTTP must not stop at an update.
-    if (redirectsToHttps === 'withTls' && hasTls && !own.get(owner)?.has(host) && isKept(owner)) {
-      problems.push(
-        unprotected(
-          owner,
-          `they answer in plain HTTP, and ${host} has TLS; add "tls", or set ssl-redirect to "false"`,
-        ),
-      );
-      return route;
-    }
     return redirectsToHttps === 'always' || (redirectsToHttps === 'withTls' && hasTls)
       ? withFilters(route, (filters) => [{ kind: 'requireHttps' }, ...filters])
       : route;

@@ -21,7 +21,6 @@ import { checkNotRefused, covers, findKeyPair, type Objects } from './objects.ts
 import { acceptAnnotation, controllerAnnotations, mayRestrict } from './protections.ts';
 import { type AccessReading, readClientCheck } from './read-access.ts';
 import { failing, type HostCertificate, type Problem, type Route, schemes } from './route.ts';
-import { unprotected, wasRefused } from './served-before.ts';
 import { attempt, checkExpansion, RouteError, readHost, refuse } from './values.ts';
 
 export interface IngressRoutes {
@@ -34,8 +33,6 @@ export interface IngressRoutes {
 interface Reading extends AnnotationReader, AccessReading {
   readonly ingress: Typed<Ingress>;
   readonly annotations: Annotations;
-  /** Whether it is unchanged since version 0.3.0. */
-  readonly isKept: boolean;
   readonly report: (reason: string, message: string) => void;
   /** Returns null after it has reported an error with its consequence. */
   readonly orReport: <Result>(consequence: string, read: () => Result) => Result | null;
@@ -44,7 +41,7 @@ interface Reading extends AnnotationReader, AccessReading {
 /** The longest line of a host in HAProxy's list of certificates. */
 const certificateCharacters = 400;
 
-export function readIngress(ingress: Typed<Ingress>, objects: Objects, isKept: boolean): IngressRoutes {
+export function readIngress(ingress: Typed<Ingress>, objects: Objects): IngressRoutes {
   const problems: Problem[] = [];
   const report: Reading['report'] = (reason, message) =>
     void problems.push({ about: ingress, reason, message });
@@ -61,7 +58,6 @@ export function readIngress(ingress: Typed<Ingress>, objects: Objects, isKept: b
     ingress,
     annotations,
     namespace,
-    isKept,
     objects,
     report,
     orReport,
@@ -141,9 +137,7 @@ function routesOf(reading: Reading, demands: readonly ClientDemand[]): readonly 
   );
   return entries.flatMap((entry) => {
     const { host, isFallback } = entry;
-    const path = orReport('A path is not served', () => checkPath(entry, isProtected && !reading.isKept));
-    const doubt = path && attempt(() => checkPath(entry, isProtected));
-    if (doubt instanceof RouteError) reportUnprotected(reading, doubt.message);
+    const path = orReport('A path is not served', () => checkPath(entry, isProtected));
     if (path === null) return isProtected ? barriersAt(ingress, entry) : [];
     const target =
       options && orReport('A path answers 503', () => targetOf(reading, { ...entry, path }, options));
@@ -161,7 +155,7 @@ function routesOf(reading: Reading, demands: readonly ClientDemand[]): readonly 
 }
 
 function optionsOf(reading: Reading, entries: readonly Entry[]): IngressOptions {
-  const { annotations, isKept, unread, warnings, report } = reading;
+  const { unread, warnings, report } = reading;
   const options = readAnnotations(reading);
   checkExpansion(entries.length * JSON.stringify(options).length, 'its annotations and paths');
   for (const { message } of warnings) report('InvalidAnnotation', `A setting is ignored: ${message}.`);
@@ -177,18 +171,7 @@ function optionsOf(reading: Reading, entries: readonly Entry[]): IngressOptions 
     .join(',');
   if (lost === '') return options;
   const cause = `Trivet cannot apply ${lost}, which may restrict access; replace it as docs/ingress-access.md shows, or name it in the annotation ${acceptAnnotation} to serve without it`;
-  // Version 0.3.0 answered 503 for each invalid value that it read.
-  const wasInvalid = warnings.some(
-    ({ message }) => !/session-cookie-(path|domain|samesite|secure) /.test(message),
-  );
-  if (!isKept || wasInvalid || wasRefused(annotations)) throw new RouteError('UnsupportedProtection', cause);
-  reportUnprotected(reading, cause);
-  return options;
-}
-
-function reportUnprotected({ ingress, report }: Reading, cause: string): void {
-  const { reason, message } = unprotected(ingress, cause);
-  report(reason, message);
+  throw new RouteError('UnsupportedProtection', cause);
 }
 
 function certificatesOf({ ingress, objects, report, orReport }: Reading): readonly HostCertificate[] {

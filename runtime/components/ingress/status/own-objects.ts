@@ -1,4 +1,5 @@
 /** Plans the addon's own objects: its two classes, and its Services. Pure. */
+import { noExemptRoutes } from '../../../base/previous-release.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import type { Write } from '../../../kubernetes/client/writes.ts';
 import {
@@ -8,7 +9,6 @@ import {
   ingressResources,
   ingressService,
   isDefaultClass,
-  servedBeforeAnnotation,
 } from '../../ingress-api/classes.ts';
 import { gatewayGroup, gatewayResources } from '../../ingress-api/gateway-api.ts';
 import type { ClusterView } from './addresses.ts';
@@ -29,7 +29,7 @@ function planIngressClass({ objects: { ingressClasses } }: ClusterView): readonl
     const metadata = {
       name: className,
       labels,
-      annotations: { [servedBeforeAnnotation]: '', ...(isDefault && { [defaultClassAnnotation]: 'true' }) },
+      annotations: { ...noExemptRoutes, ...(isDefault && { [defaultClassAnnotation]: 'true' }) },
     };
     return [
       {

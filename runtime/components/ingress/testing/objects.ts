@@ -101,8 +101,8 @@ export function opaqueSecretOf(name: string, texts: Readonly<Record<string, stri
   return objectOf('v1', 'Secret', name, { data });
 }
 
-/** The IngressClass as version 0.3.0 creates it. */
-export const classOf030: ApiObject = {
+/** The addon's IngressClass without any annotation. */
+export const bareClass: ApiObject = {
   apiVersion: 'networking.k8s.io/v1',
   kind: 'IngressClass',
   metadata: { name: className, labels: { 'app.kubernetes.io/managed-by': 'trivet' } },

@@ -37,7 +37,7 @@ export async function openAddon(
   const { proxy, get, a, ports } = await openProxy(t);
   const api = await openApi(t);
   await api.create(nodeOf('new', '192.0.2.1'), nodeOf('old', '192.0.2.2'), ...before);
-  const [copy, status] = [new LocalCopy(), { hasMembersBefore040: true }];
+  const copy = new LocalCopy();
   const ending = new AbortController();
   const shared = {
     ...api,
@@ -72,7 +72,6 @@ export async function openAddon(
   const addons: Record<string, object> = {};
   const context = {
     ...shared,
-    status: async () => status,
     config: () => ({ addons }),
     ranges: () => ({ pods: '127.0.0.0/16' }),
     guard: (listener: unknown) => listener,
@@ -93,5 +92,5 @@ export async function openAddon(
       },
       20,
     );
-  return { ...shared, addon, addons, get, stop, untilStatus, copy, status, ports, term };
+  return { ...shared, addon, addons, get, stop, untilStatus, copy, ports, term };
 }
