@@ -35,7 +35,7 @@ async function apply(directory: string, input: Input): Promise<Words> {
     const revision = await pauseRevision(await openAccess(directory, await readFleet(directory)), warn);
     return [`The rollout of revision ${revision} is paused until --resume.`];
   }
-  const { revision, changed, unchanged, step, commit } = await publishConfiguration(directory, {
+  const { revision, changed, unchanged, skipped, step, commit } = await publishConfiguration(directory, {
     isDryRun,
     force: input.flag('force'),
     overwrite: input.flag('overwrite'),
@@ -43,17 +43,18 @@ async function apply(directory: string, input: Input): Promise<Words> {
     waves: { action, rules },
     warn,
   });
-  if (step.stored?.rollout.state === 'paused') process.exitCode = 1;
-  const waves = describeStep(step);
-  if (changed.length === 0) return waves.length > 0 ? waves : ['No site has changes.'];
-  const share = `${changed.length} of ${changed.length + unchanged} sites`;
+  if (step.stored?.rollout.state === 'paused' || skipped.length > 0) process.exitCode = 1;
+  const left = skipped.length > 0 ? [`Not published, until they are updated: ${nameSites(skipped)}`] : [];
+  const notes = [...describeStep(step), ...left];
+  if (changed.length === 0) return notes.length > 0 ? notes : ['No site has changes.'];
+  const share = `${changed.length} of ${changed.length + unchanged + skipped.length} sites`;
   return [
     ...listChanges(changed),
     isDryRun
       ? `This would change ${share}. Nothing was published.`
       : `Published revision ${revision} for ${share}.`,
     ...(isDryRun || commit ? [] : ['Colleagues need fleet.json together with your changes: commit both.']),
-    ...waves,
+    ...notes,
   ];
 }
 

@@ -4,16 +4,9 @@ import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import type * as z from 'zod';
 import { type Bucket, contentOf } from '../../../runtime/components/bucket/bucket.ts';
-import {
-  isSignedBy,
-  open,
-  openVerified,
-  readPreface,
-  seal,
-} from '../../../runtime/components/fleet/format/envelope.ts';
+import { open, openVerified, seal } from '../../../runtime/components/fleet/format/envelope.ts';
 import { type Handover, handoverSchema } from '../../../runtime/components/fleet/format/handover.ts';
 import { maxFileBytes, pathOf } from '../../../runtime/components/fleet/format/layout.ts';
-import { signersOf } from '../../../runtime/components/fleet/format/report.ts';
 import { lowestRole, mayDo, type Right } from '../../../runtime/components/fleet/format/roles.ts';
 import {
   findSigner,
@@ -37,8 +30,6 @@ export interface FleetAccess extends OwnKey {
   /** While sites move to another bucket, it finds a site's bucket by the path `FOLDER/SITE.KIND`. */
   readonly bucket: Bucket;
   readonly trust: Trust;
-  /** The sites that `readOrder` has found to obey only the owner. */
-  readonly olderSites: Set<string>;
 }
 
 type Kind = 'configuration' | 'request';
@@ -49,7 +40,7 @@ const rights = { configuration: 'publish', request: 'debug' } as const;
 export async function openAccess(directory: string, fleet: Fleet, key?: OwnKey): Promise<FleetAccess> {
   const trust = trustOf(fleet);
   const own = key ?? readOwnKey(directory, trust);
-  return { directory, fleet, trust, ...own, bucket: openBucket(fleet), olderSites: new Set() };
+  return { directory, fleet, trust, ...own, bucket: openBucket(fleet) };
 }
 
 /** @throws BuildError */
@@ -61,20 +52,9 @@ export function requireRight({ person }: Pick<FleetAccess, 'person'>, right: Rig
     );
 }
 
-/** @throws BuildError if `readOrder` has found that the site would refuse this person's signature */
-export function requireObeying({ olderSites }: FleetAccess, site: SiteEntry): void {
-  if (olderSites.has(site.name))
-    throw new BuildError(
-      'keys',
-      `${site.name} has a machine of version 0.3.0, which obeys only fleet.key: update the site, or ask the fleet’s owner.`,
-    );
-}
-
-/** Call `readOrder` for the site first, with the same `access`: it finds out what the site can accept. */
 export function sealOrder(access: FleetAccess, kind: Kind, site: SiteEntry, content: object): Buffer {
   const { signer, reader, person, trust, fleet } = access;
   requireRight(access, rights[kind]);
-  requireObeying(access, site);
   const colleagues = trust.list?.people.filter((one) => mayDo(one, rights[kind])) ?? [];
   const readers = [
     trust.list?.ownerReader ?? reader.publicKey,
@@ -103,7 +83,7 @@ export async function readOrder<Content>(
   schema: z.ZodType<Content>,
 ): Promise<Content | null> {
   requireRight(access, rights[kind]);
-  const [{ file }] = await Promise.all([downloadOrder(access, kind, site), noteVersion(access, site)]);
+  const { file } = await downloadOrder(access, kind, site);
   if (file === null) return null;
   refuseOlderKeys(access, site, file);
   const content = openOrder(access, kind, site, file, schema);
@@ -198,20 +178,9 @@ function supersedes(own: Handover | null, other: Handover): boolean {
 /** Whether the site takes its readers from the list of people, and its configuration has the current list. */
 export async function followsPeople(access: FleetAccess, site: SiteEntry): Promise<boolean> {
   const { people } = access.fleet;
-  if (people === undefined || !(await knowsPeople(access, site))) return false;
+  if (people === undefined) return false;
   const { file } = await downloadOrder(access, 'configuration', site);
   return file !== null && isDeepStrictEqual(prefaceOf(file).people, people);
-}
-
-async function noteVersion(access: FleetAccess, site: SiteEntry): Promise<void> {
-  if (access.person.role !== 'owner' && (await knowsPeople(access, site)) === false)
-    access.olderSites.add(site.name);
-}
-
-/** False for a site with version 0.3.0; null without a valid report. */
-async function knowsPeople({ bucket }: FleetAccess, site: SiteEntry): Promise<boolean | null> {
-  const file = await bucket.get(pathOf('report', site.name), maxFileBytes.report).catch(() => null);
-  return file && isSignedBy(file, signersOf(site)) ? readPreface(file) !== undefined : null;
 }
 
 /** The time in seconds makes the number rise even if the earlier ones are lost or hidden. */

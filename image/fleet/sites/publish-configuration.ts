@@ -4,6 +4,7 @@ import { messageOf } from '../../../runtime/base/message-of.ts';
 import { pathOf } from '../../../runtime/components/fleet/format/layout.ts';
 import { type Configuration, configurationSchema } from '../../../runtime/components/fleet/format/orders.ts';
 import { BuildError } from '../../base/build-error.ts';
+import { updateAdvice } from '../reports/outdated-sites.ts';
 import { readReports } from '../reports/read-reports.ts';
 import { lockFleet, writeFleet } from './change-fleet.ts';
 import type { SiteEntry } from './fleet-directory.ts';
@@ -14,14 +15,13 @@ import {
   nextNumber,
   openAccess,
   readOrder,
-  requireObeying,
   requireRight,
   sealOrder,
 } from './order-files.ts';
 import { type BucketLock, lockBucket } from './publish/bucket-lock.ts';
 import { type Comparison, compareSite, firstKeyOf, readersChange } from './publish/compare-site.ts';
 import { GitHistory } from './publish/git-history.ts';
-import { explainNewRules, explainOldSites, explainOutdated, explainRemovals } from './publish/guards.ts';
+import { explainOutdated, explainRemovals, findOutdatedSites, nameSites } from './publish/guards.ts';
 import { explainLostRevisions, hasLostRevision } from './publish/lost-revisions.ts';
 import { openRenderer, type SiteRenderer } from './render/site-renderer.ts';
 import { acceptedSites, type RevisionStep, stepRevision, type WavesRequest } from './waves/step-revision.ts';
@@ -42,6 +42,8 @@ export interface Published {
   readonly revision: number;
   readonly changed: readonly { readonly site: string; readonly changes: readonly string[] }[];
   readonly unchanged: number;
+  /** The sites that get nothing, because their Trivet is too old. */
+  readonly skipped: readonly string[];
   readonly step: RevisionStep;
   /** Undefined unless exactly the files of this commit were published. */
   readonly commit: string | undefined;
@@ -73,9 +75,13 @@ export async function publishConfiguration(directory: string, options: PublishOp
   await using lock = options.isDryRun
     ? null
     : await lockBucket(access.bucket, { holder: access.person.name, warn });
-  const compared = await inGroups(fleet.sites, async (site) =>
+  const all = await inGroups(fleet.sites, async (site) =>
     compareSite(access, site, await renderer.contentOf(site)),
   );
+  const outdated = await findOutdatedSites(access, all, warn);
+  if (outdated.length > 0) warn(`${nameSites(outdated)}: ${updateAdvice}`);
+  const skipped = force ? [] : outdated;
+  const compared = all.filter(({ site }) => !skipped.includes(site.name));
   const stored = await readRollout(access);
   await checkChanges(run, [...faults], compared, acceptedSites(stored, compared));
   const revision = nextNumber([
@@ -89,12 +95,11 @@ export async function publishConfiguration(directory: string, options: PublishOp
   const due = compared.filter((one) =>
     step.held.has(one) ? one.changesReaders : isForced || !one.isCurrent,
   );
-  for (const { site } of [...due, ...step.held]) requireObeying(access, site);
   const changed = due.map((one) => ({
     site: one.site.name,
     changes: step.held.has(one) ? [readersChange] : one.changes,
   }));
-  const result = { revision, changed, unchanged: compared.length - due.length, step, commit };
+  const result = { revision, changed, unchanged: compared.length - due.length, skipped, step, commit };
   if (lock === null) return result;
   // The revision is recorded first, so that the uploads of a killed run do not look like a colleague's.
   for (const { site, found, isCurrent } of compared) if (isCurrent) site.published = { revision: found };
@@ -140,8 +145,6 @@ async function checkChanges(
     'If files are missing, get them back: trivet fleet published SITE --secrets. If you mean it, add --allow-removal.',
   );
   guard(await explainUndeliverable(access, fresh), false, 'With --force, this is only a warning.');
-  for (const explain of [explainOldSites, explainNewRules])
-    guard(await explain(access, fresh), false, 'With --force, this is only a warning.');
 }
 
 async function upload(

@@ -117,7 +117,7 @@ function roleOf(name: string, file: FleetFile) {
   if (/^settings\.\w+$/i.test(name)) return 'settings';
   const role = /^application\.\w+$/i.test(name) ? 'application' : /^values\.[^/]+$/i.test(name) && 'values';
   if (!role || (role === 'application' && file.documents.length === 0)) return 'manifests';
-  // Folders of 0.3.0 can have manifests under these names.
+  // A manifest can have one of these names too.
   const { apiVersion, kind } = valuesIn(file, true);
   return apiVersion && kind ? 'manifests' : role;
 }

@@ -83,20 +83,15 @@ function isHeld({ updates }: Report, systems: readonly System[], version: string
   );
 }
 
-/** The problems of 0.3.0 have no subject, so its sites are compared by their addons. */
-export function healthOf({ site, clusterId, problems, addons, releases }: Report): WaveSite['problems'] {
-  const found = releases
-    ? problems.filter(({ isHealth, isOfUplink }) => isHealth && !isOfUplink)
-    : addons
-        .filter(({ state }) => state === 'degraded')
-        .map(({ name }) => ({ subject: `Addon ${name}`, severity: 'warning' as const }));
+export function healthOf({ site, clusterId, problems }: Report): WaveSite['problems'] {
+  const found = problems.filter(({ isHealth, isOfUplink }) => isHealth && !isOfUplink);
   return found.map(({ subject, severity }) => ({
     subject: hashOfSite({ name: `${site} ${subject}`, clusterId }),
     severity: severity === 'info' ? 'warning' : severity,
   }));
 }
 
-/** Sites before 0.4.0 cannot be chosen by a hash, so they have to be named as canaries. */
+/** A report without verdicts shows no need, so its site gets a version by its wave or as a canary. */
 function needOf(
   report: Report,
   systems: readonly System[],

@@ -187,11 +187,6 @@ for (const [name, fault, expected] of [
     { state: 'paused' },
   ],
   ['an undone release', { releases: [{ origin: 'kitchen 1.1', outcome: 'undone' }] }, { state: 'paused' }],
-  [
-    'a failing addon under 0.3.0',
-    { releases: undefined, addons: [{ name: 'ingress', state: 'degraded' }] },
-    { wave: 1 },
-  ],
 ] as [string, Partial<Report>, object][])
   t.test(`the rollout is ${JSON.stringify(expected)} if the first wave later shows ${name}`, async (t) => {
     const s = new Scene();

@@ -18,7 +18,7 @@ const acceptedSchema = configurationSchema.omit({ manifests: true }).extend({
   /** The revisions that name the trial, and the runs of Jobs (`orders/plan-lineage.ts`). */
   lineage: z.object({ release: z.int(), runs: z.int() }).optional(),
 });
-/** The last accepted configuration. Version 0.3.0 uses it only while the site has the same `signingKey`. */
+/** The last accepted configuration. */
 export type Accepted = z.infer<typeof acceptedSchema>;
 
 export function openAccepted(client: ApiClient): StoredList<Accepted> {

@@ -77,7 +77,6 @@ export class SiteIdentity {
     const unsaved =
       key?.text === durable?.text ? null : `${name} cannot save the new keys yet: check its disk.`;
     return {
-      isSupported: true,
       serial: durable ? serialOf(durable.trust) : 0,
       seed: durable?.seedNumber ?? 0,
       access: durable?.accessNumber ?? 0,

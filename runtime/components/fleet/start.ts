@@ -7,6 +7,7 @@ import path from 'node:path';
 import { readBootId } from '../../base/boot-id.ts';
 import { timeOf } from '../../base/clock.ts';
 import { readDiskSpace } from '../../base/files/disk-space.ts';
+import { fleetMarks } from '../../base/previous-release.ts';
 import type { ProblemCode } from '../../base/problems/catalogue.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { headed, problemOf } from '../../base/problems/problem.ts';
@@ -27,7 +28,6 @@ import { Delays } from '../problems/delays.ts';
 import { followWorkloads } from '../problems/follow-workloads.ts';
 import { readStatuses } from '../problems/read-statuses.ts';
 import { awaitOffers } from '../volumes/disks/await-offers.ts';
-import { protocol } from './format/requests.ts';
 import { ImageKeeper } from './images/image-keeper.ts';
 import { ConfigurationFollower } from './orders/follow-configuration.ts';
 import { acceptedRef, keyRef, readRecord, recordRef } from './own-objects.ts';
@@ -169,7 +169,7 @@ class FleetNode {
       request: this.#requests.outcomes[0] ?? null,
       requests: this.#requests.outcomes,
       unreadRequest: this.#requests.unread,
-      protocol,
+      ...fleetMarks.machine,
       remoteAccess: await readRemoteAccess(this.#context.config()),
     };
   }

@@ -1,46 +1,26 @@
-/**
- * Checks for `trivet fleet apply` that new images, and the setting for syslog, can take effect at the sites.
- */
+/** Checks for `trivet fleet apply` that the bucket has all layers of new images. */
 import { messageOf } from '../../../../runtime/base/message-of.ts';
 import type { Bucket } from '../../../../runtime/components/bucket/bucket.ts';
 import { type FleetImage, partsOf, pathOfPart } from '../../../../runtime/components/fleet/format/images.ts';
 import { readIndex } from '../../../../runtime/components/fleet/images/download-blob.ts';
-import { readReports } from '../../reports/read-reports.ts';
 import type { FleetAccess } from '../order-files.ts';
 import type { Comparison } from '../publish/compare-site.ts';
-import { nameSites } from '../publish/guards.ts';
 import { bucketsOf, findPart, forEachAtOnce } from './bucket-parts.ts';
 import { readImageList } from './image-list.ts';
 
-const newFeature = /^[+~] (image |node\.syslog$)/;
-
-/** Returns '' if all is well. A site that has not reported yet counts as new enough. */
+/** Returns '' if all is well. */
 export async function explainUndeliverable(
-  { directory, fleet, bucket }: FleetAccess,
+  { directory, bucket }: FleetAccess,
   compared: readonly Comparison[],
 ): Promise<string> {
-  const needy = compared.filter(({ changes }) => changes.some((one) => newFeature.test(one)));
-  if (needy.length === 0) return '';
+  const changed = new Set(compared.flatMap(({ changes }) => changes));
+  const isNew = ({ name }: FleetImage) => changed.has(`+ image ${name}`) || changed.has(`~ image ${name}`);
   const lines = new Set<string>();
-  const changed = new Set(
-    needy.flatMap(({ changes }) => changes.filter((one) => newFeature.test(one)).map((one) => one.slice(2))),
-  );
-  for (const image of readImageList(directory).filter(({ name }) => changed.has(`image ${name}`)))
+  for (const image of readImageList(directory).filter(isNew))
     for (const one of bucketsOf(bucket))
       await requireBlobs(one, image).catch((error: unknown) =>
         lines.add(`${image.name}: ${messageOf(error)}`),
       );
-  const { readings } = await readReports(directory, fleet, { sites: needy.map(({ site }) => site) });
-  // A machine without `disk` has not answered, so its version is unknown.
-  const old = readings.flatMap((reading) =>
-    reading.kind === 'read' && reading.report.machines.some(({ disk, protocol }) => disk && !protocol)
-      ? reading.report.site
-      : [],
-  );
-  if (old.length > 0)
-    lines.add(
-      `Trivet 0.3.0 takes neither images nor node.syslog from a fleet. Update these sites first: ${nameSites(old)}.`,
-    );
   return [...lines].join('\n');
 }
 

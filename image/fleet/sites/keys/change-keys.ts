@@ -197,9 +197,7 @@ async function republish(
     if (file !== null) refuseOlderKeys(access, site, file, replacedBy(options));
     const content = file && openOrder(access, 'configuration', site, file, contentSchema);
     const { sealed, revision } =
-      content && isCurrent(access, site, file, report)
-        ? { ...content, sealed: null }
-        : reseal(access, site, content);
+      content && isCurrent(access, site, file) ? { ...content, sealed: null } : reseal(access, site, content);
     if (sealed && !(await replaceFile(bucket, pathOf('configuration', site.name), sealed, answer))) continue;
     delete site.keys?.vouched;
     // A withdrawn person may have given the site a high revision, and then hidden that file.
@@ -214,16 +212,10 @@ async function republish(
   throw new BuildError('publish', `Somebody keeps changing the configuration of ${site.name}.`);
 }
 
-function isCurrent(
-  { fleet }: FleetAccess,
-  { keys }: SiteEntry,
-  file: Buffer,
-  report: Report | null,
-): boolean {
-  const { people, handover, signer } = prefaceOf(file);
-  // One of two buckets may lack the file. A site that has fallen back to 0.3.0 accepts only the owner.
-  if (keys?.vouched || keys?.move === 'moving' || (signer && report && !report.keys?.isSupported))
-    return false;
+function isCurrent({ fleet }: FleetAccess, { keys }: SiteEntry, file: Buffer): boolean {
+  const { people, handover } = prefaceOf(file);
+  // One of two buckets may lack the file.
+  if (keys?.vouched || keys?.move === 'moving') return false;
   return isDeepStrictEqual([people, handover], [fleet.people, keys?.handover]);
 }
 

@@ -13,6 +13,7 @@ import {
 } from '../../../../runtime/components/fleet/format/trust.ts';
 import { publicKeyOf, signDocument } from '../../../../runtime/machine/updates/source/signed-document.ts';
 import { BuildError } from '../../../base/build-error.ts';
+import { isOutdated, updateAdvice } from '../../reports/outdated-sites.ts';
 import { type Fleet, readFleet } from '../fleet-directory.ts';
 import type { FleetAccess } from '../order-files.ts';
 import {
@@ -46,7 +47,7 @@ export function addPerson(person: Person): Change {
     return [
       `${person.name} has the role ${person.role}, at each site from its next poll.`,
       ...(trust.list ? [] : ['From now on, reports are not encrypted for the machines’ operators.']),
-      ...describeOlderSites(surveys),
+      ...describeOutdated(surveys),
     ];
   };
 }
@@ -68,7 +69,7 @@ export function removePerson(name: string): Change {
       `${name} is withdrawn, at each site from its next poll. Delete their key for the bucket too.`,
       newReportsKey,
       'Sites keep what they have applied. Compare what is published with your folders: trivet fleet apply --dry-run',
-      ...describeOlderSites(surveys),
+      ...describeOutdated(surveys),
     ];
   };
 }
@@ -82,12 +83,9 @@ export async function rotateFleetKey(options: ChangeOptions, recoveryFile: strin
   return await changeKeys({ ...options, standIn, signs: ['people', 'root'] }, ({ fleet, trust }, surveys) => {
     adoptRoots(fleet, surveys);
     const rootSigner = findRootSigner(fleet, keys);
-    const older = describeSites(
-      olderSites(surveys),
-      'Version 0.3.0 obeys only the old key, until you update the site.',
-    );
+    const older = describeOutdated(surveys);
     if (older.length > 0 && !force)
-      throw new BuildError('keys', `${older[0]} Nothing was changed. If the key is stolen, add --force.`);
+      throw new BuildError('keys', `${older[0]}\nNothing was changed. If the key is stolen, add --force.`);
     const [next, recovery] = [
       generateKeyPairSync('ed25519').privateKey,
       generateKeyPairSync('ed25519').privateKey,
@@ -167,13 +165,7 @@ function replaceReportsKey(directory: string): string[] {
   return [publicKeyOf(privateKey)];
 }
 
-function olderSites(surveys: readonly Survey[]) {
-  return surveys.filter(({ report }) => report && !report.keys?.isSupported).map(({ site }) => site);
-}
-
-function describeOlderSites(surveys: readonly Survey[]): readonly string[] {
-  return describeSites(
-    olderSites(surveys),
-    'Version 0.3.0 obeys only fleet.key. To change its readers: trivet fleet apply',
-  );
+function describeOutdated(surveys: readonly Survey[]): readonly string[] {
+  const sites = surveys.filter(({ report }) => isOutdated(report)).map(({ site }) => site);
+  return describeSites(sites, `It may ignore this change. ${updateAdvice}`);
 }

@@ -1,6 +1,7 @@
 /** Compares the keys that a site reports with those in `fleet.json`. Pure. */
 import type { Report } from '../../../../runtime/components/fleet/format/report.ts';
 import { serialOf } from '../../../../runtime/components/fleet/format/trust.ts';
+import { isOutdated, updateAdvice } from '../../reports/outdated-sites.ts';
 import type { Fleet, SiteEntry } from '../fleet-directory.ts';
 import { handoverOf, trustOf } from './fleet-trust.ts';
 import { explainStray } from './stray-sites.ts';
@@ -20,6 +21,7 @@ export function pendingKeysOf(fleet: Fleet): (site: SiteEntry, report: Report | 
   return (site, report) => {
     const stray = explainStray(fleet, site);
     if (stray !== null) return [{ severity: 'warning', text: stray, isCutOff: true }];
+    if (isOutdated(report)) return [{ severity: 'warning', text: updateAdvice }];
     if ((report?.keys?.serial ?? 0) > serial || hasLaterHandover(fleet, site, report))
       return [
         { severity: 'warning', text: 'The site has newer keys or people than your fleet.json: git pull' },
@@ -54,8 +56,6 @@ function hasLaterHandover(fleet: Fleet, site: SiteEntry, report: Report | null):
 
 function explainPeople(serial: number, report: Report | null): string | null {
   if (serial === 0) return null;
-  if (report !== null && !report.keys?.isSupported)
-    return 'A machine runs version 0.3.0, which knows no people and keeps its fleet key: update the site.';
   return (report?.keys?.serial ?? 0) < serial ? 'The current list of people is not confirmed yet.' : null;
 }
 
@@ -79,7 +79,7 @@ function explainDenial({ published, keys }: SiteEntry, report: Report | null): s
 }
 
 function explainPins({ keys }: SiteEntry, report: Report | null): string | null {
-  if (!report?.keys?.isSupported) return null;
+  if (!report?.keys) return null;
   const pins = keys?.machines;
   if (pins === undefined)
     return 'No machine is pinned, so a theft would need a visit: trivet fleet keys sync';

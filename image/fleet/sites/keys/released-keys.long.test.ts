@@ -1,4 +1,4 @@
-/** Runs the source of version 0.3.0 against today's, with a real API server for the site's Secrets. */
+/** Makes a fleet's folder and a site's records with the source of version 0.3.0, and opens them with today's. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempDisposableSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,7 +16,7 @@ const archive = spawnSync('git', ['archive', '4475c1f', 'runtime', 'image', 'pac
 });
 const skip = archive.status !== 0 && 'needs the history of the repository';
 
-t.test('a site and a directory of 0.3.0 work, are updated, and fall back', { skip, timeout }, async (t) => {
+t.test('a site and a directory of 0.3.0 open after the update', { skip, timeout }, async (t) => {
   using source = mkdtempDisposableSync(`${tmpdir()}/released-`);
   execFileSync('tar', ['-xC', source.path], { input: archive.stdout });
   symlinkSync(`${checkout}/node_modules`, `${source.path}/node_modules`);
@@ -63,8 +63,8 @@ t.test('a site and a directory of 0.3.0 work, are updated, and fall back', { ski
   await owner.send('request', 1);
   t.strictSame(await runOld(), [0, 1]);
   const ada = await hire('ada', 'publisher');
-  await t.rejects(ada.send('configuration', 6), /oslo has a machine of version 0.3.0/);
-  for (const what of ['site-key oslo', 'fleet-key']) await t.rejects(owner.run(`rotate ${what}`), /0\.3\.0/);
+  for (const what of ['site-key oslo', 'fleet-key'])
+    await t.rejects(owner.run(`rotate ${what}`), /Update it to 0\.5\.0/);
   await owner.send('configuration', 6);
   t.strictSame(await runOld(), [5, 1]);
   t.equal(await ada.sees(), 6);
@@ -76,12 +76,7 @@ t.test('a site and a directory of 0.3.0 work, are updated, and fall back', { ski
   t.equal(await oslo.run(), null);
   t.match(await owner.run('keys sync'), /oslo: The rotation is finished/);
 
-  await owner.send('request', 2);
-  t.strictSame(await runOld(), [6, 2], 'the old version goes on with the new keys');
-  t.equal(await owner.sees(), 6);
-  await oslo.run();
   await ada.pull(owner).send('configuration', 7);
-  await t.rejects(runOld(), /cannot be trusted/);
-  await owner.send('configuration', 8);
-  t.strictSame(await runOld(), [6, 2], 'and still obeys the owner');
+  await oslo.run();
+  t.equal(await owner.sees(), 7);
 });

@@ -7,6 +7,7 @@ import { maxFileBytes, pathOf } from '../../../../runtime/components/fleet/forma
 import { changeSiteKey, type SiteKey } from '../../../../runtime/components/fleet/format/site-key.ts';
 import { signDocument } from '../../../../runtime/machine/updates/source/signed-document.ts';
 import { BuildError } from '../../../base/build-error.ts';
+import { isOutdated, updateAdvice } from '../../reports/outdated-sites.ts';
 import { keyFor } from '../add-sites.ts';
 import { type Fleet, openNextBucket, type SiteEntry } from '../fleet-directory.ts';
 import { type FleetAccess, nextNumber } from '../order-files.ts';
@@ -90,9 +91,7 @@ export function revokeSite(
         ? 'No pinned machine gets the new key, so the site needs a visit. Delete its old credential.'
         : 'Only these machines can open the new key:',
       ...describePins(site),
-      ...(!needsVisit && report && !report.keys?.isSupported
-        ? ['By its last report, a machine runs version 0.3.0, which takes no new key until it is updated.']
-        : []),
+      ...(!needsVisit && isOutdated(report) ? [`The site may not take the new key. ${updateAdvice}`] : []),
       ...stolen.map(
         (name) =>
           `Keep ${name} out of the site’s network until you have run there: trivet remove-node ${name}`,
@@ -104,8 +103,7 @@ export function revokeSite(
 
 function findObstacle({ site, report }: Survey, { hasSeed, credentials, isByHand }: Rotation): string | null {
   if (isByHand) return null;
-  if (report && !report.keys?.isSupported)
-    return 'A machine runs version 0.3.0. Update the site, or use: trivet fleet rotate site-key SITE --by-hand';
+  if (isOutdated(report)) return updateAdvice;
   if (!hasSeed && !credentials) return null;
   const pins = site.keys?.machines;
   if (pins === undefined) return 'No machine is pinned. Repeat the command when the site has reported.';

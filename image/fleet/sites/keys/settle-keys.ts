@@ -6,6 +6,7 @@ import { folders, pathOf } from '../../../../runtime/components/fleet/format/lay
 import type { Report } from '../../../../runtime/components/fleet/format/report.ts';
 import { BuildError } from '../../../base/build-error.ts';
 import { listBucket } from '../../reports/list-bucket.ts';
+import { isOutdated, updateAdvice } from '../../reports/outdated-sites.ts';
 import { type Fleet, openBucket, type SiteEntry } from '../fleet-directory.ts';
 import { findUnmovedImages } from '../images/check-delivery.ts';
 import { type Change, describeSites, type Survey } from './change-keys.ts';
@@ -70,11 +71,9 @@ async function describeStrangers({ bucket, sites }: Fleet): Promise<string | nul
 /** `trivet fleet keys pin` */
 export const pinMachines: Change = (_access, surveys) =>
   surveys.flatMap(({ site, report }) => {
-    if (!report?.keys?.isSupported)
-      throw new BuildError(
-        'keys',
-        `${site.name} has no valid report of version 0.4.0 or later: trivet fleet show ${site.name}`,
-      );
+    if (isOutdated(report)) throw new BuildError('keys', `${site.name}: ${updateAdvice}`);
+    if (!report?.keys)
+      throw new BuildError('keys', `${site.name} has no valid report: trivet fleet show ${site.name}`);
     pin(site, report);
     return describePins(site);
   });
@@ -83,7 +82,11 @@ export const pinMachines: Change = (_access, surveys) =>
 export function pinFirstMachines(surveys: readonly Survey[]): readonly string[] {
   const fresh = surveys.filter(
     ({ site, report }) =>
-      !site.keys?.machines && report?.keys?.isSupported && !report.isOfFormerKey && report.twin === null,
+      !site.keys?.machines &&
+      report?.keys &&
+      !isOutdated(report) &&
+      !report.isOfFormerKey &&
+      report.twin === null,
   );
   for (const { site, report } of fresh) pin(site, report!);
   return describeSites(

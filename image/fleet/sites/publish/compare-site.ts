@@ -8,23 +8,19 @@ import {
   type Configuration,
   configurationSchema,
 } from '../../../../runtime/components/fleet/format/orders.ts';
-import { generateAnnotation } from '../../../../runtime/components/manifests/generated/declarations.ts';
-import { onlyAnnotation, upgradeAnnotation } from '../../../../runtime/components/manifests/hooks/forms.ts';
-import { keepAnnotation } from '../../../../runtime/components/manifests/kept-fields.ts';
-import { readRules } from '../../../../runtime/components/manifests/trial/read-rules.ts';
 import { encodeSettings, maxPartCharacters, partOf } from '../../../../runtime/config/cluster-settings.ts';
 import { BuildError } from '../../../base/build-error.ts';
 import type { SiteEntry } from '../fleet-directory.ts';
 import { findDroppedImages } from '../images/image-list.ts';
 import { type FleetAccess, followsPeople, readOrder, sealOrder } from '../order-files.ts';
-import { type Content, changesRelease, describeChanges, objectsOf } from '../plan-configuration.ts';
+import { type Content, changesRelease, describeChanges } from '../plan-configuration.ts';
 import { findRemovals } from './find-removals.ts';
 
 export interface Comparison {
   readonly site: SiteEntry;
   /** The revision in the bucket; 0 if there is none. */
   readonly found: number;
-  /** Version 0.3.0 has published no source, so only its revision is known. */
+  /** Only the revision is known if the published configuration names no source. */
   readonly source: NonNullable<Configuration['source']>;
   /** Lines for people. */
   readonly changes: readonly string[];
@@ -35,10 +31,6 @@ export interface Comparison {
   /** A hash of the new settings and manifests. */
   readonly digest: string;
   readonly removals: readonly string[];
-  /** An annotation in the new manifests that version 0.3.0 ignores. */
-  readonly novelty: string | undefined;
-  /** A rule of the new release that version 0.4.0 refuses. */
-  readonly newRule: string | undefined;
 }
 
 export const readersChange = '~ readers';
@@ -64,7 +56,6 @@ export async function compareSite(
   const isKnown = site.published
     ? found >= site.published.revision
     : before?.source?.siteKey === firstKeyOf(site);
-  const { rules } = readRules(objectsOf(content));
   const { labels: _labels, readers: _readers, ...release } = content;
   return {
     site,
@@ -77,10 +68,6 @@ export async function compareSite(
     digest: hash('sha256', JSON.stringify(release), 'base64url').slice(0, 11),
     removals:
       before === null ? [] : [...findRemovals(before, content), ...findDroppedImages(before, content)],
-    novelty: [generateAnnotation, upgradeAnnotation, onlyAnnotation, keepAnnotation].find((name) =>
-      content.manifests.includes(`"${name}":`),
-    ),
-    newRule: ['snapshotFirst', 'undoData'].find((name) => Object.hasOwn(rules, name)),
   };
 }
 
@@ -96,7 +83,7 @@ function checkSize(access: FleetAccess, site: SiteEntry, content: Content): void
         `The ${part} of ${site.name} have more than ${maxPartCharacters[part]} characters: shorten them.`,
       );
   if (content.manifests.length > safeCharacters)
-    sealOrder({ ...access, olderSites: new Set() }, 'configuration', site, {
+    sealOrder(access, 'configuration', site, {
       ...content,
       revision: Number.MAX_SAFE_INTEGER,
     });

@@ -6,7 +6,7 @@ import { servePuts } from '../../../../runtime/components/bucket/testing/put-ser
 import { pathOf } from '../../../../runtime/components/fleet/format/layout.ts';
 import { sealReport } from '../../../../runtime/components/fleet/format/report.ts';
 import { healthyReport } from '../../../../runtime/components/fleet/testing/reports.ts';
-import { jobOf, objectOf, rulesOf } from '../../../../runtime/components/manifests/testing/releases.ts';
+import { jobOf, objectOf } from '../../../../runtime/components/manifests/testing/releases.ts';
 import { readFleet, readReportsKey } from '../fleet-directory.ts';
 import { openAccess, sealOrder } from '../order-files.ts';
 import { manifestOf } from '../testing/desk.ts';
@@ -44,19 +44,23 @@ t.test('apply refuses an outdated checkout, also after a revision of 0.3.0', asy
   t.equal((await apply({ overwrite: true })).changed.length, 1);
 });
 
-t.test('apply holds a release with snapshots until the sites can take them', async (t) => {
-  const { write, apply, server, keyIn, at } = await openTeam(t);
-  const report = async (protocol: number): Promise<void> => {
-    const machines = healthyReport('oslo').machines.map((one) => ({ ...one, protocol }));
+t.test('apply leaves out a site whose Trivet is too old, until it is updated', async (t) => {
+  const { write, apply, server, keyIn, at, warnings } = await openTeam(t);
+  /** @param mark the number that the site's machines report; version 0.5.0 reports 3 */
+  const report = async (mark: number | undefined): Promise<void> => {
+    const machines = healthyReport('oslo').machines.map((one) => ({ ...one, protocol: mark }));
     const readers = [(await readReportsKey(at('fleet'))).publicKey];
     const file = sealReport(healthyReport('oslo', { machines }), keyIn('out/oslo').signer, readers);
     server.files.set(pathOf('report', 'oslo'), file);
   };
-  write({ 'fleet/all/rules.json': JSON.stringify(rulesOf({ undoData: true })) });
-  await report(2);
-  await t.rejects(apply(), /take no snapshots .*undoData \(oslo\).*Update the sites first/s);
+  for (const [index, mark] of [undefined, 2].entries()) {
+    write({ 'fleet/all/sign.yaml': manifestOf('ConfigMap', 'sign', `text ${index}`) });
+    await report(mark);
+    t.has(await apply(), { changed: { length: 1, 0: { site: 'rome' } }, skipped: ['oslo'] });
+    t.match(warnings.at(-1), /^oslo: .*Update it to 0\.5\.0/);
+  }
   await report(3);
-  t.equal((await apply()).changed.length, 2);
+  t.has(await apply(), { changed: { length: 1, 0: { site: 'oslo' } }, skipped: { length: 0 } });
 });
 
 t.test('apply follows Git’s history in a job that cannot commit', async (t) => {

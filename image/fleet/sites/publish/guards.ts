@@ -1,6 +1,6 @@
-/** The reasons for which `trivet fleet apply` publishes nothing. Each function returns a message, or null. */
-import type { Report } from '../../../../runtime/components/fleet/format/report.ts';
-import { snapshotProtocol } from '../../../../runtime/components/fleet/format/requests.ts';
+/** The reasons for which `trivet fleet apply` publishes nothing, or leaves a site out. */
+import { messageOf } from '../../../../runtime/base/message-of.ts';
+import { isOutdated } from '../../reports/outdated-sites.ts';
 import { readReports } from '../../reports/read-reports.ts';
 import { printable } from '../../status/printable.ts';
 import type { Fleet } from '../fleet-directory.ts';
@@ -41,53 +41,19 @@ export function explainRemovals(compared: readonly Comparison[]): string | null 
   return lines.length === 0 ? null : ['This removes:', ...lines].join('\n');
 }
 
-export async function explainOldSites(
-  access: FleetAccess,
-  compared: readonly Comparison[],
-): Promise<string | null> {
-  const needy = compared.filter(({ novelty }) => novelty);
-  const old = await findOldSites(
-    access,
-    needy,
-    ({ hasQuorum, releases }) => hasQuorum && releases === undefined,
-  );
-  if (old.length === 0) return null;
-  return [
-    'Sites with Trivet 0.3.0 would ignore these annotations, which charts can cause:',
-    ...listBySites(old, ({ novelty }) => [novelty!]),
-    'Update the sites first. Or give the chart its passwords as values, and "upgrades: as-install".',
-  ].join('\n');
-}
-
-export async function explainNewRules(
-  access: FleetAccess,
-  compared: readonly Comparison[],
-): Promise<string | null> {
-  const needy = compared.filter(({ newRule }) => newRule);
-  const old = await findOldSites(access, needy, ({ machines }) =>
-    machines.some(({ disk, protocol = 0 }) => disk && protocol < snapshotProtocol),
-  );
-  if (old.length === 0) return null;
-  return [
-    'Sites with Trivet 0.4.0 or earlier take no snapshots for these rules of the release:',
-    ...listBySites(old, ({ newRule }) => [newRule!]),
-    'Update the sites first, or remove the rule.',
-  ].join('\n');
-}
-
-/** Looks only at sites whose manifests change. One that has not reported yet counts as new enough. */
-async function findOldSites(
+/** Returns the sites that have changes, but whose Trivet is too old for them. */
+export async function findOutdatedSites(
   { directory, fleet }: FleetAccess,
-  needy: readonly Comparison[],
-  isOld: (report: Report) => boolean,
-): Promise<readonly Comparison[]> {
-  const changing = needy.filter(({ changes }) => changes.some((one) => /^. [A-Z]/.test(one)));
-  if (changing.length === 0) return [];
-  const { readings } = await readReports(directory, fleet, { sites: changing.map(({ site }) => site) });
-  return changing.filter((_, index) => {
-    const reading = readings[index]!;
-    return reading.kind === 'read' && isOld(reading.report);
+  compared: readonly Comparison[],
+  warn: (text: string) => void,
+): Promise<readonly string[]> {
+  const sites = compared.filter(({ isCurrent }) => !isCurrent).map(({ site }) => site);
+  if (sites.length === 0) return [];
+  const { readings } = await readReports(directory, fleet, { sites }).catch((error: unknown) => {
+    warn(`The sites’ versions of Trivet are unknown. ${messageOf(error)}`);
+    return { readings: [] };
   });
+  return readings.flatMap((one) => (one.kind === 'read' && isOutdated(one.report) ? one.site.name : []));
 }
 
 export function nameSites(names: readonly string[]): string {

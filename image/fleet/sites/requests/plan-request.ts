@@ -1,16 +1,15 @@
 /** Decides which machine gets a request, and whether the site has taken one. Pure. */
 import type { SiteRequest } from '../../../../runtime/components/fleet/format/orders.ts';
 import type { Outcome, Report } from '../../../../runtime/components/fleet/format/report.ts';
-import { firstActions, isReading } from '../../../../runtime/components/fleet/format/requests.ts';
+import { isReading, waitingActions } from '../../../../runtime/components/fleet/format/requests.ts';
 import { BuildError } from '../../../base/build-error.ts';
+import { isOutdated, updateAdvice } from '../../reports/outdated-sites.ts';
 import { printable } from '../../status/printable.ts';
 import type { Slot } from './site-files.ts';
 
-export function chooseMachine(
-  { site, machines, reporter }: Report,
-  action: string,
-  wanted: string | undefined,
-) {
+export function chooseMachine(report: Report, action: string, wanted: string | undefined) {
+  const { site, machines, reporter } = report;
+  if (isOutdated(report)) throw new BuildError('publish', `${site}: ${updateAdvice}`);
   const name = wanted ?? (action === 'restart' && machines.length > 1 ? null : reporter);
   const same = machines.filter((one) => one.name === name);
   const found = same.find(({ isOnline }) => isOnline) ?? same[0];
@@ -24,16 +23,11 @@ export function chooseMachine(
       'usage',
       `${printable(found.name)} is a witness, which takes no requests: name another machine with --machine.`,
     );
-  if (found.protocol !== undefined || firstActions.includes(action)) return found;
-  throw new BuildError(
-    'publish',
-    found.isOnline
-      ? `${site} has a machine with Trivet 0.3.0, which knows only the requests ${firstActions.join(' and ')}: update the site.`
-      : `${printable(found.name)} is offline: leave out --machine.`,
-  );
+  if (found.isOnline || waitingActions.includes(action)) return found;
+  throw new BuildError('publish', `${printable(found.name)} is offline: leave out --machine.`);
 }
 
-/** Version 0.3.0 knows no IDs. */
+/** An outcome without an ID is known by its number. */
 export function isAbout(request: SiteRequest, { id, number }: Pick<Outcome, 'id' | 'number'>): boolean {
   return id === undefined ? number === request.number : id === request.id;
 }
@@ -49,7 +43,7 @@ export function openRequestOf({ request, tag }: Slot, report: Report, now: numbe
   if (request === null || request.clusterId !== report.clusterId || request.expiresAt <= now) return null;
   const machine = report.machines.find(({ id }) => id === request.machineId);
   // The command that waits for such a request asks another machine.
-  const isStranded = !machine?.isOnline && isReading(request) && !firstActions.includes(request.action);
+  const isStranded = !machine?.isOnline && isReading(request) && !waitingActions.includes(request.action);
   if (machine === undefined || isStranded || (tag && tag === report.unreadRequest?.tag)) return null;
   const ends = (one: Outcome) =>
     isAbout(request, one) || (one.number >= request.number && (one.machineId ?? machine.id) === machine.id);

@@ -90,13 +90,6 @@ t.test('an undone or breaking revision pauses, and no later apply bypasses that'
   t.equal(await step(), ' 4 4');
 });
 
-t.test('apply refuses generated values for a site of 0.3.0', async (t) => {
-  const { step, report, write } = await begin(t);
-  report('rome', 'passed', { releases: undefined });
-  write({ 'fleet/all/application.yaml': 'secrets: [{ name: db, key: pin, generate: password }]' });
-  await t.rejects(step({ action: 'allAtOnce' }), /0\.3\.0.*trivet\/generate \(rome\)/s);
-});
-
 t.test('a rollout outlasts a change of the fleet’s key', async (t) => {
   const { apply, at } = await begin(t);
   await keyCommands.rotate(new Input([], { fleet: at('fleet'), force: true }), ['fleet-key']);

@@ -24,7 +24,7 @@ const headerSchema = z.object({
   sender: z.string(),
   /** The content's key, encrypted for each reader. */
   keys: z.record(z.string(), z.string()),
-  /** Facts that are needed before the file can be opened. Version 0.3.0 ignores them. */
+  /** Facts that are needed before the file can be opened. */
   preface: z.unknown().optional(),
 });
 

@@ -25,8 +25,6 @@ export type Handover = z.infer<typeof handoverSchema>;
 
 /** The keys in a report. Each number is the lowest among the machines that have answered. */
 export const keyStateSchema = z.object({
-  /** False if a machine runs a version that knows neither people nor handovers. */
-  isSupported: z.boolean(),
   serial: z.int(),
   seed: z.int(),
   access: z.int(),

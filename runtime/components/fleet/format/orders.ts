@@ -15,9 +15,9 @@ export const configurationSchema = z.object({
   settings: z.record(z.string(), z.unknown()),
   /** A `List` as JSON. */
   manifests: z.string(),
-  /** The images in the bucket that the manifests name. Version 0.3.0 ignores them. */
+  /** The images in the bucket that the manifests name. */
   images: z.array(fleetImageSchema).optional(),
-  /** The run of `trivet fleet apply` that has made the content. Since 0.4.0. */
+  /** The run of `trivet fleet apply` that has made the content. */
   source: z
     .object({
       revision: z.int(),
@@ -58,7 +58,6 @@ export const requestSchema = z.object({
   force: z.boolean(),
   /** The key for which the answer is encrypted. */
   reader: readerSchema,
-  // Version 0.3.0 ignores the following fields.
   /** Tells apart the requests of two people who have chosen the same number. */
   id: z.string().max(32).optional(),
   parameters: parametersSchema.optional(),
@@ -71,7 +70,7 @@ export const requestSchema = z.object({
 });
 export type SiteRequest = z.infer<typeof requestSchema>;
 
-/** The answer to a request. Version 0.3.0 sends only support bundles, with the first three fields. */
+/** The answer to a request. A stored support bundle may have only the first three fields. */
 export const bundleSchema = z.object({
   number: z.int(),
   time: timeSchema,

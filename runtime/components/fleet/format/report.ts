@@ -1,7 +1,11 @@
-/** The report of a site. Times are milliseconds since 1970. Readers ignore the fields of later versions. */
+/**
+ * The report of a site. Times are milliseconds since 1970. Readers ignore unknown fields, and need only those
+ * that every report has ever had, so that a site can be listed and updated however far it is behind.
+ */
 
 import type { KeyObject } from 'node:crypto';
 import * as z from 'zod';
+import { fleetMarks } from '../../../base/previous-release.ts';
 import { isSignedBy, open, seal } from './envelope.ts';
 import { keyStateSchema } from './handover.ts';
 import type { ReaderKey } from './keys.ts';
@@ -24,7 +28,9 @@ const machineSchema = z.object({
   system: z.object({ name: text, architecture: text, target: text, version: text, state: text }).nullable(),
   /** The data partition; null if the machine has not answered. */
   disk: z.object({ sizeBytes: z.number(), freeBytes: z.number() }).nullable(),
-  /** See `requests.ts`. It is missing if this machine or the reporting one has version 0.3.0. */
+  /** The version of Trivet; missing until the machine has reported it. */
+  trivet: text.optional(),
+  /** Only for `protocolOfSite`. */
   protocol: z.int().optional(),
   /** A witness does not run the addon, so it has no machine key and takes no requests. */
   isWitness: z.boolean().optional(),
@@ -35,7 +41,6 @@ export const outcomeSchema = z.object({
   action: text,
   state: z.enum(['running', 'done', 'failed']),
   text,
-  // Version 0.3.0 lacks the following fields.
   id: text.optional(),
   /** The parameters, such as `deploy/till -n shop`. */
   target: text.optional(),
@@ -51,6 +56,8 @@ const reportSchema = z.object({
   site: text,
   /** The labels in force at the site. The operators' list of sites has the intended ones. */
   labels: z.record(text, text),
+  /** The lowest protocol of the machines (`base/protocol.ts`). Read it with `protocolOfSite`. */
+  protocol: z.int().optional(),
   /** A restore from a backup changes it. */
   clusterId: text,
   /** By the bucket's clock. It orders the reports of a site, also across restores. */
@@ -72,7 +79,6 @@ const reportSchema = z.object({
       severity: z.enum(['critical', 'warning', 'info']),
       title: text,
       advice: text,
-      // Reports of version 0.3.0 lack the following fields of `base/problems/problem.ts`.
       code: text.optional(),
       subject: text.optional(),
       /** With the severity `info`, the subject is not well yet, but may only be starting. */
@@ -81,7 +87,7 @@ const reportSchema = z.object({
       since: timeSchema.optional().catch(undefined),
     }),
   ),
-  /** The workloads, with the images that their templates name and that their ready pods run. Since 0.4.0. */
+  /** The workloads, with the images that their templates name and that their ready pods run. */
   applications: z.array(z.object({ name: text, images: z.array(text), running: z.array(text) })).optional(),
   /** Only the enabled addons. */
   addons: z.array(z.object({ name: text, state: text })),
@@ -96,11 +102,10 @@ const reportSchema = z.object({
     })
     .nullable(),
   manifests: z.array(z.object({ name: text, origin: text, isApplied: z.boolean() })),
-  /** The verdicts of `manifests/trial/verdicts.ts`, of all lists. Since 0.4.0. */
+  /** The verdicts of `manifests/trial/verdicts.ts`, of all lists. */
   releases: z.array(z.object({ origin: text, outcome: text })).optional(),
-  /** Since 0.4.0. */
   keys: keyStateSchema.optional(),
-  /** Only with the addon `remote-access`, since 0.5.0. `fingerprints` are those of the machines' keys. */
+  /** Only with the addon `remote-access`. `fingerprints` are those of the machines' keys. */
   remoteAccess: z
     .object({ publicKey: text, relay: text, isAlwaysOpen: z.boolean(), fingerprints: z.array(text) })
     .optional(),
@@ -117,7 +122,7 @@ const reportSchema = z.object({
     .nullable(),
   /** The last request of an operator. */
   request: outcomeSchema.nullable(),
-  /** The recent requests, the newest first. Since 0.4.0. */
+  /** The recent requests, the newest first. */
   requests: z.array(outcomeSchema).optional(),
   /** The request in the bucket, by its ETag, if the site cannot open it. */
   unreadRequest: z.object({ tag: text, reason: text }).optional(),
@@ -128,9 +133,12 @@ export type Report = z.infer<typeof reportSchema> & {
 };
 
 export function sealReport(report: Report, signer: KeyObject, readers: readonly string[]): Buffer {
-  // A new colleague cannot open the report yet, but must know whether the site will accept personal keys.
-  const preface = report.keys?.isSupported ? { knowsPeople: true } : undefined;
-  return seal(report, { kind: 'report', site: report.site, signer, readers, preface });
+  const content = {
+    ...report,
+    machines: report.machines.map((one) => ({ ...(one.disk && fleetMarks.machine), ...one })),
+    keys: report.keys && { ...report.keys, ...fleetMarks.keys },
+  };
+  return seal(content, { kind: 'report', site: report.site, signer, readers, preface: fleetMarks.preface });
 }
 
 interface Sender {

@@ -3,11 +3,8 @@ import * as z from 'zod';
 import { maxOpenMinutes } from '../../../admin/remote-access.ts';
 import type { Right } from './roles.ts';
 
-/** Machines report this number. Those of version 0.3.0 report none, and know only `firstActions`. */
-export const protocol = 3;
-/** Machines with a lower number refuse the release rules `snapshotFirst` and `undoData`. */
-export const snapshotProtocol = 3;
-export const firstActions: readonly string[] = ['support-bundle', 'restart'];
+/** These requests wait for a machine that is offline. */
+export const waitingActions: readonly string[] = ['support-bundle', 'restart'];
 
 const rights: Readonly<Record<string, Right>> = {
   'support-bundle': 'debug',

@@ -23,7 +23,6 @@ const fieldsSchema = z.object({
   /** `labels` and `readers` apply until the site has accepted a configuration. */
   labels: z.record(z.string(), z.string()),
   readers: z.array(readerSchema),
-  // Version 0.3.0 ignores the following fields.
   trust: trustSchema.optional(),
   /** The site's first signing key, which names the site across rotations. */
   origin: publicKeySchema.optional(),

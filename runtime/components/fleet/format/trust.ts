@@ -49,7 +49,7 @@ export type PeopleList = z.infer<typeof listSchema>;
 export const trustSchema = z.object({
   generation: z.int(),
   fleetKey: publicKeySchema,
-  /** Null in a fleet of version 0.3.0, whose first root is signed by the fleet key. */
+  /** Null in a fleet that was made without one. Its first root is signed by the fleet key. */
   recoveryKey: publicKeySchema.nullable(),
   /** The lowest list that counts. A new site knows the number before it has the list. */
   number: z.int(),

@@ -57,7 +57,7 @@ export function withNewAccess(key: SiteKey, machine: ReaderKey): SiteKey {
   });
 }
 
-/** Version 0.3.0 reads `fleetKey` and `readers`. The handover of a replaced fleet key no longer counts. */
+/** The handover of a replaced fleet key no longer counts. */
 function withTrust(key: SiteKey, trust: Trust): SiteKey {
   return changeSiteKey(key, {
     trust,

@@ -5,7 +5,6 @@ import { randomBytes } from '../../../base/host/random.ts';
 import type { KeyState } from '../format/handover.ts';
 import { deriveReaderKey, type ReaderKey } from '../format/keys.ts';
 
-/** It is outside the folder `fleet`, from which version 0.3.0 removes unknown files. */
 export function machineKeyFile(dataDirectory: string): string {
   return path.join(dataDirectory, 'fleet-machine-key');
 }
@@ -23,13 +22,10 @@ export function openMachineKey(dataDirectory: string): ReaderKey | null {
   }
 }
 
-/** @param all the state of each machine; undefined for a machine of version 0.3.0 */
-export function joinKeyStates(all: readonly (KeyState | undefined)[]): KeyState {
-  const states = all.filter((state) => state !== undefined);
+export function joinKeyStates(states: readonly KeyState[]): KeyState {
   const lowest = (field: 'serial' | 'seed' | 'access') =>
     states.length === 0 ? 0 : Math.min(...states.map((state) => state[field]));
   return {
-    isSupported: states.length === all.length,
     serial: lowest('serial'),
     seed: lowest('seed'),
     access: lowest('access'),

@@ -58,23 +58,18 @@ export class ConfigurationSource {
       const { lineage, manifests } = await planLineage(this.#client, await store.read(), fetched.content);
       await store.write(withKeys({ ...about, lineage }, key), gzipSync(manifests));
       this.#context.log.info({ signer: fetched.signer.name }, `accepted fleet revision ${about.revision}`);
-    } else if (about.images !== undefined) {
-      // A leader of version 0.3.0 has stored this revision without its images.
-      const accepted = await readAccepted(this.#client, key);
-      if (accepted && !accepted.images)
-        await openAccepted(this.#client).describe({ ...accepted, images: about.images });
     }
     this.#last = { revision: about.revision, origin: key.origin, tag: fetched.tag };
   }
 
-  /** Also notes new keys in the accepted configuration, where version 0.3.0 looks for them. */
+  /** Also notes new keys and readers in the accepted configuration, from which reports take their readers. */
   async #readRevision(key: SiteKey): Promise<number> {
     const accepted = await readAccepted(this.#client, key);
     if (accepted === null) return 0;
     const [store, about] = [openAccepted(this.#client), withKeys(accepted, key)];
     if (about.signingKey !== accepted.signingKey || !isDeepStrictEqual(about.readers, accepted.readers))
       await store.describe(about);
-    // Version 0.3.0 has accepted any number.
+    // A stored revision above the limit would block all later ones.
     return accepted.revision > maxOrderNumber(serialOf(key.trust)) ? 0 : accepted.revision;
   }
 }

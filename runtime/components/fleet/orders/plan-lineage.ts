@@ -41,8 +41,8 @@ export async function planLineage(
 }
 
 /**
- * A leader of 0.3.0 knows no lineage, and runs the Jobs under the latest revision. That revision then counts,
- * or the Jobs would run again with each change of the leader.
+ * A revision counts as its own release if it has no lineage, or if the inventory says that its Jobs have run
+ * under it. Otherwise, they would run again.
  */
 export async function readLineage(client: ApiClient, { revision, lineage }: Accepted): Promise<Lineage> {
   const inventory = await client.find(inventoryRef(fleetInventory));

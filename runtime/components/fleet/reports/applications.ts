@@ -10,7 +10,7 @@ import type { Report } from '../format/report.ts';
 
 export interface WatchedWorkloads {
   readonly workloads: Workloads;
-  /** The site's list is missing while a member of an earlier version runs the controllers. */
+  /** For the problems of workloads that the leading node has not listed yet. */
   readonly delays: Delays;
 }
 

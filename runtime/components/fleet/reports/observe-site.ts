@@ -2,7 +2,9 @@
 
 import type { ClusterStatus } from '../../../admin/protocol.ts';
 import { servedRelease } from '../../../base/kubernetes-release.ts';
+import { protocolOf } from '../../../base/previous-release.ts';
 import { redactProblem } from '../../../base/problems/problem.ts';
+import { oldestProtocol, protocol } from '../../../base/protocol.ts';
 import { parseLabels } from '../../../config/addons/fleet.ts';
 import { addonSettings } from '../../../config/addons/list.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
@@ -39,8 +41,6 @@ export interface MachineStatus extends ClusterStatus {
   readonly keys?: Report['keys'];
   readonly disk: Machine['disk'];
   readonly request: Outcome | null;
-  // Version 0.3.0 lacks the following fields.
-  readonly protocol?: number;
   readonly requests?: readonly Outcome[];
   readonly unreadRequest?: Report['unreadRequest'];
   readonly remoteAccess?: Report['remoteAccess'];
@@ -61,14 +61,16 @@ export async function observeMachines(
   return {
     labels: parseLabels(labels),
     intervalSeconds,
+    // A member that is too old runs nothing, so it does not hold the site's orders back.
+    protocol: Math.max(oldestProtocol, Math.min(protocol, ...own.nodes.map(protocolOf))),
     clusterId: credentials().clusterId,
     reporter: own.self.name,
     hasQuorum: false,
     isHighlyAvailable: own.highAvailability,
-    keys: joinKeyStates(withAddon.map(({ keys }) => keys)),
+    keys: joinKeyStates(statuses.flatMap(({ keys }) => keys ?? [])),
     remoteAccess: joinRemoteAccess(statuses.map(({ remoteAccess }) => remoteAccess)),
     kubernetes: servedRelease(),
-    machines: own.nodes.map(({ id, name, role, online, version, isWitness }) => {
+    machines: own.nodes.map(({ id, name, role, online, version, trivet, isWitness }) => {
       const status = statuses.find(({ self }) => self.id === id);
       return {
         id,
@@ -76,9 +78,9 @@ export async function observeMachines(
         role,
         isOnline: online,
         version,
+        trivet,
         system: systemOf(status?.system),
         disk: status?.disk ?? null,
-        protocol: status?.protocol,
         ...(isWitness && { isWitness }),
       };
     }),

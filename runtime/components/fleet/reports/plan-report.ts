@@ -106,7 +106,7 @@ function redact({
   since,
 }: Problem): Problem {
   const facts = { kind, severity, code, subject, isHealth, isOfUplink, since };
-  // The API's reason for refusing a Secret can quote its values, and version 0.3.0 sends only this sentence.
+  // The API's reason for refusing a Secret can quote its values.
   const secret = /^Not applied from [^:]+: Secret\b[^:]*(?=:)/.exec(title)?.[0];
   if (secret) return { ...facts, title: `${secret}.`, advice: 'A support bundle has the reason.' };
   const clean = (text: string) => redactAndCut(text, maxCharacters);

@@ -1,4 +1,4 @@
-/** The call by which the leader tells the others that it has polled the bucket. Version 0.3.0 lacks it. */
+/** The call by which the leader tells the others that it has polled the bucket. */
 import * as z from 'zod';
 import { CallTable } from '../../runner/call-table.ts';
 import { requestSchema } from '../format/orders.ts';

@@ -4,7 +4,7 @@ import { RecordFile } from '../../../base/files/record-file.ts';
 import { type Outcome, outcomeSchema } from '../format/report.ts';
 import { recentRequests } from './recent-requests.ts';
 
-/** Version 0.3.0 reads the last request from the top level, and ignores `earlier`. */
+/** The last request is at the top level. */
 const fileSchema = outcomeSchema.extend({ bootId: z.string(), earlier: z.array(outcomeSchema).default([]) });
 
 export class RequestLog {

@@ -1,7 +1,7 @@
 /**
  * Decides when this machine looks for requests. The leader polls for the whole site, and tells the others
  * after each poll. A machine polls by itself if it is addressed, or if it has not been told. So requests
- * still arrive without a quorum, with a leader of version 0.3.0, and if the leader cannot reach the bucket.
+ * still arrive without a quorum, and if the leader cannot reach the bucket.
  */
 
 import { timeoutSignal } from '../../../base/host/time.ts';

@@ -126,7 +126,6 @@ async function putOrder(operator: Operator, kind: 'request' | 'configuration', c
     trust,
     bucket,
     ...readOwnKey(directory, trust),
-    olderSites: new Set<string>(),
   };
   const order = { ...content, reader: access.reader.publicKey };
   await bucket.put(pathOf(kind, 'oslo'), sealOrder(access, kind, findSite(fleet, 'oslo'), order));

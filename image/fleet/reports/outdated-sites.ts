@@ -1,0 +1,12 @@
+/** Recognizes the sites whose Trivet is too old for the configurations, requests and keys of this one. Pure. */
+import { previousRelease, protocolOfSite } from '../../../runtime/base/previous-release.ts';
+import { oldestProtocol } from '../../../runtime/base/protocol.ts';
+import type { Report } from '../../../runtime/components/fleet/format/report.ts';
+
+/** It names no site, so that equal texts can be grouped. */
+export const updateAdvice = `Its Trivet is too old. Update it to ${previousRelease} first, with an image of that version and: trivet fleet rollout`;
+
+/** A site without a valid report counts as new enough. */
+export function isOutdated(report: Report | null): boolean {
+  return report !== null && protocolOfSite(report) < oldestProtocol;
+}
