@@ -13,7 +13,7 @@ export function formatProblems({ warnings, problems = [], self }: ClusterStatus)
   const byText = new Map(problems.map((one) => [sentencesOf(one), one]));
   const lines = warnings.slice(0, maxShown).flatMap((text) => {
     const problem = byText.get(text);
-    const details = problem && problem.code !== 'StatusWarning' ? detailsOf(problem, self.name) : [];
+    const details = problem ? detailsOf(problem, self.name) : [];
     return [`warning:   ${text}`, ...details.map((line) => indent + line)];
   });
   if (warnings.length > maxShown)

@@ -12,6 +12,7 @@ import { closeSync, fsyncSync, openSync, writeSync } from '../../base/host/files
 import { randomUUID } from '../../base/host/random.ts';
 import { dateNow, setTimeout } from '../../base/host/time.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { protocol } from '../../base/protocol.ts';
 import { systemVersion } from '../../base/version.ts';
 import { manifestSchema } from '../../cluster/backup/manifest.ts';
 import { repositorySchema } from '../../cluster/backup/repository.ts';
@@ -143,6 +144,7 @@ export class Upkeep {
       id,
       ...(claims !== null && { claims }),
       recipients: recipientsOf(team, member),
+      protocol,
       header: {
         clusterName: this.#parts.clusterName,
         clusterId: status.clusterId,
