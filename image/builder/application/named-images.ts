@@ -10,7 +10,7 @@ export interface NamedImage {
   readonly place: () => string;
   /**
    * With `pullImages`, a `required` image is pulled. A `wanted` one is listed if its pull fails, because
-   * 0.3.0 has built such a recipe without it. A `possible` one is only listed.
+   * no pod may need it. A `possible` one is only listed.
    */
   readonly need: 'required' | 'wanted' | 'possible';
 }

@@ -77,9 +77,8 @@ async function provideComposed(
   for (const architecture of ofRecipe) {
     const own = await read(architecture);
     findings.push(...(await checkOwnFiles(own, { architecture, libc, project })));
-    // `makeImages` checks the command again. Here it is checked to fail early, but not to warn twice.
-    if (made === null || image.rules !== undefined)
-      findings.push(...(await checkOwnCommand(own, architecture)));
+    // `makeImages` checks the command again. Here it is checked to fail early.
+    findings.push(...(await checkOwnCommand(own, architecture)));
     if (architecture.name === made?.name) result = own;
   }
   if (project !== null && made === null && image.from === undefined)

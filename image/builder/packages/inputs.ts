@@ -212,7 +212,7 @@ async function takeFrom(file: string, options: InputOptions): Promise<InputLock>
       `The lock file ${file} lacks ${lacking}, which the recipe's settings need: build once without --lock.`,
     );
   for (const one of plan.images)
-    if (one.rules && debianPackagesOf(one) && !lock.images.some(({ name }) => name === one.name))
+    if (debianPackagesOf(one) && !lock.images.some(({ name }) => name === one.name))
       throw new BuildError(
         'lock',
         `The lock file ${file} lacks the image ${one.name}: build once without --lock.`,

@@ -33,9 +33,9 @@ export async function warnAboutImagePackages(
   locked: InputLock['images'],
 ): Promise<readonly string[]> {
   const warnings: string[] = [];
-  for (const { name, debian = [], files = [], user, rules } of images) {
+  for (const { name, debian = [], files = [], user } of images) {
     const packages = wantedOf(locked.find((image) => image.name === name)?.packages ?? [], debian);
-    const accounts = user !== undefined && rules !== undefined ? ['/etc/passwd'] : [];
+    const accounts = user !== undefined ? ['/etc/passwd'] : [];
     const context = { files: [...files.map(({ path }) => path), ...accounts], createsAccounts: false };
     warnings.push(...(await warnAboutScripts(cache, `image ${name}`, packages, context)));
   }

@@ -15,7 +15,6 @@ import type { FileContent } from './file-schema.ts';
 import type { RecipeImage } from './images-schema.ts';
 import type { ParsedRecipe } from './parse.ts';
 import { readInput } from './read-input.ts';
-import type { Recipe } from './schema.ts';
 
 /**
  * @param file the recipe's file. Paths in the recipe are relative to it.

@@ -1,7 +1,7 @@
 /**
  * Reads values that stand in the recipe itself. Recipes are YAML 1.2, where `no` is text and `0440` is
- * decimal, but Helm reads YAML 1.1. Trivet 0.3.0 has passed on the first meaning, and a working password or
- * variable must not change. So Helm's meaning counts where the chart expects a switch or a number. Pure.
+ * decimal, but Helm reads YAML 1.1. A password or variable must keep the first meaning. So Helm's meaning
+ * counts only where the chart expects a switch or a number. Pure.
  */
 import type { ReadDocument } from '../../../../runtime/components/manifests/parse/read-document.ts';
 import { type Difference, differences } from '../differences.ts';

@@ -104,9 +104,9 @@ async function renderChecked(release: Release, file: string, helm: Helm, context
   const kept = withKeptFields(objects, chart, upgrade?.kept ?? new Map());
   return {
     lookedUp,
-    // Lock files of 0.3.0 stay valid, because the later marks are not part of the hash.
+    // The marks are not part of the hash, so a new kind of mark leaves lock files valid.
     hash: hashOfObjects(objects),
-    // 0.3.0 has taken the first files of crds/ for templates, if they begin with `---`.
+    // The hash in a lock file may count the first files of crds/ as templates, if they begin with `---`.
     hadHash: (hash: string): boolean =>
       merged
         .filter(renderer.isInCrds)

@@ -88,7 +88,7 @@ export async function renderUpgrade(
   };
 }
 
-/** If only ordinary objects cannot be repeated, the upgrade gets those of the installation, as in 0.3.0. */
+/** If only ordinary objects cannot be repeated, the upgrade gets those of the installation. */
 async function settleUpgrade(
   renderer: ChartRenderer,
   render: ChartRenderer['install'],
