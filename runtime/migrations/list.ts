@@ -1,6 +1,7 @@
 /** All migrations, each list in the order in which they run, and all obstacles. */
 import type { ClusterMigration, ObjectMigration, Obstacle } from './migration.ts';
 import { closeRoutes } from './objects/close-routes.ts';
+import { removeCaKeys } from './objects/remove-ca-keys.ts';
 import { openRoutes } from './obstacles/open-routes.ts';
 
 export const clusterMigrations: readonly ClusterMigration[] = [
@@ -10,6 +11,7 @@ export const clusterMigrations: readonly ClusterMigration[] = [
 export const objectMigrations: readonly ObjectMigration[] = [
   // objects/
   closeRoutes,
+  removeCaKeys,
 ];
 
 export const obstacles: readonly Obstacle[] = [

@@ -3,11 +3,10 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { messageOf } from '../../base/message-of.ts';
 import type { Informer } from '../../kubernetes/client/machinery/informer.ts';
-import { keyOf, resources } from '../../kubernetes/client/object-ref.ts';
+import { keyOf } from '../../kubernetes/client/object-ref.ts';
 import { nextFailure, type Outcome } from './attempts.ts';
-import { describeExposure, withoutExposedKey } from './exposed-key.ts';
+import { describeExposure, hasKeyInChain } from './exposed-key.ts';
 import { provideAuthority } from './issuers.ts';
 import { findMachineName, isSignedBy } from './machine-names.ts';
 import { nextStep, type Step } from './next-step.ts';
@@ -73,7 +72,8 @@ export class CertificateKeeper {
         ? [`TLS Secret ${authorityKey}: ${fault} Replace it, or delete it to get a new CA of the site.`]
         : [],
     );
-    for (const problem of await this.#removeExposedKeys()) problems.add(problem);
+    for (const secret of secrets.lister.all().filter(hasKeyInChain))
+      problems.add(`TLS Secret ${keyOf(secret)}: It has the key of the CA. Delete it, and replace the CA.`);
     const pair = pairIn(authority);
     const signing = { issuer: siteIssuer(pair), pair, isCa: certificate?.isCa === true };
     for (const wanted of all) {
@@ -88,19 +88,6 @@ export class CertificateKeeper {
         void tell(wanted.user, { type: 'Warning', reason: 'CertificateProblem', message });
     }
     await this.#report(problems);
-  }
-
-  /** Also repairs the Secrets that no Ingress names any more. Returns the problems. */
-  async #removeExposedKeys(): Promise<readonly string[]> {
-    const { secrets, client } = this.#options;
-    const problems: string[] = [];
-    for (const repaired of secrets.lister.all().flatMap((secret) => withoutExposedKey(secret) ?? []))
-      await client.update(resources.secrets, repaired).catch((error: unknown) => {
-        problems.push(
-          `TLS Secret ${keyOf(repaired)}: It has the key of the CA, and cannot be changed (${messageOf(error)}). Delete it.`,
-        );
-      });
-    return problems;
   }
 
   /** Returns the problems in full sentences. */

@@ -51,7 +51,7 @@ export function nextStep(context: OrderContext, situation: Situation): Step | nu
   return {
     inputs: [plan.order, held?.chain, isAsked, failure?.pauseMilliseconds === 0],
     askServer: async () => {
-      // Version 0.3.0 kept no records. The renewal does not depend on this one.
+      // A certificate may have no record yet. The renewal does not depend on this one.
       if (held && best === held)
         await openRecord(context.client, ofNamespace, () => held.notBefore)
           .then((record) => record.change({ issued: held }))

@@ -70,7 +70,7 @@ function whyNot({ wanted: { hosts, issuer }, settings: { domains } }: Observed):
   return `${foreign} is outside of the allowed domains. To add it: trivet enable certificates --set domains=…`;
 }
 
-/** A certificate for a machine's name from an earlier version is renewed, so that its application goes on. */
+/** An existing certificate for a machine's name is renewed, so that its application goes on. */
 function planForUser(observed: Observed): CertificatePlan {
   const { machineName, settings, siteIssuer } = observed;
   if (machineName === undefined || settings.machineNames === 'allow') return planSigning(observed);

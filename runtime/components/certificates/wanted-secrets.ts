@@ -67,7 +67,7 @@ function addressesInStatus(user: ApiObject): readonly string[] {
 
 /**
  * Keeps a `.local` name or a wildcard from taking the public certificate of the other hosts. The default
- * Secret keeps all hosts, because nodes with version 0.3.0 read no other.
+ * Secret keeps all hosts, so that each has a certificate until the public one exists.
  */
 export function separatePublicHosts(
   wanted: WantedSecret,

@@ -28,8 +28,9 @@ const folders: Readonly<Record<string, string>> = {
 function find(own: readonly ApiObject[], ownClass = bareClass, enabled = true) {
   const all = [...own, ownClass, gatewayClass, serviceOf('a'), serviceOf('b')];
   return openRoutes({
-    config: { addons: { ingress: { enabled } } } as StoredSite['config'],
-    get: async () => null,
+    config: { addons: { ingress: { enabled: !enabled } } } as StoredSite['config'],
+    get: async (key) =>
+      key.endsWith('addons') ? Buffer.from(JSON.stringify({ 'addons.ingress': { enabled } })) : null,
     objects: async (prefix) => all.filter(({ kind }) => prefix === `/registry/${folders[kind]}/`),
   });
 }

@@ -4,6 +4,7 @@
  */
 import { hash } from 'node:crypto';
 import { rootCertificates } from 'node:tls';
+import { settingsKeyOf } from '../../cluster/settings.ts';
 import type { Annotations } from '../../components/ingress/routes/annotation-values.ts';
 import { securedHostsOf } from '../../components/ingress/routes/ingress-paths.ts';
 import type { Objects } from '../../components/ingress/routes/objects.ts';
@@ -12,8 +13,9 @@ import { controllerAnnotations } from '../../components/ingress/routes/protectio
 import { readIngress } from '../../components/ingress/routes/read-ingress.ts';
 import { filtersOf, titleOf } from '../../components/ingress/routes/route.ts';
 import { className, isOwnIngress } from '../../components/ingress-api/classes.ts';
+import { parseSettings } from '../../config/cluster-settings.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { objectAt } from '../../kubernetes/api/objects/read-path.ts';
+import { booleanAt, objectAt } from '../../kubernetes/api/objects/read-path.ts';
 import { keyOf } from '../../kubernetes/client/object-ref.ts';
 import type { Obstacle, StoredSite } from '../migration.ts';
 import { exemptRoutesIn, listAnnotation } from '../objects/close-routes.ts';
@@ -21,7 +23,7 @@ import { exemptRoutesIn, listAnnotation } from '../objects/close-routes.ts';
 type Change = readonly [object: ApiObject, sentence: string];
 
 export const openRoutes: Obstacle = async (site) => {
-  if (!site.config.addons.ingress?.enabled) return [];
+  if (!(await hasIngress(site))) return [];
   const classes = await readAll<ApiObject>(site, 'IngressClass', 'ingressclasses');
   const exempt = exemptRoutesIn(classes.find(({ metadata }) => metadata.name === className) ?? null);
   if (exempt !== 'all' && exempt.length === 0) return [];
@@ -35,6 +37,13 @@ export const openRoutes: Obstacle = async (site) => {
       `The ${titleOf(object)} is still served as in Trivet 0.3.0, and this version would end that. ${first![1]} Change the object under 0.5.0, and then update again. To accept the change for all routes: kubectl annotate --overwrite ingressclass ${className} ${listAnnotation}=`,
   );
 };
+
+/** The cluster's setting overrides the machine's own. */
+async function hasIngress({ config, get }: StoredSite): Promise<boolean> {
+  const stored = await get(Buffer.from(settingsKeyOf('addons')).toString());
+  const settings = parseSettings(Buffer.from(stored ?? []).toString(), 'addons');
+  return booleanAt(settings, 'addons.ingress', 'enabled') ?? config.addons.ingress?.enabled === true;
+}
 
 function refusedPaths({ problems, routes }: RoutePlan): readonly Change[] {
   const owners = [...new Set(routes.map(({ owner }) => owner))];

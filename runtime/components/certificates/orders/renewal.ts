@@ -8,7 +8,7 @@ import type { Issued } from './record.ts';
 const hour = 3_600_000;
 
 /**
- * The ordered certificate wins, unless a leader with version 0.3.0 has renewed it. A slightly later date
+ * The ordered certificate wins, unless a Secret has a renewal that the record lacks. A slightly later date
  * proves no renewal, because servers round and backdate.
  * @param found the certificates from Secrets; the first one wins a tie
  */
