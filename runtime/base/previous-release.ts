@@ -48,4 +48,15 @@ export function protocolOfSite(report: {
   return report.protocol === undefined && isOlder ? 0 : protocolOf(report);
 }
 
+/** Without these, the previous release refuses to replace or copy volumes while the node is a member. */
+export const volumeMarks = {
+  annotations: { 'trivet/replaces-volumes': 'true', 'trivet/copies-claims': 'true' },
+  ping: { replacesVolumes: true, copiesClaims: true },
+} as const;
+
+/** Such a node names no keys for a backup file, and restores a namespace with its withdrawn rights. */
+export function hasPreviousBackups(answer: { readonly protocol?: number | undefined }): boolean {
+  return protocolOf(answer) < 2;
+}
+
 // Updates

@@ -1,4 +1,4 @@
-/** Keeps the calls between nodes compatible. Never change the messages of a released version here. */
+/** Keeps the calls between nodes compatible. Never change a message that the previous release sends. */
 import t from 'tap';
 import * as z from 'zod';
 import { leaderCalls } from './backup/addon/calls.ts';
@@ -74,9 +74,7 @@ const file = (action: string, more = {}) => ({
   request: { action, name: '0/config', ...more },
 });
 
-/** Earlier versions have no calls. */
 const since030: readonly Exchange[] = [
-  ['backup.ping', {}, null],
   ['backup.files', file('write', { offset: 0, data: '', isLast: true }), {}],
   ['backup.files', file('read', { offset: 0, length: 1 }), { size: 1, data: 'AA==' }],
   ['backup.files', file('list'), { files: [{ name: hash, size: 1 }] }],
@@ -148,7 +146,6 @@ const facts = {
 };
 
 const since040: readonly Exchange[] = [
-  ['backup.ping', {}, { replacesVolumes: true, isOnTrial: false }],
   ['backup.save', { repository, claims: [claim], hookSeconds: -0.5 }, { ...manifest, hookSeconds: -0.5 }],
   ['backup.fill', { ...order, overwrites: 'verified' }, null],
   ['replace.disks', {}, [{ disk: 'data', bytes: -1, isUsual: true }]],

@@ -35,7 +35,7 @@ export interface Component {
   readonly runsOnWitness?: boolean;
   /**
    * The lease that decides which node runs `lead`. Default: a lease of the component's own, which members
-   * that lack the component never take. `workloads` is for components that released versions run under it.
+   * that lack the component never take. `workloads` is for components that must run on one node together.
    */
   readonly lease?: 'workloads';
   /** The administration methods that it answers. They are refused while it does not run. */

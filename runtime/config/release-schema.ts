@@ -42,7 +42,7 @@ export const releaseSchema = z
       .describe(
         '`true`: the release waits until the addon `backup` has saved all PVCs that the manifests use.',
       ),
-    // These two have no default, because version 0.4.0 refuses rules that have them.
+    // These two have no default, because that would change the stored rules of every release.
     snapshotFirst: z
       .boolean()
       .optional()

@@ -79,6 +79,7 @@ function describeMachine({
   role,
   isOnline,
   version,
+  trivet,
   system,
   disk,
   isWitness,
@@ -88,6 +89,7 @@ function describeMachine({
     role,
     isWitness === true && 'witness',
     system ? `${system.name} ${version}` : version,
+    trivet !== undefined && trivet !== version && `Trivet ${trivet}`,
     system?.state === 'trial' && 'on trial',
     disk && `${bytes(disk.freeBytes)} of ${bytes(disk.sizeBytes)} free`,
   )}`;

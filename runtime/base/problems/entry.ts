@@ -2,7 +2,7 @@
 
 export type Severity = 'critical' | 'warning' | 'info';
 
-/** The values of the label `alertname`. Never add one, because version 0.3.0 drops such stored alerts. */
+/** The values of the label `alertname`. Users route by them, so a new problem gets only a new code. */
 export const problemKinds = [
   'NoQuorum',
   'MachineOffline',

@@ -60,7 +60,7 @@ export function problemOf(
   return withSafeTexts({ key: `${code}/${subject}`, code, subject, ...defaults, ...fields });
 }
 
-/** Removes credentials, and limits the length. Members of earlier versions do neither for their problems. */
+/** Removes credentials, and limits the length. */
 export function withSafeTexts(problem: Problem): Problem {
   const clean = (text: string): string => redactAndCut(text, maxTextCharacters);
   return { ...problem, title: clean(problem.title), advice: clean(problem.advice) };

@@ -1,4 +1,4 @@
-/** Makes problems of plain sentences: those of earlier versions, and lists whose items have no names. */
+/** Converts between problems and plain sentences. */
 
 import { redact } from '../logging/redact.ts';
 import type { ProblemCode } from './catalogue.ts';
@@ -9,28 +9,15 @@ export interface Warned {
   readonly problems?: readonly Problem[];
 }
 
-/** Returns both fields of a status. Members, commands and scripts of earlier versions read `warnings`. */
+/** Returns both fields of a status. Commands and scripts read `warnings`. */
 export function warnedOf(problems: readonly Problem[]): Required<Warned> {
   const unique = new Map(problems.map(withSafeTexts).map((one) => [sentencesOf(one), one]));
   return { warnings: [...unique.keys()], problems: [...unique.values()] };
 }
 
-/** A member of an earlier version passes on its leader's problems, and adds only sentences of its own. */
-export function problemsOfStatus({ warnings, problems = [] }: Warned): readonly Problem[] {
-  const known = new Set(problems.map(sentencesOf));
-  return [...problems, ...warnings.filter((text) => !known.has(text)).map(opaqueProblem)];
-}
-
-export function opaqueProblem(text: string): Problem {
-  const fields = headed(text);
-  const problem = problemOf('StatusWarning', 'Cluster', { ...fields, key: earlierKeyOf(fields) });
-  // Version 0.3.0 sends this released text under a name of its own, which alert routes may match.
-  return text.startsWith('This machine started at ') ? { ...problem, kind: 'UnplannedRestart' } : problem;
-}
-
-/** Returns the key under which version 0.3.0 stores the alert for a warning. */
-export function earlierKeyOf({ title }: Pick<Problem, 'title'>): string {
-  return `StatusWarning/${withoutDetails(title)}`;
+/** A blank machine's status has no problems. */
+export function problemsOfStatus({ problems = [] }: Warned): readonly Problem[] {
+  return problems;
 }
 
 /** For several problems with one code and subject. Only their titles tell them apart. */

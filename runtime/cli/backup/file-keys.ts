@@ -4,6 +4,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { type AgentAddress, isAdminError } from '../../admin/client.ts';
 import type { AdminResult } from '../../admin/methods.ts';
+import { hasPreviousBackups } from '../../base/previous-release.ts';
 import type { AgeKeys } from '../../cluster/backup/age/header.ts';
 import { parseAgeKey } from '../../cluster/backup/age/parse-key.ts';
 import type { ReadingKeys } from '../../cluster/backup/age/payload.ts';
@@ -49,10 +50,11 @@ export function recipientsOf(input: Input): AgeKeys | null {
 
 /** @param chosen the result of `recipientsOf` */
 export function chooseEncryption(
-  { header, recipients }: AdminResult<'backup.open'>,
+  answer: AdminResult<'backup.open'>,
   chosen: AgeKeys | null,
   input: Input,
 ): Encryption {
+  const { header } = answer;
   if (input.flag('unencrypted'))
     return { header, encryptFor: null, opensWith: 'no key: everybody can read it' };
   if (chosen !== null)
@@ -63,7 +65,9 @@ export function chooseEncryption(
     };
   const local = localClusterBehind(input);
   if (local && existsSync(path.join(local.keys, operatorKeyFile))) return forLocalCluster(header, local.keys);
-  const { operators, siteKey } = recipients ?? ownKeyOf(input, header.clusterName);
+  const { operators, siteKey } = hasPreviousBackups(answer)
+    ? ownKeyOf(input, header.clusterName)
+    : answer.recipients;
   if (operators.length === 0 && siteKey === null)
     throw new CommandError(
       'The node names no key for the file: add --encrypt-to age1… or --passphrase-file FILE.',
@@ -89,7 +93,7 @@ function forLocalCluster(header: BackupHeader, keys: string): Encryption {
   return { header: { ...header, operatorKeys }, encryptFor, opensWith: own.file };
 }
 
-/** For the backup before an update from version 0.5.0, whose nodes name no recipients. Remove it in 0.7.0. */
+/** For the backup before an update from the previous release. */
 function ownKeyOf(input: Input, clusterName: string): FileRecipients {
   const remote = remoteOf(input);
   const own =

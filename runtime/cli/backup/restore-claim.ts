@@ -1,5 +1,5 @@
 /** `trivet restore --claim` fills one claim of a running site. */
-import { type AdminClient, isAdminError } from '../../admin/client.ts';
+import type { AdminClient } from '../../admin/client.ts';
 import type { OpenBackup } from '../../cluster/backup/backup-file.ts';
 import { describeSource, findSavedVolume, joinManifests } from '../../cluster/backup/manifest.ts';
 import type { Repository } from '../../cluster/backup/repository.ts';
@@ -11,12 +11,12 @@ import {
 } from '../../cluster/backup/restore-plan.ts';
 import { splitKey } from '../../kubernetes/client/object-ref.ts';
 import type { Input } from '../words/command.ts';
-import { CommandError, usageError } from '../words/command-error.ts';
+import { usageError } from '../words/command-error.ts';
 import { noLimit } from './connection.ts';
 import { destinationOf } from './move-claim.ts';
 import { withPassword } from './open-repository.ts';
 import { print, stepPrinter } from './report.ts';
-import { backupItem, earlierNode, showPlan, unlessEarlierVersion } from './show-plan.ts';
+import { backupItem, showPlan } from './show-plan.ts';
 import { uploadVolumes } from './upload-volumes.ts';
 
 /** Both are `NAMESPACE/NAME`. */
@@ -45,7 +45,6 @@ export async function restoreClaim(
 ): Promise<void> {
   const { claim, as } = names;
   const destination = destinationOf(input);
-  if (Object.values(destination).some(Boolean)) await requireDestinations(client);
   const repository = from && (await withPassword(client, from, input));
   const { plan, id } = await planClaim(client, names, file, repository, input);
   if (!showPlan(input, plan)) return;
@@ -87,26 +86,17 @@ async function planClaim(
     id,
     ...(file === null && { repository: repository ?? ('addon' as const) }),
   };
-  const facts = await unlessEarlierVersion(client.request('restore.claimFacts', params, noLimit));
+  const facts = await client.request('restore.claimFacts', params, noLimit);
   const saved = file
     ? { backup: file.header, manifest: file.archive?.manifest ?? joinManifests([]) }
-    : facts?.saved;
-  if (saved === undefined) return { plan: [earlierNode], id };
+    : facts.saved!;
   const volume = findSavedVolume(saved.manifest, claim);
   const namespace = { from: volume.namespace, to: target.namespace };
   const plan = [
     backupItem(saved.backup),
-    ...(facts ? planRunningReleases(saved.manifest.releases, facts.running, namespace) : [earlierNode]),
+    ...planRunningReleases(saved.manifest.releases, facts.running, namespace),
     ...planCopies([volume], id !== ''),
   ];
-  const isCopy = as !== claim && !facts?.exists;
-  return { plan: isCopy ? plan.map(withoutConsent) : plan, id: facts?.saved?.backup.id ?? id };
-}
-
-/** Version 0.3.0 would ignore the class and the node. It is known by its lack of this method. */
-async function requireDestinations(client: AdminClient): Promise<void> {
-  await client.request('restore.claimFrom', {} as never).catch((error: unknown) => {
-    if (isAdminError(error) && error.reason === 'unknownMethod')
-      throw new CommandError('--to-class and --to-node need version 0.4.0 on the node: update it.');
-  });
+  const isCopy = as !== claim && !facts.exists;
+  return { plan: isCopy ? plan.map(withoutConsent) : plan, id: facts.saved?.backup.id ?? id };
 }

@@ -1,5 +1,6 @@
 /** `trivet restore --namespace` brings back the objects and claims of one namespace, in a running site. */
 import type { AdminClient } from '../../admin/client.ts';
+import { hasPreviousBackups, previousRelease } from '../../base/previous-release.ts';
 import type { OpenBackup } from '../../cluster/backup/backup-file.ts';
 import type { NamespaceSource } from '../../cluster/backup/methods.ts';
 import type { Repository } from '../../cluster/backup/repository.ts';
@@ -8,7 +9,7 @@ import { CommandError, usageError } from '../words/command-error.ts';
 import { noLimit } from './connection.ts';
 import { withPassword } from './open-repository.ts';
 import { percentOf, print, stepPrinter } from './report.ts';
-import { backupItem, showPlan, unlessEarlierVersion } from './show-plan.ts';
+import { backupItem, showPlan } from './show-plan.ts';
 import { uploadVolumes } from './upload-volumes.ts';
 
 export function namespaceOf(input: Input): string | null {
@@ -37,13 +38,10 @@ export async function restoreNamespace(
         repository: from ? await withPassword(client, from, input) : 'addon',
         id: input.text('backup') ?? '',
       };
-  const planned = await unlessEarlierVersion(
-    client.request('restore.namespace', { ...choices, source, isPlan: true }, noLimit),
-  );
-  if (planned === null) throw new CommandError('--namespace needs version 0.5.0 on the node: update it.');
-  if (!planned.guardsAccess && !choices.withAccess)
+  const planned = await client.request('restore.namespace', { ...choices, source, isPlan: true }, noLimit);
+  if (hasPreviousBackups(planned) && !choices.withAccess)
     throw new CommandError(
-      'The node runs version 0.5.0, which also brings withdrawn rights back: update it, or add --with-access.',
+      `The node runs version ${previousRelease}, which also brings withdrawn rights back: update it, or add --with-access.`,
     );
   const plan = [backupItem(planned), ...planned.plan];
   if (!showPlan(input, plan)) return;

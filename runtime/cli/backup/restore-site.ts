@@ -15,7 +15,7 @@ import type { Input } from '../words/command.ts';
 import { noLimit } from './connection.ts';
 import { withPassword } from './open-repository.ts';
 import { manifestLines, percentOf, print, shownHeader } from './report.ts';
-import { backupItem, earlierNode, showPlan, unlessEarlierVersion } from './show-plan.ts';
+import { backupItem, showPlan } from './show-plan.ts';
 import { uploadVolumes } from './upload-volumes.ts';
 
 export async function restoreSiteFromFile(
@@ -27,10 +27,10 @@ export async function restoreSiteFromFile(
   const { header } = backup;
   const archive = withoutVolumes ? null : backup.archive;
   const manifest = archive?.manifest ?? null;
-  const facts = await unlessEarlierVersion(client.request('restore.siteFacts', { id: '' }));
+  const facts = await client.request('restore.siteFacts', { id: '' });
   const plan = [
     backupItem(header),
-    ...planSiteReleases(header.releases, facts?.offered),
+    ...planSiteReleases(header.releases, facts.offered),
     ...planData(manifest, input),
   ];
   if (!showPlan(input, plan)) return;
@@ -54,18 +54,16 @@ export async function restoreSiteFromRepository(
 ): Promise<void> {
   const choices = choicesOf(input);
   const named = { repository: await withPassword(client, from, input), id: input.text('backup') ?? '' };
-  const { offered, saved } =
-    (await unlessEarlierVersion(client.request('restore.siteFacts', named, noLimit))) ?? {};
-  const plan = saved
-    ? [
-        backupItem(saved.backup),
-        ...planSiteReleases(saved.manifest.releases, offered),
-        ...planData(choices.withoutVolumes ? null : saved.manifest, input),
-      ]
-    : [earlierNode];
+  const facts = await client.request('restore.siteFacts', named, noLimit);
+  const saved = facts.saved!;
+  const plan = [
+    backupItem(saved.backup),
+    ...planSiteReleases(saved.manifest.releases, facts.offered),
+    ...planData(choices.withoutVolumes ? null : saved.manifest, input),
+  ];
   if (!showPlan(input, plan)) return;
   // The plan holds only for the backup that it has shown.
-  const params = { ...choices, ...named, id: saved?.backup.id ?? named.id };
+  const params = { ...choices, ...named, id: saved.backup.id };
   const { backup, manifest } = await client.request('restore.site', params, noLimit);
   reportSite(
     input,

@@ -1,6 +1,5 @@
 /** Shows the plan of a restore, and checks that the operator has consented to its risks. */
 
-import { isAdminError } from '../../admin/client.ts';
 import { textOfLines } from '../../base/terminal-output.ts';
 import type { PlanItem } from '../../cluster/backup/restore-plan.ts';
 import type { Input } from '../words/command.ts';
@@ -32,19 +31,6 @@ export function showPlan(input: Input, plan: readonly PlanItem[]): boolean {
   if (missing.size === 0) return true;
   throw new CommandError(`Nothing was changed. ${[...missing].map((one) => remedies[one]).join(' ')}`);
 }
-
-/** Resolves with null if the node runs a version without this request. */
-export function unlessEarlierVersion<Result>(request: Promise<Result>): Promise<Result | null> {
-  return request.catch((error: unknown) => {
-    if (isAdminError(error) && error.reason === 'unknownMethod') return null;
-    throw error;
-  });
-}
-
-export const earlierNode: PlanItem = {
-  topic: 'note',
-  text: 'the node runs version 0.4.0 or earlier, so it checks neither releases nor live copies in a repository',
-};
 
 export function backupItem({ id, madeAt }: { readonly id?: string; readonly madeAt: string }): PlanItem {
   return { topic: 'backup', text: `${id ? `${id}, ` : ''}made ${madeAt}` };

@@ -64,7 +64,7 @@ async function receiveVolumes(client: AdminClient, files: RepositoryFiles, input
     ]);
   } catch (error) {
     if (!isAdminError(error) || error.code !== 'refused') throw error;
-    return noVolumes(error.reason === 'unknownMethod' ? 'the node runs an earlier version' : error.message);
+    return noVolumes(error.message);
   } finally {
     showProgress(input, '');
   }

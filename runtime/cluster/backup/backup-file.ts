@@ -52,7 +52,7 @@ const headerSchema = z.object({
   operatorKeys: z.object({ apiKeys: z.base64(), copies: z.array(z.string()) }).optional(),
   /** When the backup was made, according to the node's clock. That clock may be wrong. */
   madeAt: z.string(),
-  /** The releases that the state has applied. Missing up to version 0.4.0. */
+  /** The releases that the state has applied. A file may lack the list. */
   releases: z.array(savedReleaseSchema).optional(),
 });
 export type BackupHeader = z.infer<typeof headerSchema>;

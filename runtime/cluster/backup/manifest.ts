@@ -21,7 +21,7 @@ export const savedVolumeSchema = z.object({
   accessModes: z.array(z.string()),
   size: z.string(),
   labels: z.record(z.string(), z.string()),
-  /** Version 0.3.0 writes none of the following. */
+  /** A stored manifest may lack each of the following. */
   node: z.string().optional(),
   files: z.number().optional(),
   isRetained: z.boolean().optional(),
@@ -29,9 +29,9 @@ export const savedVolumeSchema = z.object({
   hasHoles: z.boolean().optional(),
   /** Whether the extended attributes `trusted.*` were read too. */
   isPrivileged: z.boolean().optional(),
-  /** The copy has all writes before this time. Version 0.4.0 does not write it. */
+  /** The copy has all writes before this time. */
   copiedAt: z.string().optional(),
-  /** Whether a pod with the mode `live` has run a command before the copy. Missing up to version 0.4.0. */
+  /** Whether a pod with the mode `live` has run a command before the copy. */
   hasCommand: z.boolean().optional(),
 });
 export type SavedVolume = z.infer<typeof savedVolumeSchema>;
@@ -62,7 +62,7 @@ export const manifestSchema = z.object({
   problems: z.array(z.string()),
   /** Facts that leave the backup complete, as clauses. */
   notes: z.array(z.string()).optional(),
-  /** The releases that were applied when the last volume was saved. Missing up to version 0.4.0. */
+  /** The releases that were applied when the last volume was saved. */
   releases: z.array(savedReleaseSchema).optional(),
 });
 export type Manifest = z.infer<typeof manifestSchema>;

@@ -9,7 +9,6 @@ type ChosenBackup = { backup: StoredBackup; manifest: Manifest };
 export type RestoreChoices = { confirm: string; replace: boolean; withoutVolumes: boolean };
 export type RestoredClaim = {
   state: 'restored' | 'awaitsPod';
-  /** Version 0.3.0 sends only the state. */
   source?: SourceFacts;
   /** Full sentences for the operator. */
   notes?: readonly string[];
@@ -40,7 +39,7 @@ export type NamespaceSource =
     };
 type Progress = { text: string };
 
-/** The keys that open a backup file by default. Nodes of version 0.5.0 name none. */
+/** The keys that open a backup file by default. */
 export interface FileRecipients {
   readonly operators: readonly { readonly name: string; readonly key: string }[];
   /** From the enrolment secret. Only a site without a permanent operator has it. */
@@ -52,11 +51,14 @@ declare module '../../admin/methods.ts' {
     'backup.open': {
       /** With a password, that seals the keys of the API instead of the enrolment secret. */
       params: { password?: string };
-      /**
-       * `claims` counts the claims and loaded images. It is missing without a quorum, and before version
-       * 0.3.0.
-       */
-      result: { id: number; header: BackupHeader; claims?: number; recipients?: FileRecipients };
+      /** `claims` counts the claims and loaded images. It is missing without a quorum. */
+      result: {
+        id: number;
+        header: BackupHeader;
+        claims?: number;
+        recipients: FileRecipients;
+        protocol?: number;
+      };
     };
     'backup.volumes': { params: Empty; result: Manifest; event: BackupEvent };
     'backup.answer': { params: { id: string; answer: FileAnswer }; result: Empty };
@@ -110,8 +112,8 @@ declare module '../../admin/methods.ts' {
         folders: readonly string[];
         /** A clause on why it needs `confirm`; null if it does not. */
         unconfirmed: string | null;
-        /** Missing in version 0.5.0, which always restores access. */
-        guardsAccess?: boolean;
+        /** The answering node's. */
+        protocol?: number;
         notes: readonly string[];
       };
       event: Progress;

@@ -82,6 +82,6 @@ export interface StoredBackup {
   readonly snapshot: string;
   /** The other snapshots that belong to it. */
   readonly uses: readonly string[];
-  /** Empty for a backup of version 0.3.0. */
+  /** Empty if the backup names its claims only in its manifest. */
   readonly claims: readonly StoredClaim[];
 }

@@ -18,16 +18,16 @@ export interface PlanItem {
 
 const unnamed: PlanItem = {
   topic: 'release',
-  text: 'the backup names none, because version 0.4.0 or earlier has made it',
+  text: 'the backup names none, because its format had no list of releases',
 };
 
 /**
  * A restored site needs no consent here, because it keeps the backup's release until it gets one.
- * @param offered the release of the restoring machine's image; undefined if that machine cannot say
+ * @param offered the release of the restoring machine's image; null if it has no manifests
  */
 export function planSiteReleases(
   saved: readonly SavedRelease[] | undefined,
-  offered: NamedRelease | null | undefined,
+  offered: NamedRelease | null,
 ): readonly PlanItem[] {
   const unmatched = offered && !saved?.some(({ list }) => list === 'image') ? [offered] : [];
   const own = unmatched.map(
@@ -39,8 +39,6 @@ export function planSiteReleases(
   if (saved === undefined) return [unnamed, ...own];
   const fateOf = (release: SavedRelease): string => {
     if (release.list !== 'image') return 'the site keeps it until another one is published';
-    if (offered === undefined)
-      return 'this machine runs Trivet 0.4.0 or earlier, and applies its own release even if that is older';
     if (offered === null) return 'this machine’s image has no manifests, so its objects stay as they are';
     const order = compareImages(offered, release);
     if (order === 'same') return 'this machine has the same';

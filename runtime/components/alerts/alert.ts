@@ -38,7 +38,7 @@ const alertSchema = z
     told: z.record(z.string(), z.enum(['firing', 'resolved'])),
     isSilent: z.boolean(),
   })
-  .transform((alert) => ({ ...alert, code: alert.code ?? alert.kind }));
+  .transform((alert) => ({ ...alert, code: alert.code ?? (alert.kind as ProblemCode) }));
 
 /** Leaves out damaged alerts, and the kinds of later versions. */
 export function parseAlerts(text: string): readonly Alert[] {

@@ -47,7 +47,7 @@ export function postedAlert({ site, cluster = site, clusterId }: Notification, a
   return {
     labels: {
       alertname: kind,
-      // Routes that were written for version 0.3.0 expect this severity with this name.
+      // Users' routes expect this severity with this name. `impact` has the real one.
       severity: kind === 'StatusWarning' ? 'warning' : severity,
       code: alert.code,
       impact: severity,

@@ -157,25 +157,27 @@ t.test('a dead machine holds other alerts only while the cluster repairs itself'
   t.same(await pass(1_000, lost), ['webhook resolved It is full.', 'webhook firing One copy.']);
 });
 
-t.test('an alert of version 0.3.0 continues, and routes for that version still match', async (t) => {
-  const { pass, moveToAnotherNode, notifier } = open();
-  await pass(600, site([], ['The volume a/b is unavailable.']));
-  moveToAnotherNode(JSON.stringify(notifier().alerts.map(({ code, subject, isHealth, ...rest }) => rest)));
-  const typed = problemOf('VolumeUnavailable', 'PersistentVolume a', 'The volume a/b is unavailable.');
-  t.same(
-    await pass(900, site([], [typed])),
-    ['webhook firing The volume a/b is unavailable.'],
-    'now critical',
-  );
-  const { alerts } = notifier();
-  t.has(postedAlert({ site: 's', clusterId: 'c', alerts }, alerts[0]!).labels, {
-    alertname: 'StatusWarning',
-    severity: 'warning',
-    node: 'node-1',
-    code: 'VolumeUnavailable',
-    impact: 'critical',
-  });
-});
+t.test(
+  'a stored alert without a code ends, and its successor has the labels that routes match',
+  async (t) => {
+    const { pass, moveToAnotherNode, notifier } = open();
+    await pass(600, site([], ['The volume a/b is unavailable.']));
+    moveToAnotherNode(JSON.stringify(notifier().alerts.map(({ code, subject, isHealth, ...rest }) => rest)));
+    const typed = problemOf('VolumeUnavailable', 'PersistentVolume a', 'The volume a/b is unavailable.');
+    t.same(await pass(900, site([], [typed])), [
+      'webhook resolved The volume a/b is unavailable.',
+      'webhook firing The volume a/b is unavailable.',
+    ]);
+    const { alerts } = notifier();
+    t.has(postedAlert({ site: 's', clusterId: 'c', alerts }, alerts[0]!).labels, {
+      alertname: 'StatusWarning',
+      severity: 'warning',
+      node: 'node-1',
+      code: 'VolumeUnavailable',
+      impact: 'critical',
+    });
+  },
+);
 
 t.test('alerts have no logs and no values of Secrets, and a receiver is not told of itself', async (t) => {
   const { pass, notifier } = open({ ntfy: url });

@@ -2,7 +2,6 @@
 
 import { entryOf } from '../../base/problems/catalogue.ts';
 import type { Problem } from '../../base/problems/problem.ts';
-import { sentencesOf } from '../../base/problems/problem.ts';
 import { isOfWorkload, type Workloads } from '../problems/application-problems.ts';
 import type { Statuses } from '../problems/read-statuses.ts';
 import { withApplications } from '../problems/site-problems.ts';
@@ -35,17 +34,10 @@ export function observeSite({ own, others }: Statuses, workloads: Workloads | nu
     return running.has(key) && !keys.has(key);
   };
   const followsLoss = (problem: Problem): boolean =>
-    entryOf(problem.code).followsOffline ||
-    isOnlyOf(problem, offline) ||
-    (problem.code === 'StatusWarning' && mentions(sentencesOf(problem), offline));
+    entryOf(problem.code).followsOffline || isOnlyOf(problem, offline);
   return {
     problems: problems.filter(({ severity }) => severity !== 'info'),
     isHeld,
     loss: { machines: offline, explains: followsLoss },
   };
-}
-
-/** The warnings of earlier versions have no subject. */
-function mentions(text: string, names: readonly string[]): boolean {
-  return text.match(/[\w-]+(\.[\w-]+)*/g)?.some((word) => names.includes(word)) === true;
 }

@@ -1,7 +1,6 @@
 /** Decides when an alert begins, changes and ends. Pure. */
 
 import { bySeverity, delayOf, type Problem } from '../../base/problems/problem.ts';
-import { earlierKeyOf } from '../../base/problems/sentences.ts';
 import { advanceSightings, type Sightings } from '../problems/sightings.ts';
 import { type Alert, alertOf } from './alert.ts';
 
@@ -44,10 +43,8 @@ export function planAlerts(before: AlertsPlan, observation: Observation, times: 
   const losses = loss?.machines.map((name) => `loss of ${name}`) ?? [];
   const isRepairing = losses.some((key) => !before.sightings.get(key)?.isDue);
   const isHeld = (one: Problem) => observation.isHeld(one) || (isRepairing && loss?.explains(one));
-  const present = withStoredKeys(problems, firing)
-    .filter((one) => !isHeld(one))
-    .sort(bySeverity);
-  // An alert without a sighting was taken over from an earlier version.
+  const present = problems.filter((one) => !isHeld(one)).sort(bySeverity);
+  // A stored alert may have no sighting.
   const kept = firing.filter((alert) => isHeld(alert) || !before.sightings.has(alert.key));
   const maxCalmSeconds = Math.min(delaySeconds, calmSeconds);
   const delays = new Map([
@@ -82,12 +79,6 @@ export function planAlerts(before: AlertsPlan, observation: Observation, times: 
 function alertDelayOf(problem: Problem, delaySeconds: number): number {
   const usual = delaySeconds * (problem.namespace === '' ? 1 : 2);
   return problem.code === 'RolloutStuck' ? Math.max(usual, delayOf(problem)) : usual;
-}
-
-/** Lets an alert that began with version 0.3.0 continue, instead of ending it and sending a new one. */
-function withStoredKeys(problems: readonly Problem[], firing: readonly Alert[]): readonly Problem[] {
-  const keys = new Set(firing.map(({ key }) => key));
-  return problems.map((one) => (keys.has(earlierKeyOf(one)) ? { ...one, key: earlierKeyOf(one) } : one));
 }
 
 /** Brings firing alerts up to date. Only a new severity is worth another message. */

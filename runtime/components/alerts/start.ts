@@ -1,8 +1,7 @@
 /** Starts the addon `alerts`. One node watches the site, and every node watches itself. */
 
-import type { ClusterStatus } from '../../admin/protocol.ts';
 import { randomUUID } from '../../base/host/random.ts';
-import { headed, problemOf, sentencesOf } from '../../base/problems/problem.ts';
+import { headed, problemOf } from '../../base/problems/problem.ts';
 import { listedProblems } from '../../base/problems/sentences.ts';
 import { within } from '../../base/within.ts';
 import { fleetSiteOf } from '../../config/addons/fleet.ts';
@@ -11,7 +10,6 @@ import { jsonAnswer } from '../../kubernetes/apiserver/http/plain-answers.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { perform } from '../../kubernetes/client/writes.ts';
 import type { ComponentContext, NodeServices, RunningComponent, Server } from '../component.ts';
-import { isOfWorkload } from '../problems/application-problems.ts';
 import { readStatuses } from '../problems/read-statuses.ts';
 import { componentClient } from '../runner/rights.ts';
 import { type Alert, alertOf } from './alert.ts';
@@ -71,7 +69,7 @@ export async function start(context: ComponentContext): Promise<RunningComponent
       });
     },
     details: () => (leading?.aborted === false ? [`${context.nodeName()} sends the alerts`] : []),
-    pages: { alerts: async () => jsonAnswer(200, forWatcher(await status())) },
+    pages: { alerts: async () => jsonAnswer(200, await status()) },
     onConfig: () => void record.readSecrets(),
     problems: () => [
       ...listedProblems('AddonMisconfigured', 'Addon alerts', receivers().faults),
@@ -95,14 +93,6 @@ export async function cleanUp({ server }: NodeServices, { deleteData }: { readon
 
 function undelivered(receiver: string, text: string) {
   return problemOf('AlertsNotDelivered', `Receiver ${receiver}`, { ...headed(text), isOfUplink: true });
-}
-
-/**
- * The watching node looks at the workloads itself. With version 0.3.0, it would send their problems twice.
- */
-function forWatcher(status: ClusterStatus): ClusterStatus {
-  const known = new Set(status.problems?.filter(isOfWorkload).map(sentencesOf));
-  return { ...status, warnings: status.warnings.filter((text) => !known.has(text)) };
 }
 
 async function listAlerts(client: ApiClient, own: Notifier) {

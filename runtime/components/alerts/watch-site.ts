@@ -19,7 +19,7 @@ interface WatchOptions extends NotifierOptions {
 export interface AlertsRecord extends StoredAlerts {
   /** Full sentences about receivers that fail. */
   readonly failures: readonly string[];
-  /** The kinds of these receivers, in the same order. Version 0.3.0 stores none. */
+  /** The kinds of these receivers, in the same order. */
   readonly failing: readonly string[];
 }
 

@@ -1,4 +1,4 @@
-/** The calls between nodes that save, restore and move volumes. 0.3.0 lacks `replace.*`. */
+/** The calls between nodes that save, restore and move volumes. */
 import * as z from 'zod';
 import { manifestSchema, savedImagesSchema, savedVolumeSchema } from '../../cluster/backup/manifest.ts';
 import { fileAnswerSchema, fileRequestSchema, repositorySchema } from '../../cluster/backup/repository.ts';
@@ -19,7 +19,7 @@ const saveJobSchema = z.object({
   repository: repositorySchema,
   /** All in one namespace. */
   claims: z.array(claimSchema).readonly(),
-  /** The time that the namespace has left. Version 0.3.0 neither sends nor returns it. */
+  /** The time that the namespace has left. */
   hookSeconds: z.number().exactOptional(),
 });
 export type SaveJob = z.infer<typeof saveJobSchema>;
@@ -43,17 +43,13 @@ const diskRoomSchema = z.object({
 export type DiskRoom = z.infer<typeof diskRoomSchema>;
 
 const images = z.array(savedImagesSchema);
-/** All versions send `images`. Only stored manifests may lack it. */
+/** Only stored manifests may lack `images`. */
 export const sentManifestSchema = manifestSchema.extend({ images });
 
 export const backupCalls = new CallTable({
   'backup.ping': {
     params: noParams,
-    /** Version 0.3.0 answers null, and 0.4.0 lacks `copiesClaims`. */
-    result: z
-      .object({ replacesVolumes: z.boolean(), copiesClaims: z.boolean(), isOnTrial: z.boolean() })
-      .partial()
-      .nullable(),
+    result: z.looseObject({ isOnTrial: z.boolean() }),
   },
   'backup.files': {
     params: z.object({ root: z.string(), request: fileRequestSchema }),

@@ -7,6 +7,7 @@ import { pause } from '../../base/clock.ts';
 import { existsSync } from '../../base/host/files.ts';
 import { setInterval } from '../../base/host/time.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { volumeMarks } from '../../base/previous-release.ts';
 import { listedProblems } from '../../base/problems/sentences.ts';
 import { repeat } from '../../base/repeat.ts';
 import { savedVolumeSchema } from '../../cluster/backup/manifest.ts';
@@ -23,7 +24,7 @@ import { backupPaths } from './paths.ts';
 import { copyOldVolume, fillNewVolume, readSources, surveyDisks, surveyVolume } from './replace/node-jobs.ts';
 import { describeReplacement, isWorthReporting, readReplacements } from './replace/replacement.ts';
 import { runReplacements } from './replace/run-replacements.ts';
-import { isOnTrial, markWhenSettled } from './replace/settled-members.ts';
+import { isOnTrial, markNode } from './replace/settled-members.ts';
 import { removeVolumeContainer } from './restic/volume-container.ts';
 import { fillClaim } from './restore/fill-claim.ts';
 import { claimChoices, findTarget } from './restore/find-target.ts';
@@ -65,7 +66,7 @@ export function start(context: ComponentContext): RunningComponent & ReleaseSnap
     site.log.warn({ error: messageOf(error) }, 'the remains of an earlier backup could not be removed'),
   );
   void sweepUploads(site);
-  void markWhenSettled(site);
+  void markNode(site);
   return {
     ...releaseSnapshotsOf(site),
     lead: (term) => {
@@ -79,7 +80,7 @@ export function start(context: ComponentContext): RunningComponent & ReleaseSnap
       });
     },
     calls: backupCalls.serve({
-      'backup.ping': async () => ({ replacesVolumes: true, copiesClaims: true, isOnTrial: isOnTrial() }),
+      'backup.ping': async () => ({ ...volumeMarks, isOnTrial: isOnTrial() }),
       'replace.disks': async () => surveyDisks(site),
       'replace.volume': (claim) => surveyVolume(site, claim),
       'replace.copy': asJob(copyOldVolume),

@@ -96,7 +96,7 @@ export class Bucket {
   ) {
     this.isS3 = location.address.startsWith('s3:');
     this.#url = new URL(location.address.replace(/^s3:/, '').replace(/\/?$/, '/'));
-    // Version 0.3.0 has also stored addresses with the bucket in the host.
+    // A stored address can have the bucket in its host.
     const inHost = recogniseHost(this.#url.hostname)?.bucket;
     const [, name = '', ...folders] = `${inHost ? `/${inHost}` : ''}${this.#url.pathname}`.split('/');
     this.#ownPath = inHost ? '/' : `/${name}`;

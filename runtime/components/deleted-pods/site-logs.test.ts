@@ -8,12 +8,12 @@ import { type LogSite, listDeleted, readDeleted } from './site-logs.ts';
 import { start } from './start.ts';
 
 /** The node n1 answers, n2 is its peer, and n3 is offline. */
-function openSite(t: Test, { isPeerEarlier = false } = {}) {
+function openSite(t: Test, { isPeerStarting = false } = {}) {
   const root = t.testdir({ n1: {}, n2: {} });
   const { calls = {} } = start({ config: () => ({ containers: { logs: path.join(root, 'n2') } }) } as never);
   const nodes = ['n1', 'n2', 'n3'].map((name) => ({ id: name, name }));
   const site: LogSite = {
-    server: peerWith(isPeerEarlier ? {} : calls).server,
+    server: peerWith(isPeerStarting ? {} : calls).server,
     members: { isOnline: (name) => name !== 'n3' },
     status: async () => ({ self: nodes[0], nodes, leader: 'n1' }) as never,
     logs: path.join(root, 'n1'),
@@ -52,7 +52,11 @@ t.test('any node reads a deleted pod, by its own name or by that of its workload
   t.match(await read('test/web'), /^\[earlier lines are left out\]\n(x{10000}\n){52}$/);
 });
 
-t.test('a member with an earlier version is named', async (t) => {
-  const { warnings } = await listDeleted(openSite(t, { isPeerEarlier: true }).site);
-  t.ok(warnings.includes('The deleted pods of n2 are missing. Its version keeps no such logs.'));
+t.test('a member that does not answer is named', async (t) => {
+  const { warnings } = await listDeleted(openSite(t, { isPeerStarting: true }).site);
+  t.ok(
+    warnings.includes(
+      'The deleted pods of n2 are missing. n2 has not answered (the component does not run).',
+    ),
+  );
 });

@@ -6,7 +6,7 @@ import { timeoutSignal } from '../../base/host/time.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { workloadOfPod } from '../../kubernetes/node/logs/plan-kept-logs.ts';
 import type { NodeServices } from '../component.ts';
-import { type Services, UnknownCallError } from '../runner/node-calls.ts';
+import type { Services } from '../runner/node-calls.ts';
 import { type ContainerLog, deletedPodCalls, type NodePod } from './calls.ts';
 import { listOwn, readOwn } from './own-logs.ts';
 
@@ -56,8 +56,7 @@ export async function listDeleted(site: LogSite): Promise<DeletedPods> {
       );
       return pods.map((pod) => ({ ...pod, node }));
     } catch (error) {
-      const why = error instanceof UnknownCallError ? 'Its version keeps no such logs.' : messageOf(error);
-      warnings.push(`The deleted pods of ${node} are missing. ${why}`);
+      warnings.push(`The deleted pods of ${node} are missing. ${messageOf(error)}`);
       return [];
     }
   });

@@ -9,7 +9,6 @@ import {
   machineDevices,
 } from '../../kubernetes/node/devices/named/machine-devices.ts';
 import type { NodeServices } from '../component.ts';
-import { UnknownCallError } from '../runner/node-calls.ts';
 import { deviceCalls, type PluggedDevice } from './calls.ts';
 
 export interface SiteDevices {
@@ -43,8 +42,7 @@ export async function listSite(site: NodeServices, definitions: Definitions): Pr
       const found = await deviceCalls.send(site, node, 'devices.list', {}, timeoutSignal(limitMilliseconds));
       return found.map((one) => ({ ...one, node }));
     } catch (error) {
-      const why = error instanceof UnknownCallError ? 'Update that machine.' : messageOf(error);
-      warnings.push(`The devices of ${node} are missing. ${why}`);
+      warnings.push(`The devices of ${node} are missing. ${messageOf(error)}`);
       return [];
     }
   });

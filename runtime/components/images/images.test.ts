@@ -65,8 +65,6 @@ t.test('publish records an image only when a second machine has it', async (t) =
   await t.rejects(attempt(), { message: /b is offline/ });
   t.same(await a.catalog.readLoaded(), []);
   await t.resolves(attempt(true));
-  b.state.is = 'old';
-  await t.resolves(attempt(), 'a member of an earlier version does not count');
   b.state.is = 'online';
   await attempt();
   t.ok(b.blobs.has(layer));

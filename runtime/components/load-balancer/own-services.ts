@@ -74,7 +74,7 @@ export function withStatus(
     return before === undefined ? null : { ...service, status: { ...kept, conditions: others } };
   }
   const { addresses, reason, problem } = assignment;
-  // With `Proxy`, nodes of earlier versions install no rules for the address either.
+  // With `Proxy`, nodes install no rules for the address.
   const ipMode = isServedByHost(service) ? 'Proxy' : 'VIP';
   const ingress = addresses.map((ip) => ({ ip, ipMode }));
   const status = addresses.length > 0 ? 'True' : 'False';

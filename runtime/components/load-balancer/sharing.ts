@@ -14,13 +14,13 @@ export function requestedAddress(service: Service, family = familiesOf(service)[
   return ofFamily(service, family, requestedList(service));
 }
 
-/** IPv4 comes first, because nodes of 0.4.0 hold only the first address in a status. */
+/** IPv4 comes first, because many clients read only the first address in a status. */
 export function familiesOf({ spec }: Service): readonly IpFamily[] {
   return ipFamilies.filter((family) => (spec?.ipFamilies ?? ['IPv4']).includes(family));
 }
 
 /**
- * Returns kube-vip's address. A Service may get another, because earlier versions ignored that annotation.
+ * Returns kube-vip's address. It is only a preference, so a Service may get another.
  */
 export function preferredAddress(service: Service, family: IpFamily): string | undefined {
   return requestedAddress(service, family) ?? ofFamily(service, family, preferredList(service));
@@ -86,7 +86,7 @@ export function isLocal({ spec }: Service): boolean {
 /**
  * Returns what the user must do so that both can share an address; null if they can.
  * @param isShared whether both have the address already. Then only a list without the other's namespace parts
- * them, because version 0.5.0 has asked for no consent.
+ * them, so that a stored assignment without consent stays.
  */
 export function obstacleToSharing(one: Service, other: Service, isShared = false): string | null {
   if (sharingKey(one) === undefined || sharingKey(one) !== sharingKey(other))

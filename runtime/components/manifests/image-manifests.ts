@@ -45,8 +45,7 @@ export interface ImageManifests {
 
 const aboutSchema = z.object({ hash: z.string(), sources: sourcesSchema });
 /**
- * A leader of 0.3.0 or earlier applies the copy named `imageInventory` without a trial. So a new list is
- * offered under this name, and replaces that copy only when it has passed.
+ * A new list is offered under this name. It replaces the copy named `imageInventory` only when it has passed.
  */
 const offeredName = `${imageInventory}.offered`;
 /** A new version passes its trials soon after a start. The pause is short for this number of looks. */
@@ -97,7 +96,7 @@ export function imageManifestsReader(
   };
 }
 
-/** Returns the list that a version without trials has applied; null if the cluster has no copy of it. */
+/** Returns the applied list of a cluster that has no state of trials; null if the cluster has no copy of it. */
 export async function readEarlierList(client: ApiClient): Promise<ManifestList | null> {
   const origin = stringAt(await client.find(inventoryRef(imageInventory)), 'data', 'origin');
   const stored = await openStoredList(client, imageInventory, aboutSchema).read();

@@ -42,8 +42,7 @@ export function planJob(
   const current = runOf(live);
   // A started Job is never applied again: if it were deleted at that moment, the apply would create it.
   if ((live === null ? started.get(key) : current)?.startsWith(run)) return { action: 'done', run };
-  // A Job without the annotation is from 0.2.0. It counts as this version's run, if the API accepts the
-  // apply.
+  // An existing Job without the annotation counts as this version's run, if the API accepts the apply.
   if (current === '') return { action: 'apply', run };
   return { action: current.startsWith(content) && !isFinished(live) ? 'wait' : 'replace', run };
 }

@@ -103,7 +103,7 @@ export class ObjectApplier {
     const interim = beforeRecreate(body, live, inventory);
     if (interim !== null) await patch(interim);
     const applied = await patch(interim ? again : body).catch(async (error: unknown) => {
-      // A Job from 0.2.0 has no run, so only the API can tell that its manifest has changed.
+      // If a Job has no run, only the API can tell that its manifest has changed.
       if (job?.action !== 'apply' || live === null || !messageOf(error).includes('field is immutable'))
         throw error;
       await this.#removeJob(place, live);

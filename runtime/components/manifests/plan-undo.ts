@@ -19,10 +19,7 @@ import {
 } from './plan-manifests.ts';
 import type { RoundFacts, RoundPlan } from './round.ts';
 
-/**
- * The inventory records all runs as finished, so that an earlier version of Trivet does not repeat them
- * either.
- */
+/** The inventory records all runs as finished, so that no later round repeats them. */
 export function planUndo({ origin, mayBeEmpty }: ManifestList, facts: RoundFacts): RoundPlan {
   const { setId, wanted, shared, inventory } = facts;
   const releases = planReleases(wanted, origin, finishReleases(wanted, origin, releasesIn(inventory)));

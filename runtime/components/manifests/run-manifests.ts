@@ -41,7 +41,7 @@ export interface ManifestsOptions extends KeeperOptions {
     /** Whether a machine is away or on trial. */
     readonly isDisturbed: () => boolean;
     readonly otherSlots: () => TrialObservation['otherSlots'];
-    /** Returns the list that an earlier version of Trivet has applied. */
+    /** Returns the applied list, if the cluster has no state of trials. */
     readonly earlier: () => Promise<ManifestList | null>;
   };
   /** Called with the release in force, before its objects are applied. */

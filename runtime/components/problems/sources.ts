@@ -23,7 +23,7 @@ export function problemSources(
   return new Map([...ofNodes, ...runner.clusterSources()]);
 }
 
-/** Resolves with null if the node lacks the page, as earlier versions do. Rejects with `ApiError`. */
+/** Resolves with null if the node lacks the page. Rejects with `ApiError`. */
 export async function askProblems(
   { server }: Pick<NodeServices, 'server'>,
   node: string,
@@ -34,8 +34,7 @@ export async function askProblems(
     const answer = await componentClient(server, 'trivet-problems/1').document(path, 'application/json');
     return Array.isArray(answer) ? answer : null;
   } catch (error) {
-    if (error instanceof ApiError && (error.code === 404 || error.message.includes('404 page not found')))
-      return null;
+    if (error instanceof ApiError && error.code === 404) return null;
     throw error;
   }
 }

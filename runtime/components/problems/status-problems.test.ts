@@ -41,15 +41,6 @@ t.test('a command comes from the code, and never from what a warning quotes', as
   t.equal(problemOf('AddressUnusable', 'Address x', text).command, 'trivet addons');
 });
 
-t.test('an earlier member adds its sentences to the problems of its leader', async (t) => {
-  const ofLeader = statusOf('node-2', [problemOf('WrongClock', 'Node node-1', 'A.')]);
-  const problems = statusProblems({ ...ofLeader, warnings: ['A.', 'B.'] }, []);
-  t.same(
-    problems.map(({ code, title }) => `${code} ${title}`),
-    ['WrongClock A.', 'StatusWarning B.'],
-  );
-});
-
 t.test('a dead standby does not hide that the cluster is not highly available', async (t) => {
   const own = statusOf('node-1');
   const dead = { ...own.nodes[0]!, name: 'old', role: 'standby', online: false } as const;

@@ -38,7 +38,7 @@ function seenFromOutside(node: string, found: Problem): Problem {
   return { ...problem, key, title: problem.title.replace('This machine', node) };
 }
 
-/** The keys are those of version 0.3.0, so that its stored alerts continue. */
+/** Never change the keys, because stored alerts continue under them. */
 export function membershipProblems({ leader, nodes, reason, self, time }: ClusterStatus): readonly Problem[] {
   const advice = reason ?? '';
   if (leader === null) {

@@ -1,4 +1,4 @@
-/** The call by which two machines compare their last requests to open or close. Version 0.4.0 lacks it. */
+/** The call by which two machines compare their last requests to open or close. */
 import * as z from 'zod';
 import { CallTable } from '../runner/call-table.ts';
 

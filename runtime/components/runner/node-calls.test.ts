@@ -1,7 +1,7 @@
 import { mock } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import t from 'tap';
-import { jsonAnswer, textAnswer } from '../../kubernetes/apiserver/http/plain-answers.ts';
+import { textAnswer } from '../../kubernetes/apiserver/http/plain-answers.ts';
 import type { NodeCall, Server } from '../component.ts';
 import type { FollowedMembers } from '../nodes/members.ts';
 import { answerCall, callNode } from './node-calls.ts';
@@ -20,21 +20,9 @@ t.test('callNode returns the result, or says why there is none', async (t) => {
   await t.rejects(call(serving(() => Promise.reject(new Error('Full.')))), { message: 'Full.' });
   await t.rejects(call(serving(echo), 'n2'), /n2 is offline/);
   await t.rejects(
-    call(async () => textAnswer(404, '404 page not found')),
-    /earlier version/,
+    call(async () => textAnswer(503, 'refused')),
+    /n1 has not answered \(refused\)/,
   );
-});
-
-t.test('an unreachable node counts as version 0.1.0 only if its Node names no port', async (t) => {
-  const withPort = (Port: number) => {
-    const status = { nodeInfo: { kubeletVersion: 'v1' }, daemonEndpoints: { kubeletEndpoint: { Port } } };
-    const node = { kind: 'Node', apiVersion: 'v1', metadata: {}, status };
-    return call(async (_, { method }) =>
-      method === 'GET' ? jsonAnswer(200, node) : textAnswer(503, 'refused'),
-    );
-  };
-  await t.rejects(withPort(0), /earlier version/);
-  await t.rejects(withPort(6443), /has not answered/);
 });
 
 t.test('the right to nodes/proxy is not enough for a call', async (t) => {

@@ -11,9 +11,7 @@ import type { UserInfo } from '../../kubernetes/api/user.ts';
 import type { HttpAnswer, HttpRequest, Stream } from '../../kubernetes/apiserver/http/exchange.ts';
 import { localRequest } from '../../kubernetes/apiserver/http/local-request.ts';
 import { jsonAnswer, textAnswer } from '../../kubernetes/apiserver/http/plain-answers.ts';
-import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
-import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
-import { kubeletPortOf } from '../../kubernetes/controllers/nodes/node-ports.ts';
+import { masterUser } from '../../kubernetes/client/open-context.ts';
 import type { NodeCall, NodeServices } from '../component.ts';
 
 const lookMilliseconds = 5_000;
@@ -26,14 +24,6 @@ export interface Services extends Pick<NodeServices, 'server'> {
 type Call = [services: Services, node: string, call: string, params: unknown, signal: AbortSignal];
 
 const bytesType = 'application/octet-stream';
-
-/** The node's version has no calls. */
-export class EarlierVersionError extends Error {}
-
-/** No running component of the node has this call. */
-export class UnknownCallError extends Error {}
-/** Released versions send this answer too. */
-const unknownCall = 'the component does not run\n';
 
 /** A call has no time limit, but ends when the node stays offline. Rejects with a full sentence. */
 export function callNode(...call: Call): Promise<unknown> {
@@ -96,25 +86,10 @@ async function send(
   const pieces = typeof body === 'function' ? [] : [...body];
   if (typeof body === 'function') await body((bytes) => void pieces.push(bytes), signal);
   const text = Buffer.concat(pieces).toString();
-  if (await Promise.race([isEarlierVersion(server, node, code, text), aborted.promise]))
-    throw new EarlierVersionError(`${node} runs an earlier version: update it.`);
   const { result, error, message = text.trim() } = text.startsWith('{') ? JSON.parse(text) : ({} as never);
-  const Failure = text === unknownCall ? UnknownCallError : Error;
-  if (code !== 200) throw new Failure(`${node} has not answered (${message}).`);
+  if (code !== 200) throw new Error(`${node} has not answered (${message}).`);
   if (error !== undefined) throw new Error(error);
   return result;
-}
-
-/**
- * Version 0.2.0 has only pages, and the Node of version 0.1.0 names no port. The version that a member
- * reports is of no use here, because on an image it is that of the recipe.
- */
-async function isEarlierVersion(server: Services['server'], name: string, code: number, text: string) {
-  if (code !== 503) return code === 404 && text.startsWith('404 page not found');
-  const node = await clientAs({ server }, masterUser)
-    .find(refIn(resources.nodes, { name }))
-    .catch(() => null);
-  return Boolean(node?.status?.nodeInfo?.kubeletVersion) && kubeletPortOf(node) === 0;
 }
 
 /** @param call null if no running component has it */
@@ -125,7 +100,7 @@ export async function answerCall(
 ): Promise<HttpAnswer> {
   if (user.name !== masterUser.name || request.method !== 'POST')
     return textAnswer(403, 'only members of the cluster use this path\n');
-  if (call === null) return textAnswer(503, unknownCall);
+  if (call === null) return textAnswer(503, 'the component does not run\n');
   try {
     const params = JSON.parse(Buffer.from(await request.readBody()).toString());
     const result = (await call(params, request.signal)) ?? null;

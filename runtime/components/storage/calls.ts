@@ -1,4 +1,4 @@
-/** The call by which two nodes compare their copies of a volume. Versions up to 0.4.0 lack it. */
+/** The call by which two nodes compare their copies of a volume. */
 import * as z from 'zod';
 import { CallTable } from '../runner/call-table.ts';
 

@@ -7,7 +7,6 @@ import { ApiError } from '../../kubernetes/api/status.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import type { VolumeRecord } from '../../kubernetes/controllers/volumes/replicated-class.ts';
-import { EarlierVersionError, UnknownCallError } from '../runner/node-calls.ts';
 import { blockBytes, canCompare, comparisonOf, explainDifferences, withComparison } from './comparison.ts';
 import { requireVolume } from './require-volume.ts';
 import { withRecord } from './volume-object.ts';
@@ -53,9 +52,7 @@ export async function compareCopies(
   if (!begin && !isRunning && comparisonOf(record).endedAt !== null) return answerOf(record, title);
   for (const { node } of record.copies)
     await probe(node, volume.metadata.name ?? '').catch((error: unknown) => {
-      const isEarlier = error instanceof EarlierVersionError || error instanceof UnknownCallError;
-      const why = isEarlier ? 'Its version has no comparisons: update it.' : messageOf(error);
-      throw new AdminRefusal('refused', `${node} cannot compare its copy of ${title}. ${why}`);
+      throw new AdminRefusal('refused', `${node} cannot compare its copy of ${title}. ${messageOf(error)}`);
     });
   if (isRunning) return answerOf(record, title);
   const begun = withComparison(record, { progress: { next: 0, differing: 0 } });

@@ -33,7 +33,7 @@ const special = [
   ...Object.values(ipv6Ranges),
 ];
 
-/** IPv6 has its own setting, because 0.4.0 would refuse a mixed list, and lose its IPv4 addresses too. */
+/** Each family of addresses has its own setting. */
 export interface PoolSettings {
   readonly addresses: readonly string[];
   readonly ipv6Addresses?: readonly string[];

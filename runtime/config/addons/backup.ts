@@ -64,7 +64,7 @@ export function parseDisk(text: string): { readonly node: string; readonly direc
 }
 
 /**
- * Returns the address in a form that members of released versions accept. One that already has such a form
+ * Returns the address in a form that the settings accept. One that already has such a form
  * stays, because it may have backups (`components/backup/stores/locate-bucket.ts`).
  */
 export function normaliseRepository(text: string): string {

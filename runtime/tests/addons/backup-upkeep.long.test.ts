@@ -1,4 +1,4 @@
-/** The addon `backup` on one machine: endless commands, vanishing files, a full disk, and version 0.3.0. */
+/** The addon `backup` on one machine: endless commands, vanishing files, a full disk, and version 0.5.0. */
 
 import { execFileSync } from 'node:child_process';
 import { renameSync, writeFileSync } from 'node:fs';
@@ -7,7 +7,7 @@ import t from 'tap';
 import { debianPrograms } from '../../../image/builder/packages/testing/debian-programs.ts';
 import { agentDirectory } from '../../../image/local/up/cluster-plan.ts';
 import { backupSite } from '../../../image/local/up/testing/backup-site.ts';
-import { busyboxImage, withNodes, writeOlderKubeconfig } from '../../../image/local/up/testing/up-cluster.ts';
+import { busyboxImage, withNodes } from '../../../image/local/up/testing/up-cluster.ts';
 import { runScript } from '../../base/private-host/private-host.ts';
 import { until } from '../../testing/until.ts';
 import { unpackReleasedProgram } from '../integration/testing/released.ts';
@@ -16,21 +16,17 @@ const timeout = 1_800_000;
 t.setTimeout(timeout);
 
 t.test('backups go on', { ...withNodes, timeout }, async (t) => {
-  const { nodes, kubectl, trivet, inPod, step, checkRestored, paths, plan, endpoints } = await backupSite(
-    t,
-    1,
-  );
+  const { nodes, kubectl, trivet, inPod, step, checkRestored, paths, endpoints } = await backupSite(t, 1);
   const node = nodes[0]!;
   const annotate = (...pairs: string[]) => kubectl(['annotate', '--overwrite', 'pod/db-0', ...pairs]);
   const run = async (): Promise<string> => JSON.parse(await trivet('backups run --json')).id;
   await runScript(node.host, 'mkdir /var/usb');
   await trivet('enable backup --set repository=node-1:/var/usb --set keepLast=9');
 
-  await step('this version and 0.3.0 restore each other’s files and repositories', async (t) => {
+  await step('this version and 0.5.0 restore each other’s files and repositories', async (t) => {
     const directory = path.join(paths.system, agentDirectory);
-    const released = unpackReleasedProgram(t, '4475c1f', directory);
+    const released = unpackReleasedProgram(t, 'a579bec', directory);
     if (released === null) return;
-    await writeOlderKubeconfig({ plan, endpoints, paths });
     const [entry, spare, held] = ['trivet.cjs', 'spare', 'held'].map((name) =>
       path.join(directory, name),
     ) as [string, string, string];
@@ -39,7 +35,7 @@ t.test('backups go on', { ...withNodes, timeout }, async (t) => {
       spare,
       `const file = __dirname + '/${path.basename(released)}'; process.execve(file, [file, ...process.argv.slice(2)], { ...process.env, NODE_OPTIONS: '' });`,
     );
-    for (const version of ['0.3.0', 'this version']) {
+    for (const version of ['0.5.0', 'this version']) {
       const id = await run();
       await trivet('backup file --force --strict');
       await node.killProgram('agent');
@@ -51,10 +47,10 @@ t.test('backups go on', { ...withNodes, timeout }, async (t) => {
         renameSync(from, to);
       node.startProgram('agent');
       await until(`${version} reads the repository`, () => trivet('backups check'), 120);
-      for (const source of ['file', version === '0.3.0' ? `--backup ${id}` : '--from /var/usb']) {
+      for (const source of ['file', version === '0.5.0' ? `--backup ${id}` : '--from /var/usb']) {
         await inPod('echo wrong >/a/large');
         const said = await trivet(`restore ${source} --claim default/a-db-0 --confirm test`);
-        t.match(said, version === '0.3.0' ? /is restored\./ : /is restored from/);
+        t.match(said, /is restored from/);
         await checkRestored(t, 'a');
       }
     }

@@ -1,4 +1,4 @@
-/** A fleet's directory, policy and site of version 0.3.0 meet today's commands, and then today's agent. */
+/** A fleet's directory, policy and site of version 0.3.0 meet today's commands. The site is then updated twice. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempDisposableSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -35,7 +35,8 @@ t.test('a fleet of 0.3.0', { skip, timeout }, async (t) => {
   using source = mkdtempDisposableSync(`${tmpdir()}/released-`);
   using work = mkdtempDisposableSync(`${tmpdir()}/fleet-`);
   const program = unpackReleasedProgram(t, release, work.path);
-  if (program === null) return;
+  const previous = unpackReleasedProgram(t, 'a579bec', work.path);
+  if (program === null || previous === null) return;
   execFileSync('tar', ['-xC', source.path], { input: archive.stdout });
   for (const name of ['node_modules', 'runtime/kubernetes/api/schemas/generated'])
     symlinkSync(`${checkout}/${name}`, `${source.path}/${name}`);
@@ -70,9 +71,24 @@ t.test('a fleet of 0.3.0', { skip, timeout }, async (t) => {
   t.has((await untilApplied()).machines, [{ version: '0.3.0' }]);
   const readSecret = () => node.get('/registry/secrets/default/till');
 
-  await t.test('today’s commands work without any step', { timeout }, async (t) => {
-    t.match(await trivet('fleet status'), /^0 .*1 healthy/);
+  const secret = await readSecret();
+  const updateTo = async (next: string | undefined, hasArrived: Parameters<typeof untilReport>[1]) => {
+    await node.stop('SIGTERM');
+    node.runBy(next);
+    node.start();
+    await untilReport('oslo', hasArrived);
+  };
+
+  await t.test('today’s commands list the site, and name the step', { timeout }, async (t) => {
+    t.match(await trivet('fleet status'), /oslo.*Update it to 0\.5\.0/s);
     t.match(await trivet('fleet apply'), /^0 No site has changes/);
+    write({ 'fleet/all/sign.yaml': manifestOf('ConfigMap', 'sign', 'open') });
+    for (const words of ['apply', 'get oslo pods', 'rotate site-key oslo', 'rotate fleet-key'])
+      t.match(await trivet(`fleet ${words}`), /^1 .*oslo: .*Update it to 0\.5\.0/s, words);
+  });
+
+  await t.test('they work with the previous release', { timeout }, async (t) => {
+    await updateTo(previous, ({ machines }) => machines[0]?.version === '0.5.0');
     write({
       'fleet/sites/oslo/values.yaml': 'dish: herring',
       'fleet/sites/oslo/menu.yaml': `{ apiVersion: v1, kind: ConfigMap, metadata: { name: menu, annotations: { trivet/patch: merge } }, data: { value: "\${values.dish}" } }`,
@@ -84,25 +100,14 @@ t.test('a fleet of 0.3.0', { skip, timeout }, async (t) => {
     t.match(await trivet('fleet request oslo support-bundle --wait'), /^0 /);
     t.match(await trivet('fleet bundle oslo --out bundle.tgz'), /^0 /);
     t.match(gunzipSync(readFileSync(at('bundle.tgz'))).toString(), /"clusterName": "oslo"/);
-    t.match(await old('fleet status'), /^0 .*1 healthy/, 'a colleague can still use 0.3.0');
   });
 
-  await t.test('they refuse what the site cannot do', { timeout }, async (t) => {
+  await t.test('the updated site keeps its objects, and takes all commands', { timeout }, async (t) => {
+    await updateTo(undefined, ({ protocol }) => protocol === 2);
+    await untilApplied();
     writeImage(at('till'), 'till');
     write({ 'fleet/all/till.yaml': till });
     t.match(await trivet('fleet image add till --name till:1'), /^0 /);
-    for (const words of ['apply', 'get oslo pods', 'rotate site-key oslo', 'rotate fleet-key'])
-      t.match(await trivet(`fleet ${words}`), /^1 .*0\.3\.0.*update/is, words);
-  });
-
-  await t.test('the updated site keeps its objects, and takes the new commands', { timeout }, async (t) => {
-    const secret = await readSecret();
-    await node.stop('SIGTERM');
-    node.runBy(undefined);
-    node.start();
-    await untilReport('oslo', ({ keys }) => keys?.isSupported);
-    await untilApplied();
-    t.match(await old('fleet status'), /^0 .*1 healthy/);
     t.match(await trivet('fleet get oslo cm menu -o yaml'), /^0 .*value: herring/s);
     t.match(
       await trivet('fleet request oslo rollback --wait'),

@@ -1,4 +1,4 @@
-/** Lets leaders of version 0.4.0 and of today take turns in random trials of releases. */
+/** Lets leaders of version 0.5.0 and of today take turns in random trials of releases. */
 import assert from 'node:assert/strict';
 import t from 'tap';
 import type { TrialObservation } from '../../components/manifests/trial/observation.ts';
@@ -6,7 +6,6 @@ import { planTrial } from '../../components/manifests/trial/plan-trial.ts';
 import { readRules } from '../../components/manifests/trial/read-rules.ts';
 import {
   appliedRelease,
-  barrierSince,
   firstTrialState,
   type ReleaseRecord,
   type TrialState,
@@ -20,10 +19,10 @@ import { openReleased, withCommit } from './testing/released-code.ts';
 const { checks: _, ...rules } = readRules([]).rules;
 const down = { subject: 'Deployment d/web', severity: 'critical', title: 'It is down.' } as const;
 
-t.test('each version reads the other’s states, and decides the same', withCommit('d86bd6a'), async (t) => {
-  const released = openReleased(t, 'd86bd6a');
+t.test('each version reads the other’s states, and decides the same', withCommit('a579bec'), async (t) => {
+  const released = openReleased(t, 'a579bec');
   const { planTrial: planOld } = await released('components/manifests/trial/plan-trial.ts');
-  const { stateSchema: oldSchema } = await released('components/manifests/trial/state.ts');
+  const old = await released('components/manifests/trial/state-format.ts');
   const summarize = (state: TrialState) => [
     { ...state, trial: state.trial?.phase },
     appliedRelease(state),
@@ -36,14 +35,10 @@ t.test('each version reads the other’s states, and decides the same', withComm
   for (let step = 0; step < 2_000; step += 1) {
     if (random() < 0.12) version += pick(random, [1, 1, 1, -1]);
     const look = randomLook(random, releaseOf(version));
-    const decided = JSON.stringify(planOld(oldSchema.parse(JSON.parse(stored)), look));
-    const ofOld = decided.replaceAll(/(?<=is not |being )undone/g, 'rolled back');
+    const ofOld = old.encodeState(planOld(old.stateSchema.parse(JSON.parse(stored)), look));
     const next = planTrial(stateSchema.parse(JSON.parse(stored)), look);
-    // Version 0.4.0 drops the newer fields, and knows only the barrier of the applied release.
-    const asRead = stateSchema.parse(oldSchema.parse(JSON.parse(encodeState(next))));
-    const isBarredEarlier = next.barredOffer !== null && JSON.parse(ofOld).barredOffer === null;
-    if (isBarredEarlier) assert.ok(barrierSince(next, look.offered.version!));
-    else assert.deepEqual(summarize(asRead), summarize(stateSchema.parse(JSON.parse(ofOld))));
+    const asRead = old.stateSchema.parse(JSON.parse(encodeState(next)));
+    assert.deepEqual(summarize(asRead), summarize(stateSchema.parse(JSON.parse(ofOld))));
     assert.deepEqual(stateSchema.parse(JSON.parse(encodeState(next))), next);
     reached.add(`${next.trial?.phase ?? 'rest'}${unprovenOf(next) ? ', unproven' : ''}`);
     stored = pick(random, [ofOld, encodeState(next)]);

@@ -96,21 +96,21 @@ t.test('nodes run the images of other versions', { ...withNodes, timeout: 900_00
   await start('repaired', second, '2');
   await expectStarts('repaired', second, '2', 'a tag gets the content of the repaired version');
 
-  const program = unpackReleasedProgram(t, '4475c1f', third.disk);
+  const program = unpackReleasedProgram(t, 'a579bec', third.disk);
   if (program === null) return;
   await third.killProgram('agent');
   await Promise.all([update(first, '3'), update(second, '3')]);
   await start('new', first, '3');
   await expectStarts('new', first, '3', 'the other machines have version 3');
   await run('create deployment probe --replicas=0 --image=trivet.local/web:3');
-  // Version 0.3.0 must not take over the controllers.
+  // Version 0.5.0 must not take over the controllers.
   await until('the controllers run', () => run('get replicasets -o name').then(Boolean), 120);
   third.host.spawn(`/var/${path.basename(program)}`, ['agent', '--config', '/var/trivet.json'], 'ignore');
   await until(
     'the released version runs',
-    async () => (await run('get nodes')).includes('trivet.0.3.0'),
+    async () => (await run('get nodes')).includes('trivet.0.5.0'),
     120,
   );
   await start('released', third, '3');
-  await expectStarts('released', third, '3', 'version 0.3.0 runs the copy too');
+  await expectStarts('released', third, '3', 'version 0.5.0 runs the copy too');
 });

@@ -7,8 +7,6 @@ import t from 'tap';
 import { linkJobs } from '../../../image/builder/native/testing/programs.ts';
 import { realClock } from '../../base/clock.ts';
 import { encodeEntry } from '../../base/formats/tar/entry.ts';
-import { ownArchitecture } from '../../components/images/manifest.ts';
-import { fetchBlobs } from '../../components/images/peers/fetch-blobs.ts';
 import { siteSource } from '../../components/images/pulls/site-source.ts';
 import { Copies } from '../../components/images/store/keep-copies.ts';
 import type { SiteImage } from '../../components/images/store/record.ts';
@@ -22,8 +20,6 @@ import { openSites } from '../../components/images/testing/open-sites.ts';
 import { trialLabel } from '../../components/manifest-labels.ts';
 import { trialRef } from '../../components/manifests/trial/verdicts.ts';
 import type { LiveConfig } from '../../config/live-config.ts';
-import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { resources } from '../../kubernetes/client/object-ref.ts';
 import {
   readLog,
   startEngine,
@@ -92,7 +88,7 @@ t.test(
     const [updated, behind] = [open('new'), open('old', { engine: () => ({ socket, root }) })];
     const grace = new Grace();
     const round = async () =>
-      share(updated, { wanted: await readWanted(client), nodes: [], grace, signal: updated.signal });
+      share(updated, { wanted: await readWanted(client), grace, signal: updated.signal });
     const want = (...images: string[]) => {
       const ref = trialRef('test');
       const body = {
@@ -123,20 +119,6 @@ t.test(
     t.strictSame(updated.system.problems(), []);
     t.strictSame(namesOf(updated.kept.images()), [next, pulled, alias], 'only lacking images are copied');
     t.strictSame(await updated.catalog.readLoaded(), [], 'lists and backups do not see them');
-
-    const released = add('released');
-    const nodeInfo = { architecture: ownArchitecture, containerRuntimeVersion: 'containerd://1.7' };
-    await client.create(resources.nodes, {
-      kind: 'Node',
-      apiVersion: 'v1',
-      metadata: { name: 'released' },
-      status: { nodeInfo },
-    } as ApiObject);
-    t.strictSame(await awaitedImages(updated, [next, alias]), [
-      `The image ${next} has not reached released yet.`,
-    ]);
-    await fetchBlobs(released, updated.kept.images()[0]!.blobs, released.signal);
-    t.strictSame(await awaitedImages(updated, [next]), [], 'a member with the calls of 0.3.0 counts too');
 
     const pullImage = t.captureFn(() => Promise.reject(new Error('404 Not Found')));
     const source = siteSource(behind, behind.system);

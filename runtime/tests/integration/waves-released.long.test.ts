@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import t, { type Test } from 'tap';
+import { releasedCommits } from '../../../image/dev/released-versions.ts';
 import { SimulatedFleet } from '../../../image/fleet/testing/simulated-fleet.ts';
 import { firstSystem } from '../../../image/fleet/testing/simulated-site.ts';
 import { Workshop } from '../../../image/fleet/testing/workshop.ts';
@@ -15,7 +16,7 @@ import { systemAnnotation } from '../../components/nodes/system-facts.ts';
 import { serve } from '../../components/rollout/testing/serve.ts';
 import { until } from '../../testing/until.ts';
 import { makeOperator } from './testing/kubectl.ts';
-import { secondRelease, unpackReleasedProgram } from './testing/released.ts';
+import { unpackReleasedProgram } from './testing/released.ts';
 import { makeNodes } from './testing/test-cluster.ts';
 
 t.setTimeout(600_000);
@@ -87,8 +88,8 @@ t.test('agents read an index with rollouts', slow, async (t) => {
   const w = new Workshop(t);
   const source = await publish(t, w);
   t.jobs = 3;
-  t.test('0.2.0 takes no version that is for a label or a canary', slow, async (t) => {
-    const program = unpackReleasedProgram(t, secondRelease, w.at('.'));
+  t.test('0.5.0 takes no version that is for another label or canary', slow, async (t) => {
+    const program = unpackReleasedProgram(t, releasedCommits['0.5.0'], w.at('.'));
     if (program !== null) t.equal(await choiceOf(t, source, { program }), '1.1');
   });
   for (const [site, label, version] of [

@@ -38,10 +38,6 @@ export const clusterCodes = {
   WitnessMisplaced: {
     help: 'The site has too many [witnesses](witness.md), or one that cannot vote. Follow the message.',
   },
-  WitnessUnknown: {
-    delaySeconds: 60,
-    help: 'A [witness](witness.md) has joined machines with a version before 0.4.0. Update them.',
-  },
   MemberCopied: { help: 'Two machines have one identity, because a disk was copied. Reset one of them.' },
   ApprovalNeeded: { command: 'trivet nodes', help: 'A machine wants to join. Approve or refuse it.' },
   ConnectionRefused: {
@@ -69,7 +65,6 @@ export const clusterCodes = {
   },
   AuthorityExpires: {
     command: 'trivet ca status',
-    help: "The cluster's CA is from a version before 0.4.0, and [expires in 2055](lifetimes.md#sites-from-earlier-versions). Replace it, or correct the clocks.",
+    help: "The cluster's CA [expires in 2055](lifetimes.md#sites-from-earlier-versions). Replace it, or correct the clocks.",
   },
-  StatusWarning: { help: 'A member with a version before 0.4.0 shows a warning. Follow its text.' },
 } as const satisfies Entries;

@@ -41,7 +41,6 @@ export async function readRepository(
   if (password === '') throw new Error(`The Secret ${namespace}/${keyName.name} needs the key "password".`);
   const keyId = `${key.metadata.uid}/${key.metadata.resourceVersion}`;
   const repository = repositorySchema.parse({ address, region, ca, password, ...access });
-  // Members of earlier versions get this address too, and give it to restic unchanged.
   return { repository: await locateBucket(repository, site.signal), keyId };
 }
 

@@ -16,16 +16,12 @@ export const recordSchema = z.object({
   failures: z.int(),
   /** Why the last run has failed, in full sentences; otherwise ''. */
   problem: z.string(),
-  /** Why the last attempt of `BucketCheck` has failed; otherwise ''. Versions up to 0.4.0 drop it. */
+  /** Why the last attempt of `BucketCheck` has failed; otherwise ''. */
   bucketProblem: z.string().optional(),
-  /**
-   * Set while the index may list packs that were deleted from a full bucket. Versions up to 0.4.0 drop it,
-   * and then repair the index like any damage.
-   */
+  /** Set while the index may list packs that were deleted from a full bucket. */
   hasStaleIndex: z.boolean().optional(),
-  /** Whether this cluster may write to the repository (`plan-ownership.ts`). Version 0.5.0 drops it. */
+  /** Whether this cluster may write to the repository (`plan-ownership.ts`). Missing while unknown. */
   isOwner: z.boolean().optional(),
-  /** Version 0.3.0 drops it. */
   verification: verificationSchema.optional(),
 });
 export type RunRecord = z.infer<typeof recordSchema>;

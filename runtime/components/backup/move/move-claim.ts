@@ -22,7 +22,6 @@ import { requireSettledMembers } from '../replace/settled-members.ts';
 import {
   destinationSchema,
   findCompanions,
-  findOutdatedMember,
   planTransfer,
   requireClass,
   surveyClaim,
@@ -45,8 +44,6 @@ export async function moveClaim(
     ...destination
   } = checkParams(moveParams, params);
   requireQuorum(site);
-  const outdated = await findOutdatedMember(site);
-  if (outdated !== null) throw refusal(`${outdated} runs an earlier version: update it.`);
   await requireSettledMembers(site);
   const claim = await site.client.find(claimRefOf({ namespace, name }));
   if (claim?.status?.phase !== 'Bound')

@@ -3,6 +3,7 @@
 import * as z from 'zod';
 import { checkParams } from '../../../admin/check-params.ts';
 import type { AdminResult } from '../../../admin/methods.ts';
+import { protocol } from '../../../base/protocol.ts';
 import { claimKey, objectName } from '../../../cluster/backup/manifest.ts';
 import { type PlanItem, planRunningReleases, withoutConsent } from '../../../cluster/backup/restore-plan.ts';
 import { isSet } from '../../../kubernetes/api/objects/read-path.ts';
@@ -66,7 +67,7 @@ export async function restoreNamespace(
     plan: await describe(site, params, restore, resumed !== null),
     folders: restore.claims.flatMap((one) => (needsFiles(one) ? one.source.folder : [])),
     unconfirmed,
-    guardsAccess: true,
+    protocol,
   };
   if (params.isPlan) return { ...answer, notes: [] };
   if (unconfirmed !== null) throw refusal(unconfirmed);

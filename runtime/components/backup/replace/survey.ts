@@ -34,18 +34,6 @@ export const destinationSchema = z
   .object({ storageClass: objectName, node: objectName, disk: objectName })
   .partial();
 
-/**
- * Returns a member of version 0.3.0, which cannot replace volumes. Rejects for earlier versions, which would
- * start a pod without waiting for its files.
- */
-export async function findOutdatedMember(site: BackupContext): Promise<string | null> {
-  let outdated = null;
-  for (const { name, isOnline } of site.members.known() ?? [])
-    if (isOnline && (await backupCalls.send(site, name, 'backup.ping', {}, site.signal)) === null)
-      outdated = name;
-  return outdated;
-}
-
 export async function requireReadyNode({ client }: BackupContext, name: string): Promise<ApiObject> {
   const node = await client.find(refIn(resources.nodes, { name }));
   if (node !== null && isReady(node)) return node;

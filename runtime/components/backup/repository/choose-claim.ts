@@ -33,7 +33,7 @@ export async function findSavedClaim(session: Session, query: ClaimQuery) {
   return { backup, manifest, source };
 }
 
-/** Version 0.3.0 names the claims only in the manifest. */
+/** Adds the claims of the backups that name them only in their manifests. */
 export async function withClaims(
   session: Session,
   backups: readonly StoredBackup[],

@@ -2,7 +2,6 @@ import t from 'tap';
 import { replicationAnnotation } from '../../../kubernetes/api/objects/replication-annotation.ts';
 import { jsonAnswer } from '../../../kubernetes/apiserver/http/plain-answers.ts';
 import { replicatedClass } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
-import { settledAnnotation } from '../replace/settled-members.ts';
 import type { BackupContext } from '../site.ts';
 import { findTarget } from './find-target.ts';
 
@@ -12,14 +11,13 @@ const usual = {
   freeBytes: 1e10,
   offline: '',
   isOnTrial: false,
-  settled: 'true',
   self: 'third',
   hasLeader: true,
 };
 
 /** One copy is on `peer`. `other` describes the second. */
 function targetWith(other: object, confirm = 'shop', owner = 'own', change: Partial<typeof usual> = {}) {
-  const { peer, classes, freeBytes, offline, isOnTrial, settled, self, hasLeader } = { ...usual, ...change };
+  const { peer, classes, freeBytes, offline, isOnTrial, self, hasLeader } = { ...usual, ...change };
   const copy = { node: peer, state: 'current', problem: '' };
   const record = {
     phase: 'formatted',
@@ -31,7 +29,7 @@ function targetWith(other: object, confirm = 'shop', owner = 'own', change: Part
     spec: { volumeName: 'v', storageClassName: 'replicated', claimRef: { uid: owner } },
   };
   const members = ['member', 'second', 'third'].map((name) => ({ name, isOnline: name !== offline }));
-  const annotations = { 'trivet/storage': '1', [settledAnnotation]: settled };
+  const annotations = { 'trivet/storage': '1' };
   const nodes = members.map(({ name }) => ({ metadata: { name, annotations } }));
   const lists: Record<string, unknown> = { nodes, storageclasses: classes };
   const handleAs = async (_user: unknown, { path }: { path: string }) =>
@@ -82,9 +80,8 @@ t.test('a restore erases files only for lack of room, and says so before', async
   );
 });
 
-t.test('no new volume is begun while a member may return with version 0.3.0', async (t) => {
+t.test('no new volume is begun while a member is on trial', async (t) => {
   await t.rejects(ask({ isOnTrial: true }), /member is trying a new version/);
-  await t.rejects(ask({ offline: 'third', settled: '' }), /third is offline, and may run an earlier/);
   await t.rejects(ask({ offline: 'third' }), /would go to the trash/);
 });
 

@@ -12,13 +12,7 @@ import { claimRefOf, findVolumeOf, refusal, requireRestartable } from '../claims
 import type { BoundClaim } from '../replace/plan-switch.ts';
 import type { Item } from '../replace/replacement.ts';
 import { requireSettledMembers } from '../replace/settled-members.ts';
-import {
-  destinationSchema,
-  findOutdatedMember,
-  prepareRestore,
-  requireClass,
-  requireReadyNode,
-} from '../replace/survey.ts';
+import { destinationSchema, prepareRestore, requireClass, requireReadyNode } from '../replace/survey.ts';
 import type { BackupContext } from '../site.ts';
 import { requireQuorum } from '../site.ts';
 import { isManaged, isRetained, nodeOf } from '../volumes/plan-volumes.ts';
@@ -39,8 +33,6 @@ export interface Target {
   readonly claim: ApiObject | null;
   readonly volume: ApiObject | null;
   readonly isLost: boolean;
-  /** A member that cannot replace volumes; otherwise null. */
-  readonly outdated: string | null;
   /** The new volume, or a clause on why the present files are erased. Null if there are none. */
   readonly plan: Item | string | null;
 }
@@ -54,7 +46,7 @@ export async function findTarget(
   const { client, members } = site;
   const key = claimKey({ namespace, name });
   requireQuorum(site);
-  const named = { namespace, name, destination, outdated: await findOutdatedMember(site) };
+  const named = { namespace, name, destination };
   if ((await client.find(refIn(resources.namespaces, { name: namespace }))) === null)
     throw refusal(`the namespace is missing: kubectl create namespace ${namespace}`);
   if (destination.node) await requireReadyNode(site, destination.node);
@@ -78,7 +70,7 @@ export async function findTarget(
         : `${key} is on ${node}, which is offline. If it is gone for good: trivet remove-node ${node}`,
     );
   await requireRestartable(site, claim);
-  const plan = isLost || volume === null ? null : await planFor(site, named, { claim, volume }, source);
+  const plan = isLost || volume === null ? null : await planFor(site, destination, { claim, volume }, source);
   const cluster = site.config().cluster.name;
   if (confirm !== cluster)
     throw refusal(
@@ -89,13 +81,11 @@ export async function findTarget(
 
 async function planFor(
   site: BackupContext,
-  { outdated, destination }: Pick<Target, 'outdated' | 'destination'>,
+  destination: Destination,
   bound: BoundClaim,
   source: SavedVolume,
 ): Promise<Item | string> {
-  const plan = outdated
-    ? `${outdated} runs an earlier version: update it.`
-    : await prepareRestore(site, bound, source, destination);
+  const plan = await prepareRestore(site, bound, source, destination);
   if (typeof plan !== 'string') await requireSettledMembers(site);
   else if (destination.node || destination.storageClass) throw refusal(plan);
   return plan;

@@ -21,7 +21,7 @@ export const orderSchema = z.object({
   address: z.string(),
   /** Whether pods may still run that have started before the claim got its annotation. */
   mustStopPods: z.boolean(),
-  /** `verified`: the backup was read, and replaces a pod's files. Version 0.3.0 says neither. */
+  /** `verified`: the backup was read, and replaces a pod's files. A stored order may say neither. */
   overwrites: z.enum(['nothing', 'verified']).exactOptional(),
   /** The last failure; otherwise ''. */
   problem: z.string(),

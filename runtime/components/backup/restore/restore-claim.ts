@@ -118,7 +118,7 @@ async function overwrite(
   );
   if (hasLimit(volume) && bytesOf(needed) > bytesOf(size))
     throw refusal(`the files do not fit into ${claimKey(target)}: enlarge the PVC to ${needed}.`);
-  if (!isReplicated && target.outdated === null) {
+  if (!isReplicated) {
     const { bytes, freeBytes } = await surveyClaim(site, { claim, volume });
     if (source.bytes > bytes + freeBytes)
       throw refusal(

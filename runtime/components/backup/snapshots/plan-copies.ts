@@ -38,7 +38,7 @@ export async function requireBound(
 
 export async function planCopies(site: BackupContext, wishes: readonly CopyWish[]) {
   requireQuorum(site);
-  await requireSettledMembers(site, true);
+  await requireSettledMembers(site);
   const [first = ''] = wishes.map(({ source }) => requireReadable(site, source));
   const rooms = await surveyRooms(site, wishes[0]?.node ?? first);
   const items: Item[] = [];

@@ -1,7 +1,6 @@
 /**
  * Finds the repository of an address that has its bucket in the host. restic always takes the first step of
- * the path for the bucket. Versions up to 0.4.0 gave it such an address unchanged. That usually failed, but
- * could also make a working repository in that other bucket.
+ * the path for the bucket. So a repository that was made with the unchanged address is in that other bucket.
  */
 import { messageOf } from '../../../base/message-of.ts';
 import type { Repository } from '../../../cluster/backup/repository.ts';

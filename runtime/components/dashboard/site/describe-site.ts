@@ -68,7 +68,7 @@ function silentMachines({ own, others, hasQuorum }: Reports): readonly Problem[]
     problemOf('MachineUnwatched', 'Cluster', {
       severity: 'info',
       title: `Warnings and load of ${nodes.join(', ')} are missing here.`,
-      advice: 'A machine sends none while it starts, or if it runs an earlier version.',
+      advice: 'A machine sends none while it starts.',
       command: 'trivet status',
       nodes,
     }),
@@ -91,7 +91,7 @@ function workloadProblems(rights: Rights, own: ClusterStatus): readonly Problem[
       command: `kubectl get ${name} -A`,
     }),
   );
-  const isMeasured = own.leader !== null && own.hasMembersBefore040 === false;
+  const isMeasured = own.leader !== null;
   // A problem with a delay of its own has a clear cause, which a live page shows at once.
   const isStarting = (one: Problem) =>
     isMeasured && (one.since ?? one.delaySeconds) === undefined && delayOf(one) > 0;

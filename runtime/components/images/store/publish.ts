@@ -4,7 +4,6 @@ import { randomUUID } from '../../../base/host/random.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
-import { EarlierVersionError } from '../../runner/node-calls.ts';
 import { imageCalls } from '../calls.ts';
 import { ImageError } from '../image-error.ts';
 import { type Blob, listParts } from '../manifest.ts';
@@ -73,8 +72,7 @@ async function copyToPeer(site: ImageSite, blobs: readonly Blob[], signal: Abort
     } catch (error) {
       signal.throwIfAborted();
       const why = messageOf(error);
-      if (!(error instanceof EarlierVersionError))
-        failures.push(why.startsWith(node) ? why : `${node}: ${why}`);
+      failures.push(why.startsWith(node) ? why : `${node}: ${why}`);
     }
   }
   return failures;

@@ -27,8 +27,7 @@ export const recordSchema = z.object({
    */
   fleet: z.string().optional(),
   /**
-   * Set for the copy of a system image: the ID of the original, and the version of its system. Version 0.3.0
-   * ignores this field, so it fetches and runs the copy like a loaded image.
+   * Set for the copy of a system image: the ID of the original, and the version of its system.
    */
   system: z.object({ id: digestSchema, version: z.string() }).optional(),
   /** Set for an image that a pod has pulled. Missing for loaded and pushed images. */

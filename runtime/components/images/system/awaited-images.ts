@@ -26,7 +26,7 @@ export async function awaitedImages(
   const nodes = (await client.list({ ...resources.nodes, namespace: '' })).items;
   const records = (await client.list(allRecords)).items.flatMap((item) => recordIn(item) ?? []);
   const isBlind = services.members.known() === null;
-  const survey = await surveyNodes(services, { names, isAllWanted: false }, { nodes, records });
+  const survey = await surveyNodes(services, { names, isAllWanted: false });
   const shares = planSharing(names, survey, records);
   // A node that was broken before must not hold up a release, and it gets no pods.
   const silent = nodes

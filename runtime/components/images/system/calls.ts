@@ -1,4 +1,4 @@
-/** The calls by which one node shares the images of all systems. Version 0.3.0 lacks them. */
+/** The calls by which one node shares the images of all systems. */
 import * as z from 'zod';
 import { CallTable } from '../../runner/call-table.ts';
 import { digestSchema } from '../manifest.ts';

@@ -53,11 +53,6 @@ t.test('planSharing gives a tag the content of the newest running system', async
   t.equal(plan([node('a', held('unproven', '3')), node('b', held('other', '1'))]), 'id-1 from [b] to [a]');
 });
 
-t.test('planSharing sends images to version 0.3.0, but expects none from it', async (t) => {
-  t.equal(plan([node('a', held('running', '2')), { ...node('b'), isEarlier: true }]), 'id-2 from [a] to [b]');
-  t.equal(plan([node('a'), { ...node('b', held('running', '1')), isEarlier: true }]), '');
-});
-
 t.test('wantedBy lists the images that may start again', async (t) => {
   const pod = (image: string) => ({ spec: { containers: [{ image: `x.test/${image}` }] } });
   const objects = [

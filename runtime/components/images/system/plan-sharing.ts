@@ -1,14 +1,11 @@
 /** Decides which content the name of a system image stands for, and which nodes lack it. Pure. */
 
 import { compareVersions } from '../../../base/version-order.ts';
-import { systemHost } from '../../../kubernetes/node/images/site-source.ts';
 import { findLoaded, type SiteImage } from '../store/record.ts';
 import { type Held, type Inventory, places } from './calls.ts';
 
 export interface SurveyedNode extends Inventory {
   readonly node: string;
-  /** Set for version 0.3.0, which fetches every record, but can neither pack images nor resolve aliases. */
-  readonly isEarlier?: boolean;
 }
 
 export interface Survey {
@@ -51,9 +48,6 @@ export function planSharing(
     .filter((name) => known.has(name) && !findLoaded(records, name))
     .flatMap((name) =>
       [...platforms].flatMap((platform) => {
-        // Version 0.3.0 would take the record of another architecture, and stop asking the registry.
-        const isMisread = survey.nodes.some((one) => one.isEarlier && one.platform !== platform);
-        if (isMisread && !name.startsWith(`${systemHost}/`)) return [];
         const nodes = survey.nodes.filter((one) => one.platform === platform);
         const record = shared.find((one) => one.name === name && one.platforms.includes(platform));
         return planShare(name, { ...survey, nodes }, record) ?? [];
@@ -63,28 +57,24 @@ export function planSharing(
 
 function planShare(name: string, { nodes, isComplete }: Survey, record: SiteImage | undefined): Share | null {
   const held = nodes
-    .flatMap(({ images, node, isEarlier }) =>
-      images.filter((one) => one.name === name).map((one) => ({ ...one, node, isEarlier })),
-    )
+    .flatMap(({ images, node }) => images.filter((one) => one.name === name).map((one) => ({ ...one, node })))
     .sort(
       (a, b) => places.indexOf(a.place) - places.indexOf(b.place) || compareVersions(b.version, a.version),
     );
   const isRecord = ({ digest }: Held) => record !== undefined && digest === record.manifests[0];
-  const sources = held.filter((one) => !one.isEarlier || isRecord(one));
-  const id = chooseContent(sources, record?.system, isComplete);
+  const id = chooseContent(held, record?.system, isComplete);
   if (id === undefined) return null;
-  const takers = nodes.filter(({ isEarlier }) => !(isEarlier && name.includes('@')));
-  const lacking = takers.filter((one) => !canRun(one, name, id)).map(({ node }) => node);
+  const lacking = nodes.filter((one) => !canRun(one, name, id)).map(({ node }) => node);
   const inSlots = (one: Inventory) => ({
     ...one,
     images: one.images.filter(({ place }) => place !== 'copy'),
   });
-  const isNeeded = !isComplete || takers.some((one) => !canRun(inSlots(one), name, id));
+  const isNeeded = !isComplete || nodes.some((one) => !canRun(inSlots(one), name, id));
   const isCurrent = record?.system?.id === id;
   const isOutdated = record !== undefined && !isCurrent && isNeeded;
   const needsRecord = isOutdated || (lacking.length > 0 && !(isCurrent && held.some(isRecord)));
-  const packers = sources
-    .filter((one) => needsRecord && one.id === id && !one.isEarlier)
+  const packers = held
+    .filter((one) => needsRecord && one.id === id)
     .sort((a, b) => Number(b.place === 'copy') - Number(a.place === 'copy'))
     .map(({ node }) => node);
   return { name, id, lacking, packers: [...new Set(packers)], record: isNeeded ? record : undefined };

@@ -6,7 +6,6 @@
 import { pause } from '../../../base/clock.ts';
 import { randomFraction } from '../../../base/host/random.ts';
 import { messageOf } from '../../../base/message-of.ts';
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { openInformer } from '../../../kubernetes/client/machinery/informer.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
@@ -54,30 +53,24 @@ export async function runSharing(
     const situation = JSON.stringify([wanted, onlinePeers(site), starts]);
     if (memberNames(site).length === 0 || (situation === last.situation && clock.now() < last.dueAt))
       continue;
-    const state = await share(site, { wanted, nodes: nodes.lister.all(), grace, signal }).catch(
-      (error: unknown) => {
-        log.debug({ error: messageOf(error) }, 'the images of the system could not be shared');
-        return 'busy' as const;
-      },
-    );
+    const state = await share(site, { wanted, grace, signal }).catch((error: unknown) => {
+      log.debug({ error: messageOf(error) }, 'the images of the system could not be shared');
+      return 'busy' as const;
+    });
     last = { situation, dueAt: clock.now() + surveyMilliseconds[state] };
   }
 }
 
 interface Round {
   readonly wanted: readonly string[];
-  readonly nodes: readonly ApiObject[];
   readonly grace: Grace;
   readonly signal: AbortSignal;
 }
 
-export async function share(
-  site: ImageSite,
-  { wanted, nodes, grace, signal }: Round,
-): Promise<'busy' | 'idle'> {
+export async function share(site: ImageSite, { wanted, grace, signal }: Round): Promise<'busy' | 'idle'> {
   const { catalog, clock } = site;
   const records = catalog.known();
-  const survey = await surveyNodes(site, { names: wanted, isAllWanted: true }, { nodes, records });
+  const survey = await surveyNodes(site, { names: wanted, isAllWanted: true });
   signal.throwIfAborted();
   const shares = planSharing(wanted, survey, records);
   const unneeded = records.filter((one) => one.system && !shares.some(({ record }) => record === one));

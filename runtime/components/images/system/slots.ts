@@ -123,7 +123,7 @@ async function listSlot({ config, signal }: ImageSite, slot: VeritySlot, version
   const listing = await text(
     readFromHelper({ operation: 'describeImages', path: folder, slot }, helper, signal),
   ).catch(
-    // Version 0.1.0 has no images.
+    // A system without container images lacks the folder.
     (error: HelperError) =>
       error.code === 'ENOENT' && error.message.startsWith(folder) ? '' : Promise.reject(error),
   );

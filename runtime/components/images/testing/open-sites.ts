@@ -7,7 +7,6 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { Test } from 'tap';
 import { realClock } from '../../../base/clock.ts';
-import { textAnswer } from '../../../kubernetes/apiserver/http/plain-answers.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { namespaceOf, openCluster } from '../../../kubernetes/controllers/testing/open-cluster.ts';
 import type { ComponentContext, NodeCall, Server } from '../../component.ts';
@@ -22,7 +21,7 @@ export interface TestSite extends ImageSite {
     obstacle: string | null;
     freeBytes: number;
     passed: number;
-    is: 'online' | 'offline' | 'old';
+    is: 'online' | 'offline';
   };
   readonly calls: Record<string, NodeCall>;
   /** Returns the node as it is after a restart without a quorum. */
@@ -43,9 +42,7 @@ export async function openSites(t: Test) {
     const [, node = '', call = ''] = /nodes\/(.*)\/proxy\/calls\/(.*)/.exec(request.path) ?? [];
     const site = sites.get(node);
     if (site === undefined) return await api.server.handleAs(user, request);
-    return site.state.is === 'old'
-      ? textAnswer(404, '404 page not found')
-      : await answerCall(site.calls[call] ?? null, request, user);
+    return await answerCall(site.calls[call] ?? null, request, user);
   };
   const members = {
     known: () => [...sites.keys()].map((name) => ({ name })),

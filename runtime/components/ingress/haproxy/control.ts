@@ -63,7 +63,7 @@ export class ProxyControl {
 
   /** Starts a new worker, which takes over the listening sockets. The old one finishes its connections. */
   async reload(): Promise<void> {
-    // Older versions close the connection instead of answering.
+    // An older HAProxy closes the connection instead of answering.
     await this.#ask('master', 'reload').catch(nullIfDown);
   }
 

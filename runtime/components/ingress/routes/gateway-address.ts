@@ -60,7 +60,7 @@ export function readOwnAddress(gateway: Gateway, objects: Objects): OwnAddress |
     name: `${servicePrefix}${readable}-${hash('sha256', keyOf(gateway)).slice(0, 16)}`,
   };
   const found = objects.service(keyOf({ metadata: service })) ?? {};
-  // A leader with an earlier version creates the Service without its ranges.
+  // The Gateway gets no address until its Service has the ranges.
   const isOpen = sources.length > 0 && !found.spec?.loadBalancerSourceRanges?.length;
   const [address] = isOpen ? [] : floatingAddressesOf(found);
   if (address !== undefined && isPlainAddress(address) && address === (requested || address))

@@ -68,7 +68,7 @@ function planService(
 ): readonly Write[] {
   const typed = isBalanced ? balanced : { type: 'ClusterIP' };
   const address = isBalanced ? requested : '';
-  // Version 0.4.0 cannot update a dual-stack Service, so this one has IPv6 only while that is needed.
+  // The Service has IPv6 only while that is needed.
   const isDual = needsIpv6 || isIP(address) === 6;
   const hasFamilies = isDual === (found?.spec?.ipFamilyPolicy === 'RequireDualStack');
   const families = !hasFamilies && { ipFamilyPolicy: isDual ? 'RequireDualStack' : 'SingleStack' };

@@ -41,8 +41,8 @@ export interface Declarations {
 }
 
 /**
- * Stands for a value in a list. Its type is wrong, so nothing that ignores the rules, such as kubectl or an
- * earlier version, can apply it as a password.
+ * Stands for a value in a list. Its type is wrong, so nothing that ignores the rules, such as kubectl, can
+ * apply it as a password.
  */
 const placeholder = { generated: 'by Trivet 0.4 or later' };
 /** The API wants JSON in some types of Secret, and PEM in others. */

@@ -3,7 +3,7 @@ import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 
 /**
  * The build gives this annotation to the objects of a chart with hooks. Hooks without it are ordinary
- * objects, because 0.2.0 has applied the output of `helm template` in that way.
+ * objects, as when kubectl applies the output of `helm template`.
  */
 export const releaseAnnotation = 'trivet/release';
 export const hookAnnotation = 'helm.sh/hook';

@@ -76,7 +76,7 @@ function chooseAction(
   objects: readonly WantedObject[],
 ): ReleaseProgress['action'] {
   if (last !== undefined) return last.done < last.total ? last.action : 'upgrade';
-  // An earlier version without hooks has left no record, but its objects exist. Secrets outlast an undo.
+  // A release that was applied without hooks has no record, but its objects exist. Secrets outlast an undo.
   return objects.some(
     ({ live }) => live !== null && live.kind !== 'Secret' && !holdsData(live) && !isKept(live),
   )

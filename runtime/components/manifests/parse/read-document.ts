@@ -154,8 +154,8 @@ const textFields =
   /(^| )((data|stringData|labels|annotations|matchLabels|selector|nodeSelector|parameters|volumeAttributes) \S+|args|command|values?|key|path|subPath|name|tag|version)$/;
 
 /**
- * 0.2.0 has applied `1_000`, `2024_01` and `0b11` as text, and a number would be refused where text has
- * worked. This reader has no schemas, so only digits in groups of three are a number, and only outside of the
+ * Manifests use `1_000`, `2024_01` and `0b11` as text too, and the API refuses a number in a field for
+ * text. This reader has no schemas, so only digits in groups of three are a number, and only outside of the
  * usual fields for text.
  */
 function meansText(source: string, path: readonly unknown[]): boolean {

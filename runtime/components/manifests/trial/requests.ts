@@ -16,7 +16,6 @@ import type { TrialSite } from './trial-site.ts';
 import { requestIn, sendRequest, type TrialRequest, trialRef, type Verdict } from './verdicts.ts';
 
 const paramsSchema = z.object({
-  /** Version 0.4.0 would ignore a new option, but refuses a new action. */
   action: z.enum(['status', 'rollback', 'rollback --with-data', 'accept', 'retry']),
   /** `image`, `fleet`, or the name of a source. Default: the only list that the site has. */
   list: z.string().max(100).optional(),

@@ -15,7 +15,7 @@ export const restoredClause = 'the data of a restore or recovery belongs to that
 export function withRestoredData(state: TrialState, offered: ReleaseRecord): TrialState {
   const marked = { ...state, restoredData: { release: appliedRelease(state).id, offer: offered.id } };
   if (!isHeldBack(marked, offered) || barrierSince(state, offered.version ?? '') !== null) return marked;
-  // The barrier keeps a failed trial from going back. A leader of version 0.4.0 knows only the barrier.
+  // The barrier keeps a failed trial from going back.
   return withBarrier(marked, restoredClause);
 }
 

@@ -1,4 +1,4 @@
-/** The stored form of `TrialState`: that of version 0.4.0, in which every phase has all fields. Pure. */
+/** The stored form of `TrialState`: a flat one, in which every phase has all fields. Pure. */
 import * as z from 'zod';
 import {
   historySchema,
@@ -43,7 +43,7 @@ function decodeTrial(
   if (phase === 'undo') return { phase, release };
   if (phase === 'prepare')
     return { phase, release, reason, unproven: unproven && { release: unproven, watch } };
-  // Version 0.4.0 records the barrier only in `unproven`.
+  // A stored state may have the barrier only in `unproven`.
   return { phase, release: unproven ?? release, reason, watch };
 }
 

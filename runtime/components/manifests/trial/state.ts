@@ -5,7 +5,7 @@ import { compareVersions } from '../../../base/version-order.ts';
 import { releaseSchema } from '../../../config/release-schema.ts';
 import type { Verdict } from './verdicts.ts';
 
-/** The snapshots from before a release. Version 0.4.0 drops them from the state. */
+/** The snapshots from before a release. */
 const snapshotsSchema = z.object({
   id: z.string(),
   claims: z.array(z.string()),
@@ -117,11 +117,11 @@ export const historySchema = z.object({
   isRestored: z.boolean(),
   /** The release before `good`. */
   previous: recordSchema.nullable(),
-  /** The newest release before `previous` that has a barrier. Version 0.4.0 drops this field. */
+  /** The newest release before `previous` that has a barrier. */
   lastBarrier: recordSchema.pick({ version: true, barrier: true }).optional(),
   /**
    * After a restore or recovery: the IDs of the release that has the data, and of the one that the new
-   * machines have offered first (`restored-data.ts`). Version 0.4.0 drops this field.
+   * machines have offered first (`restored-data.ts`).
    */
   restoredData: z.object({ release: z.string(), offer: z.string() }).optional(),
   /** Set while the claims go back to their snapshots, before the undo. No manifests are applied meanwhile. */

@@ -69,23 +69,19 @@ export class TrialStore {
     const damage = explainUnreadable(this.#object);
     if (damage !== null) throw new Error(damage);
     const stored = trialStateIn(this.#object);
-    const origin = stringAt(await client.find(inventoryRef(inventory)), 'data', 'origin');
-    // A leader of an earlier version applies a source without a trial, and may have run its Jobs.
-    const isOvertaken =
-      stored && origin === offer.list.origin && keptReleases(stored).every((one) => one.origin !== origin);
     // Only the releases of an image depend on the machines, which a restore may have replaced.
     const isOwn = stored?.clusterId === site.clusterId() || this.#options.restarts === undefined;
-    if (stored !== null && isOwn && !isOvertaken) {
+    if (stored !== null && isOwn) {
       this.#stored = stored;
       this.#state = stored;
       return stored;
     }
-    if (stored !== null && !isOvertaken) {
+    if (stored !== null) {
       await this.#takeOver(stored, offer);
       return this.#state;
     }
-    const earlier =
-      this.#object === null && origin !== offer.list.origin && (await this.#options.restarts?.earlier());
+    const origin = stringAt(await client.find(inventoryRef(inventory)), 'data', 'origin');
+    const earlier = origin !== offer.list.origin && (await this.#options.restarts?.earlier());
     const first = earlier ? { list: earlier, release: recordOf(earlier) } : offer;
     // No update leads to an older image, so this is a backup of a version without trials.
     const isRestored = compareImages(offer.release, first.release) === 'older';

@@ -42,7 +42,7 @@ function containerRules(): Rule[] {
   const seconds = ofContainer('cpu_usage_seconds_total');
   return [
     [`${prefix}_cpu_usage_seconds_total:sum_rate5m`, `sum(${rate(seconds)}) ${by}`],
-    // Earlier versions of the dashboards read this one.
+    // Some published dashboards read this one.
     [`${prefix}_cpu_usage_seconds_total:sum_irate`, `sum(irate(${seconds}[5m])) ${by}`],
     ...['working_set_bytes', 'rss', 'cache', 'swap'].map(
       (name): Rule => [`${prefix}_memory_${name}`, `max(${ofContainer(`memory_${name}`)}) without (id,name)`],

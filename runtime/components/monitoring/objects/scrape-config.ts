@@ -51,7 +51,7 @@ const copy = (name: string, to: string, regex = '(.+)') => ({
 });
 const set = (label: string, replacement: string) => ({ target_label: label, replacement });
 
-/** Nodes of earlier versions lack the label and the pages. */
+/** A node has the label only while it serves the pages. */
 const eachNode = [
   keep(`node_label_${portLabel}`, '.+'),
   {

@@ -2,7 +2,7 @@
 
 import type { ClusterStatus, NodeStatus } from '../../../admin/protocol.ts';
 import type { Problem } from '../../../base/problems/problem.ts';
-import { opaqueProblem } from '../../../base/problems/sentences.ts';
+import { listedProblems } from '../../../base/problems/sentences.ts';
 import { composeStatus } from '../../../cluster/members/status.ts';
 import type { NodeId } from '../../../raft/types.ts';
 
@@ -25,6 +25,8 @@ export function statusOf(
     mayVote: 3,
     time: 0,
     features: [],
-    problems: warnings.map((one) => (typeof one === 'string' ? opaqueProblem(one) : one)),
+    problems: warnings.flatMap((one) =>
+      typeof one === 'string' ? listedProblems('MetricsPortClosed', 'Cluster', [one]) : one,
+    ),
   });
 }

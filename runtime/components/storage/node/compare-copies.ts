@@ -16,7 +16,7 @@ export type ReadOther = (node: string, volume: string, first: number, count: num
 
 /** A comparison that is due leaves the disk to the pods that start after a boot or an update. */
 const firstMilliseconds = 1_200_000;
-/** The other node may be busy, or run an earlier version. */
+/** The other node may be busy. */
 const retryMilliseconds = 30_000;
 
 export class Comparer {

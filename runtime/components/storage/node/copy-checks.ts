@@ -81,7 +81,7 @@ export class CopyChecks {
     if (inspection.own !== '') return await this.#decide(record, judge);
     if (inspection.other) await this.#overwriteOther(record);
     else if (mustCheck) await this.#change(record, (now) => withComparison(now, { isChecked: true }));
-    // Versions up to 0.4.0 made the folder only for the first pod, so an intact file system may lack it.
+    // An intact file system may lack the folder if no pod has used it yet.
     if (await this.#mount('create')) return;
     await this.#decide(record, (now) => ({ copy: copyOn(now, node)?.id ?? 0, state: 'repair' }));
   }
@@ -110,7 +110,7 @@ export class CopyChecks {
     );
   }
 
-  /** It needs nothing from the other node's agent, which may have an earlier version. */
+  /** It needs nothing from the other node's agent. */
   async #overwriteOther(seen: VolumeRecord): Promise<void> {
     const { name, log } = this.#node;
     log.warn({ volume: this.#name }, 'the other copy of a volume is damaged, and gets the data of this one');

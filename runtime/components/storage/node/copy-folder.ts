@@ -21,14 +21,11 @@ export interface SavedCopy {
   readonly title: string;
   /** The record at the beginning of its generation. */
   readonly record: VolumeRecord;
-  /** The last record that the node saw after this copy was replaced. Versions up to 0.4.0 ignore it. */
+  /** The last record that the node saw after this copy was replaced. */
   readonly successors?: VolumeRecord | undefined;
 }
 
-/**
- * Begins the origin of a copy that has no volume. Version 0.3.0 erases such a copy if its origin begins with
- * the cluster's id.
- */
+/** Begins the origin of a copy that has no volume. */
 export const keptOrigin = 'kept/';
 
 /** Returns null if the files are missing, incomplete or unreadable. */

@@ -6,7 +6,6 @@ import { timeoutSignal } from '../../../base/host/time.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import type { NodeServices } from '../../component.ts';
-import { EarlierVersionError } from '../../runner/node-calls.ts';
 import { diskCalls, offerCalls } from './calls.ts';
 import { listEntries } from './entries.ts';
 
@@ -76,9 +75,7 @@ async function anyMayOffer(services: NodeServices, term: ControllerContext): Pro
   if (mayOffer(services)) return true;
   const limited = AbortSignal.any([signal, timeoutSignal(askingMilliseconds)]);
   const ask = (name: string) =>
-    offerCalls
-      .send(services, name, 'volumes.mayOffer', {}, limited)
-      .catch((error: unknown) => (error instanceof EarlierVersionError ? false : null));
+    offerCalls.send(services, name, 'volumes.mayOffer', {}, limited).catch(() => null);
   for (const end = clock.now() + askingMilliseconds; clock.now() < end && !signal.aborted; ) {
     if (!(await isNew(term).catch(() => true))) return false;
     const others = (members.known() ?? []).filter(({ name }) => name !== nodeName());

@@ -1,4 +1,4 @@
-/** The calls by which nodes ask each other about the volumes on their disks. Version 0.3.0 lacks them. */
+/** The calls by which nodes ask each other about the volumes on their disks. */
 import * as z from 'zod';
 import { factsSchema } from '../../../kubernetes/node/volumes/volume-labels.ts';
 import { CallTable, noParams, noResult } from '../../runner/call-table.ts';
