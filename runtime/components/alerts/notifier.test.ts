@@ -12,7 +12,10 @@ import type { Observation } from './plan-alerts.ts';
 import { findReceivers } from './receivers.ts';
 
 const url = 'http://127.0.0.1/a';
-const site = (ofThird: readonly string[] | 'offline', ofFirst: readonly (string | Problem)[] = []) =>
+const site = (
+  ofThird: readonly (string | Problem)[] | 'offline',
+  ofFirst: readonly (string | Problem)[] = [],
+) =>
   observeSite(
     ofThird === 'offline'
       ? { own: statusOf('node-1', ofFirst, ['node-3']), others: [] }
@@ -60,12 +63,20 @@ function open(more: Partial<AlertSettings> = {}) {
 
 t.test('a power cut sends one message, and the return one more', async (t) => {
   const { pass, moveToAnotherNode, notifier } = open();
-  const lost = site('offline', ['The copy on node-3 does not run.']);
+  const lost = site('offline', [
+    problemOf('VolumeDegraded', 'PersistentVolume a', 'The copy on node-3 does not run.'),
+  ]);
   t.same(await pass(170, lost), []);
   t.same(await pass(600, lost), ['webhook firing node-3 is offline.']);
   moveToAnotherNode();
   t.same(await pass(600, lost), []);
-  const returned = site(['This machine started at 10:00 without a shutdown: it lost power. See the log.']);
+  const returned = site([
+    problemOf(
+      'UnplannedRestart',
+      'Node node-3',
+      'This machine started at 10:00 without a shutdown: it lost power. See the log.',
+    ),
+  ]);
   t.same(await pass(600, returned), [
     'webhook resolved node-3 is offline.node-3 started at 10:00 without a shutdown: it lost power.',
   ]);

@@ -164,6 +164,6 @@ t.test('a stored list keeps its objects until the next release, whichever machin
     'a leader of the previous release has no reason to fetch it again',
   );
   publish('plain', filesOf('2'), key);
-  await until('the next release has the defaults', checksum);
+  await until('the next release has the defaults', async () => Boolean(await checksum()));
   t.match(stringAt(await client.find(trialRef(inventoryOf('plain'))), 'data', 'verdicts'), /serial 2/);
 });

@@ -16,7 +16,7 @@ const timeout = 1_800_000;
 t.setTimeout(timeout);
 
 t.test('backups go on', { ...withNodes, timeout }, async (t) => {
-  const { nodes, kubectl, trivet, inPod, step, checkRestored, paths, endpoints } = await backupSite(t, 1);
+  const { nodes, kubectl, trivet, inPod, step, checkRestored, paths } = await backupSite(t, 1);
   const node = nodes[0]!;
   const annotate = (...pairs: string[]) => kubectl(['annotate', '--overwrite', 'pod/db-0', ...pairs]);
   const run = async (): Promise<string> => JSON.parse(await trivet('backups run --json')).id;

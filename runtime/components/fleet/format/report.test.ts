@@ -1,7 +1,9 @@
 import { randomBytes, sign } from 'node:crypto';
 import t from 'tap';
+import * as z from 'zod';
+import { joinKeyStates } from '../keys/machine-key.ts';
 import { healthyReport, makeSite } from '../testing/reports.ts';
-import { seal } from './envelope.ts';
+import { open, readPreface, seal } from './envelope.ts';
 import { makeReaderKey } from './keys.ts';
 import { openReport, sealReport } from './report.ts';
 
@@ -41,3 +43,16 @@ t.test('openReport lets no site speak for another', async (t) => {
   const renamed = Buffer.from(file.subarray(0, -64).toString('latin1').replace('"oslo"', '"rome"'), 'latin1');
   t.throws(() => openReport(Buffer.concat([renamed, sign(null, renamed, rome.signer)]), rome.entry, desk));
 });
+
+t.test(
+  'a report has the fields by which the previous release knows that the site is new enough',
+  async (t) => {
+    const machines = report.machines.map(({ protocol: _, ...one }) => one);
+    const sealed = sealReport({ ...report, machines, keys: joinKeyStates([]) }, oslo.signer, readers);
+    t.has(open(sealed, z.unknown(), { ...asOslo, signer: oslo.entry.signingKey, reader: desk }), {
+      machines: [{ protocol: 3 }],
+      keys: { isSupported: true },
+    });
+    t.strictSame(readPreface(sealed), { knowsPeople: true });
+  },
+);

@@ -1,5 +1,6 @@
 /** Makes sites and reports for tests. */
 import { randomBytes } from 'node:crypto';
+import { fleetMarks } from '../../../base/previous-release.ts';
 import type { Labels } from '../../../config/addons/fleet.ts';
 import { publicKeyOf } from '../../../machine/updates/source/signed-document.ts';
 import { deriveReaderKey, deriveSigningKey } from '../format/keys.ts';
@@ -36,6 +37,7 @@ export function healthyReport(site: string, fields: Partial<Report> = {}): Repor
       version: '1.0',
       system: { name: 'shop', architecture: 'x86_64', target: 'cloud', version: '1.0', state: 'good' },
       disk: { sizeBytes: 32e9, freeBytes: 24e9 },
+      ...fleetMarks.machine,
     })),
     problems: [],
     addons: [{ name: 'fleet', state: 'running' }],
