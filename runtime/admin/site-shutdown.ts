@@ -7,9 +7,9 @@ export interface MachineOutcome {
   readonly name: string;
   /**
    * `ready`: it has answered, and can switch itself off. `off`: it is shutting down. `unable`: it runs no
-   * image. `earlier`: its version lacks the request.
+   * image.
    */
-  readonly state: 'ready' | 'off' | 'unreachable' | 'unable' | 'earlier';
+  readonly state: 'ready' | 'off' | 'unreachable' | 'unable';
 }
 
 export interface SiteShutdown {

@@ -26,7 +26,7 @@ export async function shutDownSiteCommand({ agent, confirm, json }: SiteOptions)
   process.stdout.write(`${json ? JSON.stringify(answer) : answer.sentences.join('\n')}\n`);
   if (!answer.isDone)
     throw new CommandError(`Nothing was done. To go on, repeat the command with --confirm ${answer.cluster}`);
-  const left = answer.machines.filter(({ state }) => state === 'unable' || state === 'earlier');
+  const left = answer.machines.filter(({ state }) => state === 'unable');
   if (left.length > 0)
     throw new CommandError(`Switch these machines off yourself: ${left.map(({ name }) => name).join(', ')}.`);
 }

@@ -17,7 +17,7 @@ t.test('the asked member is the last, also if others fail', async (t) => {
   const told: string[] = [];
   const send = async (id: string) => {
     told.push(id);
-    if (id === 'b' || id === 'c') throw new RpcError(id === 'b' ? 'unknownMethod' : 'timeout', '');
+    if (id === 'b' || id === 'c') throw new RpcError('timeout', '');
     return { state: 'off' };
   };
   const nodes = ['a', 'b', 'c', 'd', 'e'].map((id) => ({ id, name: id }));
@@ -25,6 +25,6 @@ t.test('the asked member is the last, also if others fail', async (t) => {
   t.strictSame(told, ['b', 'c', 'd', 'a']);
   t.strictSame(
     outcomes.map(({ state }) => state),
-    ['off', 'earlier', 'unreachable', 'off'],
+    ['off', 'unreachable', 'unreachable', 'off'],
   );
 });

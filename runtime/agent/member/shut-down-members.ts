@@ -9,7 +9,6 @@ import { writeFileSync } from '../../base/host/files.ts';
 import { hasPowerSwitch } from '../../base/local-node.ts';
 import { packageDirectory } from '../../base/package-version.ts';
 import { type DevicePaths, devicePaths, readImageFactsIfValid } from '../../machine/updates/device.ts';
-import { RpcError } from '../../peers/rpc.ts';
 
 export const shutDownParams = z.object({ isMeant: z.boolean() });
 export const membersParams = z.object({ names: z.array(z.string()).nullable() });
@@ -42,9 +41,8 @@ export async function shutDownMembers(
   const tell = async ({ id, name }: ShutDownOptions['nodes'][number]): Promise<MachineOutcome> => {
     try {
       return { name, state: ((await send(id, { isMeant: names !== null })) as MachineOutcome).state };
-    } catch (error) {
-      const isEarlier = error instanceof RpcError && error.code === 'unknownMethod';
-      return { name, state: isEarlier ? 'earlier' : 'unreachable' };
+    } catch {
+      return { name, state: 'unreachable' };
     }
   };
   const chosen = nodes.filter(({ name }) => names?.includes(name) ?? true);

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { shutDownSite } from './shut-down-site.ts';
 
-type States = Readonly<Record<string, 'ready' | 'unreachable' | 'unable' | 'earlier'>>;
+type States = Readonly<Record<string, 'ready' | 'unreachable' | 'unable'>>;
 
 function siteOf(states: States, mark = async () => {}) {
   const events: string[] = [];
@@ -28,9 +28,9 @@ t.test('nothing happens without the name of the cluster, or without a machine th
 });
 
 t.test('neither other machines nor a lost quorum stop a shutdown', async (t) => {
-  const states: States = { a: 'ready', b: 'unreachable', c: 'earlier', d: 'ready' };
+  const states: States = { a: 'ready', b: 'unreachable', c: 'unable', d: 'ready' };
   const { events, shutDown } = siteOf(states, () => Promise.reject(new Error('no quorum')));
   const { sentences } = await shutDown('shop');
   t.strictSame(events, ['mark a', 'mark d', 'off a,d']);
-  t.match(sentences.join(' '), /off: a, d\. No answer came from b.*earlier version runs on c/);
+  t.match(sentences.join(' '), /off: a, d\. No answer came from b.*cannot switch off c/);
 });

@@ -30,8 +30,6 @@ const explanations: Readonly<Record<MachineOutcome['state'], (names: string) => 
   unreachable: (names) => `No answer came from ${names}. A machine that runs there stays on.`,
   unable: (names) =>
     `Trivet cannot switch off ${names}, because that needs an image of Trivet. Use poweroff there.`,
-  earlier: (names) =>
-    `An earlier version runs on ${names}, and stays on. Use there: trivet shutdown --force --server ADDRESS`,
 };
 
 export async function shutDownSite(
