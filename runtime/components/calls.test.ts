@@ -79,7 +79,6 @@ const since030: readonly Exchange[] = [
   ['backup.files', file('read', { offset: 0, length: 1 }), { size: 1, data: 'AA==' }],
   ['backup.files', file('list'), { files: [{ name: hash, size: 1 }] }],
   ['backup.files', file('remove'), {}],
-  ['backup.save', { repository, claims: [claim] }, manifest],
   ['backup.images', repository, { problems: ['an image is missing'] }],
   ['backup.images', repository, { problems: [], images }],
   ['backup.fill', order, null],
@@ -233,5 +232,8 @@ t.test('a malformed job or manifest is refused', async (t) => {
     exchange(['backup.fill', { ...order, source: { ...source, directory: '..' } }, null]),
     /source.directory/,
   );
-  await t.rejects(exchange(['backup.save', { repository, claims: [claim] }, {}]), /result.volumes/);
+  await t.rejects(
+    exchange(['backup.save', { repository, claims: [claim], hookSeconds: 0 }, {}]),
+    /result.volumes/,
+  );
 });

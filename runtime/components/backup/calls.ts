@@ -20,7 +20,7 @@ const saveJobSchema = z.object({
   /** All in one namespace. */
   claims: z.array(claimSchema).readonly(),
   /** The time that the namespace has left. */
-  hookSeconds: z.number().exactOptional(),
+  hookSeconds: z.number(),
 });
 export type SaveJob = z.infer<typeof saveJobSchema>;
 
@@ -57,7 +57,7 @@ export const backupCalls = new CallTable({
   },
   'backup.save': {
     params: saveJobSchema,
-    result: sentManifestSchema.extend({ hookSeconds: z.number().exactOptional() }),
+    result: sentManifestSchema.extend({ hookSeconds: z.number() }),
   },
   'backup.images': {
     params: repositorySchema,

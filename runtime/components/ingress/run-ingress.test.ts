@@ -23,7 +23,7 @@ import {
   serviceOf,
   withMetadata,
 } from './testing/objects.ts';
-import { nodeOf, openAddon } from './testing/open-addon.ts';
+import { openAddon } from './testing/open-addon.ts';
 import { refOf } from './testing/open-api.ts';
 
 function untilType(client: ApiClient, type: string) {
@@ -43,14 +43,7 @@ t.test('the addon serves an Ingress, and reports its address and its problems', 
   t.same(await untilStatus(shop, /ip/), { loadBalancer: { ingress: [{ ip: '192.0.2.1' }] } });
   await create(serviceOf('a'));
   t.equal(await until('the new Service is used', async () => (await get('shop.test/')).from), '127.0.1.0');
-  t.match(addon.details(), [/192.0.2.1$/, /Not served by old/, /Ingress default\/shop: .*server-snippet/]);
-  const slow = nodeOf('slow', '192.0.2.3');
-  await create({
-    ...slow,
-    status: { ...(slow.status as object), daemonEndpoints: { kubeletEndpoint: { Port: 10250 } } },
-  });
-  await until('a node that starts is no problem', () => addon.details().includes('Starting on slow.'));
-  t.match(addon.details().join('\n'), /Not served by old, with/);
+  t.match(addon.details(), [/192.0.2.1$/, /Starting on old/, /Ingress default\/shop: .*server-snippet/]);
   const event = await until('an event', async () =>
     (await client.list({ ...resources.events, namespace: 'default' })).items.find(
       ({ reason }) => reason === 'UnknownAnnotation',

@@ -77,7 +77,7 @@ type Objects = readonly ReturnType<typeof object>[];
 function update(objects: Objects, next: Objects, isNamed = true) {
   write({ 'm.json': next.map((one) => JSON.stringify(one)).join('\n') });
   const rules = next.some(({ kind }) => kind === 'Job') ? '\nrelease: { undo: safe }' : '';
-  return resolve(`manifests: [m.json]\nstrict: true${rules}`, {
+  return resolve(`manifests: [m.json]\nstrict: true\naddons: [storage]${rules}`, {
     previous: { file: 'old.yaml', objects, isNamed },
   });
 }
@@ -129,7 +129,6 @@ await t.test('only warns if the refusal is uncertain, or nobody has named the ve
   );
   t.match(hooked.warnings, [/unless a hook such as a deletes/]);
   t.match((await update([claim('1Gi')], [claim('1Gi', { storageClassName: 'replicated' })])).warnings, [
-    /addon storage/,
     /their default/,
   ]);
   t.match((await update([set('1Gi')], [set('2Gi')], false)).warnings, [/refuse this change/]);

@@ -55,7 +55,7 @@ await t.test('the check without downloads, and local nodes, follow the recipe’
   const start = recipeFor('arm64');
   for (const step of [check, make])
     await t.rejects(step(start + imageOf({ files: [run(native)] })), {
-      message: /line 6: images\[0\]: .* is a program for x86_64, but the recipe is for arm64/,
+      message: /line 5: images\[0\]: .* is a program for x86_64, but the recipe is for arm64/,
     });
   await t.rejects(check(start + imageOf({ files: [run(foreign, '0644')] })), { message: /not executable/ });
   t.strictSame((await check(start + imageOf({}))).warnings, [], 'a package may have the command');

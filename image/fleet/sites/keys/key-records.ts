@@ -29,7 +29,7 @@ export const siteKeysSchema = z.strictObject({
 export type SiteKeys = z.infer<typeof siteKeysSchema>;
 
 export const fleetKeyFields = {
-  /** The public half of `recovery.key`. Fleets of version 0.3.0 have none. */
+  /** The public half of `recovery.key`. A stored fleet may have none. */
   recoveryKey: publicKeySchema.optional(),
   /** One for each replacement of `fleet.key`. */
   roots: z.array(signedDocumentSchema).optional(),

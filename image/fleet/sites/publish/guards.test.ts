@@ -134,7 +134,7 @@ for (const conditions of ['obeyed', 'ignored', 'refused'] as const)
   );
 
 t.test('apply needs consent to remove a used Secret, its key, or an addon', async (t) => {
-  const { write, apply, remove, objectAt } = await openTeam(t);
+  const { write, apply, remove, objectAt, warnings } = await openTeam(t);
   const secret = manifestOf('Secret', 'till', 'sesame');
   write({
     'fleet/all/till.yaml': till,
@@ -143,7 +143,9 @@ t.test('apply needs consent to remove a used Secret, its key, or an addon', asyn
   });
   await apply();
   write({ 'fleet/all/SECRET.YAML': secret.replace('value', 'other'), 'fleet/all/settings.yaml': '' });
-  await t.rejects(apply(), /addon ingress.*the key value of Secret till/s);
+  await t.rejects(apply(), /the Secret till has no key value/);
+  await apply({ force: true, isDryRun: true });
+  t.match(warnings.at(-1), /addon ingress.*the key value of Secret till/s);
   remove('fleet/all/SECRET.YAML');
   await t.rejects(apply(), / {2}Secret till, which Deployment till still names \(oslo, rome\)/);
   t.ok(objectAt('oslo', 'Secret'));

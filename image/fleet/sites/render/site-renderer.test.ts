@@ -68,7 +68,7 @@ t.test('encrypted Secrets and values are published, and a changed Secret restart
   const { write, apply, objectAt, received } = await openTeam(t);
   const fixture = (name: string) => readFileSync(`${import.meta.dirname}/../sops/testing/${name}`, 'utf8');
   write({
-    'fleet/all/till.yaml': marked(till, 'trivet/restart-on-change: "true"'),
+    'fleet/all/till.yaml': till.replace('key: value', 'key: password'),
     'fleet/all/secrets.yaml': fixture('secrets.yaml.txt'),
     'fleet/sites/oslo/values.sops.json': fixture('values.json.txt'),
     'fleet/sites/oslo/pin.yaml': marked(

@@ -4,7 +4,6 @@ import t from 'tap';
 import { printable } from '../../../../runtime/base/terminal-output.ts';
 import { Input } from '../../../../runtime/cli/words/command.ts';
 import { servePuts } from '../../../../runtime/components/bucket/testing/put-server.ts';
-import { healthyReport } from '../../../../runtime/components/fleet/testing/reports.ts';
 import { runSite } from '../../../../runtime/components/fleet/testing/run-site.ts';
 import { resources } from '../../../../runtime/kubernetes/client/object-ref.ts';
 import { until } from '../../../../runtime/testing/until.ts';
@@ -17,7 +16,6 @@ import { openAccess } from '../order-files.ts';
 import { deploymentOf, makeOneSite } from '../testing/one-site.ts';
 import { awaitAnswer, type WaitOptions } from './await-answer.ts';
 import { fetchBundle } from './fetch-bundle.ts';
-import { chooseMachine } from './plan-request.ts';
 import { sendRequest } from './send-request.ts';
 import { SiteFiles } from './site-files.ts';
 
@@ -136,7 +134,6 @@ t.test('answers are bounded, hide Secrets, and cannot control the terminal', asy
   for (const target of ['nodes/oslo-1/proxy', 'pods/..'])
     t.throws(() => ofObject('get', target), /Name one object|must be one name/);
   t.equal(printable('\x1b[31ma\tb\r\n\x1b]0;c\x07\x9b'), 'a\tb\n\\u001b]0;c\\u0007\\u009b');
-  t.throws(() => chooseMachine(healthyReport('oslo'), 'logs', undefined), /0\.3\.0.*update the site/);
 });
 
 t.test('the site checks the signer’s role, and only the asker can open an answer', async (t) => {

@@ -31,8 +31,7 @@ export type SavedGroup = Manifest & Pick<SaveJob, 'hookSeconds'>;
 
 /** A failure is part of the result, because the time of a failed command counts too. */
 export async function saveGroup(site: BackupContext, job: SaveJob, signal: AbortSignal): Promise<SavedGroup> {
-  const seconds = job.hookSeconds ?? addonSettings(site.config(), 'backup').hookSeconds;
-  const budget = { seconds, now: site.clock.now };
+  const budget = { seconds: job.hookSeconds, now: site.clock.now };
   const saved = await save(site, job, budget, signal).catch((error: unknown) => ({
     leftOut: job.claims.map((claim) => omit(claim, 'failed', messageOf(error))),
   }));

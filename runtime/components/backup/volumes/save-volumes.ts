@@ -55,7 +55,7 @@ export async function saveVolumes(
     onGroup(claims.map(keyOf).join(', '));
     try {
       const saved = await backupCalls.send(site, node, 'backup.save', job, signal);
-      budgets.set(namespace, saved.hookSeconds ?? hookSeconds);
+      budgets.set(namespace, saved.hookSeconds);
       parts.push(saved);
     } catch (error) {
       signal.throwIfAborted();
