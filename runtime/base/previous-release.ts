@@ -45,6 +45,12 @@ export function parseEdition(stored: string | Uint8Array | null | undefined): nu
 
 // Components and fleets
 
+/**
+ * Stands for a generated value in a list. It is part of the hashes of Jobs and of checksums, so another text
+ * restarts pods and repeats Jobs that must run once, whenever the two versions render the same files.
+ */
+export const generatedText = 'by Trivet 0.4 or later';
+
 /** On a new IngressClass. Without it, the previous release serves all routes without their protections. */
 export const noExemptRoutes = { 'trivet/served-before': '' };
 

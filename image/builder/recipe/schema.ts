@@ -165,9 +165,7 @@ export const recipeFields = z.strictObject({
   edition: z
     .literal(edition, editionRule)
     .optional()
-    .describe(
-      'The name of the recipe’s format. It changes no behaviour.',
-    ),
+    .describe('The name of the recipe’s format. It changes no behaviour.'),
   strict: z
     .boolean()
     .default(false)

@@ -1,4 +1,4 @@
-/** Recognizes the sites whose Trivet is too old for the configurations, requests and keys of this one. Pure. */
+/** Recognizes the sites whose Trivet is too old for this one’s orders and keys. Pure. */
 import { previousRelease, protocolOfSite } from '../../../runtime/base/previous-release.ts';
 import { oldestProtocol } from '../../../runtime/base/protocol.ts';
 import type { Report } from '../../../runtime/components/fleet/format/report.ts';

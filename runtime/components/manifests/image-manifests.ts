@@ -96,7 +96,7 @@ export function imageManifestsReader(
   };
 }
 
-/** Returns the applied list of a cluster that has no state of trials; null if the cluster has no copy of it. */
+/** Returns the applied list of a cluster without a state of trials; null if there is no copy of it. */
 export async function readEarlierList(client: ApiClient): Promise<ManifestList | null> {
   const origin = stringAt(await client.find(inventoryRef(imageInventory)), 'data', 'origin');
   const stored = await openStoredList(client, imageInventory, aboutSchema).read();

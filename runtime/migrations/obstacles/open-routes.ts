@@ -3,7 +3,6 @@
  * objects change. This obstacle names each such object whose visitors would get another answer now.
  */
 import { hash } from 'node:crypto';
-import { rootCertificates } from 'node:tls';
 import { settingsKeyOf } from '../../cluster/settings.ts';
 import type { Annotations } from '../../components/ingress/routes/annotation-values.ts';
 import { securedHostsOf } from '../../components/ingress/routes/ingress-paths.ts';
@@ -19,6 +18,15 @@ import { booleanAt, objectAt } from '../../kubernetes/api/objects/read-path.ts';
 import { keyOf } from '../../kubernetes/client/object-ref.ts';
 import type { Obstacle, StoredSite } from '../migration.ts';
 import { exemptRoutesIn, listAnnotation } from '../objects/close-routes.ts';
+
+/** Only its form counts: nothing is verified with it. */
+const anyCertificate = `-----BEGIN CERTIFICATE-----
+MIG+MHICAQEwBQYDK2VwMAwxCjAIBgNVBAMMAWEwHhcNMjcwMTA1MTgwNTM1WhcN
+MjcwMTA2MTgwNTM1WjAMMQowCAYDVQQDDAFhMCowBQYDK2VwAyEAmbTB07snySQq
+Dw28Yrm3xLQz/NckPaGa/Y9+JhZdkY0wBQYDK2VwA0EA8P+PKwWHs4Gh5Brl5lCt
+D9OltbkWbxVqRo5LgxRB8zCwuTVUdF7TXdzrIym683LnJP73cjylEXFSzsZFFR4z
+Cw==
+-----END CERTIFICATE-----`;
 
 type Change = readonly [object: ApiObject, sentence: string];
 
@@ -163,7 +171,7 @@ function standInFor(key: string): ApiObject {
   const password = `{PLAIN}${key}`;
   const data = {
     auth: btoa(`${password}:${password}`),
-    'ca.crt': btoa(`${password}:\n${rootCertificates[0]}`),
+    'ca.crt': btoa(`${password}:\n${anyCertificate}`),
   };
   return { apiVersion: 'v1', kind: 'Secret', metadata: { name: key }, data };
 }

@@ -1,4 +1,4 @@
-/** A fleet's directory, policy and site of version 0.3.0 meet today's commands. The site is then updated twice. */
+/** A fleet's directory, policy and site of version 0.3.0 meet today's commands. The site updates twice. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempDisposableSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -168,20 +168,17 @@ t.test('checkApplication is silent about objects that work, or that something el
   for (const [text, site] of cases) t.equal(check(text, site), '', text.slice(-90).replaceAll('\n', ' '));
 });
 
-await t.test(
-  'a strict recipe fails, also if the same objects have passed',
-  async (t) => {
-    const { write, resolve } = openProject(t);
-    write({ 'a.yaml': web(hostPort) + withKey('name: db, key: a').replace('name: web }', 'name: b }') });
-    const build = (fields: string) =>
-      resolve(
-        `manifests: [a.yaml]\nstrict: true\nsecrets: [{ name: db, key: a, generate: password }]\n${fields}`,
-        { codeKey: 'same' },
-      );
-    const single = `cluster: { name: a, secret: ${'a'.repeat(32)}, expect: 1 }`;
-    t.strictSame((await build('')).warnings, []);
-    await t.rejects(build(single), /a\.yaml, line 10: .*Recreate/);
-    write({ 'a.yaml': 'name: shop\nservices: { web: { image: a, restart: no } }' });
-    await t.rejects(build(''), /a\.yaml, line 2: this is a Compose file.*"compose"/);
-  },
-);
+await t.test('a strict recipe fails, also if the same objects have passed', async (t) => {
+  const { write, resolve } = openProject(t);
+  write({ 'a.yaml': web(hostPort) + withKey('name: db, key: a').replace('name: web }', 'name: b }') });
+  const build = (fields: string) =>
+    resolve(
+      `manifests: [a.yaml]\nstrict: true\nsecrets: [{ name: db, key: a, generate: password }]\n${fields}`,
+      { codeKey: 'same' },
+    );
+  const single = `cluster: { name: a, secret: ${'a'.repeat(32)}, expect: 1 }`;
+  t.strictSame((await build('')).warnings, []);
+  await t.rejects(build(single), /a\.yaml, line 10: .*Recreate/);
+  write({ 'a.yaml': 'name: shop\nservices: { web: { image: a, restart: no } }' });
+  await t.rejects(build(''), /a\.yaml, line 2: this is a Compose file.*"compose"/);
+});

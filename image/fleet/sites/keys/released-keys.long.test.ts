@@ -1,4 +1,4 @@
-/** Makes a fleet's folder and a site's records with the source of version 0.3.0, and opens them with today's. */
+/** Opens a fleet's folder and a site's records that the source of version 0.3.0 has made. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempDisposableSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';

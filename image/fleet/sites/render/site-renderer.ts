@@ -4,9 +4,7 @@ import { hash } from 'node:crypto';
 import path from 'node:path';
 import { newestRelease, servedRelease, serveRelease } from '../../../../runtime/base/kubernetes-release.ts';
 import { oneAtATime } from '../../../../runtime/components/backup/site.ts';
-import {
-  applyDefaults,
-} from '../../../../runtime/components/manifests/defaults/apply-defaults.ts';
+import { applyDefaults } from '../../../../runtime/components/manifests/defaults/apply-defaults.ts';
 import { withStandIns } from '../../../../runtime/components/manifests/generated/declarations.ts';
 import { formsOf } from '../../../../runtime/components/manifests/hooks/forms.ts';
 import { mergeManifests } from '../../../../runtime/components/manifests/parse/list-manifests.ts';
@@ -172,7 +170,11 @@ export class SiteRenderer implements Disposable {
     return one;
   }
 
-  async #check(objects: readonly ParsedManifest[], site: SiteEntry, settings: Content['settings']): Promise<void> {
+  async #check(
+    objects: readonly ParsedManifest[],
+    site: SiteEntry,
+    settings: Content['settings'],
+  ): Promise<void> {
     const keys = objects.map(({ object }) =>
       hash('sha256', servedRelease() + JSON.stringify(object), 'base64'),
     );
@@ -218,7 +220,6 @@ function composeSiteOf(settings: Content['settings']) {
   const address = stringAt(settings, 'cluster.address') || undefined;
   return siteOf(addonsSchema.parse(Object.fromEntries(addons)), address, false);
 }
-
 
 /** The site's image can have further objects and addons, so only an addon that the fleet disables is off. */
 function describeSite(settings: Content['settings']): Site {

@@ -27,6 +27,7 @@ import { hookSecondsOf, reliesOnCommand, withoutHooks } from './pod-rules.ts';
 import type { HookBudget } from './run-hooks.ts';
 import { runAfterHooks, runBeforeHooks } from './run-hooks.ts';
 
+type Group = Omit<SaveJob, 'hookSeconds'>;
 export type SavedGroup = Manifest & Pick<SaveJob, 'hookSeconds'>;
 
 /** A failure is part of the result, because the time of a failed command counts too. */
@@ -39,13 +40,13 @@ export async function saveGroup(site: BackupContext, job: SaveJob, signal: Abort
 }
 
 /** Runs no commands, and freezes their pods instead. */
-export async function saveWithoutHooks(site: BackupContext, job: SaveJob, signal: AbortSignal) {
+export async function saveWithoutHooks(site: BackupContext, job: Group, signal: AbortSignal) {
   return (await save(site, job, { seconds: 0, now: site.clock.now }, signal, false)).volumes ?? [];
 }
 
 async function save(
   site: BackupContext,
-  { repository, claims }: SaveJob,
+  { repository, claims }: Group,
   budget: HookBudget,
   signal: AbortSignal,
   runsHooks = true,

@@ -2,8 +2,10 @@
  * Reads and writes the annotation `trivet/generate`. In a Secret, it maps keys to rules. In another object,
  * it maps JSON pointers to texts. The builder uses this file too. Pure.
  */
+
 import { parse } from 'yaml';
 import * as z from 'zod';
+import { generatedText } from '../../../base/previous-release.ts';
 import { ruleSchema, secretKeyPattern, type ValueRule } from '../../../config/secrets-schema.ts';
 import { isSet } from '../../../kubernetes/api/objects/read-path.ts';
 import {
@@ -44,7 +46,7 @@ export interface Declarations {
  * Stands for a value in a list. Its type is wrong, so nothing that ignores the rules, such as kubectl, can
  * apply it as a password.
  */
-const placeholder = { generated: 'by Trivet 0.4 or later' };
+const placeholder = { generated: generatedText };
 /** The API wants JSON in some types of Secret, and PEM in others. */
 const standIn = btoa('{"": "-----BEGIN -----END "}');
 const limits = { characters: 262_144, rules: 200, references: 200 };
