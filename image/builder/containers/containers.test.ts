@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import t, { type Test } from 'tap';
@@ -18,6 +18,7 @@ import type { Package } from '../packages/package.ts';
 import type { RecipeImage } from '../recipe/images-schema.ts';
 import { archiveDigest } from './archive-digest.ts';
 import { makeImages, placeDescriptions } from './make-images.ts';
+import { elfFor } from './testing/own-images.ts';
 import { digestOf, imageFiles } from './write-image.ts';
 
 const architecture = architectureOf('x86_64');
@@ -93,11 +94,12 @@ t.test('makeImages makes an image from Debian packages, with correct digests', a
       DEBIAN: { control: 'Package: web\nVersion: 1\nArchitecture: all\nMaintainer: a\nDescription: b\n' },
       lib: { 'web.so': 'library' },
       usr: {
-        bin: { web: 'program' },
+        bin: { web: elfFor('x86_64') },
         share: { doc: { web: { copyright: 'c', changelog: 'd' } }, man: { a: 'e' } },
       },
     },
   });
+  chmodSync(path.join(directory, 'package/usr/bin/web'), 0o755);
   const file = path.join(directory, 'web.deb');
   execFileSync('dpkg-deb', ['--root-owner-group', '--build', path.join(directory, 'package'), file]);
   const image: RecipeImage = {
