@@ -78,4 +78,43 @@ export const electionFeature = 'leader-leases';
 
 // Components and fleets
 
+/**
+ * Stands for a generated value in a list. It is part of the hashes of Jobs and of checksums, so another text
+ * restarts pods and repeats Jobs that must run once, whenever the two versions render the same files.
+ */
+export const generatedText = 'by Trivet 0.4 or later';
+
+/** On a new IngressClass. Without it, the previous release serves all routes without their protections. */
+export const noExemptRoutes = { 'trivet/served-before': '' };
+
+/**
+ * In a fleet, the previous release takes a machine, a key state or a report's preface without these fields
+ * for a much older one. Its machines count their own `protocol`, which is not that of `protocol.ts`.
+ */
+export const fleetMarks = {
+  machine: { protocol: 3 },
+  keys: { isSupported: true },
+  preface: { knowsPeople: true },
+} as const;
+
+/** The protocol of a fleet's site; 0 if it is too old. A machine without `disk` has not answered. */
+export function protocolOfSite(report: {
+  readonly protocol?: number | undefined;
+  readonly machines: readonly { readonly disk: object | null; readonly protocol?: number | undefined }[];
+}): number {
+  const isOlder = report.machines.some((one) => one.disk && one.protocol !== fleetMarks.machine.protocol);
+  return report.protocol === undefined && isOlder ? 0 : protocolOf(report);
+}
+
+/** Without these, the previous release refuses to replace or copy volumes while the node is a member. */
+export const volumeMarks = {
+  annotations: { 'trivet/replaces-volumes': 'true', 'trivet/copies-claims': 'true' },
+  ping: { replacesVolumes: true, copiesClaims: true },
+} as const;
+
+/** Such a node names no keys for a backup file, and restores a namespace with its withdrawn rights. */
+export function hasPreviousBackups(answer: { readonly protocol?: number | undefined }): boolean {
+  return protocolOf(answer) < 2;
+}
+
 // Updates

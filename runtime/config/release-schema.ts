@@ -1,14 +1,15 @@
 /**
  * The rules of a release's trial: the recipe's field `release`. They travel as a ConfigMap among the
- * release's manifests, so sources and fleets have them too, and earlier versions are not disturbed.
+ * release's manifests, so sources and fleets have them too.
  */
 import * as z from 'zod';
 
 /** The ConfigMap with the rules has this label, and its key `rules` has them as YAML. */
 export const rulesLabel = 'trivet/release-rules';
 
-/** Recipes and rules that name this edition get the defaults of `manifests/defaults/`. */
-export const newestEdition = 2027;
+/** The name of the format of recipes and rules. It selects no behaviour. */
+export const edition = 2027;
+export const editionRule = `must be ${edition}: correct it, or take it out`;
 
 const checkSchema = z.strictObject({
   url: z
@@ -41,7 +42,7 @@ export const releaseSchema = z
       .describe(
         '`true`: the release waits until the addon `backup` has saved all PVCs that the manifests use.',
       ),
-    // These two have no default, because version 0.4.0 refuses rules that have them.
+    // These two have no default, because that would change the stored rules of every release.
     snapshotFirst: z
       .boolean()
       .optional()

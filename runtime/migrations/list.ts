@@ -4,7 +4,10 @@ import { editionAsSettings } from './cluster/edition-as-settings.ts';
 import { switchKubernetes } from './cluster/kubernetes-release.ts';
 import { rewriteTemplates } from './cluster/template-form.ts';
 import type { ClusterMigration, ObjectMigration, Obstacle } from './migration.ts';
+import { closeRoutes } from './objects/close-routes.ts';
+import { removeCaKeys } from './objects/remove-ca-keys.ts';
 import { oldKubernetes } from './obstacles/kubernetes-release.ts';
+import { openRoutes } from './obstacles/open-routes.ts';
 import { uncheckedWorkloads } from './obstacles/unchecked-workloads.ts';
 
 export const clusterMigrations: readonly ClusterMigration[] = [
@@ -16,10 +19,13 @@ export const clusterMigrations: readonly ClusterMigration[] = [
 
 export const objectMigrations: readonly ObjectMigration[] = [
   // objects/
+  closeRoutes,
+  removeCaKeys,
 ];
 
 export const obstacles: readonly Obstacle[] = [
   // obstacles/
   oldKubernetes,
   uncheckedWorkloads,
+  openRoutes,
 ];
