@@ -13,7 +13,6 @@ import { type ClientOptions, clientAs, masterUser } from '../../kubernetes/clien
 import type { FetchSource } from './fetch/fetched.ts';
 import { followSource } from './follow-source.ts';
 import {
-  factsOf,
   imageManifestsReader,
   isDisturbed,
   type OwnManifests,
@@ -101,7 +100,6 @@ function lead(
     // A developer waits for a local cluster, whose pods start quickly.
     calmSeconds: own.isImage ? 300 : 30,
     isDisturbed: () => isDisturbed(nodes.lister.all()),
-    otherSlots: () => factsOf(nodes.lister.all()).flatMap(({ other }) => other?.version ?? []),
     earlier: () => readEarlierList(client),
   };
   const nextChange = own.isImage ? undefined : watchList(own.file, context.signal);

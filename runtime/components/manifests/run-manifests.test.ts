@@ -99,9 +99,9 @@ t.test('an older image does not bring its manifests back behind a Job that has d
   t.match(await site.problems(), [{ code: 'ReleaseWaiting', title: /stays at shop 2/ }]);
   site.offer(3, [web('web:3')]);
   await site.reaches(3, 'passed');
-  Object.assign(site, { offered: first, otherSlots: ['3'] });
+  site.offered = first;
   await site.wait(60);
-  t.equal(site.serving(), 'web:3', 'nor does a machine that has left a damaged slot');
+  t.equal(site.serving(), 'web:3', 'nor does the loss of the last updated machine');
 });
 
 t.test('a slow release stays, and a running Job is not interrupted', async (t) => {

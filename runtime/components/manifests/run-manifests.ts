@@ -40,7 +40,6 @@ export interface ManifestsOptions extends KeeperOptions {
     readonly calmSeconds: number;
     /** Whether a machine is away or on trial. */
     readonly isDisturbed: () => boolean;
-    readonly otherSlots: () => TrialObservation['otherSlots'];
     /** Returns the list that an earlier version of Trivet has applied. */
     readonly earlier: () => Promise<ManifestList | null>;
   };
@@ -214,7 +213,6 @@ class ReleaseFollower {
       ...times,
       ...((await this.#preparation?.look(release, list, { isCalm, mayBegin })) ?? unprepared),
       offered: release,
-      otherSlots: restarts?.otherSlots() ?? [],
       request: this.#store.request,
       ledSeconds: this.#ledSeconds,
       restedSeconds: this.#workEnd === null || assessment.isWorking ? null : this.#ledSeconds - this.#workEnd,

@@ -86,7 +86,6 @@ function randomLook(random: () => number, offered: ReleaseRecord): TrialObservat
     dropsObjects: random() < 0.5,
     isWorking: false,
     deadlineSeconds: 0,
-    otherSlots: [],
     request: random() < 0.05 ? { id: String(random()), action, origin: offered.origin, reason: '' } : null,
     elapsedSeconds: pick(random, [30, 400]),
     ledSeconds: pick(random, [0, 500, 500]),

@@ -54,7 +54,6 @@ export async function simulateSite(t: Test, first: readonly ApiObject[], changes
     earlier: null as ManifestList | null,
     /** Asked after each write that changes an object. */
     chooseFault: (): Fault => null,
-    otherSlots: [] as string[],
     isFull: false,
     writes: 0,
     /** The origins that were applied, without repetitions in a row. */
@@ -90,7 +89,6 @@ export async function simulateSite(t: Test, first: readonly ApiObject[], changes
       restarts: {
         calmSeconds: 10,
         isDisturbed: () => false,
-        otherSlots: () => site.otherSlots,
         earlier: async () => site.earlier,
       },
       onApplied: async ({ origin }) => void (site.applied.at(-1) === origin || site.applied.push(origin)),

@@ -37,8 +37,6 @@ export interface ReleaseLook {
 export interface TrialObservation extends ReleaseLook {
   /** The release that the image, source or fleet offers now. */
   readonly offered: ReleaseRecord;
-  /** The versions that machines have in the slots that do not run. */
-  readonly otherSlots: readonly string[];
   readonly request: TrialRequest | null;
   /** The time that this leader has watched since its last observation. */
   readonly elapsedSeconds: number;

@@ -96,15 +96,12 @@ function considerOffer(state: TrialState, look: TrialObservation): TrialState {
 /**
  * An older image is offered when the last machine with the newer one is removed, or starts its other slot.
  */
-function isBarredFallback(state: TrialState, { offered, otherSlots }: TrialObservation): boolean {
+function isBarredFallback(state: TrialState, { offered }: TrialObservation): boolean {
   if (isHeldBack(state, offered)) return true;
   const { version } = appliedRelease(state);
   if (!version || !offered.version || compareVersions(offered.version, version) >= 0) return false;
-  // A damaged slot is no reason to give months of data to an older program.
-  return (
-    barrierSince(state, offered.version) !== null ||
-    (unprovenOf(state) === null && otherSlots.includes(version))
-  );
+  // A damaged slot or a removed machine is no reason to give months of data to an older program.
+  return barrierSince(state, offered.version) !== null || unprovenOf(state) === null;
 }
 
 /** A source that offers the good release again has withdrawn the bad one. Machines only fall back. */
