@@ -32,6 +32,7 @@ import { requireOperators, warnAbout } from './recipe/warnings.ts';
 import type { BuildReport } from './report.ts';
 import { chooseBuildKeys, type KeyOptions } from './signing/build-keys.ts';
 import type { Signer } from './signing/signer.ts';
+import { requireWindow } from './updates/require-window.ts';
 import { publishImage } from './write-output.ts';
 
 export interface BuildOptions extends KeyOptions {
@@ -97,6 +98,7 @@ export async function buildImage(options: BuildOptions): Promise<BuildReport | P
   if (removals && removals.deleted.length + removals.kept.length > 0) say(describeRemovals(removals));
   for (const warning of warnAbout(parsed.recipe)) progress.warn(warning);
   requireOperators(parsed.recipe);
+  requireWindow(parsed.recipe);
   if (signer.kind === 'development') {
     progress.warn(developmentKeysWarning);
     if (parsed.recipe.data.encrypt !== undefined) progress.warn(openMachineWarning);

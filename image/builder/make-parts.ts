@@ -4,6 +4,7 @@ import { readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { biosTriesName, encodeNoTries } from '../../runtime/machine/updates/bios/bios-tries.ts';
 import { lackingAddonsLine } from '../../runtime/machine/updates/lacking-addons.ts';
+import { lackingDriversLines } from '../../runtime/machine/updates/require-compatible.ts';
 import type { Cache } from '../base/cache/cache.ts';
 import { SideJobs } from '../base/process/side-jobs.ts';
 import type { Progress } from '../base/progress.ts';
@@ -174,7 +175,9 @@ export async function makeParts(options: PartsOptions, executable: Promise<Execu
     );
     return { images, root };
   };
-  const { images, root } = await fitAddons(plan, addonImages, makeRoot, (text) => progress.warn(text));
+  const { images, root, lackingDrivers } = await fitAddons(plan, addonImages, makeRoot, (text) =>
+    progress.warn(text),
+  );
 
   const initrdDrivers = await progress.stage('initrd', () => initrd);
   const kernelFile = kernelFileOf(packageTree, modules.kernelVersion, 'vmlinuz');
@@ -192,6 +195,7 @@ export async function makeParts(options: PartsOptions, executable: Promise<Execu
       loaders: [...(bios ? [bios.bootCode, bios.core] : []), ...shim.map(({ content }) => content)],
       osRelease:
         plan.osRelease +
+        lackingDriversLines(lackingDrivers) +
         lackingAddonsLine(lackingAddons(addonImages.filter((image) => images.includes(image)))),
       kernel: await readFile(kernelFile),
       initrd: await readFile(initrdFile),

@@ -11,10 +11,12 @@ import { extensionOf, extraFormats } from '../../runtime/base/formats/names.ts';
 import { commitOf } from '../../runtime/base/version.ts';
 import { operatorFingerprint } from '../../runtime/cluster/operator/operator-key.ts';
 import { withoutCredentials } from '../../runtime/components/rollout/source-credentials.ts';
+import { copiesName } from '../../runtime/machine/updates/copies/copy-format.ts';
 import type { Cache } from '../base/cache/cache.ts';
 import { version as builderVersion, checkout } from '../base/checkout.ts';
 import { readDirectory } from '../base/file-tree/read-directory.ts';
 import type { Progress } from '../base/progress.ts';
+import { addSlotFile } from './boot/esp.ts';
 import { deviceTreeDirectory, deviceTreeFiles } from './boot/raspberry-pi.ts';
 import { raspberryPi5UpdateFiles } from './boot/raspberry-pi-5.ts';
 import { archivesOf } from './containers/make-images.ts';
@@ -46,7 +48,8 @@ import type { BuildKeys } from './signing/build-keys.ts';
 import { digestOfRoot } from './signing/root-documents.ts';
 import { signSums } from './signing/sign-sums.ts';
 import type { Signer } from './signing/signer.ts';
-import { type UpdateSource, writeUpdate } from './updates/write-update.ts';
+import { writeCopies, writeUpdateWithCopies } from './updates/write-copies.ts';
+import type { UpdateSource } from './updates/write-update.ts';
 
 export interface PublishOptions {
   /** The recipe, with the content of all files that it names. */
@@ -119,6 +122,7 @@ async function writeImage(options: PublishOptions, files: Files, layout: DiskLay
   const raw = path.join(out, files.raw);
   const contents = { esp: espFile, 'root-a': root.dataFile, 'verity-a': root.hashFile };
   await progress.stage('disk', async () => {
+    await addCopies(options, layout);
     await writeDisk(raw, layout, contents, parts.bios);
     await writeBlockMap(path.join(out, files.bmap), raw, layout, contents);
   });
@@ -128,31 +132,43 @@ async function writeImage(options: PublishOptions, files: Files, layout: DiskLay
 }
 
 async function writeUpdateFile(options: PublishOptions, files: Files, layout: DiskLayout): Promise<void> {
-  const { plan, parts, updateSigner, cache, workDirectory } = options;
-  const { root, ukiFile } = parts;
+  const { updateSigner, cache, workDirectory } = options;
   await options.progress.stage('update', async () =>
-    writeUpdate({
+    writeUpdateWithCopies({
       cache,
       isQuick: options.isQuick,
       output: path.join(options.outputDirectory, files.update),
       workDirectory,
-      manifest: {
-        name: plan.name,
-        version: plan.version,
-        architecture: plan.architecture.name,
-        target: plan.target.name,
-        rootHash: root.rootHash,
-      },
-      sources: [
-        { kind: 'root', file: root.dataFile, diskOffset: offsetOf(layout, 'root-a') },
-        { kind: 'verity', file: root.hashFile, diskOffset: offsetOf(layout, 'verity-a') },
-        { kind: 'kernel', file: ukiFile },
-        ...(await slotFiles(options)),
-      ],
+      ...(await describeSlot(options, layout)),
       sign: updateSigner.signFile,
       updateKey: updateSigner.updateKey,
     }),
   );
+}
+
+/** A machine that is flashed with this version can then pass it on, like one that has installed it. */
+async function addCopies(options: PublishOptions, layout: DiskLayout): Promise<void> {
+  const { plan, inputs, parts, signer, workDirectory } = options;
+  const file = path.join(workDirectory, copiesName);
+  const keys = { sign: signer.signFile, updateKey: signer.updateKey };
+  await writeCopies({ ...(await describeSlot(options, layout)), ...keys }, file);
+  await addSlotFile({ tree: inputs.toolTree, sourceDateEpoch: plan.sourceDateEpoch }, parts.espFile, file);
+}
+
+async function describeSlot(options: PublishOptions, layout: DiskLayout) {
+  const { name, version, architecture, target } = options.plan;
+  const { root, ukiFile } = options.parts;
+  const sources: readonly UpdateSource[] = [
+    { kind: 'root', file: root.dataFile, diskOffset: offsetOf(layout, 'root-a') },
+    { kind: 'verity', file: root.hashFile, diskOffset: offsetOf(layout, 'verity-a') },
+    { kind: 'kernel', file: ukiFile },
+    ...(await slotFiles(options)),
+  ];
+  const { rootHash } = root;
+  return {
+    sources,
+    manifest: { name, version, architecture: architecture.name, target: target.name, rootHash },
+  };
 }
 
 /** @returns the digests of the disk image in every format, and of its block map. */

@@ -17,6 +17,7 @@ import { faultsOf, readRecipe } from '../builder/recipe/parse.ts';
 import { warnAbout } from '../builder/recipe/warnings.ts';
 import { refuseExampleSecret, withSecret } from '../builder/signing/complete-recipe.ts';
 import { explainMissingKeys, findKeys } from '../builder/signing/find-keys.ts';
+import { requireWindow } from '../builder/updates/require-window.ts';
 
 interface Passed {
   readonly ok: true;
@@ -79,6 +80,7 @@ async function checkRecipe(file: string, previous: string | undefined): Promise<
   const keys = await findKeys(read.recipe, file);
   const parsed = { ...read, ...(keys !== null && (await withSecret(read, keys))) };
   const { recipe } = parsed;
+  requireWindow(recipe);
   const warnings = warnAbout(recipe);
   // A check needs no keys, so that it can run for a change that nobody has reviewed yet.
   if (keys === null && recipe.keyFingerprint !== undefined) warnings.push(explainMissingKeys(recipe, file));

@@ -187,8 +187,6 @@ export interface RolloutAnswer {
   readonly failures?: readonly { readonly version: string; readonly node: string; readonly reason: string }[];
   /** The version from an operator's file, until all machines run it or it has failed. */
   readonly offered?: string | null;
-  /** Whether a machine runs an image of Trivet 0.2 or 0.3. */
-  readonly hasEarlierVersions?: boolean;
 }
 
 /**

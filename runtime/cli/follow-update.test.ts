@@ -38,7 +38,6 @@ t.test('followApplication waits for the verdict, and fails on a bad one', async 
 t.test('followApplication does not wait for a verdict that cannot come', async (t) => {
   t.strictSame(await run(followApplication, {}), []);
   t.strictSame(await run(followApplication, { verdicts: [] }), []);
-  t.match(await run(followApplication, { ...unproven, hasEarlierVersions: true }), [/update the other/]);
 });
 
 t.test('followCluster prints each step once, and reports the end', async (t) => {

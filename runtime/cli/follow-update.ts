@@ -39,7 +39,7 @@ export function followCluster(options: FollowOptions): Promise<void> {
 /** Waits for the verdict on the application that a machine has brought. Rejects with `CommandError`. */
 export function followApplication(options: FollowOptions & { readonly name: string }): Promise<void> {
   const { name, version, tell } = options;
-  return follow(options, ({ verdicts, machines, hasEarlierVersions }) => {
+  return follow(options, ({ verdicts, machines }) => {
     if (verdicts === undefined) return null;
     const verdict = verdicts.find(({ origin }) => origin === `${name} ${version}`);
     if (verdict !== undefined) {
@@ -50,9 +50,7 @@ export function followApplication(options: FollowOptions & { readonly name: stri
     }
     const own = machines.find((one) => one.version === version && one.state === 'good');
     if (own !== undefined && !own.isUnproven) return null;
-    if (!hasEarlierVersions) return 'The application waits for its trial.';
-    tell('The application’s trial begins when an updated machine leads: update the other machines.');
-    return null;
+    return 'The application waits for its trial.';
   });
 }
 

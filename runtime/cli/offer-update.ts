@@ -17,6 +17,7 @@ import { connectRemote } from './connect-remote.ts';
 import { followApplication } from './follow-update.ts';
 import { explain } from './remote-errors.ts';
 import { openSession, type RemoteOptions } from './remote-session.ts';
+import { requireStep } from './update-step.ts';
 import { CommandError } from './words/command-error.ts';
 
 /** @param waitSeconds how long to wait for the end of the trial; null to return after the installation */
@@ -36,6 +37,7 @@ export async function offerUpdateCommand(
         `${remote.server ?? remote.node ?? 'The machine'} does not run a Trivet image or package.`,
       );
     await requireUpdateKey(file, handle, before);
+    await requireStep(file, handle, () => connectRemote(remote));
     const session = await openSession(remote);
     const socket = await openRelay(alpn.update, session).catch((error: Error) => {
       throw explain(error, session);

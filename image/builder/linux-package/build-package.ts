@@ -23,7 +23,7 @@ import { readPackageFacts } from '../sbom/package-facts.ts';
 import { billNames, writeBills } from '../sbom/write.ts';
 import { signSums } from '../signing/sign-sums.ts';
 import { describeRoot, fileSlotSources } from '../updates/file-slot.ts';
-import { writeUpdate } from '../updates/write-update.ts';
+import { writeUpdateWithCopies } from '../updates/write-copies.ts';
 import {
   describeBuild,
   imageRecords,
@@ -86,8 +86,8 @@ export async function buildPackage(
   const inner = path.join(workDirectory, 'update');
   await progress.stage('update', async () => {
     const { signFile, updateKey } = options.updateSigner;
-    await writeUpdate({ ...update, output: at(named.update), sign: signFile, updateKey });
-    await writeUpdate({ ...update, output: inner, sign: signer.signFile });
+    await writeUpdateWithCopies({ ...update, output: at(named.update), sign: signFile, updateKey });
+    await writeUpdateWithCopies({ ...update, output: inner, sign: signer.signFile });
   });
   await progress.stage('package', async () => {
     await joinPackage(binary.file, inner, signer.publicKeyPem, at(named.run));

@@ -12,6 +12,7 @@ import { proxyFiles } from '../../../runtime/config/machine/proxy.ts';
 import { sysctlFiles } from '../../../runtime/config/machine/sysctls.ts';
 import { formatsLine } from '../../../runtime/machine/updates/data-formats.ts';
 import { quotaSupportLine } from '../../../runtime/machine/updates/quota-support.ts';
+import { protocolLine } from '../../../runtime/machine/updates/require-compatible.ts';
 import { type Architecture, type ArchitectureName, architectureOf } from '../../base/architecture.ts';
 import { firmwarePackages } from '../drivers/firmware-packages.ts';
 import { installerNeeds } from '../installer/needs.ts';
@@ -271,6 +272,7 @@ function osRelease(name: string, version: string, keyFingerprint: string | undef
     `IMAGE_VERSION=${version}`,
     quotaSupportLine,
     formatsLine,
+    protocolLine,
     ...(keyFingerprint === undefined ? [] : [keyFingerprintLine(keyFingerprint)]),
     '',
   ].join('\n');

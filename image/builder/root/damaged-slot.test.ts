@@ -90,7 +90,7 @@ for (const chain of ['systemd-boot', 'u-boot', 'pi-firmware'] as const) {
 
 t.test('a damaged slot is left only for a version that can open the data', async (t) => {
   const outcome = (lines: string[]) => openMachine(t, 'systemd-boot', lines).start(4, false).split(',')[1];
-  t.equal(outcome([quotaSupportLine]), 'leave', '0.3.0');
-  t.equal(outcome([]), 'lenient', '0.2.0');
+  t.equal(outcome([quotaSupportLine, formatsLine]), 'leave');
+  t.equal(outcome([quotaSupportLine]), 'lenient', 'it lists no formats');
   t.equal(outcome([quotaSupportLine, formatsLine.replace('state-2', 'state-22')]), 'lenient');
 });

@@ -2,6 +2,7 @@
 
 import { mkdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
+import { copiesName } from '../../../runtime/machine/updates/copies/copy-format.ts';
 import { listsLoader } from '../../builder/boot/loader-digests.ts';
 import { listTree } from '../../builder/root/select.ts';
 import { type EnrolmentFiles, enrolmentNames } from '../../builder/signing/enrolment.ts';
@@ -15,6 +16,8 @@ export interface BootPartition {
   readonly enrolment: EnrolmentFiles | null;
   /** The certificate that people enrol from a menu. */
   readonly certificate: Buffer | null;
+  /** The signed heads of the slot's copies. */
+  readonly copies: Buffer | null;
 }
 
 /**
@@ -38,6 +41,7 @@ export async function readBootPartition(
   return {
     programs: programs.filter(({ content }) => !listsLoader(firstKernelImage(programs), content)),
     certificate: await readOptional(path.join(output, 'trivet.cer')),
+    copies: await readOptional(path.join(output, 'trivet/a', copiesName)),
     enrolment: await readEnrolment(output, names),
   };
 }

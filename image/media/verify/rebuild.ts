@@ -3,9 +3,12 @@
  * the new image reuses the old image's signatures. These signatures have already been checked. If the result
  * has the same bytes, the image was made from exactly these sources.
  */
+
 import { access, mkdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { PartitionTable } from '../../../runtime/base/formats/gpt/gpt.ts';
+import { decodeCopies } from '../../../runtime/machine/updates/copies/copy-format.ts';
+import { decodeHead } from '../../../runtime/machine/updates/format.ts';
 import type { SignedDocument } from '../../../runtime/machine/updates/source/signed-document.ts';
 import type { Cache } from '../../base/cache/cache.ts';
 import type { Progress } from '../../base/progress.ts';
@@ -113,7 +116,16 @@ async function takeSigner({ image, tools, rootFile }: RebuildOptions, boot: Boot
     updateKey: updateKey as string | undefined,
     enrolment: boot.enrolment!,
     programs: boot.programs.map(({ content }) => content),
-    fileSignatures: signature === null ? [] : [signature],
+    fileSignatures: [...(signature === null ? [] : [signature]), ...signaturesOfCopies(boot.copies)],
     updateRoot: updateRoot as SignedDocument | undefined,
   });
+}
+
+/** Returns none for a damaged file. The rebuilt boot partition then differs. */
+function signaturesOfCopies(copies: Buffer | null): readonly Uint8Array[] {
+  try {
+    return decodeCopies(String(copies)).map(({ head }) => decodeHead(head).signature);
+  } catch {
+    return [];
+  }
 }

@@ -4,4 +4,4 @@ extends: alone.yaml
 name: updating-alone
 update: { source: "http://10.77.0.2/", healthSeconds: 60 }
 agent:
-  updates: { settleMinutes: 0, drainMinutes: 1 }
+  updates: { automatic: false, settleMinutes: 0, drainMinutes: 1 }

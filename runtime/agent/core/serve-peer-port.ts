@@ -1,5 +1,7 @@
 /** Opens the peer port, and passes each connection to the member, to formation or to the operators. */
+
 import { plainAddress } from '../../base/ip-address.ts';
+import { noUpdate, updateMethod } from '../../cluster/enrolment/update-exchange.ts';
 import type { Forming } from '../../cluster/forming/forming.ts';
 import { addressForOthers } from '../../peers/address-book.ts';
 import { strangerFrameLimitBytes } from '../../peers/frames.ts';
@@ -61,6 +63,12 @@ async function serveEnrolment(
   if (method === 'enrol') {
     if (!node.member) throw new RpcError('notMember', 'This node is not a member yet.');
     return node.member.requests.enrol(params, addressForOthers(remoteAddress), tokenId);
+  }
+  if (method === updateMethod && node.member) {
+    const request = node.member.requests.mayUpdate(params, tokenId);
+    if (request === null) return noUpdate;
+    const { serveBlank } = await import('../../components/rollout/blank/real-blank.ts');
+    return serveBlank(node.config, request);
   }
   if (method === 'introduction' && node.member)
     return { ...node.member.requests.introduce(params, tokenId), caCertificate: node.authorities };

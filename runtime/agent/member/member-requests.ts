@@ -20,11 +20,13 @@ import {
 } from '../../cluster/certificates/operators.ts';
 import { renew, renewParams } from '../../cluster/certificates/renewer.ts';
 import { certificateParams, certifyRequest } from '../../cluster/certificates/requests.ts';
+import { checkUpdateRequest } from '../../cluster/enrolment/check-update-request.ts';
 import { admit } from '../../cluster/enrolment/enrolling.ts';
 import { type Introduction, introductionParams, relaySchema } from '../../cluster/enrolment/enrolment.ts';
 import { enrolmentActionParams, serveEnrolmentAction } from '../../cluster/enrolment/handler.ts';
 import { readToken } from '../../cluster/enrolment/records.ts';
 import { objectToToken, serveTokens, tokenParams } from '../../cluster/enrolment/tokens.ts';
+import type { UpdateRequest } from '../../cluster/enrolment/update-exchange.ts';
 import { apiKeysParams } from '../../cluster/keys/api-key-rotation.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import type { LeaderDuties } from '../../cluster/leader-duties.ts';
@@ -291,6 +293,12 @@ export class MemberRequests {
     const token = tokenId === null ? null : readToken(replica.machine.view, tokenId);
     const objection = tokenId === null ? null : objectToToken(token?.token ?? null, id, clock.now());
     return { clusterName, clusterId, objection };
+  }
+
+  /** Returns the checked request if the machine may get the cluster's version; otherwise null. */
+  mayUpdate(params: Params, tokenId: string | null): UpdateRequest | null {
+    // Only a node with the sealing key has current records of enrolment.
+    return this.#context.sealing.key === null ? null : checkUpdateRequest(this.#context, params, tokenId);
   }
 
   /**

@@ -26,6 +26,14 @@ export const updateCodes = {
     command: 'trivet update status',
     help: 'A machine cannot [return to its previous version](updates.md#when-a-version-fails). Install a repaired version with a higher number.',
   },
+  MachineBehind: {
+    command: 'trivet update status',
+    help: 'A machine [is behind](updates.md#machines-that-are-behind), and cannot get the version by itself. The message names the step.',
+  },
+  UpdateWindowMissing: {
+    command: 'trivet update status',
+    help: 'A site of one or two machines has an update source, but no time at which it may restart. Set `updates.windows`, or set `updates.automatic` to `false`.',
+  },
   UpdateSourceUnusable: {
     command: 'trivet update status',
     help: 'The update source cannot be read, or has not changed for 30 days. Check the uplink and [the published files](updates.md#publish-updates).',
