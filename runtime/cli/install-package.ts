@@ -24,6 +24,7 @@ import { CommandError } from './words/command-error.ts';
 export interface OpenedPackage extends Disposable {
   /** The directory of the version whose programs and configuration the machine will have. */
   readonly directory: string;
+  readonly name: string;
   readonly recipeConfig: string;
   /** Makes the package's version the running one, unless a newer one runs. */
   readonly start: (hasNewConfig: boolean) => void;
@@ -60,7 +61,13 @@ export async function openPackage(machine: Machine, say: Say): Promise<OpenedPac
       slot.moveIn();
       requireSuccess(machine, installedProgram, ['update', 'activate']);
     };
-    return { ...slot, recipeConfig: readRecipeConfig(slot.directory), start, awaitTrial: async () => {} };
+    return {
+      ...slot,
+      name: update.manifest.name,
+      recipeConfig: readRecipeConfig(slot.directory),
+      start,
+      awaitTrial: async () => {},
+    };
   } catch (error) {
     throw error instanceof CommandError
       ? error
@@ -100,6 +107,7 @@ function openInstalled(
   };
   return {
     directory: current,
+    name: image.name,
     recipeConfig: readRecipeConfig(current),
     start,
     awaitTrial: async (deadline) => (order > 0 ? await awaitVersion(offered!.version, deadline) : undefined),

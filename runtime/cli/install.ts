@@ -10,6 +10,7 @@ import { askAgent } from '../admin/client.ts';
 import type { ClusterStatus } from '../admin/protocol.ts';
 import { readTextIfPresent } from '../base/files/durable.ts';
 import { messageOf } from '../base/message-of.ts';
+import { protocol } from '../base/protocol.ts';
 import { systemVersion } from '../base/version.ts';
 import { installedAddonUnits } from '../components/needs.ts';
 import { checkPartialConfig } from '../config/partial.ts';
@@ -20,6 +21,7 @@ import { firewallFiles, readNeeds, saveNeeds } from '../machine/install/firewall
 import { removeFirewallEntries, updateFirewall } from '../machine/install/firewall/update-firewall.ts';
 import type { HostNeeds } from '../machine/install/host-units.ts';
 import { forgetChoices, readKeptChoices } from '../machine/install/kept-choices.ts';
+import { requireNotOlder } from '../machine/install/kept-version.ts';
 import type { Machine } from '../machine/install/machine.ts';
 import { readConfigFacts, writeConfig } from '../machine/install/machine-config.ts';
 import { type MachineFacts, observeMachine } from '../machine/install/observe-machine.ts';
@@ -82,6 +84,7 @@ export async function installCommand(given: InstallOptions): Promise<void> {
   using opened = await openPackage(machine, say);
   if (opened !== null && given.engine !== undefined)
     throw usageError('A package has its own container engine: leave --engine out.');
+  requireNotOlder(machine, { name: opened?.name ?? null, version: systemVersion, protocol });
   const kept = readKeptChoices(machine);
   const present = readTextIfPresent(machine.at(installPaths.config));
   const hasFile = (present ?? kept.config) !== null;

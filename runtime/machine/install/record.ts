@@ -22,7 +22,7 @@ const recordSchema = z.object({
   units: z.array(z.string()),
   /** Settings of the kernel that containers change, with their values before the installation. */
   kernelSettings: z.record(z.string(), z.string()),
-  /** Missing before version 0.5.0. */
+  /** A record without this field is of an installation that has opened the firewall only for pods. */
   firewall: z.enum(firewallModes).optional(),
   /** Set for an installation from a package: what `trivet install` has found out for all later versions. */
   package: z

@@ -43,7 +43,7 @@ export function removeInstallation(
   if (mounted !== undefined)
     return [`${mounted} is still mounted, so no files were deleted. Unmount it, or restart the machine.`];
   try {
-    if (!deleteData) keepChoices(machine, record.firewall ?? 'pods');
+    if (!deleteData) keepChoices(machine, record);
   } catch (error) {
     return [`The configuration cannot be kept with the data: ${messageOf(error)}`];
   }

@@ -117,7 +117,7 @@ function nextRecord(
       ...(before?.directories ?? []),
       ...missingDirectories(machine, [installPaths.record, ...files]),
     ]),
-    // The user of an earlier version has opened the ports by hand, perhaps only for some clients.
+    // With a record that names no mode, the user has opened the ports by hand, perhaps only for some clients.
     firewall: firewall ?? (before === null ? 'all' : (before.firewall ?? 'pods')),
   };
 }

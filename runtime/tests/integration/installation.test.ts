@@ -15,9 +15,11 @@ import { checkout } from '../../../image/base/checkout.ts';
 import { installerTexts } from '../../../image/builder/binary/installer.ts';
 import { readTunnelName, tunnelKeyFile } from '../../base/files/tunnel-files.ts';
 import { openNodeKey } from '../../base/files/tunnel-key.ts';
+import { protocol } from '../../base/protocol.ts';
 import { addonUnits, installedAddonUnits } from '../../components/needs.ts';
 import { checkEngine, chooseEngine } from '../../machine/install/engine.ts';
 import { readKeptChoices } from '../../machine/install/kept-choices.ts';
+import { requireNotOlder } from '../../machine/install/kept-version.ts';
 import { programNames } from '../../machine/install/observe-machine.ts';
 import type { Engine } from '../../machine/install/own-units.ts';
 import { installPaths } from '../../machine/install/paths.ts';
@@ -88,6 +90,10 @@ t.test('a removal can keep the data, and never deletes files that Trivet did not
   t.ok(rest.includes('/var/lib/trivet/member.json: {}'));
   t.ok(rest.includes('/usr/local/bin/other: of somebody else'));
   t.same(readKeptChoices(machine), { config: 'cluster: { name: a }\n', firewall: 'all' });
+  t.throws(() => requireNotOlder(machine, { name: null, version: '0', protocol }), /newer than this program/);
+  t.throws(() => requireNotOlder(machine, { name: 'other', version: '99', protocol: protocol - 1 }));
+  t.doesNotThrow(() => requireNotOlder(machine, { name: null, version: '99', protocol }));
+  t.doesNotThrow(() => requireNotOlder(machine, { name: 'other', version: '0', protocol }));
 });
 
 t.test('a removal leaves the administrator’s disk mounted, and does not delete its files', async (t) => {

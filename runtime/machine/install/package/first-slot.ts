@@ -5,7 +5,7 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { entriesDirectory } from '../../updates/boot-state.ts';
+import { bootFilesDirectory, entriesDirectory } from '../../updates/boot-state.ts';
 import { pathsOfPackage } from '../../updates/device.ts';
 import { listFileEntries } from '../../updates/file-entries.ts';
 import { partOf } from '../../updates/format.ts';
@@ -42,6 +42,11 @@ export async function prepareFirstSlot(machine: Machine, update: UpdateFile): Pr
       fs.writeFileSync(path.join(paths.partitions, `${kind}-b`), '');
     }
     await write('kernel', path.join(entriesDirectory({ paths }), 'trivet-a.efi'));
+    for (const part of update.manifest.parts.filter((one) => one.kind === 'file')) {
+      const file = path.join(bootFilesDirectory({ paths }, 'a'), part.path);
+      fs.mkdirSync(path.dirname(file), { recursive: true, mode: 0o700 });
+      await pipeline(update.content(part), fs.createWriteStream(file));
+    }
     const [entry] = listFileEntries(paths);
     noteRunning(paths, entry!);
     const version = await unpackSlot(machine, staged, entry!.verity);
