@@ -27,3 +27,20 @@ export function protocolOfReport(report: {
 // Components and fleets
 
 // Updates
+
+/** A leader with the previous release sends no file and no return to a machine without this fact. */
+export const previousSystemFacts = { canReturn: true } as const;
+
+/**
+ * A machine with the previous release copies an update only from a Node whose fact `holds` names it. So a
+ * machine names the copy of its running slot there while a turn asks for it.
+ */
+export function heldFile(askedCopy: string | null, download: string | null): string | null {
+  return askedCopy ?? download;
+}
+
+/**
+ * The status of the previous release looks like that of the releases before it, which cannot take this
+ * version's updates. Only the previous release answers this request, which changes nothing.
+ */
+export const previousReleaseMethod = 'update.contacts';

@@ -1,4 +1,5 @@
 /** `trivet update install FILE --all`: sends the file to one machine, and follows the cluster's update. */
+
 import { createHash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
 import {
@@ -11,6 +12,7 @@ import {
 import { updatePieceBytes } from '../admin/updates.ts';
 import { followCluster } from './follow-update.ts';
 import { openUpdateFile, readPiece, requireUpdateKey, tell } from './offer-update.ts';
+import { requireStep } from './update-step.ts';
 import { CommandError } from './words/command-error.ts';
 
 /** A slow machine needs minutes to hash and sync a large file. */
@@ -21,13 +23,10 @@ const limitSeconds = 3 * 3_600;
 export async function updateClusterCommand(file: string, agent: AgentAddress, retry: boolean): Promise<void> {
   await using handle = await openUpdateFile(file);
   await requireUpdateKey(file, handle, await askAgent(agent, 'update.status'));
+  await requireStep(file, handle, agent);
   const version = await upload(handle, agent, retry).catch((error: unknown) => {
     if (!isAdminError(error) || error.reason === null) throw error;
-    const why =
-      error.reason === 'unknownMethod'
-        ? 'The machine runs Trivet 0.3 or earlier: update the machines one by one, without --all.'
-        : error.message;
-    throw new CommandError(`The update ${file} was not installed. ${why}`);
+    throw new CommandError(`The update ${file} was not installed. ${error.message}`);
   });
   tell('The cluster updates one machine after the other, also if you end this command.');
   // One connection serves until the machine restarts, because a handshake is costly for a busy machine.

@@ -27,6 +27,7 @@ import {
 import { updatePartitionName } from '../machine/updates/format.ts';
 import { type InstallOutcome, installUpdate } from '../machine/updates/install.ts';
 import { countNetworkDevices, noteBefore, noteOutcome, readBefore } from '../machine/updates/notes.ts';
+import { observeUse } from '../machine/updates/observe-use.ts';
 import { OfferedUpdate } from '../machine/updates/offered-update.ts';
 import { acceptedKeys } from '../machine/updates/open-update.ts';
 import { keepImagesBefore } from '../machine/updates/other-slot/keep-images.ts';
@@ -34,6 +35,7 @@ import { returnToPrevious } from '../machine/updates/return-to-previous.ts';
 import type { SignedDocument } from '../machine/updates/source/signed-document.ts';
 import { readSystemStatus } from '../machine/updates/status.ts';
 import type { UpdateSource } from '../machine/updates/update-file.ts';
+import { correctUBoot } from '../migrations/machine/correct-u-boot.ts';
 import { readReleases } from './release.ts';
 import { formatRollout } from './rollout.ts';
 import { formatSystem } from './system-lines.ts';
@@ -170,6 +172,7 @@ async function install(
       publicKeys: acceptedKeys(device.image, roots),
       tell: say,
       isAddonEnabled,
+      use: await observeUse(socket),
       before: (step) => keepImagesBefore(step, socket, say),
       noteCondition: () => noteCondition(device.paths, socket),
     });
@@ -275,7 +278,7 @@ async function showStatus({ agent, json }: UpdateOptions): Promise<void> {
   process.stdout.write(`${text}\n`);
 }
 
-/** Returns null if the agent does not answer, or if its version does not support cluster-wide updates. */
+/** Returns null if the agent does not answer. */
 async function askRollout(agent: AgentAddress): Promise<RolloutAnswer | null> {
   return await askAgentOnce(agent, 'update.rollout', { action: 'status' }).catch(() => null);
 }
@@ -311,7 +314,7 @@ async function confirm(socket: string): Promise<void> {
 }
 
 async function updateLoader(): Promise<void> {
-  const outcome = await updateBootLoader(readDevice());
+  const outcome = await updateBootLoader(readDevice(), correctUBoot);
   if (outcome === null) return;
   if (!outcome.ok) throw new CommandError(outcome.message);
   tell(outcome.message);

@@ -36,22 +36,33 @@ const otherBytes = 1024 * 1024;
  */
 const tablesShare = 8 / 504;
 
+const slotFolder = 'trivet/a';
+
 export async function buildEsp(options: EspOptions): Promise<void> {
   checkRoom(options);
   const files = [...options.files, { target: 'EFI/Linux/trivet-a.efi', content: options.uki }];
   const label = volumeLabelOf(options.bootChain);
   // Use clusters of one sector. With larger ones, there would be too few clusters for FAT32, and firmware
   // would read the file system as FAT16.
-  await writeFat({ ...options, files }, ['-F', '32', '-s', '1', '-i', '54524956', '-n', label]);
+  await writeFat({ ...options, files }, ['-F', '32', '-s', '1', '-i', '54524956', '-n', label], [slotFolder]);
+}
+
+/** Adds a file to the folder of slot A, in a finished boot partition. */
+export async function addSlotFile(tools: Tools, espFile: string, source: string): Promise<void> {
+  await runTool(tools, 'mcopy', ['-i', espFile, source, `::${slotFolder}/${path.basename(source)}`]);
 }
 
 /** @param kind options of mkfs.fat. */
-export async function writeFat(options: Omit<EspOptions, 'uki'>, kind: readonly string[]): Promise<void> {
+export async function writeFat(
+  options: Omit<EspOptions, 'uki'>,
+  kind: readonly string[],
+  folders: readonly string[] = [],
+): Promise<void> {
   const { tools, files, output, workDirectory } = options;
   await writeFile(output, '');
   await truncate(output, options.sizeBytes);
   await runTool(tools, 'mkfs.fat', ['--invariant', ...kind, output]);
-  await runTool(tools, 'mmd', ['-i', output, ...directoriesOf(files).map((name) => `::${name}`)]);
+  await runTool(tools, 'mmd', ['-i', output, ...directoriesOf(files, folders).map((name) => `::${name}`)]);
   for (const file of files) {
     const source = 'source' in file ? file.source : path.join(workDirectory, 'boot-file');
     if ('content' in file) await writeFile(source, file.content);
@@ -75,11 +86,10 @@ function checkRoom({ uki, sizeBytes, bootChain = 'systemd-boot' }: EspOptions): 
 }
 
 /** Lists parent directories before their subdirectories. */
-function directoriesOf(files: readonly BootFile[]): readonly string[] {
+function directoriesOf(files: readonly BootFile[], folders: readonly string[]): readonly string[] {
   const found = new Set<string>();
-  for (const { target } of files) {
-    for (let name = path.posix.dirname(target); name !== '.'; name = path.posix.dirname(name))
-      found.add(name);
+  for (const folder of [...folders, ...files.map(({ target }) => path.posix.dirname(target))]) {
+    for (let name = folder; name !== '.'; name = path.posix.dirname(name)) found.add(name);
   }
   return [...found].sort();
 }

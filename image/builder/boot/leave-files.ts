@@ -2,7 +2,7 @@
 
 import { encodeEnvironment } from '../../../runtime/machine/updates/boot-environment.ts';
 import { maxTries } from '../../../runtime/machine/updates/boot-state.ts';
-import { allFormats, formatsOf030 } from '../../../runtime/machine/updates/data-formats.ts';
+import { allFormats } from '../../../runtime/machine/updates/data-formats.ts';
 import { otherSlot } from '../../../runtime/machine/updates/device.ts';
 import { encodeSelection } from '../../../runtime/machine/updates/pi-firmware/slot-selection.ts';
 
@@ -12,7 +12,7 @@ import { encodeSelection } from '../../../runtime/machine/updates/pi-firmware/sl
 export function leaveFiles(): Readonly<Record<string, Uint8Array>> {
   const id = 'damaged';
   const files: Record<string, Uint8Array> = {
-    formats: Buffer.from(`formats='${allFormats.join(' ')}'\nformats_of_030='${formatsOf030.join(' ')}'\n`),
+    formats: Buffer.from(`formats='${allFormats.join(' ')}'\n`),
     'tries.env': encodeEnvironment({ tried: id, count: String(maxTries) }),
   };
   for (const slot of ['a', 'b'] as const) {

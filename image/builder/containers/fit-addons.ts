@@ -27,7 +27,7 @@ export async function fitAddons<
     const optional = kept.findLast(({ addon }) => !enabledAddons.includes(addon));
     if (optional === undefined || fitsSlot(slotBytes, made.root.dataBytes)) return made;
     warn(
-      `the programs of the addon ${optional.addon} are left out, because the slot is too small. Machines with this image cannot run it, and those that use it refuse the update, unless they run Trivet 0.3.0 or earlier. To keep it, make room, and add to the recipe: addons: { ${optional.addon}: {} }`,
+      `the programs of the addon ${optional.addon} are left out, because the slot is too small. Machines with this image cannot run it, and those that use it refuse the update. To keep it, make room, and add to the recipe: addons: { ${optional.addon}: {} }`,
     );
     kept = kept.filter((image) => image !== optional);
   }

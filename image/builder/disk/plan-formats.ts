@@ -9,7 +9,7 @@ type Plan = Pick<ImagePlan, 'espBytes' | 'slotBytes' | 'verityBytes' | 'architec
 const gibibyte = 2 ** 30;
 
 /**
- * Returns whole gibibytes, which every cloud accepts. The formats that 0.3.0 had stay as small as containers
+ * Returns whole gibibytes, which every cloud accepts. The formats for clouds stay as small as containers
  * allow, because scripts resize them, and neither qemu-img nor a cloud shrinks a disk.
  * @param chosenBytes the recipe's `sizes.disk`
  */

@@ -31,7 +31,7 @@ export interface Drivers {
   /** Calls `make` with fewer drivers until the root fits, or only the named modules remain. */
   fitRoot<Made extends { readonly root: { readonly dataBytes: number } }>(
     make: (drivers: RootDrivers) => Promise<Made>,
-  ): Promise<Made>;
+  ): Promise<Made & { readonly lackingDrivers: readonly string[] }>;
 }
 
 type Part = DriverClass | 'firmware';
@@ -65,6 +65,20 @@ export async function provideDrivers(options: DriverOptions): Promise<Drivers> {
       0,
     );
 
+  const leftOutOf = (kept: readonly Part[]): readonly string[] => {
+    const present = new Set(filesOf(modules, namesOf(kept)));
+    const absent = filesOf(modules, namesOf(driverClassNames)).filter((file) => !present.has(file));
+    // The kernel lists a loaded module with underscores.
+    return absent
+      .map((file) =>
+        path
+          .basename(file)
+          .replace(/\.ko.*$/, '')
+          .replaceAll('-', '_'),
+      )
+      .sort();
+  };
+
   const withFirmware = await bytesOf(['firmware']);
   const sizes: { name: Part; maxBytes: number }[] = [];
   for (const name of driverClassNames)
@@ -72,7 +86,7 @@ export async function provideDrivers(options: DriverOptions): Promise<Drivers> {
   sizes.push({ name: 'firmware', maxBytes: withFirmware - (await bytesOf([])) });
   const additions = new Additions(sizes, (leftOut) =>
     options.warn(
-      `the slot is too small for all drivers, so these are left out: ${leftOut.join(', ')}. Devices that need them stop working: make room, or name their modules in kernel.modules and their firmware in packages (docs/hardware.md)`,
+      `the slot is too small for all drivers, so these are left out: ${leftOut.join(', ')}. Machines that use them refuse the update: make room, or name their modules in kernel.modules and their firmware in packages (docs/hardware.md)`,
     ),
   );
   return {
@@ -80,13 +94,15 @@ export async function provideDrivers(options: DriverOptions): Promise<Drivers> {
     modules,
     fitRoot: (make) =>
       additions.fit(
-        async (kept) =>
-          make({
+        async (kept) => ({
+          lackingDrivers: leftOutOf(kept),
+          ...(await make({
             modules: await selectModules(cache, tools, packageTree, namesOf(kept)),
             // Firmware is left out last, so every class has its firmware.
             firmware: await firmwareOf(kept.length > 0 ? [...kept, 'firmware'] : []),
             loadedAtBoot: choice.loadedAtBoot,
-          }),
+          })),
+        }),
         ({ root }, savedBytes) => fitsSlot(plan.slotBytes, root.dataBytes - savedBytes),
       ),
   };

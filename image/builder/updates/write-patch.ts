@@ -3,12 +3,14 @@
  * `runtime/machine/updates/patch-format.ts` defines the format. The same two updates always give an identical
  * patch.
  */
+
 import { createHash } from 'node:crypto';
 import { open, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { constants, zstdCompress } from 'node:zlib';
 import { compareVersions } from '../../../runtime/base/version-order.ts';
+import { isCopiesPart } from '../../../runtime/machine/updates/copies/copy-format.ts';
 import { encryptFrame } from '../../../runtime/machine/updates/encryption.ts';
 import { partOf, type UpdateManifest, type UpdatePart } from '../../../runtime/machine/updates/format.ts';
 import { buildTree, hashBlockBytes, hashBlocks, saltOf } from '../../../runtime/machine/updates/hash-tree.ts';
@@ -128,6 +130,8 @@ async function storePieces(
 
 /** Yields the same part of the old version; nothing if that version has no such part. */
 async function* oldContent(from: UpdateFile, part: UpdatePart): AsyncGenerator<Uint8Array> {
+  // This file differs between machines with the same version.
+  if (isCopiesPart(part)) return;
   const old = from.manifest.parts.find((candidate) =>
     part.kind === 'file'
       ? candidate.kind === 'file' && candidate.path === part.path

@@ -1,5 +1,9 @@
 import t from 'tap';
-import type { VersionEntry } from '../../../runtime/machine/updates/source/channel-index.ts';
+import {
+  indexSchema,
+  storedIndex,
+  type VersionEntry,
+} from '../../../runtime/machine/updates/source/channel-index.ts';
 import {
   changeIndex,
   emptyIndex,
@@ -79,5 +83,21 @@ t.test(
     );
     t.same(prune(all.map((version) => entry(version, version === '1.2' ? 1 : 0.1))), all.slice(1));
     t.same(prune([entry('1.0', 1, 'bar'), ...all.map((version) => entry(version))])[0], '1.0');
+  },
+);
+
+t.test(
+  'pruning keeps the last version of each protocol, and later protocols get their own list',
+  async (t) => {
+    const protocols = [undefined, undefined, 2, 2, 2, 3, 3, 3, 3, 3, 3];
+    const entries = protocols.map((protocol, i) => ({ ...entry(`${i}`, i === 4 ? 0.1 : 1), protocol }));
+    const index = changeIndex(emptyIndex('stable'), entries, { ...noIndexOptions, prune: true }, now);
+    t.strictSame(versionsOf(index), ['1', '3', '4', '6', '7', '8', '9', '10']);
+    const stored = storedIndex(index);
+    t.same(
+      stored.versions.map(({ version }) => version),
+      ['1', '3', '4'],
+    );
+    t.strictSame(versionsOf(indexSchema.parse(stored)), versionsOf(index));
   },
 );

@@ -1,5 +1,6 @@
 /** Decides what the next index of a channel contains. Pure. */
 
+import { protocolOf } from '../../../runtime/base/previous-release.ts';
 import { compareVersions } from '../../../runtime/base/version-order.ts';
 import type { ChannelIndex, VersionEntry } from '../../../runtime/machine/updates/source/channel-index.ts';
 import type { WaveRollout } from '../../../runtime/machine/updates/source/wave-rollout.ts';
@@ -108,7 +109,8 @@ export function newestVersions({ versions, withdrawn }: ChannelIndex): readonly 
  * Keeps the newest `keptVersions` versions of each image. If none of them is released to all clusters, also
  * keeps older versions, down to the newest fully released one. Without that version, a cluster that is not
  * included in any partial rollout would find no update. Also keeps the newest version that brings a new
- * update key, because a late machine can read no other.
+ * update key, because a late machine can read no other. The same holds for the newest version of each
+ * protocol, and for its newest fully released one, because a site never skips a protocol.
  */
 function keepNewest(versions: readonly VersionEntry[], withdrawn: readonly string[]): VersionEntry[] {
   const offered = newestFirst(versions.filter(({ version }) => !withdrawn.includes(version)));
@@ -116,7 +118,9 @@ function keepNewest(versions: readonly VersionEntry[], withdrawn: readonly strin
     const ofImage = offered.filter((one) => isSameImage(one, entry));
     const forAll = ofImage.findIndex(({ share }) => share === 1);
     const withKey = ofImage.find(({ encryptedFor, keyFingerprint }) => encryptedFor !== keyFingerprint);
-    return entry === withKey || ofImage.slice(0, Math.max(keptVersions, forAll + 1)).includes(entry);
+    const ofProtocol = ofImage.filter((one) => protocolOf(one) === protocolOf(entry));
+    const steps = [withKey, ofProtocol[0], ofProtocol.find(({ share }) => share === 1)];
+    return steps.includes(entry) || ofImage.slice(0, Math.max(keptVersions, forAll + 1)).includes(entry);
   });
 }
 

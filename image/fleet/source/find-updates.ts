@@ -62,7 +62,7 @@ async function readReport(file: string): Promise<KnownReport> {
 
 /**
  * Checks that the image's root document belongs to this source, because machines with this image will trust
- * that document. The reports of builds by earlier versions of Trivet lack `updates`, and are not checked.
+ * that document. A report without `updates` is not checked.
  */
 function checkSource(
   directory: string,

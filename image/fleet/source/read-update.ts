@@ -1,7 +1,9 @@
 /** Checks an update file completely before it is published. */
+
 import { stat } from 'node:fs/promises';
 import { keyFingerprintOf } from '../../../runtime/machine/updates/encryption.ts';
 import type { UpdateManifest } from '../../../runtime/machine/updates/format.ts';
+import { protocolIn, readRelease } from '../../../runtime/machine/updates/require-compatible.ts';
 import { toPem } from '../../../runtime/machine/updates/source/signed-document.ts';
 import { UpdateError } from '../../../runtime/machine/updates/update-error.ts';
 import { UpdateFile } from '../../../runtime/machine/updates/update-file.ts';
@@ -15,6 +17,7 @@ export interface CheckedUpdate {
   readonly manifest: UpdateManifest;
   /** The fingerprint of the update key that the version brings to its machines. */
   readonly keyFingerprint: string | undefined;
+  readonly protocol: number;
   readonly sizeBytes: number;
   /** The digest of the whole file, in lower-case hexadecimal. */
   readonly sha256: string;
@@ -50,6 +53,7 @@ export async function readUpdate(
       file,
       manifest: update.manifest,
       keyFingerprint,
+      protocol: protocolIn(await readRelease(update)),
       sizeBytes: size,
       sha256: await sha256OfFile(file),
     };

@@ -10,7 +10,7 @@ export async function makeEntry(
   share: number,
   options: PatchesOptions,
 ): Promise<VersionEntry> {
-  const { manifest, keyFingerprint, sizeBytes, sha256 } = update;
+  const { manifest, keyFingerprint, protocol, sizeBytes, sha256 } = update;
   const { name, architecture, target, version, encryptedFor } = manifest;
   const file: FileEntry = { path: updatePath(sha256), sizeBytes, sha256 };
   const patches = await makePatches(update, options);
@@ -19,6 +19,7 @@ export async function makeEntry(
     architecture,
     target,
     version,
+    protocol,
     file,
     ...(encryptedFor && { encryptedFor }),
     ...(keyFingerprint && { keyFingerprint }),

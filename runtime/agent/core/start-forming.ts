@@ -1,10 +1,14 @@
 /** Connects cluster formation to the configuration and the state of this node. */
+
 import { systemVersion } from '../../base/version.ts';
 import type { EnrolAnswer } from '../../cluster/enrolment/enrolment.ts';
+import type { AskForUpdate } from '../../cluster/enrolment/update-exchange.ts';
 import { Forming } from '../../cluster/forming/forming.ts';
 import { type Membership, saveMembership } from '../../cluster/members/membership.ts';
 import { readPredecessors } from '../../cluster/members/roster.ts';
 import type { Charter } from '../../cluster/vouchers/proof.ts';
+import type { BlankUpdate } from '../../components/rollout/blank/blank-update.ts';
+import { readImageFactsIfValid } from '../../machine/updates/device.ts';
 import type { PeerPort } from '../../peers/listener.ts';
 import { parseToken } from '../../peers/token.ts';
 import { objectToFounding } from './admission-settings.ts';
@@ -25,6 +29,7 @@ export function startForming(
 ): Forming {
   const token = parseToken(node.config.cluster.token ?? '');
   const { mdns, addresses, domain } = node.config.discovery;
+  let update: Promise<BlankUpdate> | undefined;
   const options = {
     clusterName: node.config.cluster.name,
     expect: node.config.cluster.expect,
@@ -42,6 +47,13 @@ export function startForming(
     onMember: async (membership: Membership, members: EnrolAnswer['members']): Promise<void> => {
       saveMembership(node.config.dataDirectory, node.config.cluster.name, membership);
       await becomeMember(membership, members).catch((error: unknown) => node.fail(error));
+    },
+    updateFirst: async (members: readonly AskForUpdate[]) => {
+      if (readImageFactsIfValid() === null) return { isWaiting: false, text: '' };
+      update ??= import('../../components/rollout/blank/real-blank.ts').then(({ openBlankUpdate }) =>
+        openBlankUpdate(node.config, node.log),
+      );
+      return (await update).step(members);
     },
     charter: () => node.member?.charter() ?? null,
     predecessors: () => (node.member === null ? [] : readPredecessors(node.member.view)),

@@ -5,6 +5,8 @@
 
 import type * as z from 'zod';
 import { monotonicNow, setTimeout } from '../../base/host/time.ts';
+import { protocolOf } from '../../base/previous-release.ts';
+import { oldestProtocol } from '../../base/protocol.ts';
 import { formatEndpoint } from '../../peers/endpoint.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import { nodeIdOf } from '../../peers/trust.ts';
@@ -105,20 +107,9 @@ async function enter(context: MemberContext, entrant: Entrant): Promise<void> {
   for (let attempts = 0; attempts < maxAttempts; attempts += 1) {
     const view = context.replica.machine.view;
     const { record, revision } = readEnrolment(view);
-    const applicant = readApplicants(view).find((each) => each.id === id);
-    const isKnown = readMember(view, id) !== null;
-    const ticket = readTicket(context, entrant);
-    if (!isKnown && ticket.refused !== null) throw new RpcError('voucher', refusedMessage(ticket.refused));
-    const objection =
-      ticket.objection ??
-      objectToAdmission(
-        context.settings.now.cluster.enrolment,
-        ticket.admits ? withoutRemoval(record) : record,
-        context.clock.now(),
-        entrant,
-      );
-    if (!isKnown && !applicant?.approved && objection !== null)
-      return keepWaiting(context, entrant, objection);
+    const { isKnown, isApproved, ticket, objection } = examine(context, entrant);
+    if (objection !== null) return keepWaiting(context, entrant, objection);
+    requireProtocol(context, entrant);
     const admitted = { ...record, admitted: record.admitted + 1 };
     const spent = spendTicket(ticket, id);
     const { succeeded } = await context.store.transact({
@@ -136,7 +127,7 @@ async function enter(context: MemberContext, entrant: Entrant): Promise<void> {
         { operation: 'delete', key: applicantKey(id) },
         ...spent.success,
         // Count each machine once, and do not count machines that an operator approved.
-        ...(isKnown || applicant?.approved
+        ...(isKnown || isApproved
           ? []
           : [{ operation: 'put' as const, key: enrolmentKey, value: encodeEnrolment(admitted) }]),
       ],
@@ -147,6 +138,37 @@ async function enter(context: MemberContext, entrant: Entrant): Promise<void> {
   throw new RpcError(
     'busy',
     'Many machines are being admitted at the moment: this machine tries again by itself.',
+  );
+}
+
+/**
+ * Decides whether the secret and the voucher admit a machine, and changes nothing. `objection` is null if they
+ * do. Throws `RpcError` if an operator has refused the voucher.
+ */
+export function examine(context: MemberContext, entrant: Pick<Entrant, 'id' | 'serial' | 'proof'>) {
+  const view = context.replica.machine.view;
+  const { record } = readEnrolment(view);
+  const isApproved = readApplicants(view).some(({ id, approved }) => id === entrant.id && approved);
+  const isKnown = readMember(view, entrant.id) !== null;
+  const ticket = readTicket(context, entrant);
+  if (!isKnown && ticket.refused !== null) throw new RpcError('voucher', refusedMessage(ticket.refused));
+  const objection =
+    ticket.objection ??
+    objectToAdmission(
+      context.settings.now.cluster.enrolment,
+      ticket.admits ? withoutRemoval(record) : record,
+      context.clock.now(),
+      entrant,
+    );
+  return { isKnown, isApproved, ticket, objection: isKnown || isApproved ? null : objection };
+}
+
+/** This check comes last, because a machine that waits for approval can update itself after it. */
+function requireProtocol({ clusterName }: MemberContext, entrant: Entrant): void {
+  if (protocolOf(entrant) >= oldestProtocol) return;
+  throw new RpcError(
+    'protocol',
+    `This machine’s Trivet is too old for the cluster ${clusterName}. Install the cluster’s version on it: trivet update install FILE --server ADDRESS`,
   );
 }
 
@@ -175,6 +197,7 @@ async function enterByToken(context: MemberContext, entrant: Entrant, tokenId: s
     const objection = objectToToken(found?.token ?? null, id, context.clock.now());
     if (objection !== null || found === null)
       throw new RpcError('token', objection ?? 'This token is not known.');
+    requireProtocol(context, entrant);
     const { token, revision } = found;
     const { succeeded } = await context.store.transact({
       compare: [
@@ -251,7 +274,7 @@ async function waitForAuthority(context: MemberContext): Promise<CertificateAuth
   }
 }
 
-function readNodeId(request: Enrol) {
+export function readNodeId(request: Pick<Enrol, 'publicKey'>) {
   try {
     return nodeIdOf(request.publicKey);
   } catch {

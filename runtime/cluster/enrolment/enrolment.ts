@@ -1,7 +1,7 @@
 /**
  * The requests between machines that have authenticated each other with the enrolment secret or a token:
- * hello, the introduction of a cluster, the promise not to start another cluster, and enrolment. Members
- * answer all these requests. Blank machines answer only the hello and the promise.
+ * hello, the introduction of a cluster, the promise not to start another cluster, the update, and enrolment.
+ * Members answer all these requests. Blank machines answer only the hello and the promise.
  */
 
 import { isIP } from 'node:net';
@@ -16,6 +16,12 @@ import type { SecretKeys } from '../../peers/secret.ts';
 import { tokenIdPattern } from '../../peers/token.ts';
 import type { NodeId } from '../../raft/types.ts';
 import { charterSchema, proofSchema } from '../vouchers/proof.ts';
+import {
+  type UpdateAnswer,
+  type UpdateRequest,
+  updateAnswerSchema,
+  updateMethod,
+} from './update-exchange.ts';
 
 const nodeId = z
   .string()
@@ -47,6 +53,8 @@ export const enrolSchema = z.object({
   /** The `host:port` of the machine's peer port. */
   address: z.string().max(255),
   version: z.string().max(63),
+  /** Read it with `protocolOf`. */
+  protocol: z.int().optional(),
   /** The serial number of the machine, from its firmware or board. */
   serial: z.string().max(64).nullable().default(null),
   proof: proofSchema.nullable().default(null),
@@ -115,6 +123,11 @@ export class EnrolmentLinks {
 
   async enrol(endpoint: Endpoint, request: z.input<typeof enrolSchema>): Promise<EnrolAnswer> {
     return enrolAnswerSchema.parse(await this.#request(endpoint, 'enrol', request));
+  }
+
+  /** Rejects with `DialError` or `RpcError`. */
+  async update(endpoint: Endpoint, request: UpdateRequest): Promise<UpdateAnswer> {
+    return updateAnswerSchema.parse(await this.#request(endpoint, updateMethod, request));
   }
 
   close(): void {

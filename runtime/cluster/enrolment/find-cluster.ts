@@ -111,10 +111,6 @@ export function explainSilence(error: unknown, at: Endpoint): Finding {
     const message = `${where} does not know this token: it belongs to another cluster, was revoked or mistyped, or the node there does not vote (trivet status on a member shows who does).`;
     return { kind: 'refused', message };
   }
-  if (error instanceof RpcError && error.code === 'unknownMethod') {
-    const message = `${where} runs an older version of Trivet, which cannot be asked: write the token as cluster.token into trivet.yaml.`;
-    return { kind: 'refused', message };
-  }
   if (error instanceof DialError) return { kind: 'silent', message: error.message };
   const text = error instanceof RpcError ? error.message : 'this version does not understand it.';
   return { kind: 'silent', message: `${where} gave no answer that can be used: ${text}` };

@@ -11,6 +11,7 @@ import type { Log } from '../../base/logging/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { problemOf } from '../../base/problems/problem.ts';
+import { protocol } from '../../base/protocol.ts';
 import { DialError } from '../../peers/dial.ts';
 import { type Endpoint, formatEndpoint } from '../../peers/endpoint.ts';
 import { RpcError } from '../../peers/rpc.ts';
@@ -31,6 +32,7 @@ import {
 } from '../enrolment/enrolment.ts';
 import { readMachineSerial } from '../enrolment/machine-serial.ts';
 import { Strangers } from '../enrolment/strangers.ts';
+import type { AskForUpdate } from '../enrolment/update-exchange.ts';
 import type { Identity } from '../identity.ts';
 import type { Membership } from '../members/membership.ts';
 import { PeerTable } from '../members/peer-table.ts';
@@ -67,6 +69,13 @@ export interface FormingOptions {
    * addresses.
    */
   readonly onMember: (membership: Membership, members: EnrolAnswer['members']) => Promise<void>;
+  /**
+   * Runs before each attempt to join, and must not reject. `isWaiting` postpones the attempt. `text` says what
+   * the machine waits for, or why it has not got the cluster's version.
+   */
+  readonly updateFirst?: (
+    members: readonly AskForUpdate[],
+  ) => Promise<{ readonly isWaiting: boolean; readonly text: string }>;
   /** The ids of clusters that this node's cluster has replaced. */
   readonly predecessors: () => readonly string[];
   /** The charter of this node's cluster; null on a blank node. */
@@ -91,7 +100,7 @@ const promiseMilliseconds = 15_000;
 const promisePatience = 4;
 const complainMilliseconds = 60_000;
 /** Error codes for a decision of the whole cluster: every other member would answer the same. */
-const decided = new Set(['pending', 'removed', 'token', 'voucher']);
+const decided = new Set(['pending', 'removed', 'token', 'voucher', 'protocol']);
 
 export class Forming {
   readonly #options: FormingOptions;
@@ -107,6 +116,7 @@ export class Forming {
   #clusterId: string | null;
   #promise: { readonly to: NodeId; readonly at: number } | null = null;
   #reason = 'Looking for other nodes.';
+  #updateText = '';
   #timer: NodeJS.Timeout | undefined;
   #inRound = false;
   /** Whether the cluster has refused this machine. The machine continues to ask. */
@@ -190,7 +200,8 @@ export class Forming {
         const message = messageOf(error);
         const isDecided = error instanceof RpcError && decided.has(error.code);
         this.#refused = isDecided;
-        this.#setReason(isDecided ? message : `Joining failed and is tried again: ${message}`);
+        const reason = isDecided ? message : `Joining failed and is tried again: ${message}`;
+        this.#setReason(`${this.#updateText} ${reason}`.trimStart());
       });
     }
     this.#inRound = false;
@@ -331,6 +342,7 @@ export class Forming {
         this.#setReason([decision.reason, ...this.#strangers.sentences(now)].join(' '));
         break;
       case 'join':
+        if (await this.#awaitsUpdate(decision.members)) break;
         this.#isJoining = true;
         await this.#join(decision.members).finally(() => {
           this.#isJoining = false;
@@ -359,6 +371,30 @@ export class Forming {
     return this.#peers.fresh(monotonicNow()).find((peer) => peer.id === id)?.endpoint ?? null;
   }
 
+  async #awaitsUpdate(members: readonly NodeId[]): Promise<boolean> {
+    const { identity, guard, updateFirst } = this.#options;
+    const own = {
+      publicKey: identity.publicKey,
+      serial: readMachineSerial(),
+      proof: guard?.proof ?? null,
+      protocol,
+    };
+    const asks = members
+      .flatMap((member) => this.#endpointOf(member) ?? [])
+      .map(
+        (endpoint): AskForUpdate =>
+          async (wish) =>
+            this.#linksNow().update(endpoint, { ...own, ...wish }),
+      );
+    const { isWaiting = false, text = '' } = (await updateFirst?.(asks)) ?? {};
+    this.#updateText = text;
+    if (isWaiting) {
+      this.#refused = false;
+      this.#setReason(text);
+    }
+    return isWaiting || this.#closed;
+  }
+
   async #join(members: readonly NodeId[]): Promise<void> {
     const { identity, version, port, onMember, pinnedCa, guard } = this.#options;
     let failure: unknown = new Error('no member is reachable');
@@ -375,6 +411,7 @@ export class Forming {
           publicKey: identity.publicKey,
           address,
           version,
+          protocol,
           serial: readMachineSerial(),
           proof: guard?.proof ?? null,
         });

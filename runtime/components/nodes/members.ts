@@ -32,7 +32,16 @@ const awaitedMilliseconds = 250;
 export interface ClusterView {
   readonly nodes: readonly Pick<
     NodeStatus,
-    'id' | 'name' | 'address' | 'hosts' | 'online' | 'isAwaited' | 'failureDomain' | 'role' | 'isWitness'
+    | 'id'
+    | 'name'
+    | 'address'
+    | 'hosts'
+    | 'online'
+    | 'isAwaited'
+    | 'failureDomain'
+    | 'role'
+    | 'protocol'
+    | 'isWitness'
   >[];
   readonly clusterId: string | null;
   readonly highAvailability: boolean;
@@ -122,13 +131,11 @@ export function followMembers(
       nextLook = setTimeout(() => void look(), awaitedMilliseconds);
     nodes = present.toSorted(byPresence(present));
     latest = seen;
-    // `time` is null if the answer does not come from the leader. A leader with an older version omits
-    // `time`.
+    // `time` is null if the answer does not come from the leader.
     isFromLeader = seen.time !== null;
     isTimeAgreed ||= isFromLeader;
     if (onlineNames(nodes) !== before) for (const listener of listeners) listener();
-    // A leader with an older version does not report features. Keep the last known features, because a
-    // feature is never switched off.
+    // An answer without features leaves the last known ones, because a feature is never switched off.
     features = seen.features ?? features;
     // Without a leader the time is unknown, so keep the last answer.
     if (seen.time) told = { agreed: seen.time, own: dateNow(), atMilliseconds: monotonicNow() };
@@ -165,8 +172,9 @@ export function followMembers(
       return {
         id: clusterId,
         isHighlyAvailable: highAvailability,
-        members: latest.nodes.map(({ id, name, online, role, isWitness }) => {
-          return { name, isOnline: online, role, isLeader: id === leader, ...(isWitness && { isWitness }) };
+        members: latest.nodes.map(({ id, name, online, role, isWitness, protocol }) => {
+          const more = { ...(isWitness && { isWitness }), ...(protocol !== undefined && { protocol }) };
+          return { name, isOnline: online, role, isLeader: id === leader, ...more };
         }),
       };
     },

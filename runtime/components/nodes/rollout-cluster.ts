@@ -6,6 +6,8 @@ export interface RolloutMember {
   readonly role: 'voter' | 'standby' | 'spare';
   readonly isLeader: boolean;
   readonly isWitness?: boolean;
+  /** Missing until the leader has heard the member. */
+  readonly protocol?: number | undefined;
 }
 
 export interface RolloutCluster {

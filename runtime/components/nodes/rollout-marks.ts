@@ -16,7 +16,7 @@ export function isDraining(node: object | null): boolean {
   return markOf(node, cordonAnnotation) !== '';
 }
 
-/** A leader with an earlier version removes only the first annotation, so the second does not count alone. */
+/** A Node can keep the second annotation from an earlier update, so it does not count alone. */
 export function isLeaving(node: object | null): boolean {
   return isDraining(node) && markOf(node, leavingAnnotation) === markOf(node, cordonAnnotation);
 }

@@ -2,10 +2,12 @@
  * The facts that every machine publishes about its system, as an annotation of its Node. The node that runs
  * the rollout uses them for its plan. Pure.
  */
+
 import * as z from 'zod';
 import type { SystemStatus } from '../../admin/protocol.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import { copySchema } from '../../machine/updates/copies/copy-format.ts';
 import { signedDocumentSchema } from '../../machine/updates/source/signed-document.ts';
 
 export const systemAnnotation = 'trivet/system';
@@ -41,12 +43,9 @@ const factsSchema = z.object({
    * failed.
    */
   other: z.object({ version: z.string().nullable(), state: z.string() }).nullable(),
-  /**
-   * Set if a rollout has installed the version that awaits its trial. It is no state of `other`, because
-   * leaders before 0.5.0 restart a machine only for the state `trial`.
-   */
+  /** Set if a rollout has installed the version that awaits its trial. */
   arming: z.enum(['staged', 'armed']).optional(),
-  /** Set if `other` has failed. Versions before 0.5.0 name no cause. */
+  /** Set if `other` has failed. */
   fallback: fallbackSchema.optional(),
   /**
    * Why the machine cannot install the version that the rollout assigned to it; null if there is no problem.
@@ -60,8 +59,10 @@ const factsSchema = z.object({
   manifests: z.string().optional(),
   /** Set on a witness, whose manifests are never applied. */
   isWitness: z.boolean().optional(),
-  /** Left out by versions before 0.4.0, which know neither returns nor operators' files. */
-  canReturn: z.boolean().optional(),
+  /** The protocol of the running version. Read it with `protocolOf`. */
+  protocol: z.int().optional(),
+  /** The update files that the machine can make from its running slot. */
+  copies: z.array(copySchema).readonly().optional(),
   /**
    * During the machine's return: a clause on why it is impossible, or null once the other slot is verified.
    */
@@ -73,7 +74,15 @@ export function factsOf(
   system: SystemStatus,
   more: Pick<
     SystemFacts,
-    'problem' | 'holds' | 'source' | 'manifests' | 'canReturn' | 'noReturn' | 'isWitness' | 'fallback'
+    | 'problem'
+    | 'holds'
+    | 'source'
+    | 'manifests'
+    | 'protocol'
+    | 'copies'
+    | 'noReturn'
+    | 'isWitness'
+    | 'fallback'
   >,
 ): SystemFacts {
   const { name, architecture, target, version, keyFingerprint, state, other } = system;

@@ -1,4 +1,4 @@
-/** The call for the whole URL of a node’s update source, with its credentials. Version 0.3.0 lacks it. */
+/** The call for the whole URL of a node’s update source, with its credentials. */
 import * as z from 'zod';
 import { CallTable, noParams } from '../runner/call-table.ts';
 

@@ -6,12 +6,12 @@ import path from 'node:path';
 import { open } from '../../base/host/async-files.ts';
 import { connect } from '../../base/host/sockets.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { offerUpdate } from '../../machine/updates/offered-update.ts';
+import { type Offer, offerUpdate } from '../../machine/updates/offered-update.ts';
 import { FleetError, TemporaryError } from '../../machine/updates/source/fleet-error.ts';
 import { completeDownload, downloadUpdate, type OpenBytes, removeOldDownloads } from './download.ts';
 import { openDownload } from './source-files.ts';
 import type { RolloutState } from './state.ts';
-import type { Turn } from './turn.ts';
+import { copyPath, type Turn } from './turn.ts';
 
 export interface InstallerOptions {
   readonly url: string;
@@ -84,14 +84,34 @@ async function installFile(
       throw new TemporaryError(
         'No machine that answers has the file: repeat trivet update install FILE --all.',
       );
+    if (shared === null && file.path === copyPath)
+      throw new TemporaryError('No machine that answers can copy this version now.');
     return shared ?? (await openDownload(url, file.path, offset));
   };
-  await using handle = await open(await downloadUpdate(directory, file, openBytes));
+  const offer = {
+    name: version,
+    sizeBytes: file.sizeBytes,
+    retry: true,
+    restart: false,
+    isStaged: true,
+    roots,
+  };
+  await offerFile(socket, await downloadUpdate(directory, file, openBytes), offer, tell);
+}
+
+/** Lets the service that installs updates read a file. Rejects with its reason. */
+export async function offerFile(
+  socket: string,
+  file: string,
+  offer: Offer,
+  tell: InstallerOptions['tell'],
+): Promise<void> {
+  await using handle = await open(file);
   const connection = connect(socket);
   try {
     const { ok, message } = await offerUpdate(
       connection,
-      { name: version, sizeBytes: file.sizeBytes, retry: true, restart: false, isStaged: true, roots },
+      offer,
       async (offset, length) => {
         const { buffer, bytesRead } = await handle.read(Buffer.allocUnsafe(length), 0, length, offset);
         return buffer.subarray(0, bytesRead);

@@ -36,7 +36,7 @@ function planLateMachine(observation: RolloutObservation, ending: Failure | Skip
     return { state: { ...state, turn }, text: describeTurn(turn) };
   }
   if (ending.kind !== 'absent' && ending.kind !== 'notInstalled') return null;
-  // Version 0.4.0 stores `isFresh` only for skipped machines.
+  // A failure follows a restart, so it is fresh even if the stored entry does not say so.
   const isFresh = ending.isFresh || observation.state.failures.some((one) => one === ending);
   if (isFresh && hasFailed(system, version))
     return planFallback(state, { node, version, isByHand: false }, system.fallback);

@@ -10,7 +10,7 @@ import type { RolloutState, Times } from './state.ts';
 import { type Turn, wholeSite } from './turn.ts';
 
 export interface RolloutMachine extends RolloutMember {
-  /** Null if the machine does not run an image of Trivet, or runs a version without rollouts. */
+  /** Null if the machine does not run an image of Trivet. */
   readonly system: SystemFacts | null;
   /** Whether the rollout has cordoned the node. False if an operator has cordoned it. */
   readonly isCordoned: boolean;
@@ -32,6 +32,8 @@ export interface RolloutObservation {
   readonly state: RolloutState;
   /** Null until the index has been read successfully. */
   readonly index: ChannelIndex | null;
+  /** The last index that was read, also while updates start only by hand. */
+  readonly knownIndex?: ChannelIndex | null;
   readonly clusterId: string;
   readonly site?: NamedSite | null | undefined;
   readonly machines: readonly RolloutMachine[];
@@ -89,15 +91,20 @@ export function findObstacle(
   if ((observation.index?.paused ?? state.isIndexPaused) && !isOffered)
     return 'The publisher has paused all updates.';
   // A failed version may itself be the reason why the cluster or a volume is incomplete.
-  const running = machines.find(({ name }) => name === node)?.system?.version;
+  const machine = machines.find(({ name }) => name === node);
+  const running = machine?.system?.version;
+  const isBehind = state.goals.some(
+    (goal) => goal.name === machine?.system?.name && goal.version === version,
+  );
   if (!state.failures.some((failure) => failure.node === wholeSite && failure.version === running)) {
-    if (isRedundant(machines) && !isHighlyAvailable)
+    // A machine that is behind may get its vote only after its update.
+    if (isRedundant(machines) && !isHighlyAvailable && !(isBehind && machine?.role !== 'voter'))
       return 'The cluster is not highly available, so no machine may restart.';
     if (observation.incompleteVolume) return observation.incompleteVolume;
   }
   const risk = findRisk(observation, node);
   if (risk !== null || state.startedByOperator || isOffered) return risk;
-  if (!isRedundant(machines) && !hasWindows)
+  if (!isRedundant(machines) && !hasWindows && !isBehind)
     return `A restart interrupts a cluster with fewer than three machines: set the times when restarts are allowed (updates.windows), or start the update with trivet update now.`;
   return closedWindow;
 }

@@ -3,20 +3,20 @@
  * turn comes, it downloads and installs the new version, and restarts.
  */
 
-import type { ClusterStatus } from '../../admin/protocol.ts';
 import { backoff } from '../../base/backoff.ts';
 import { type Clock, pause } from '../../base/clock.ts';
 import type { Log } from '../../base/logging/log.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { heldFile, previousSystemFacts } from '../../base/previous-release.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { awaitContacts, noContacts } from '../../machine/updates/contacts.ts';
 import type { SlotStep } from '../../machine/updates/offered-update.ts';
 import { requestedPause } from '../downloads/download-error.ts';
 import { factsOf, type SourceFacts, type SystemFacts, systemAnnotation } from '../nodes/system-facts.ts';
+import { blankOfferOf } from './blank/blank-offer.ts';
 import type { UpdatedMachine } from './machine.ts';
 import { fallbackOf, planOwnSlot, type SlotAction } from './plan-own-slot.ts';
-import { uncordon } from './run-drain.ts';
 import { publishedSource } from './source-credentials.ts';
 import { departureOf, type RolloutState } from './state.ts';
 import { followStateChanges } from './state-changes.ts';
@@ -29,11 +29,9 @@ export interface OwnMachineOptions {
   readonly log: Log;
   /** The name of this machine's Node; null while the machine is not a member. */
   readonly nodeName: () => string | null;
-  readonly machine: Omit<UpdatedMachine, 'image' | 'directory' | 'readSource'>;
+  readonly machine: Omit<UpdatedMachine, 'image' | 'directory' | 'readSource' | 'openCopy'>;
   /** The update source that the image names; null if it names none. */
   readonly source: SourceFacts | null;
-  /** Default: the whole URL of the source is published. */
-  readonly readStatus?: () => Promise<ClusterStatus>;
   readonly isWitness?: boolean | undefined;
   /** Says what a restart would stop right now; null if nothing. */
   readonly findLoss: () => Promise<string | null>;
@@ -54,12 +52,18 @@ const maxRetryMilliseconds = 1_800_000;
 export function startOwnMachine(options: OwnMachineOptions): {
   readonly stop: () => void;
   readonly publish: () => Promise<void>;
+  /** The SHA-256 of this machine's copy that the current turn installs; null if there is none. */
+  readonly askedCopy: () => string | null;
 } {
   const stopping = new AbortController();
   const machine = new OwnMachine(options, stopping.signal);
   // A machine without an image of Trivet is never updated.
   if (options.machine.readSystem() !== null) void keepUp(machine, options, stopping.signal);
-  return { stop: () => stopping.abort(), publish: () => machine.publish() };
+  return {
+    stop: () => stopping.abort(),
+    publish: () => machine.publish(),
+    askedCopy: () => machine.askedCopy,
+  };
 }
 
 async function keepUp(machine: OwnMachine, options: OwnMachineOptions, signal: AbortSignal): Promise<void> {
@@ -99,6 +103,7 @@ class OwnMachine {
   #hasRestarted = false;
   #restartAtMilliseconds: number | null = null;
   #noReturn: SystemFacts['noReturn'];
+  askedCopy: string | null = null;
 
   constructor(options: OwnMachineOptions, signal: AbortSignal) {
     this.#options = options;
@@ -118,6 +123,9 @@ class OwnMachine {
     if (state === undefined || system === null || this.#signal.aborted) return false;
     const { turn, returning, offered } = state;
     if (offered === null) machine.tidy(turn);
+    const asked = turn?.phase === 'install' ? turn.file.sha256 : null;
+    this.askedCopy = machine.copies().find(({ sha256 }) => sha256 === asked)?.sha256 ?? null;
+    machine.offerToBlanks(blankOfferOf(state, system));
     const isDue = turn?.node === name && turn.phase === 'restart';
     if (isDue) this.#restartAtMilliseconds ??= clock.now() + restartDelayMilliseconds;
     else this.#restartAtMilliseconds = turn?.isByHand ? null : -Infinity;
@@ -157,16 +165,14 @@ class OwnMachine {
     }
   }
 
-  async #return({ node, version, phase }: Return): Promise<void> {
-    const { client, machine, findLoss, log } = this.#options;
+  async #return({ version, phase }: Return): Promise<void> {
+    const { machine, findLoss, log } = this.#options;
     if (this.#noReturn === undefined) {
       // This takes a while, so the state must be read again afterwards.
       this.#noReturn = await machine.changeSlots('verify', version);
       return;
     }
     if (phase !== 'restart' || this.#noReturn !== null || (await findLoss()) !== null) return;
-    // The previous version may be one that uncordons nothing without an update source.
-    await uncordon(client, node);
     log.warn(
       { version },
       'this machine leaves a version that has failed, and restarts with the previous one',
@@ -206,8 +212,8 @@ class OwnMachine {
   }
 
   async publish(): Promise<void> {
-    const { nodeName, machine, source, readStatus, isWitness } = this.#options;
-    const { holds, manifests } = machine;
+    const { nodeName, machine, source, isWitness } = this.#options;
+    const { holds, copies, manifests, protocol } = machine;
     const hasRegained = await this.#hasRegained;
     const name = nodeName();
     const system = machine.readSystem();
@@ -215,14 +221,15 @@ class OwnMachine {
     const facts: SystemFacts = factsOf(system, {
       fallback: fallbackOf(system.other, hasRegained),
       problem: this.#problem,
-      holds: holds(),
-      canReturn: true,
+      holds: heldFile(this.askedCopy, holds()),
+      protocol,
+      copies: copies(),
       isWitness: isWitness || undefined,
       noReturn: this.#noReturn,
-      source: readStatus ? await publishedSource(source, readStatus) : source,
+      source: publishedSource(source),
       ...(manifests === null ? {} : { manifests }),
     });
-    const text = JSON.stringify(facts);
+    const text = JSON.stringify({ ...facts, ...previousSystemFacts });
     if (text === this.#published) return;
     const ref = { ...resources.nodes, namespace: '', name };
     const body = { metadata: { annotations: { [systemAnnotation]: text } } };

@@ -14,7 +14,6 @@ export const setbackMilliseconds = 600_000;
 
 /** The version also fails at `limit` fallbacks with one cause. */
 const causes: Readonly<Record<Fallback, { readonly limit: number; readonly reason: string }>> = {
-  // Machines with version 0.4.0 compare this sentence, so it must not change.
   unhealthy: {
     limit: 1,
     reason: 'The new version did not become healthy, and the machine returned to the old one.',
@@ -35,7 +34,6 @@ const causes: Readonly<Record<Fallback, { readonly limit: number; readonly reaso
   },
 };
 
-/** @param cause missing for a machine before 0.5.0, which cannot tell a failure from a power cut */
 export function planFallback(
   state: RolloutState,
   { node, version, isByHand }: Subject & { readonly isByHand: boolean },

@@ -31,8 +31,7 @@ export function planRestart(seen: RestartObservation): RestartAnswer & { readonl
   const isOwn = state.turn?.node === node && state.turn.version === version && state.turn.isByHand;
   if (loss !== null) return { kind: 'risk', text: loss, ...(isOwn && { state: { ...state, turn: null } }) };
   const others = machines.filter(({ name, isOnline }) => name !== node && isOnline);
-  // A machine with an earlier version may lead the rollout, and would not carry out this turn.
-  if (others.length === 0 || others.some(({ system }) => system && !system.canReturn)) return { kind: 'now' };
+  if (others.length === 0) return { kind: 'now' };
   const current = departureOf(state);
   const isStrict = rules.isStrict && isOwn && current?.phase === 'drain';
   const isOverdue = !isStrict && seen.waitedSeconds > rules.drainMilliseconds / 1_000 + patienceSeconds;

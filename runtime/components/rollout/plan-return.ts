@@ -27,7 +27,6 @@ export function beginReturn(observation: RolloutObservation): Step | null {
         state.stranded.some((one) => one.node === node && one.version === version)
       )
         return [];
-      if (!system.canReturn) return [strand(state, { node, version }, 'it runs Trivet 0.3 or earlier')];
       if (other?.state !== 'good' || compareVersions(other.version ?? version, version) >= 0)
         return [strand(state, { node, version }, 'the other slot has no older version that is good')];
       const risk = findRisk(observation, node);

@@ -7,7 +7,7 @@ import type { SystemFacts } from '../nodes/system-facts.ts';
 import type { RolloutMachine, RolloutObservation } from './observation.ts';
 import { planRollout, type RolloutPlan } from './plan-rollout.ts';
 import { installLimitMilliseconds } from './plan-turn.ts';
-import { encodeState, firstState, type RolloutState, readState } from './state.ts';
+import { firstState, type RolloutState, readState } from './state.ts';
 import { returnLimitMilliseconds } from './step.ts';
 import { inPhase, noFile, turnSchema } from './turn.ts';
 
@@ -358,7 +358,7 @@ t.test('a version that only a bystander has failed gets one more round, after th
   t.equal(later(failed, { machines: updated }).state.retrying, null, 'a machine still runs it');
   const waiting = later(failed, { times: { doubt: 899_000 } }).state;
   t.equal(waiting.retrying, null, 'the bystander may still recover');
-  const { state, request } = later(readState(encodeState(waiting))!);
+  const { state, request } = later(readState(JSON.stringify(waiting))!);
   t.has(request, { action: 'retry', origin: 'kitchen 2' });
   const second = later(state, { verdicts: [] }).state;
   t.equal(second.turn?.version, '2', 'the uploaded file is still offered');
@@ -367,7 +367,7 @@ t.test('a version that only a bystander has failed gets one more round, after th
 });
 
 t.test('a return waits for the quorum and the volumes, and holds up no repair', async (t) => {
-  const system = facts('2', { canReturn: true, other: { version: '1', state: 'good' } });
+  const system = facts('2', { other: { version: '1', state: 'good' } });
   const machines = [machine('a'), machine('b', { system }), machine('c')];
   const verdicts = [{ origin: 'kitchen 2', outcome: 'undone', reason: '' }] as const;
   const after = (change: Partial<RolloutObservation>) => plan({ machines, verdicts, ...change });
@@ -494,7 +494,7 @@ for (const [phase, version] of [
         problemOf('ApplicationDown', 'Deployment d/shop', { title: 'The shop is down.', namespace: 'd' }),
       ];
       const returned = { ...withB({ system: facts('2') }), health };
-      const { state } = planRollout({ ...returned, state: readState(encodeState(failed))! });
+      const { state } = planRollout({ ...returned, state: readState(JSON.stringify(failed))! });
       t.match(planRollout({ ...returned, state }).text, /^b runs version 2. The shop is down/);
     },
   );

@@ -8,11 +8,13 @@ import { compareVersions } from '../../base/version-order.ts';
 import type { TrialRequest } from '../manifests/trial/verdicts.ts';
 import { isAwaited, planLateMachines } from './late-machines.ts';
 import { beginTurn, fromFile } from './next-turn.ts';
+import { withNotices } from './notices.ts';
 import type { RolloutObservation } from './observation.ts';
 import { beginReturn, planReturn } from './plan-return.ts';
 import { planTurn } from './plan-turn.ts';
 import { beginSecondRound, doubtedVersions, secondRoundRequest } from './second-round.ts';
 import { isOvertaken, mayStillPass, undoRequest, verdictOn, withVerdicts } from './site-failures.ts';
+import { withGoals } from './site-version.ts';
 import { departureOf, type RolloutState } from './state.ts';
 import { returnLimitMilliseconds, type Step } from './step.ts';
 import { type Failure, type Skip, type Turn, wholeSite } from './turn.ts';
@@ -28,8 +30,9 @@ export interface RolloutPlan extends Step {
 }
 
 export function planRollout(seen: RolloutObservation): RolloutPlan {
-  const observation = { ...seen, state: withVerdicts(seen) };
-  const step = planStep(observation);
+  const observation = { ...seen, state: withGoals({ ...seen, state: withVerdicts(seen) }) };
+  const planned = planStep(observation);
+  const step = { ...planned, state: withNotices({ ...observation, state: planned.state }) };
   const after = { ...observation, state: step.state };
   const next = departureOf(step.state);
   const isAway = next !== null && (next.phase === 'drain' || next.phase === 'restart');
@@ -103,6 +106,8 @@ function rest(observation: RolloutObservation): Step {
   const isHeld = isWaiting || withoutIndex || next.failures.length + next.skipped.length > 0;
   const lagging = isHeld ? null : explainLaggingWitness(machines);
   if (lagging !== null) return say(lagging);
+  const [behind] = next.behind;
+  if (behind) return say(`${behind.node} cannot get version ${behind.version} by itself. ${behind.reason}`);
   if (index === null) return say(withoutIndex ?? 'The update source has not been read yet.');
   return say(index.paused ? 'The publisher has paused all updates.' : 'No machine needs an update.');
 }

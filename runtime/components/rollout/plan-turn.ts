@@ -44,7 +44,7 @@ export function planTurn(observation: RolloutObservation, turn: Turn): Step {
 
 /**
  * Returns the step that the machine's slots demand in any phase; null if they are as the phase expects. An
- * operator, or a power cut of a machine before 0.5.0, can start a version before its restart is due.
+ * operator can start a version before its restart is due.
  */
 function followSlots(state: RolloutState, turn: Turn, { system }: RolloutMachine): Step | null {
   if (system === null) return null;
@@ -93,7 +93,7 @@ function install(observation: RolloutObservation, turn: TurnIn<'install'>, machi
       ? enter(state, withBaseline(observation, turn), 'drain')
       : { state, text: `${node} has installed version ${version} and waits for its restart. ${obstacle}` };
   }
-  // After a power cut, a machine before 0.5.0 would start the version without a drain.
+  // An operator may install and start the version meanwhile, without a drain.
   if (turn.before === 'unknown' && observation.health !== null)
     return { state: { ...state, turn: withBaseline(observation, turn) }, text: describeTurn(turn) };
   if (phaseMilliseconds > installLimitMilliseconds) return skip(state, turn, machine);

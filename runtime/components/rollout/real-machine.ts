@@ -1,9 +1,12 @@
 /** The machine on which the agent runs. The agent may not write to the slots, so it asks a service. */
+
 import path from 'node:path';
 import { writeFileSync } from '../../base/host/files.ts';
 import { connect } from '../../base/host/sockets.ts';
+import { protocol } from '../../base/protocol.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
+import { openOwnCopy, ownCopies } from '../../machine/updates/copies/open-copy.ts';
 import { featureFormats } from '../../machine/updates/data-formats.ts';
 import { devicePaths, readImageFactsIfValid } from '../../machine/updates/device.ts';
 import { type Offer, offerUpdate } from '../../machine/updates/offered-update.ts';
@@ -11,6 +14,7 @@ import { readSystemStatus } from '../../machine/updates/status.ts';
 import type { ComponentContext } from '../component.ts';
 import { hashOfManifests, manifestsFile } from '../manifests/manifest-list.ts';
 import { factsIn } from '../nodes/system-facts.ts';
+import { writeBlankOffer } from './blank/blank-offer.ts';
 import { openInstaller } from './install-turn.ts';
 import type { UpdatedMachine } from './machine.ts';
 import { probeContacts } from './probe-contacts.ts';
@@ -29,7 +33,10 @@ export function realMachine(context: ComponentContext, client: ApiClient): Updat
     openShared: async (sha256, offset) => {
       const { items } = await client.list({ ...resources.nodes, namespace: '' });
       const holders = items
-        .filter((node) => factsIn(node)?.holds === sha256)
+        .filter((node) => {
+          const { holds, copies } = factsIn(node) ?? {};
+          return holds === sha256 || copies?.some((copy) => copy.sha256 === sha256);
+        })
         .map(({ metadata }) => metadata.name ?? '')
         .filter((name) => name !== nodeName() && members.isOnline(name));
       return await openFromAny(server, holders, sha256, offset);
@@ -39,8 +46,12 @@ export function realMachine(context: ComponentContext, client: ApiClient): Updat
   return {
     ...installer,
     image,
+    protocol,
     manifests: image && hashOfManifests(manifestsFile, base.manifests.sources),
     readSystem: readSystemStatus,
+    copies: ownCopies,
+    openCopy: (sha256, offset) => openOwnCopy(admin.socket, sha256, offset),
+    offerToBlanks: (offer) => writeBlankOffer(dataDirectory, offer),
     changeSlots: (step, version) =>
       step === 'arm' || step === 'disarm'
         ? askService(socket, { arming: { step, version } })

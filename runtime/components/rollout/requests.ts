@@ -107,7 +107,6 @@ async function describe(client: ApiClient): Promise<RolloutAnswer> {
       isUnproven: facts !== null && explainUnproven(seen, facts) !== null,
     })),
     verdicts,
-    hasEarlierVersions: machines.some(({ facts }) => facts !== null && !facts.canReturn),
     failures: [...(state?.failures ?? []), ...(state?.skipped ?? [])].map(({ version, node, reason }) => ({
       version,
       node,
@@ -131,6 +130,8 @@ export async function readProblems(client: ApiClient): Promise<readonly Problem[
   return problemsIn(await readStored(client)).map((one) => ({ ...one, title: `Updates: ${one.title}` }));
 }
 
+const missingWindow = `This site installs nothing from its update source, because each restart interrupts it. Allow a time: trivet config set updates.windows '["02:00-05:00"]'. To update only by hand, set updates.automatic to false.`;
+
 function problemsIn(stored: StoredState | null): readonly Problem[] {
   if (stored === null) return [problemOf('UpdateHeld', 'Cluster', unreadableState)];
   const { problem, state, text } = stored;
@@ -149,6 +150,14 @@ function problemsIn(stored: StoredState | null): readonly Problem[] {
       .filter(({ kind }) => kind !== 'rejected')
       .map((one) => problemOf('UpdateFailed', `Version ${one.version}`, explainFailure(one))),
     ...state.stranded.map((one) => problemOf('UpdateNotUndone', `Node ${one.node}`, explainStranded(one))),
+    ...state.behind.map(({ node, version, reason }) =>
+      problemOf(
+        'MachineBehind',
+        `Node ${node}`,
+        `${node} cannot get version ${version} by itself. ${reason}`,
+      ),
+    ),
+    ...(state.lacksWindow ? [problemOf('UpdateWindowMissing', 'Cluster', missingWindow)] : []),
     ...state.skipped.map(({ kind, node, version, reason }) =>
       problemOf(
         'UpdateSkipped',

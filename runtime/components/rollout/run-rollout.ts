@@ -166,6 +166,7 @@ class Rollout {
     return {
       state,
       index: isIdle || source === null ? null : this.#index,
+      knownIndex: source && this.#index,
       withoutIndex: source === null ? '' : byHand,
       clusterId: cluster.id,
       site,
@@ -249,9 +250,7 @@ function newestSource(systems: readonly SystemFacts[]): SourceFacts | null {
 }
 
 export function machineOf(member: RolloutMember, node: ApiObject | null): RolloutMachine {
-  const system = factsIn(node);
-  // A leader with an earlier version does not say which members are witnesses.
-  return { ...member, ...(system?.isWitness && { isWitness: true }), system, isCordoned: isDraining(node) };
+  return { ...member, system: factsIn(node), isCordoned: isDraining(node) };
 }
 
 /** The workloads are stored before their pods are evicted, so that the next leader waits for them too. */

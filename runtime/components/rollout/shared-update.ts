@@ -2,6 +2,7 @@
  * Copies an update from another machine of the cluster, so that a site downloads each update only once. The
  * node agent of the machine with the update serves the file (`/api/v1/nodes/NAME/proxy/updates/SHA256`).
  */
+
 import { once } from 'node:events';
 import path from 'node:path';
 import { PassThrough } from 'node:stream';
@@ -13,6 +14,7 @@ import { localRequest } from '../../kubernetes/apiserver/http/local-request.ts';
 import { textAnswer } from '../../kubernetes/apiserver/http/plain-answers.ts';
 import { masterUser } from '../../kubernetes/client/open-context.ts';
 import { FleetError } from '../../machine/updates/source/fleet-error.ts';
+import type { UpdatedMachine } from './machine.ts';
 
 /** The speed limit of a copy. It leaves bandwidth for applications on most networks. */
 const bytesPerSecond = 10_000_000;
@@ -22,18 +24,45 @@ const pieceBytes = 256 * 1024;
 /** Answers a request for an update. @param sha256 the last part of the path */
 export function serveSharedUpdate(directory: string, sha256: string, query: URLSearchParams): HttpAnswer {
   const file = path.join(directory, sha256);
-  const start = Number(query.get('from') ?? 0);
   if (!/^[0-9a-f]{64}$/.test(sha256) || !existsSync(file))
     return textAnswer(404, 'this machine does not have the update\n');
-  if (!Number.isInteger(start) || start < 0 || start > statSync(file).size)
+  return streamFile(statSync(file).size, query, (start) =>
+    createReadStream(file, { start, highWaterMark: pieceBytes }),
+  );
+}
+
+/**
+ * Answers a request for a copy of the running slot; null if this machine has no such copy. A plain copy of a
+ * version with an update key is served only during the turn of a machine that lacks the key.
+ */
+export function serveCopy(
+  { copies, openCopy, image }: Pick<UpdatedMachine, 'copies' | 'openCopy' | 'image'>,
+  askedCopy: string | null,
+  sha256: string,
+  query: URLSearchParams,
+): HttpAnswer | null {
+  const copy = copies().find((one) => one.sha256 === sha256);
+  if (copy === undefined) return null;
+  if (image?.updateKey !== undefined && copy.encryptedFor === undefined && sha256 !== askedCopy) return null;
+  return streamFile(copy.sizeBytes, query, (start) => openCopy(sha256, start));
+}
+
+function streamFile(
+  sizeBytes: number,
+  query: URLSearchParams,
+  open: (start: number) => AsyncIterable<Uint8Array>,
+): HttpAnswer {
+  const start = Number(query.get('from') ?? 0);
+  if (!Number.isInteger(start) || start < 0 || start > sizeBytes)
     return textAnswer(400, 'from must be a position in the update\n');
   return {
     code: 200,
     headers: { 'content-type': 'application/octet-stream' },
     body: async (sink, signal) => {
-      for await (const piece of createReadStream(file, { start, highWaterMark: pieceBytes, signal })) {
-        await sink(piece as Buffer);
-        await sleep(((piece as Buffer).length / bytesPerSecond) * 1_000);
+      for await (const piece of open(start)) {
+        signal.throwIfAborted();
+        await sink(piece);
+        await sleep((piece.length / bytesPerSecond) * 1_000);
       }
     },
   };

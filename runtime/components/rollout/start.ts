@@ -19,7 +19,7 @@ import { realMachine } from './real-machine.ts';
 import { readProblems, rolloutParams, serveRollout } from './requests.ts';
 import { type RolloutSettings, runRollout } from './run-rollout.ts';
 import { type RestartSite, readMachines, serveRestart } from './serve-restart.ts';
-import { serveSharedUpdate } from './shared-update.ts';
+import { serveCopy, serveSharedUpdate } from './shared-update.ts';
 import { wholeUrl } from './source-credentials.ts';
 import { Upload } from './upload.ts';
 
@@ -51,7 +51,6 @@ export function startRollout(context: ComponentContext, machine: UpdatedMachine)
     nodeName,
     machine,
     source,
-    readStatus: context.status,
     isWitness: config().node.witness,
     findLoss: async () => findLoss(await readMachines(client, site().members), site().node),
   });
@@ -90,7 +89,10 @@ export function startRollout(context: ComponentContext, machine: UpdatedMachine)
       'update.offer': (params) => refusing(() => upload.offer(params)),
     },
     clusterProblems: async () => (image === null ? [] : await readProblems(client)),
-    pages: { updates: (name, query) => serveSharedUpdate(directory, name, query) },
+    pages: {
+      updates: (name, query) =>
+        serveCopy(machine, own.askedCopy(), name, query) ?? serveSharedUpdate(directory, name, query),
+    },
     stop: own.stop,
   };
 }

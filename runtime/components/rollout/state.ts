@@ -1,7 +1,7 @@
 /**
  * The state of the cluster's updates. It is stored in a ConfigMap, so that any node can continue after a
  * power loss or a change of the leader. A change is refused if another node has changed the ConfigMap
- * meanwhile. Earlier versions drop the fields that they do not know, so each of those has a default. Pure.
+ * meanwhile. A stored state can lack fields, so each one has a default. Pure.
  */
 
 import * as z from 'zod';
@@ -29,6 +29,10 @@ const offeredSchema = z.object({
   file: fileSchema,
 });
 export type Offered = z.infer<typeof offeredSchema>;
+
+/** `isWithdrawn`: the publisher has withdrawn the version, or has halted its waves. */
+const goalSchema = z.object({ name: z.string(), version: z.string(), isWithdrawn: z.boolean() });
+export type Goal = z.infer<typeof goalSchema>;
 
 /** Milliseconds, as `stopwatch.ts` counts them. */
 const timesSchema = z.partialRecord(
@@ -65,10 +69,16 @@ const stateSchema = z.object({
   setbacks: z.array(setbackSchema).default([]),
   /** The versions that only bystanders have failed (`second-round.ts`). */
   doubts: z.array(z.object({ version: z.string(), isRetried: z.boolean() })).default([]),
-  /** The machine that returns to its other slot. It is not a turn, which earlier versions would carry out. */
+  /** The machine that returns to its other slot. */
   returning: returnSchema.nullable().default(null),
   /** Machines that cannot return. Each reason is a clause. */
   stranded: z.array(endingSchema).default([]),
+  /** The site's version of each image (`site-version.ts`). */
+  goals: z.array(goalSchema).default([]),
+  /** Machines that are behind, and cannot get `version` by themselves. Each reason has full sentences. */
+  behind: z.array(endingSchema).default([]),
+  /** Whether the site would install from its source, but has no time at which it may restart. */
+  lacksWindow: z.boolean().default(false),
   /** The file of `trivet update install --all`. */
   offered: offeredSchema.nullable().default(null),
   /**
@@ -92,11 +102,6 @@ export function readState(text: string): RolloutState | null {
   } catch {
     return null;
   }
-}
-
-/** Leaves an unknown `before` out, which is how version 0.4.0 stores it. */
-export function encodeState(state: RolloutState): string {
-  return JSON.stringify(state, (key, value) => (key === 'before' && value === 'unknown' ? undefined : value));
 }
 
 /**

@@ -5,7 +5,7 @@ import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import { ApiError } from '../../kubernetes/api/status.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
-import { encodeState, firstState, type RolloutState, readState, stateName } from './state.ts';
+import { firstState, type RolloutState, readState, stateName } from './state.ts';
 
 export interface StoredState {
   readonly state: RolloutState;
@@ -41,7 +41,7 @@ export async function writeStored(
   next: Pick<StoredState, 'state' | 'text' | 'problem'>,
 ): Promise<void> {
   const data = {
-    state: encodeState(next.state),
+    state: JSON.stringify(next.state),
     status: next.text,
     ...(next.problem === null ? {} : { problem: next.problem }),
   };

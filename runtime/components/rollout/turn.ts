@@ -1,11 +1,13 @@
 /**
  * The states of one machine in a rollout: the phases of its turn or return, and the ways in which a turn ends
- * early. Earlier versions drop the fields that they do not know, so the schemas fill those in. Pure.
+ * early. A stored state can lack fields, so the schemas fill those in. Pure.
  */
 import * as z from 'zod';
 import { fallbackSchema } from '../nodes/system-facts.ts';
 
 export const fileSchema = z.object({ path: z.string(), sizeBytes: z.int(), sha256: z.string() });
+/** The path of a file that no update source has, because a member makes it from its slot. */
+export const copyPath = 'copy';
 /** The file of a turn that installs nothing. */
 export const noFile = { path: '', sizeBytes: 0, sha256: '' };
 
@@ -86,10 +88,7 @@ export function inPhase(
   }
 }
 
-/**
- * The `node` of a version that has started, but has broken something. It is no machine's name, because
- * earlier versions forget the failure of a machine that runs the version.
- */
+/** The `node` of a version that has started, but has broken something. It is no machine's name. */
 export const wholeSite = 'this site';
 
 /** `reason` is only for people. */
@@ -135,7 +134,7 @@ export type Skip = z.infer<typeof skipSchema>;
 export const setbackSchema = subject.extend({ cause: fallbackSchema });
 export type Setback = z.infer<typeof setbackSchema>;
 
-/** Versions before 0.5.0 store no `kind`, but their other fields tell it. */
+/** A stored entry without `kind` gets it from its other fields. */
 function withKind(infer: (stored: Readonly<Record<string, unknown>>) => string) {
   return (stored: unknown): unknown =>
     typeof stored === 'object' && stored !== null ? { kind: infer({ ...stored }), ...stored } : stored;

@@ -122,8 +122,6 @@ function objectionOfMachines(
   const versions = all.filter((system) => isFor(offered, system)).map((system) => system.version);
   if (versions.length === 0)
     return `It is for the image ${name} (${architecture}, ${target}), which no machine runs. Build it from the machines’ recipe.`;
-  if (all.some(({ canReturn }) => !canReturn))
-    return 'Some machines run Trivet 0.3 or earlier: update these one by one, without --all.';
   if (versions.every((one) => compareVersions(one, version) > 0))
     return `It has version ${version}, but the machines run a newer one: build it with a higher version.`;
   const other = versions.find((one) => one !== (fromVersion ?? one) && compareVersions(one, version) < 0);

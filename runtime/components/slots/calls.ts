@@ -1,4 +1,4 @@
-/** The call by which a node gets blocks for its damaged slot. Version 0.3.0 lacks it. */
+/** The call by which a node gets blocks for its damaged slot. */
 import * as z from 'zod';
 import { CallTable } from '../runner/call-table.ts';
 

@@ -6,7 +6,11 @@ import type { Device } from '../../machine/updates/device.ts';
 import { partitionFile } from '../../machine/updates/device.ts';
 import { openUpdate } from '../../machine/updates/open-update.ts';
 import { findOtherRoot } from '../../machine/updates/other-slot/find-root.ts';
-import { type SlotRequest, serveSlots, slotRequestSchema } from '../../machine/updates/repair/serve-slots.ts';
+import {
+  type RepairRequest,
+  serveSlots,
+  slotRequestSchema,
+} from '../../machine/updates/repair/serve-slots.ts';
 import { markFailed } from '../../machine/updates/switch-slot.ts';
 import { leaveOlderVersion } from '../../machine/updates/testing/slots.ts';
 import { commandLineOf, makeContent, makeDevice, makeUpdate } from '../../machine/updates/testing/update.ts';
@@ -29,7 +33,8 @@ function overwrite(device: Device, name: string, offset: number, text: string): 
 }
 
 function keeperOf(device: Device, ...sources: readonly BlockSource[]): SlotKeeper {
-  const ask = (request: SlotRequest) => serveSlots(device, slotRequestSchema.parse(request));
+  const ask = (request: RepairRequest) =>
+    serveSlots(device, slotRequestSchema.parse(request) as RepairRequest);
   return new SlotKeeper({ ask, sources: () => sources, hasStartedDamaged: false, log: createLog(() => {}) });
 }
 

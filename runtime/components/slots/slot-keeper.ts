@@ -6,15 +6,15 @@ import { type Problem, problemOf, thisNode } from '../../base/problems/problem.t
 import type {
   CheckedSlot,
   FilledBlock,
+  RepairRequest,
   SlotAnswer,
-  SlotRequest,
 } from '../../machine/updates/repair/serve-slots.ts';
 
 /** Returns those of the slot's damaged blocks that it has. */
 export type BlockSource = (slot: CheckedSlot) => Promise<readonly FilledBlock[]>;
 
 export interface SlotKeeperOptions {
-  readonly ask: (request: SlotRequest) => Promise<SlotAnswer>;
+  readonly ask: (request: RepairRequest) => Promise<SlotAnswer>;
   /** The cheapest source comes first. */
   readonly sources: () => readonly BlockSource[];
   /** Whether programs may have failed in this start, because their files could not be read. */

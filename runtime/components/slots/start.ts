@@ -11,7 +11,7 @@ import { existsSync } from '../../base/host/files.ts';
 import { connect } from '../../base/host/sockets.ts';
 import { timeoutSignal } from '../../base/host/time.ts';
 import { packageTarget } from '../../base/package-version.ts';
-import type { SlotAnswer, SlotRequest } from '../../machine/updates/repair/serve-slots.ts';
+import type { RepairRequest, SlotAnswer } from '../../machine/updates/repair/serve-slots.ts';
 import { readSystemStatus } from '../../machine/updates/status.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
 import { removeOldDownloads } from '../rollout/download.ts';
@@ -31,7 +31,7 @@ export function start(context: ComponentContext): RunningComponent {
   const system = readSystemStatus();
   // The slots of a package are checked when they are unpacked, and are not read afterwards.
   if (system === null || system.target === packageTarget) return {};
-  const ask = (request: SlotRequest) =>
+  const ask = (request: RepairRequest) =>
     askService(path.join(path.dirname(config().admin.socket), 'slots.sock'), request);
   const fromPeer =
     (name: string): BlockSource =>
@@ -77,7 +77,7 @@ async function run(context: ComponentContext, keeper: SlotKeeper, hasFailedSlot:
   for (; !signal.aborted; await wait(restMinutes)) await untilRepaired('all');
 }
 
-async function askService(socket: string, request: SlotRequest): Promise<SlotAnswer> {
+async function askService(socket: string, request: RepairRequest): Promise<SlotAnswer> {
   const answer = (await json(connect(socket).end(JSON.stringify(request)))) as SlotAnswer & {
     readonly error?: string;
   };

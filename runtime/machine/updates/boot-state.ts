@@ -48,8 +48,8 @@ export function entriesDirectory(device: Pick<Device, 'paths'>): string {
   return path.join(device.paths.bootPartition, 'EFI', 'Linux');
 }
 
-/** The directory with the slot's device trees. */
-export function bootFilesDirectory(device: Device, slot: Slot): string {
+/** The directory with the slot's device trees and signed heads. */
+export function bootFilesDirectory(device: Pick<Device, 'paths'>, slot: Slot): string {
   return path.join(device.paths.bootPartition, 'trivet', slot);
 }
 

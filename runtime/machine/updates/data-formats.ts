@@ -5,14 +5,11 @@
 import { kernelImagesOf } from './boot-state.ts';
 import { type Device, otherSlot } from './device.ts';
 import { isStartable, readOsRelease } from './kernel-image.ts';
-import { quotaSupportLine } from './quota-support.ts';
 
-/** Formats that this version writes by itself. Add a name here when earlier versions can no longer follow. */
+/** Formats that this version writes by itself. Add a name here when the previous release cannot follow. */
 const ownFormats = ['state-2'];
 /** Formats that are in use only if the cluster has switched on the feature with this name. */
 export const featureFormats: readonly string[] = ['leader-leases', 'kubernetes-1.32', 'kubernetes-1.36'];
-/** Version 0.3.0 has no list. It is the only such version that mounts quotas. */
-export const formatsOf030 = ['state-2', 'leader-leases', 'kubernetes-1.32', 'kubernetes-1.36'];
 
 export const allFormats = [...ownFormats, ...featureFormats];
 export const formatsLine = `TRIVET_READS="${allFormats.join(' ')}"`;
@@ -25,9 +22,12 @@ export function explainUnreadableData(device: Device, features = featureFormats)
   const file = kernelImagesOf(device, otherSlot(device.slot)).find(isStartable);
   const release = file === undefined ? null : readOsRelease(file);
   if (release === null) return 'the kernel image of the other slot cannot be read';
-  if (!release.includes(quotaSupportLine))
-    return 'the other slot was built by Trivet 0.2 or earlier, which cannot open all of today’s data';
-  const readable = /^TRIVET_READS="(.*)"$/m.exec(release)?.[1]?.split(' ') ?? formatsOf030;
-  const missing = [...ownFormats, ...features].filter((format) => !readable.includes(format));
+  const missing = missingFormats(release, features);
   return missing.length === 0 ? null : `the other slot cannot open data that uses ${missing.join(', ')}`;
+}
+
+/** Returns the formats in use that the system with this os-release does not list. */
+export function missingFormats(release: string, features: readonly string[]): readonly string[] {
+  const readable = /^TRIVET_READS="(.*)"$/m.exec(release)?.[1]?.split(' ') ?? [];
+  return [...ownFormats, ...features].filter((format) => !readable.includes(format));
 }

@@ -7,6 +7,8 @@ import { createHash, randomUUID } from 'node:crypto';
 import { createReadStream, existsSync, readdirSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import path from 'node:path';
+import { Readable } from 'node:stream';
+import { protocol } from '../../base/protocol.ts';
 import { spentBuffers } from '../../base/spent-buffers.ts';
 import {
   makeStartable,
@@ -20,6 +22,7 @@ import {
   writeSlots,
 } from './boot-partition.ts';
 import { bootFilesDirectory, entriesDirectory, kernelImagesOf, readBootState } from './boot-state.ts';
+import { copiesName, encodeCopies, isCopy } from './copies/copy-format.ts';
 import { decideInstall, type InstallObservation } from './decide.ts';
 import { type Device, otherSlot, partitionFile, type Slot } from './device.ts';
 import { partOf, type UpdatePart } from './format.ts';
@@ -32,7 +35,7 @@ import type { UpdateStep } from './other-slot/keep-images.ts';
 import { beginTrial, cancelTrial } from './pi-firmware/trial.ts';
 import { requireNextBootCount } from './pi-firmware/trial-state.ts';
 import { unpackedFiles } from './pi-firmware/unpack-kernel.ts';
-import { requireQuotaSupport } from './quota-support.ts';
+import { type MachineUse, readRelease, requireCompatible } from './require-compatible.ts';
 import { sha256OfStart, sizeOfDevice, writeDifferences } from './slot-writer.ts';
 import { markStaged, stagedName } from './switch-slot.ts';
 import { UpdateError } from './update-error.ts';
@@ -46,6 +49,8 @@ export interface InstallOptions {
   readonly publicKeys?: readonly string[];
   /** Asked for each addon whose programs the update lacks. Default: none is enabled. */
   readonly isAddonEnabled?: (addon: string) => Promise<boolean>;
+  /** Default: a member of a site with this protocol, without features and drivers. */
+  readonly use?: MachineUse;
   /** Called with full sentences that tell the user what happens. */
   readonly tell: (sentence: string) => void;
   /** Called before the other slot is overwritten, and when it is ready for the restart. Must not reject. */
@@ -86,6 +91,7 @@ export async function installUpdate(
     before,
     noteCondition,
     isAddonEnabled,
+    use = { siteProtocol: protocol, features: [], drivers: [] },
     publicKeys = [device.image.publicKey],
   }: InstallOptions,
 ): Promise<InstallOutcome> {
@@ -102,7 +108,7 @@ export async function installUpdate(
     if (device.image.bootChain === 'pi-firmware') requireNextBootCount(device);
     tell(`Version ${version} is for this machine. Reading it once before anything is changed.`);
     await update.checkWhole();
-    await requireQuotaSupport(device, update);
+    requireCompatible(await readRelease(update), use);
     if (isAddonEnabled) await requireAddons(device, update, isAddonEnabled);
     await before?.('overwrite');
     await using claim = await claimOtherSlot(device);
@@ -196,6 +202,9 @@ export function planSteps(
           await writeBootFile(path.join(filesDirectory, part.path), update.content(part));
       }),
     },
+    ...(isCopy(manifest)
+      ? [{ name: 'keep the signed head', run: () => keepHead(device, update, filesDirectory) }]
+      : []),
     {
       name: 'write the kernel image',
       run: onBootPartition(async () => {
@@ -237,6 +246,15 @@ export function planSteps(
         isStaged ? stage : { name: 'begin the trial', run: () => beginTrial(device) },
       ];
   }
+}
+
+/** A machine that has got its version as a copy can then make the same copy. */
+async function keepHead(device: Device, update: OpenedUpdate, directory: string): Promise<void> {
+  const signed = await update.asSignedCopy?.();
+  if (signed === undefined) return;
+  await withWritableBootPartition(device, () =>
+    writeBootFile(path.join(directory, copiesName), Readable.from([encodeCopies([signed])])),
+  );
 }
 
 /** Copies sections of the kernel image to their own files, and reads these back. */

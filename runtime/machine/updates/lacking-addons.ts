@@ -1,6 +1,6 @@
 /**
  * Refuses an update whose build has left out the programs of an enabled addon. The kernel image's os-release
- * names such addons, because released machines refuse a manifest with new fields.
+ * names such addons, because the manifest's schema allows no new fields.
  */
 
 import { kernelImagesOf } from './boot-state.ts';

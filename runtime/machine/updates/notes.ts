@@ -5,14 +5,7 @@
 import path from 'node:path';
 import * as z from 'zod';
 import { readTextIfPresent, syncDirectory, writeFileDurably } from '../../base/files/durable.ts';
-import {
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from '../../base/host/files.ts';
+import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from '../../base/host/files.ts';
 import { contactKinds } from './contacts.ts';
 import type { DevicePaths } from './device.ts';
 import type { HealthBefore } from './health.ts';
@@ -44,18 +37,10 @@ export function noteBefore(paths: DevicePaths, before: HealthBefore): void {
  * then skips its comparisons with the previous state.
  */
 export function readBefore(paths: DevicePaths): HealthBefore | null {
-  const file = path.join(paths.notes, 'before.json');
-  const before = readJson(file, beforeSchema);
-  if (before === null || before.ranContainers !== undefined) return before;
-  // Version 0.2.0 does not note this. But it creates the tunnel's key when it first runs containers.
-  const key = statSync(path.join(paths.notes, '../trivet/wireguard.key'), { throwIfNoEntry: false });
-  const ranContainers = before.wasMember && key !== undefined && key.mtimeMs <= statSync(file).mtimeMs;
-  return { ...before, ranContainers };
+  return readJson(path.join(paths.notes, 'before.json'), beforeSchema);
 }
 
-/**
- * Replaces the note of `noteBefore`, so that the next installation forgets it, also by an earlier version.
- */
+/** Replaces the note of `noteBefore`, so that the next installation forgets it. */
 export function noteLeftVersion(paths: DevicePaths, leftVersion: string): void {
   mkdirSync(paths.notes, { recursive: true, mode: 0o700 });
   writeFileDurably(path.join(paths.notes, 'before.json'), JSON.stringify({ leftVersion }));

@@ -11,7 +11,8 @@ import { type SignedDocument, toPem } from './source/signed-document.ts';
 import { openSource, UpdateFile, type UpdateSource } from './update-file.ts';
 
 /** A new version that can be installed. */
-export type OpenedUpdate = Pick<UpdateFile, 'manifest' | 'checkWhole' | 'content' | 'close'>;
+export type OpenedUpdate = Pick<UpdateFile, 'manifest' | 'checkWhole' | 'content' | 'close'> &
+  Partial<Pick<UpdateFile, 'asSignedCopy'>>;
 
 /**
  * Opens the update and checks its signature. A patch contains the signed manifest of the full update.

@@ -88,11 +88,9 @@ t.test('returnToPrevious refuses a slot that is damaged, newer or missing, and a
 t.test('explainUnreadableData compares the other slot with the formats in use', async (t) => {
   const { device, setOther, go } = openDevice(t);
   t.equal(explainUnreadableData(device), null);
-  setOther('0.9', [quotaSupportLine]);
-  t.equal(explainUnreadableData(device, ['leader-leases', 'kubernetes-1.36']), null, 'version 0.3.0');
   t.match(explainUnreadableData(device, ['kubernetes-1.40']), /uses kubernetes-1.40$/);
   setOther('0.9', []);
-  await t.rejects(go('switch'), /Trivet 0.2 or earlier/);
+  await t.rejects(go('switch'), /cannot open data that uses state-2/);
 });
 
 t.test('data-formats.ts lists every feature, and the format of the datastore', async (t) => {

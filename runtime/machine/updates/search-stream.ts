@@ -9,14 +9,27 @@ export async function searchStream(
   stream: AsyncIterable<Uint8Array>,
   pattern: RegExp,
 ): Promise<string | null> {
+  for await (const text of windowsOf(stream)) {
+    const match = pattern.exec(text);
+    if (match !== null) return match[0];
+  }
+  return null;
+}
+
+/** Returns the different matches of a global pattern in all of the bytes. */
+export async function collectMatches(stream: AsyncIterable<Uint8Array>, pattern: RegExp): Promise<string[]> {
+  const found = new Set<string>();
+  for await (const text of windowsOf(stream)) for (const [match] of text.matchAll(pattern)) found.add(match);
+  return [...found];
+}
+
+async function* windowsOf(stream: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
   let recent = '';
   for await (const piece of stream) {
     const bytes = Buffer.from(piece.buffer, piece.byteOffset, piece.length);
     for (let start = 0; start < bytes.length; start += windowBytes) {
       recent = recent.slice(-maxMatchLength) + bytes.toString('latin1', start, start + windowBytes);
-      const match = pattern.exec(recent);
-      if (match !== null) return match[0];
+      yield recent;
     }
   }
-  return null;
 }

@@ -1,6 +1,6 @@
 /**
- * Makes the other slot the one that starts. The running slot then looks as after a failed trial, also to
- * earlier versions. After a power cut at any step, one of the two slots starts as a good one.
+ * Makes the other slot the one that starts. The running slot then looks as after a failed trial. After
+ * a power cut at any step, one of the two slots starts as a good one.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -48,7 +48,7 @@ export function stagedName(slot: Slot): string {
   return `trivet-${slot}+0.efi`;
 }
 
-/** Takes a slot's tries away. Boot chains and earlier versions then treat it as failed. */
+/** Takes a slot's tries away. Boot chains then treat it as failed. */
 export function markStaged(device: Device, slot: Slot): Promise<void> {
   if (device.image.bootChain !== 'systemd-boot') return markFailed(device, slot);
   return withSecondAttempt(device, () => moveKernelImage(device, slot, stagedName(slot)));

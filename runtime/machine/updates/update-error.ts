@@ -17,6 +17,8 @@ export type UpdateErrorCode =
   | 'doesNotFit'
   /** The update lacks the programs of an enabled addon. */
   | 'lacksAddon'
+  /** The update skips a protocol, cannot open the data, or lacks a driver in use. */
+  | 'incompatible'
   /** The running version is itself on trial. */
   | 'onTrial'
   /** This machine has no slots, or they cannot be read or written. */

@@ -8,6 +8,7 @@ import type { FileHandle } from 'node:fs/promises';
 import { createZstdDecompress } from 'node:zlib';
 import { open } from '../../base/host/async-files.ts';
 import { spentBuffers } from '../../base/spent-buffers.ts';
+import type { SignedCopy } from './copies/copy-format.ts';
 import { type DecryptFrame, frameDecrypter } from './encryption.ts';
 import {
   decodeHead,
@@ -118,6 +119,14 @@ export class UpdateFile {
   /** Returns the head and the signed manifest as they are in the file. A patch contains them too. */
   readStart(): Promise<Buffer> {
     return this.#source.read(0, this.#partsOffset);
+  }
+
+  /** Reads the whole file, and returns what `copies.json` says about such a file. */
+  async asSignedCopy(): Promise<SignedCopy> {
+    const head = await this.readStart();
+    const hash = createHash('sha256').update(head);
+    for (const part of this.manifest.parts) for await (const frame of this.#stored(part)) hash.update(frame);
+    return { sha256: hash.digest('hex'), head: head.toString('base64') };
   }
 
   async close(): Promise<void> {

@@ -4,13 +4,13 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
-import { damageObstacle } from '../boot-loader/decide.ts';
-import { readDamage } from '../boot-loader/observe.ts';
-import { removeTemporaryFile, replaceFile } from '../boot-loader/replace-file.ts';
-import { readBootState } from '../boot-state.ts';
-import { type Device, partitionFile } from '../device.ts';
-import type { LastOutcome } from '../notes.ts';
-import { makeUnattended } from './unattended.ts';
+import { damageObstacle } from '../../machine/updates/boot-loader/decide.ts';
+import { readDamage } from '../../machine/updates/boot-loader/observe.ts';
+import { removeTemporaryFile, replaceFile } from '../../machine/updates/boot-loader/replace-file.ts';
+import { readBootState } from '../../machine/updates/boot-state.ts';
+import { type Device, partitionFile } from '../../machine/updates/device.ts';
+import type { LastOutcome } from '../../machine/updates/notes.ts';
+import { makeUnattended } from '../../machine/updates/u-boot/unattended.ts';
 
 /** Debian's build, which all those versions have. Any other program is the choice of the card's owner. */
 const releasedBuild = 'U-Boot 2025.01-3';

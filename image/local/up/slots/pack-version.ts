@@ -6,6 +6,7 @@
 import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { localTarget } from '../../../../runtime/base/local-node.ts';
+import { copiesName } from '../../../../runtime/machine/updates/copies/copy-format.ts';
 import type { ImageFacts } from '../../../../runtime/machine/updates/device.ts';
 import { hashBlockBytes } from '../../../../runtime/machine/updates/hash-tree.ts';
 import { openCache } from '../../../base/cache/cache.ts';
@@ -15,7 +16,7 @@ import { developmentKeys } from '../../../builder/signing/development-keys.ts';
 import { signerOf } from '../../../builder/signing/signer.ts';
 import { hostArchitecture } from '../../../builder/tools/tools.ts';
 import { describeRoot, fileSlotSources } from '../../../builder/updates/file-slot.ts';
-import { writeUpdate } from '../../../builder/updates/write-update.ts';
+import { writeCopies, writeUpdateWithCopies } from '../../../builder/updates/write-copies.ts';
 import type { LocalRecipe } from '../read-local-recipe.ts';
 import { type PackedVersion, packedFiles } from './unpack-version.ts';
 
@@ -29,7 +30,7 @@ export async function writeLocalUpdate(recipe: LocalRecipe, directory: string): 
   const manifest = await packVersion(recipe, work.directory);
   const output = path.join(directory, `${recipe.image.fileName}.update`);
   await mkdir(directory, { recursive: true });
-  await writeUpdate({
+  await writeUpdateWithCopies({
     cache,
     isQuick: true,
     output,
@@ -41,7 +42,7 @@ export async function writeLocalUpdate(recipe: LocalRecipe, directory: string): 
   return output;
 }
 
-/** Writes the files `root`, `verity` and `kernel`. Returns what the manifest of an update says about them. */
+/** Writes `root`, `verity`, `kernel` and the signed heads. Returns what a manifest says about them. */
 export async function packVersion(recipe: LocalRecipe, directory: string) {
   const { name, version, osRelease, configuration } = recipe.image;
   const identity = { name, version, architecture: hostArchitecture.name, target: localTarget };
@@ -58,7 +59,13 @@ export async function packVersion(recipe: LocalRecipe, directory: string) {
   await mkdir(directory, { recursive: true });
   const root = path.join(directory, 'root');
   await writeRoot(root, { ...(await recipe.makeContent()), facts, configuration }, recipe.agent);
-  return { ...identity, rootHash: await describeRoot(directory, osRelease) };
+  const manifest = { ...identity, rootHash: await describeRoot(directory, osRelease) };
+  const sign = signerOf(await developmentKeys()).signFile;
+  await writeCopies(
+    { manifest, sources: fileSlotSources(directory), sign },
+    path.join(directory, copiesName),
+  );
+  return manifest;
 }
 
 async function writeRoot(file: string, version: PackedVersion, agent: string): Promise<void> {

@@ -1,10 +1,12 @@
 /** The slots of one node, in files. Does the work of a machine's boot loader and initrd. */
+
 import { randomUUID } from 'node:crypto';
 import fs from 'node:fs';
 import path from 'node:path';
 import { messageOf } from '../../../../runtime/base/message-of.ts';
 import { earlierImagesOf } from '../../../../runtime/kubernetes/node/engine/root-images.ts';
 import { formatCursor, logFiles, startFile } from '../../../../runtime/machine/journal/read-log-files.ts';
+import { copiesName } from '../../../../runtime/machine/updates/copies/copy-format.ts';
 import { devicePaths, pathsOfFileSlots } from '../../../../runtime/machine/updates/device.ts';
 import { type FileEntry, listFileEntries } from '../../../../runtime/machine/updates/file-entries.ts';
 import { run } from '../../../base/process/run.ts';
@@ -41,6 +43,10 @@ export class SlotDisk {
     this.logFile = this.#at('system');
     fs.mkdirSync(this.#entries, { recursive: true });
     fs.copyFileSync(path.join(firstVersion, 'kernel'), path.join(this.#entries, 'trivet-a.efi'));
+    fs.cpSync(
+      path.join(firstVersion, copiesName),
+      path.join(this.#paths.bootPartition, 'trivet/a', copiesName),
+    );
     for (const [part, sizeBytes] of Object.entries(partitionBytes)) {
       fs.copyFileSync(path.join(firstVersion, part), this.#at(`${part}-a`), fs.constants.COPYFILE_FICLONE);
       fs.writeFileSync(this.#at(`${part}-b`), '');

@@ -63,7 +63,6 @@ export class ModelMachine {
       fallback: fallbackOf(system.other, this.#hasRegained),
       isWitness: this.isWitness,
       noReturn: this.noReturn,
-      canReturn: true,
       manifests: system.version,
       problem: null,
       holds: null,

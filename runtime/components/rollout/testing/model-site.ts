@@ -9,7 +9,7 @@ import type { Verdict } from '../../manifests/trial/verdicts.ts';
 import { findLoss, type RolloutObservation } from '../observation.ts';
 import { planOwnSlot } from '../plan-own-slot.ts';
 import { planRollout } from '../plan-rollout.ts';
-import { encodeState, firstState, type RolloutState, readState } from '../state.ts';
+import { firstState, type RolloutState, readState } from '../state.ts';
 import { Stopwatch } from '../stopwatch.ts';
 import { noFile } from '../turn.ts';
 import { type Flaw, image, ModelMachine, witnessImage } from './model-machine.ts';
@@ -17,7 +17,7 @@ import { type Flaw, image, ModelMachine, witnessImage } from './model-machine.ts
 export interface SiteOptions {
   /** A witness is the third machine. Its site gets the versions from a source. */
   readonly hasWitness?: boolean;
-  /** The machines arm a slot when they install, as those before 0.5.0 do. */
+  /** The machines arm a slot when they install, as after an operator's command. */
   readonly armsAtOnce?: boolean;
   /** Returns the decisions of the leader of this term. Default: today's. */
   readonly leaderOf?: (term: number) => Leader;
@@ -224,5 +224,5 @@ export class ModelSite {
 }
 
 function storeAndRead(state: RolloutState, reader: Leader): RolloutState {
-  return reader.readState(encodeState(state)) ?? assert.fail('the state cannot be read');
+  return reader.readState(JSON.stringify(state)) ?? assert.fail('the state cannot be read');
 }

@@ -30,7 +30,7 @@ export const until: typeof untilVirtual = (expected, condition, limitSeconds = 4
   untilVirtual(expected, () => reading.then(condition), limitSeconds);
 
 /** Serves an update source whose index the test can change. */
-async function openSource(t: Test) {
+async function openSource(t: Test, protocolOf: MachineOptions['protocolOf']) {
   let number = 0;
   let reads = 0;
   let index = '';
@@ -52,6 +52,7 @@ async function openSource(t: Test) {
         architecture: 'x86_64',
         target: 'cloud',
         version,
+        protocol: protocolOf?.(version),
         file: { path: `files/${hash}.update`, sizeBytes: 1, sha256: hash },
       })),
     };
@@ -75,7 +76,7 @@ export async function openSite(
   more: Partial<MachineOptions> = {},
 ) {
   const { client, server } = await openVirtualCluster(t);
-  const source = await openSource(t);
+  const source = await openSource(t, more.protocolOf);
   const log = createLog(() => {});
   const problems: Problem[] = [];
   const started: string[] = [];

@@ -1,7 +1,9 @@
 /** Simulates the parts of a two-slot machine that a rollout can observe. A restart takes a moment. */
+
 import type { SystemStatus } from '../../../admin/protocol.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/logging/log.ts';
+import { protocol } from '../../../base/protocol.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import type { TrialVerdict } from '../../../machine/updates/judge-trial.ts';
 import { ModelSlots } from '../../../machine/updates/testing/model-slots.ts';
@@ -20,6 +22,8 @@ export interface MachineOptions {
   readonly isGood: (version: string) => boolean;
   /** Whether this version reaches the source. Default: all do. */
   readonly isConnected?: (version: string) => boolean;
+  /** Simulates other releases of Trivet. Default: all versions have today's protocol. */
+  readonly protocolOf?: (version: string) => number;
   /** Called when the machine starts a version. */
   readonly onStart: (version: string) => void;
 }
@@ -87,6 +91,11 @@ export class SimulatedMachine {
         readSystem: () => this.system,
         install: async ({ version }) => this.slots.stage(version),
         holds: () => null,
+        protocol: this.#options.protocolOf?.(this.system.version) ?? protocol,
+        copies: () => [
+          { sha256: Buffer.from(this.system.version).toString('hex').padEnd(64, '0'), sizeBytes: 1 },
+        ],
+        offerToBlanks: () => {},
         tidy: () => {},
         restart: () => this.restart(),
         probeContacts: async () => ({ source: this.#options.isConnected?.(this.system.version) ?? true }),

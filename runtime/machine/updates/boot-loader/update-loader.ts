@@ -8,18 +8,21 @@ import path from 'node:path';
 import { readBootState } from '../boot-state.ts';
 import type { Device } from '../device.ts';
 import { type LastOutcome, noteBootLoaderOutcome } from '../notes.ts';
-import { correctUBoot } from '../u-boot/correct-u-boot.ts';
 import { type Copy, decideCopy, findObstacle, type Loader, loaderVersionOf } from './decide.ts';
 import { readBootContext, readCopies, readLoader } from './observe.ts';
 import { removeTemporaryFile, replaceFile } from './replace-file.ts';
 
 /**
  * Copies the running version's boot loader to the boot partition, and notes the outcome for the status.
+ * @param repairUBoot runs instead on a machine with u-boot, which is never replaced
  * @returns null if there is nothing to do: the version is on trial, or the loader is current.
  */
-export async function updateBootLoader(device: Device): Promise<LastOutcome | null> {
+export async function updateBootLoader(
+  device: Device,
+  repairUBoot: (device: Device) => Promise<LastOutcome | null> = async () => null,
+): Promise<LastOutcome | null> {
   if (device.image.bootChain === 'pi-firmware') return null;
-  const work = device.image.bootChain === 'u-boot' ? correctUBoot : update;
+  const work = device.image.bootChain === 'u-boot' ? repairUBoot : update;
   const outcome = await work(device).catch((error: Error) => ({
     ok: false,
     message: `The boot loader was not updated: ${error.message.replace(/\.$/, '')}. The next start tries again. If that fails too, check the boot partition on another computer, or replace the disk.`,

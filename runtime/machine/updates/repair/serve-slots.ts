@@ -33,10 +33,13 @@ export const slotRequestSchema = z.discriminatedUnion('action', [
     rootHash,
     blocks: z.array(blockSchema.extend({ base64: z.string() })).max(maxBlocks),
   }),
+  /** The answer is the bytes of a copy of the running slot (`../copies/`), and no JSON. */
+  z.object({ action: z.literal('copy'), sha256: rootHash, offset: z.int().min(0) }),
   /** Gives the slot that was left a new trial at the next start. */
   z.object({ action: z.literal('return'), rootHash }),
 ]);
 export type SlotRequest = z.infer<typeof slotRequestSchema>;
+export type RepairRequest = Exclude<SlotRequest, { action: 'copy' }>;
 
 export type FilledBlock = Block & { readonly base64: string };
 
@@ -58,7 +61,7 @@ type FoundSlot = Pick<CheckedSlot, 'slot' | 'version' | 'use'> & { readonly veri
 /** @param noteCondition runs before a slot can start its trial, which a power cut may begin at once */
 export async function serveSlots(
   device: Device,
-  request: SlotRequest,
+  request: RepairRequest,
   noteCondition = async (): Promise<void> => {},
 ): Promise<SlotAnswer> {
   if (request.action === 'check')

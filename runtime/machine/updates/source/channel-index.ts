@@ -3,7 +3,9 @@
  *
  * Unknown fields are ignored, so that later versions can add some.
  */
+
 import * as z from 'zod';
+import { protocolOf } from '../../../base/previous-release.ts';
 import { FleetError } from './fleet-error.ts';
 import type { RootContent } from './root-document.ts';
 import { countSigners, readContent, type SignedDocument } from './signed-document.ts';
@@ -28,6 +30,12 @@ const fileSchema = z.object({
 });
 export type FileEntry = z.infer<typeof fileSchema>;
 
+/**
+ * A site whose protocol is below this number takes the newest entry of `versions`, whatever its protocol. Such
+ * a site can wait on a shelf for years, so this number is a part of the format, and never changes.
+ */
+const lastListedProtocol = 2;
+
 export const maxVersions = 5_000;
 
 const versionSchema = z.object({
@@ -35,6 +43,8 @@ const versionSchema = z.object({
   architecture: word,
   target: word,
   version: word,
+  /** The protocol of the version's Trivet (`base/protocol.ts`). Read it with `protocolOf`. */
+  protocol: z.int().min(1).optional(),
   file: fileSchema,
   /** The fingerprint of the update key that a machine needs for this version. Left out for a plain update. */
   encryptedFor: z.string().optional(),
@@ -75,23 +85,28 @@ const storedSchema = z.object({
    * that brings the key, and not the newest one, which it would refuse for ever.
    */
   encryptedVersions: z.array(versionSchema).max(maxVersions).default([]),
+  /** The versions that a site must not see unless it respects `protocol`. */
+  laterVersions: z.array(versionSchema).max(maxVersions).default([]),
   /** The state of `trivet fleet rollout`. Machines do not use it, so an unknown form must not stop them. */
   rollouts: z.array(waveRolloutSchema).optional().catch(undefined),
 });
 /** Reads an index into one list of versions. */
-export const indexSchema = storedSchema.transform(({ encryptedVersions, ...index }) => ({
+export const indexSchema = storedSchema.transform(({ encryptedVersions, laterVersions, ...index }) => ({
   ...index,
-  versions: [...index.versions, ...encryptedVersions],
+  versions: [...index.versions, ...encryptedVersions, ...laterVersions],
 }));
 export type ChannelIndex = z.infer<typeof indexSchema>;
 /** The form in which a new index is written. */
 export type NewChannelIndex = z.input<typeof indexSchema>;
 
 export function storedIndex(index: ChannelIndex): NewChannelIndex {
+  const isLater = (entry: VersionEntry): boolean => protocolOf(entry) > lastListedProtocol;
+  const listed = index.versions.filter((entry) => !isLater(entry));
   return {
     ...index,
-    versions: index.versions.filter(({ encryptedFor }) => encryptedFor === undefined),
-    encryptedVersions: index.versions.filter(({ encryptedFor }) => encryptedFor !== undefined),
+    versions: listed.filter(({ encryptedFor }) => encryptedFor === undefined),
+    encryptedVersions: listed.filter(({ encryptedFor }) => encryptedFor !== undefined),
+    laterVersions: index.versions.filter(isLater),
   };
 }
 

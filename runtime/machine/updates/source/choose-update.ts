@@ -1,5 +1,7 @@
 /** Chooses a version in the index of a channel: the one that a machine installs next. Pure. */
+
 import { createHash } from 'node:crypto';
+import { protocolOf } from '../../../base/previous-release.ts';
 import { compareVersions } from '../../../base/version-order.ts';
 import type { ChannelIndex, VersionEntry } from './channel-index.ts';
 import type { Audience } from './wave-rollout.ts';
@@ -23,6 +25,8 @@ export interface NamedSite {
 export interface UpdateOptions {
   /** The highest version that the operator allows; null for no limit. */
   readonly pin: string | null;
+  /** Default: no limit. */
+  readonly maxProtocol?: number;
   /** Versions that have failed in this cluster. */
   readonly failed: readonly string[];
   /**
@@ -38,10 +42,11 @@ export interface UpdateOptions {
 export function chooseUpdate(
   index: ChannelIndex,
   image: RunningImage,
-  { pin, failed, clusterId, site }: UpdateOptions,
+  { pin, failed, clusterId, site, maxProtocol = Infinity }: UpdateOptions,
 ): VersionEntry | null {
   if (index.paused) return null;
   const sorted = index.versions
+    .filter((entry) => protocolOf(entry) <= maxProtocol)
     .filter(
       ({ name, architecture, target, version, encryptedFor }) =>
         name === image.name &&

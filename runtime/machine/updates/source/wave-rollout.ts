@@ -1,4 +1,4 @@
-/** The fields of an index that `trivet fleet rollout` writes. Version 0.2.0 ignores them. Pure. */
+/** The fields of an index that `trivet fleet rollout` writes. Pure. */
 import * as z from 'zod';
 
 export const maxWaves = 20;
@@ -9,7 +9,7 @@ const selection = {
   labels: z.record(z.string(), z.string()),
   /** The names of sites that get the version regardless of share and labels. */
   canaries: z.array(z.string()).max(maxCanaries),
-  /** Hashes of further such sites, which need the version as a repair. Sites before 0.4.0 ignore them. */
+  /** Hashes of further such sites, which need the version as a repair. */
   urgent: z.array(z.string()).optional(),
 };
 

@@ -55,7 +55,6 @@ export class ModelSlots {
     this.#note = { kind: 'staged', version };
   }
 
-  /** Versions before 0.5.0 also install in this way during a rollout. */
   installByHand(version: string): void {
     this.#other = { version, tries: maxTries };
     this.#note = null;

@@ -1,10 +1,12 @@
 /** Simulates a machine with files in place of its partitions, and makes updates for it. */
+
 import { createHash, generateKeyPairSync, sign } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { zstdCompressSync } from 'node:zlib';
 import { encodeEnvironment } from '../boot-environment.ts';
+import { formatsLine } from '../data-formats.ts';
 import type { Device, DevicePaths, ImageFacts, Slot } from '../device.ts';
 import { encodeHead, encodeManifest, frameBytes, type UpdateManifest, type UpdatePart } from '../format.ts';
 import { buildTree, hashBlockBytes, hashBlocks } from '../hash-tree.ts';
@@ -107,12 +109,12 @@ export interface Content {
 }
 
 /** The parts of a version. Most of their blocks differ between versions. */
-export function makeContent(version: string): Content {
+export function makeContent(version: string, moreLines = formatsLine): Content {
   const root = rootOf(version);
   return {
     root,
     verity: makeHashTree(root, version),
-    kernel: makeKernelImage(version, sha256(root)),
+    kernel: makeKernelImage(version, sha256(root), moreLines),
     files: { 'board/one.dtb': Buffer.from(`tree of ${version}`), 'two.dtb': Buffer.alloc(5000, version) },
   };
 }

@@ -1,0 +1,50 @@
+/**
+ * The note by which the rollout lets this member give its running version to blank machines. It is a file,
+ * because the peer port answers in another thread, and before the API has started.
+ */
+import path from 'node:path';
+import * as z from 'zod';
+import type { SystemStatus } from '../../../admin/protocol.ts';
+import { readTextIfPresent, writeFileDurably } from '../../../base/files/durable.ts';
+import { rmSync } from '../../../base/host/files.ts';
+import { signedDocumentSchema } from '../../../machine/updates/source/signed-document.ts';
+import { objectionToGoal } from '../site-version.ts';
+import type { RolloutState } from '../state.ts';
+
+const offerSchema = z.object({ version: z.string(), roots: z.array(signedDocumentSchema) });
+export type BlankOffer = z.infer<typeof offerSchema>;
+
+/** Null unless this machine runs the site's version, and machines may install it. */
+export function blankOfferOf(
+  state: RolloutState,
+  { name, version, state: slot }: SystemStatus,
+): BlankOffer | null {
+  const goal = state.goals.find((one) => one.name === name && one.version === version);
+  return goal && slot === 'good' && objectionToGoal(state, goal) === null
+    ? { version, roots: state.roots }
+    : null;
+}
+
+/** Never throws, because a full disk must not stop this machine's own update. */
+export function writeBlankOffer(dataDirectory: string, offer: BlankOffer | null): void {
+  const [file, text] = [offerFile(dataDirectory), offer && JSON.stringify(offer)];
+  try {
+    if (readTextIfPresent(file) === text) return;
+    rmSync(file, { force: true });
+    if (text !== null) writeFileDurably(file, text);
+  } catch {
+    // Blank machines then ask another member, or are updated after they have joined.
+  }
+}
+
+export function readBlankOffer(dataDirectory: string): BlankOffer | null {
+  try {
+    return offerSchema.parse(JSON.parse(readTextIfPresent(offerFile(dataDirectory)) ?? ''));
+  } catch {
+    return null;
+  }
+}
+
+function offerFile(dataDirectory: string): string {
+  return path.join(dataDirectory, 'site-version.json');
+}
