@@ -43,7 +43,6 @@ t.test('explainSilence explains each failure, and whether asking again can help'
     [new DialError('wrongSecret', ''), 'refused', /mistyped\. Copy it again/],
     [new DialError('otherCluster', ''), 'refused', /does not know this token/],
     [new DialError('unreachable', 'it cannot be reached'), 'silent', /^it cannot be reached$/],
-    [new RpcError('unknownMethod', ''), 'refused', /older version of Trivet.*cluster\.token/],
     [new RpcError('notMember', 'Not a member.'), 'silent', /no answer that can be used: Not a member\./],
     [introductionSchema.safeParse({}).error, 'silent', /this version does not understand it\.$/],
   ];

@@ -28,7 +28,7 @@ export type OpenBytes = (offset: number) => Promise<AsyncIterable<Uint8Array>>;
 /** @returns the path of the complete file. Rejects with `FleetError`. */
 export async function downloadUpdate(
   directory: string,
-  { sha256, sizeBytes }: FileEntry,
+  { sha256, sizeBytes }: Omit<FileEntry, 'path'>,
   openBytes: OpenBytes,
 ): Promise<string> {
   const present = await prepareDownload(directory, { sha256, sizeBytes });

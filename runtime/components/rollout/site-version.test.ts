@@ -2,10 +2,10 @@ import t from 'tap';
 import type { SystemStatus } from '../../admin/protocol.ts';
 import type { ChannelIndex } from '../../machine/updates/source/channel-index.ts';
 import type { SystemFacts } from '../nodes/system-facts.ts';
-import { blankOfferOf } from './blank/blank-offer.ts';
 import type { RolloutMachine, RolloutObservation } from './observation.ts';
 import { planRollout } from './plan-rollout.ts';
 import { serveCopy } from './shared-update.ts';
+import { blankOfferOf } from './site-version.ts';
 import { firstState, type RolloutState } from './state.ts';
 import { wholeSite } from './turn.ts';
 

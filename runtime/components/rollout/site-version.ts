@@ -3,12 +3,15 @@
  * slot. A version becomes the goal when the site has gone on with it, so one machine that an operator has
  * updated as an experiment moves no other. Pure.
  */
+
 import { isDeepStrictEqual } from 'node:util';
+import type { SystemStatus } from '../../admin/protocol.ts';
 import { protocolOf } from '../../base/previous-release.ts';
 import { compareVersions } from '../../base/version-order.ts';
 import { type Copy, chooseCopy } from '../../machine/updates/copies/copy-format.ts';
 import { highestProtocol } from '../../machine/updates/require-compatible.ts';
 import { isInAudience } from '../../machine/updates/source/choose-update.ts';
+import type { BlankOffer } from './blank/blank-offer.ts';
 import type { RolloutMachine, RolloutObservation } from './observation.ts';
 import { explainUnproven, siteFailureOf } from './site-failures.ts';
 import type { Goal, RolloutState } from './state.ts';
@@ -106,4 +109,15 @@ export function protocolOfMachine({ system, protocol }: RolloutMachine): number 
 export function maxProtocolFor(machines: readonly RolloutMachine[], machine: RolloutMachine): number {
   const all = machines.filter(({ system }) => system !== null).map(protocolOfMachine);
   return highestProtocol(protocolOfMachine(machine), Math.min(...all));
+}
+
+/** Null unless this machine runs the site's version, and machines may install it. */
+export function blankOfferOf(
+  state: RolloutState,
+  { name, version, state: slot }: SystemStatus,
+): BlankOffer | null {
+  const goal = state.goals.find((one) => one.name === name && one.version === version);
+  return goal && slot === 'good' && objectionToGoal(state, goal) === null
+    ? { version, roots: state.roots }
+    : null;
 }

@@ -49,7 +49,7 @@ t.test('nodes with an older system end on the site’s version', { ...withNodes,
   t.equal(logOf('node-1').match(/admitted a new node/g)?.length, 1, 'it has joined only once');
 
   await run('update', 'pause');
-  await until('the pause is known', () => !readableOffer(), 60);
+  await until('the pause is known', () => !hasOffer(), 60);
   await run('machines', 'add');
   const isReported = async () => /node-3 cannot get version 2.*paused/.test((await trivet('status')).out);
   await until('the status names the machine that is behind', isReported, 120);
@@ -60,7 +60,7 @@ t.test('nodes with an older system end on the site’s version', { ...withNodes,
   await untilUpdated('node-3');
   t.notOk(await isReported());
 
-  function readableOffer(): boolean {
+  function hasOffer(): boolean {
     return ['node-1', 'node-2'].some((node) => existsSync(`${disk}/../${node}/lib/trivet/site-version.json`));
   }
 });

@@ -4,26 +4,12 @@
  */
 import path from 'node:path';
 import * as z from 'zod';
-import type { SystemStatus } from '../../../admin/protocol.ts';
 import { readTextIfPresent, writeFileDurably } from '../../../base/files/durable.ts';
 import { rmSync } from '../../../base/host/files.ts';
 import { signedDocumentSchema } from '../../../machine/updates/source/signed-document.ts';
-import { objectionToGoal } from '../site-version.ts';
-import type { RolloutState } from '../state.ts';
 
 const offerSchema = z.object({ version: z.string(), roots: z.array(signedDocumentSchema) });
 export type BlankOffer = z.infer<typeof offerSchema>;
-
-/** Null unless this machine runs the site's version, and machines may install it. */
-export function blankOfferOf(
-  state: RolloutState,
-  { name, version, state: slot }: SystemStatus,
-): BlankOffer | null {
-  const goal = state.goals.find((one) => one.name === name && one.version === version);
-  return goal && slot === 'good' && objectionToGoal(state, goal) === null
-    ? { version, roots: state.roots }
-    : null;
-}
 
 /** Never throws, because a full disk must not stop this machine's own update. */
 export function writeBlankOffer(dataDirectory: string, offer: BlankOffer | null): void {

@@ -10,9 +10,6 @@ import { readBefore } from '../../../machine/updates/notes.ts';
 import { numberOf } from '../../../machine/updates/source/root-document.ts';
 import { parseSignedDocument } from '../../../machine/updates/source/signed-document.ts';
 import { readSystemStatus } from '../../../machine/updates/status.ts';
-import { downloadUpdate } from '../download.ts';
-import { offerFile } from '../install-turn.ts';
-import { copyPath } from '../turn.ts';
 import { readBlankOffer } from './blank-offer.ts';
 import { BlankServer } from './blank-server.ts';
 import { BlankUpdate } from './blank-update.ts';
@@ -46,12 +43,16 @@ export function openBlankUpdate({ dataDirectory, admin }: Places, log: Log): Bla
     readSystem: readSystemStatus,
     root: root === undefined ? 0 : Number(numberOf(root)),
     wasMember: () => readBefore(devicePaths)?.wasMember === true,
-    download: ({ sha256, sizeBytes }, openBytes) =>
-      downloadUpdate(path.join(dataDirectory, 'updates'), { path: copyPath, sha256, sizeBytes }, openBytes),
+    // Most blank machines need no update, and would keep this code in their memory.
+    download: async ({ sha256, sizeBytes }, openBytes) => {
+      const { downloadUpdate } = await import('../download.ts');
+      return downloadUpdate(path.join(dataDirectory, 'updates'), { sha256, sizeBytes }, openBytes);
+    },
     install: async (file, { version, sizeBytes, roots }) => {
       const documents = roots.map((text) => parseSignedDocument(text, 'A root document'));
       const offer = { name: version, sizeBytes, retry: false, restart: false, roots: documents };
       const socket = path.join(path.dirname(admin.socket), 'update.sock');
+      const { offerFile } = await import('../install-turn.ts');
       await offerFile(socket, file, offer, (sentence) => log.info(sentence));
       rmSync(file, { force: true });
       writeFileSync(devicePaths.powerRequests.reboot, '');
