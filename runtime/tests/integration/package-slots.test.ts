@@ -26,6 +26,7 @@ import { removeInstallation } from '../../machine/install/remove-installation.ts
 import { type FakeMachine, fakeMachine } from '../../machine/install/testing/fake-machine.ts';
 import { writeInstallation, writePackageChoices } from '../../machine/install/write-installation.ts';
 import { markGood } from '../../machine/updates/boot-partition.ts';
+import { formatsLine } from '../../machine/updates/data-formats.ts';
 import { pathsOfPackage, readDevice } from '../../machine/updates/device.ts';
 import { installUpdate } from '../../machine/updates/install.ts';
 import { encodeTrailer } from '../../machine/updates/package-file.ts';
@@ -65,7 +66,10 @@ async function buildPackage(version: string, layer: string): Promise<string> {
     isQuick: true,
     output: at('update'),
     workDirectory: directory,
-    manifest: { ...identity, rootHash: await describeRoot(directory, `IMAGE_VERSION=${version}\n`) },
+    manifest: {
+      ...identity,
+      rootHash: await describeRoot(directory, `IMAGE_VERSION=${version}\n${formatsLine}\n`),
+    },
     sources: fileSlotSources(directory),
     sign: signer.signFile,
   });

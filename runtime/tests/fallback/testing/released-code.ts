@@ -5,7 +5,7 @@ import path from 'node:path';
 import type { Test } from 'tap';
 
 const cwd = path.resolve(import.meta.dirname, '../../../..');
-const folders = ['base', 'config', 'components', 'kubernetes/api', 'machine/updates'];
+const folders = ['base', 'config', 'components', 'kubernetes', 'machine/updates'];
 
 /** Returns the options of a test that needs this commit. */
 export function withCommit(commit: string) {
