@@ -30,7 +30,7 @@ export const alignmentSectors = 2048;
  * their size, and later versions of the same packages usually grow.
  */
 export const advisedFreeShare = 0.15;
-/** A build fails below this fraction. It is lower, so that a small slot that has filled up still gets updates. */
+/** A build fails below this fraction. It is lower, so that a slot that has filled up still gets updates. */
 const minFreeShare = 0.1;
 const mebibyte = 1024 * 1024;
 

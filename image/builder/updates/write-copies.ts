@@ -1,4 +1,4 @@
-/** Signs the update files that machines will make from their running slot (`runtime/machine/updates/copies/`). */
+/** Signs the update files that machines make from their slot (`runtime/machine/updates/copies/`). */
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { writeFile } from 'node:fs/promises';

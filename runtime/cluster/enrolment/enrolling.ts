@@ -142,8 +142,8 @@ async function enter(context: MemberContext, entrant: Entrant): Promise<void> {
 }
 
 /**
- * Decides whether the secret and the voucher admit a machine, and changes nothing. `objection` is null if they
- * do. Throws `RpcError` if an operator has refused the voucher.
+ * Decides whether the secret and the voucher admit a machine, and changes nothing. `objection` is null if
+ * they do. Throws `RpcError` if an operator has refused the voucher.
  */
 export function examine(context: MemberContext, entrant: Pick<Entrant, 'id' | 'serial' | 'proof'>) {
   const view = context.replica.machine.view;

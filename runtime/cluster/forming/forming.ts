@@ -70,8 +70,8 @@ export interface FormingOptions {
    */
   readonly onMember: (membership: Membership, members: EnrolAnswer['members']) => Promise<void>;
   /**
-   * Runs before each attempt to join, and must not reject. `isWaiting` postpones the attempt. `text` says what
-   * the machine waits for, or why it has not got the cluster's version.
+   * Runs before each attempt to join, and must not reject. `isWaiting` postpones the attempt. `text` says
+   * what the machine waits for, or why it has not got the cluster's version.
    */
   readonly updateFirst?: (
     members: readonly AskForUpdate[],

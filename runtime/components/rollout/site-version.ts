@@ -101,7 +101,7 @@ export function findCopy(
   );
 }
 
-/** The Node keeps the facts of an offline machine. Only the member's report tells the oldest versions apart. */
+/** The Node keeps the facts of an offline machine. For facts without a protocol, the report counts. */
 export function protocolOfMachine({ system, protocol }: RolloutMachine): number {
   return protocolOf({ protocol: system?.protocol ?? protocol });
 }

@@ -1,9 +1,11 @@
 /** A simulated Raspberry Pi 5: the builder's boot files, the real updater, and the firmware's model. */
+
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Test } from 'tap';
 import { confirmUpdate } from '../../../../runtime/machine/updates/confirm.ts';
+import { formatsLine } from '../../../../runtime/machine/updates/data-formats.ts';
 import type { Device } from '../../../../runtime/machine/updates/device.ts';
 import { installUpdate } from '../../../../runtime/machine/updates/install.ts';
 import { startOf } from '../../../../runtime/machine/updates/testing/slots.ts';
@@ -124,7 +126,7 @@ function kernelImageOf(version: string): Buffer {
   });
   return Buffer.from(
     addSections(stub, [
-      { name: '.osrel', data: Buffer.from(`IMAGE_VERSION=${version}\n`) },
+      { name: '.osrel', data: Buffer.from(`IMAGE_VERSION=${version}\n${formatsLine}\n`) },
       { name: '.cmdline', data: Buffer.from(`version=${version}\0`) },
       { name: '.initrd', data: Buffer.from(`initrd ${version}`) },
       { name: '.linux', data: kernelOf(version) },

@@ -31,8 +31,8 @@ const fileSchema = z.object({
 export type FileEntry = z.infer<typeof fileSchema>;
 
 /**
- * A site whose protocol is below this number takes the newest entry of `versions`, whatever its protocol. Such
- * a site can wait on a shelf for years, so this number is a part of the format, and never changes.
+ * A site whose protocol is below this number takes the newest entry of `versions`, whatever its protocol.
+ * Such a site can stay offline for years, so this number is a part of the format, and never changes.
  */
 const lastListedProtocol = 2;
 

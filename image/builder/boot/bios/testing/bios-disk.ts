@@ -1,9 +1,11 @@
 /** A disk with the real GRUB, on which SeaBIOS starts a tiny kernel that prints its command line. */
+
 import { execFile } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { biosTriesName } from '../../../../../runtime/machine/updates/bios/bios-tries.ts';
+import { formatsLine } from '../../../../../runtime/machine/updates/data-formats.ts';
 import { openCache } from '../../../../base/cache/cache.ts';
 import { checkout, version } from '../../../../base/checkout.ts';
 import { layOutDisk } from '../../../disk/partitions.ts';
@@ -55,7 +57,7 @@ export async function openBiosDisk(directory: string) {
           kernelVersion: '1',
           initrd: Buffer.from(' END\0'),
           commandLine: `version=${imageVersion} ${words}`,
-          osRelease: `IMAGE_VERSION=${imageVersion}\n`,
+          osRelease: `IMAGE_VERSION=${imageVersion}\n${formatsLine}\n`,
         }),
       ),
     /** Boots with the files of a directory, copies GRUB's count back, and returns the command line. */
