@@ -86,7 +86,7 @@ t.test('what holds a late machine back is recorded for the status', async (t) =>
     [plan(late, {}, ahead), /skip a release.*protocol 2/],
     [plan(machine('b', '1', { architecture: 'arm64' })), /for arm64 cloud.*--all/],
   ] as const)
-    t.match(state, { turn: null, behind: [{ node: 'b', version: '2', reason }] });
+    t.match(state, { turn: null, behind: [{ node: /^b$/, version: /^2$/, reason }] });
 });
 
 t.test('a small site that would install nothing from its source says so', async (t) => {

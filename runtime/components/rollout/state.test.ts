@@ -22,6 +22,5 @@ t.test('readState opens a state whose entries have no kind, and whose turn has n
     turn: { ...turn, before: 'unknown' },
     failures: [{ kind: 'fellBack' }, { kind: 'absent' }, { kind: 'rejected' }],
     skipped: [{ kind: 'notInstalled' }],
-    goals: [],
   });
 });
