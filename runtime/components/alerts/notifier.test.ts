@@ -12,7 +12,10 @@ import type { Observation } from './plan-alerts.ts';
 import { findReceivers } from './receivers.ts';
 
 const url = 'http://127.0.0.1/a';
-const site = (ofThird: readonly string[] | 'offline', ofFirst: readonly (string | Problem)[] = []) =>
+const site = (
+  ofThird: readonly (string | Problem)[] | 'offline',
+  ofFirst: readonly (string | Problem)[] = [],
+) =>
   observeSite(
     ofThird === 'offline'
       ? { own: statusOf('node-1', ofFirst, ['node-3']), others: [] }
@@ -60,12 +63,20 @@ function open(more: Partial<AlertSettings> = {}) {
 
 t.test('a power cut sends one message, and the return one more', async (t) => {
   const { pass, moveToAnotherNode, notifier } = open();
-  const lost = site('offline', ['The copy on node-3 does not run.']);
+  const lost = site('offline', [
+    problemOf('VolumeDegraded', 'PersistentVolume a', 'The copy on node-3 does not run.'),
+  ]);
   t.same(await pass(170, lost), []);
   t.same(await pass(600, lost), ['webhook firing node-3 is offline.']);
   moveToAnotherNode();
   t.same(await pass(600, lost), []);
-  const returned = site(['This machine started at 10:00 without a shutdown: it lost power. See the log.']);
+  const returned = site([
+    problemOf(
+      'UnplannedRestart',
+      'Node node-3',
+      'This machine started at 10:00 without a shutdown: it lost power. See the log.',
+    ),
+  ]);
   t.same(await pass(600, returned), [
     'webhook resolved node-3 is offline.node-3 started at 10:00 without a shutdown: it lost power.',
   ]);
@@ -157,25 +168,27 @@ t.test('a dead machine holds other alerts only while the cluster repairs itself'
   t.same(await pass(1_000, lost), ['webhook resolved It is full.', 'webhook firing One copy.']);
 });
 
-t.test('an alert of version 0.3.0 continues, and routes for that version still match', async (t) => {
-  const { pass, moveToAnotherNode, notifier } = open();
-  await pass(600, site([], ['The volume a/b is unavailable.']));
-  moveToAnotherNode(JSON.stringify(notifier().alerts.map(({ code, subject, isHealth, ...rest }) => rest)));
-  const typed = problemOf('VolumeUnavailable', 'PersistentVolume a', 'The volume a/b is unavailable.');
-  t.same(
-    await pass(900, site([], [typed])),
-    ['webhook firing The volume a/b is unavailable.'],
-    'now critical',
-  );
-  const { alerts } = notifier();
-  t.has(postedAlert({ site: 's', clusterId: 'c', alerts }, alerts[0]!).labels, {
-    alertname: 'StatusWarning',
-    severity: 'warning',
-    node: 'node-1',
-    code: 'VolumeUnavailable',
-    impact: 'critical',
-  });
-});
+t.test(
+  'a stored alert without a code ends, and its successor has the labels that routes match',
+  async (t) => {
+    const { pass, moveToAnotherNode, notifier } = open();
+    await pass(600, site([], ['The volume a/b is unavailable.']));
+    moveToAnotherNode(JSON.stringify(notifier().alerts.map(({ code, subject, isHealth, ...rest }) => rest)));
+    const typed = problemOf('VolumeUnavailable', 'PersistentVolume a', 'The volume a/b is unavailable.');
+    t.same(await pass(900, site([], [typed])), [
+      'webhook resolved The volume a/b is unavailable.',
+      'webhook firing The volume a/b is unavailable.',
+    ]);
+    const { alerts } = notifier();
+    t.has(postedAlert({ site: 's', clusterId: 'c', alerts }, alerts[0]!).labels, {
+      alertname: 'StatusWarning',
+      severity: 'warning',
+      node: 'node-1',
+      code: 'VolumeUnavailable',
+      impact: 'critical',
+    });
+  },
+);
 
 t.test('alerts have no logs and no values of Secrets, and a receiver is not told of itself', async (t) => {
   const { pass, notifier } = open({ ntfy: url });

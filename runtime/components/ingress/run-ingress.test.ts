@@ -8,12 +8,11 @@ import { LocalCopy } from '../../kubernetes/node/local-copy/local-copy.ts';
 import type { NodeNetwork } from '../../kubernetes/node/network/node-network.ts';
 import { empty } from '../../testing/empty.ts';
 import { until } from '../../testing/until.ts';
-import { ingressResources, servedBeforeAnnotation } from '../ingress-api/classes.ts';
 import { followRoutes } from './follow-routes.ts';
 import { cleanUp } from './status/clean-up.ts';
 import { serviceRef } from './status/own-objects.ts';
 import {
-  classOf030,
+  bareClass,
   gatewayClass,
   gatewayOf,
   httpRouteOf,
@@ -24,7 +23,7 @@ import {
   serviceOf,
   withMetadata,
 } from './testing/objects.ts';
-import { nodeOf, openAddon } from './testing/open-addon.ts';
+import { openAddon } from './testing/open-addon.ts';
 import { refOf } from './testing/open-api.ts';
 
 function untilType(client: ApiClient, type: string) {
@@ -44,14 +43,7 @@ t.test('the addon serves an Ingress, and reports its address and its problems', 
   t.same(await untilStatus(shop, /ip/), { loadBalancer: { ingress: [{ ip: '192.0.2.1' }] } });
   await create(serviceOf('a'));
   t.equal(await until('the new Service is used', async () => (await get('shop.test/')).from), '127.0.1.0');
-  t.match(addon.details(), [/192.0.2.1$/, /Not served by old/, /Ingress default\/shop: .*server-snippet/]);
-  const slow = nodeOf('slow', '192.0.2.3');
-  await create({
-    ...slow,
-    status: { ...(slow.status as object), daemonEndpoints: { kubeletEndpoint: { Port: 10250 } } },
-  });
-  await until('a node that starts is no problem', () => addon.details().includes('Starting on slow.'));
-  t.match(addon.details().join('\n'), /Not served by old, with/);
+  t.match(addon.details(), [/192.0.2.1$/, /Starting on old/, /Ingress default\/shop: .*server-snippet/]);
   const event = await until('an event', async () =>
     (await client.list({ ...resources.events, namespace: 'default' })).items.find(
       ({ reason }) => reason === 'UnknownAnnotation',
@@ -112,36 +104,16 @@ t.test('a new cluster refuses a protection that it cannot apply', async (t) => {
   t.match(addon.problems(), [{ code: 'RouteBroken', advice: /ignore-protections/ }]);
 });
 
-t.test('an Ingress of 0.3.0 stays served until it changes, also without a quorum', async (t) => {
-  const opened = await openAddon(t, [classOf030, serviceOf('a'), withMiddleware('old')]);
-  const { create, client, addon, get, status, copy } = opened;
+t.test('protections stay in force, also without a quorum', async (t) => {
+  const opened = await openAddon(t, [bareClass, serviceOf('a'), withMiddleware('old')]);
+  const { create, client, addon, get, copy } = opened;
   const answers = (host: string, code: number) =>
     until(`${host} answers ${code}`, async () => (await get(`${host}.test/`)).status === code);
-  await answers('old', 200);
-  await create(withMiddleware('mixed'));
-  await answers('mixed', 200);
-  status.hasMembersBefore040 = false;
-  addon.onConfig();
-  await until('the list exists', async () =>
-    JSON.stringify(await client.get(refOf(classOf030))).includes(servedBeforeAnnotation),
-  );
-  await client.update(
-    ingressResources.ingresses,
-    withMetadata(withMiddleware('old'), { labels: { chart: 'next' } }) as never,
-  );
-  await client.update(ingressResources.ingresses, withMiddleware('mixed', 'other') as never);
-  await create(withMiddleware('new'), ingressOf('login', { nginx: { 'auth-secret': 'users' } }));
-  for (const host of ['mixed', 'new', 'login']) await answers(host, 503);
+  await create(ingressOf('login', { nginx: { 'auth-secret': 'users' } }));
+  for (const host of ['old', 'login']) await answers(host, 503);
   await create(...['unrelated', 'users'].map((name) => opaqueSecretOf(name, { auth: 'anna:{PLAIN}right' })));
   await answers('login', 401);
-  t.has(await get('old.test/'), { status: 200 });
-  t.same(
-    addon
-      .problems()
-      .filter(({ isHealth }) => !isHealth)
-      .map(({ key }) => key),
-    ['RouteUnprotected/Ingress default/old'],
-  );
+  t.match(addon.problems(), [{ key: 'RouteBroken/Ingress default/old' }]);
   t.notMatch([...copy.records.keys()].join(), 'unrelated');
 
   const saved = new LocalCopy(new Map(JSON.parse(JSON.stringify([...copy.records]))));
@@ -167,7 +139,7 @@ t.test('an Ingress of 0.3.0 stays served until it changes, also without a quorum
   const { routes } = (await until('the local copy is read', restarted.current)).plan;
   t.same(
     new Set(routes.filter(({ targets }) => targets[0]?.upstream).map(({ match }) => match.host)),
-    new Set(['login.test', 'old.test']),
+    new Set(['login.test']),
   );
 });
 

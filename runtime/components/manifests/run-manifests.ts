@@ -40,7 +40,7 @@ export interface ManifestsOptions extends KeeperOptions {
     readonly calmSeconds: number;
     /** Whether a machine is away or on trial. */
     readonly isDisturbed: () => boolean;
-    /** Returns the list that an earlier version of Trivet has applied. */
+    /** Returns the applied list, if the cluster has no state of trials. */
     readonly earlier: () => Promise<ManifestList | null>;
   };
   /** Called with the release in force, before its objects are applied. */
