@@ -64,6 +64,6 @@ export const clusterCodes = {
   },
   AuthorityExpires: {
     command: 'trivet ca status',
-    help: "The cluster's CA [expires in 2055](lifetimes.md#sites-from-earlier-versions). Replace it, or correct the clocks.",
+    help: "The cluster's CA [expires in 2055](lifetimes.md#replace-a-ca). Replace it, or correct the clocks.",
   },
 } as const satisfies Entries;
