@@ -12,10 +12,17 @@ const previousReleaseFile = 'runtime/base/previous-release.ts';
 const mayName = [
   /^runtime\/(migrations\/|tests\/|base\/(previous-release|protocol)\.ts)/,
   /^(image\/dev|qemu-tests)\/|\.test\.ts$|\/testing\//,
-  /^(docs\/(upgrading|changelog|advisories)|SECURITY)\.md$/,
+  /^docs\/(upgrading|changelog|advisories)\.md$/,
 ];
-/** These standards have version numbers like Trivet's. */
-const otherSubjects = /cni|cdi|pax formats|etcd/i;
+/** The list of holes is the only part of SECURITY.md that may name versions. */
+const listOfHoles = /^## Holes in released versions\n(?:(?!## ).*\n)*/m;
+/** These exact texts have the versions of other projects, which look like Trivet's. */
+const foreignVersions: Readonly<Record<string, readonly string[]>> = {
+  'image/builder/native/README.md': ['the versions 0.3.1 and 0.4.0'],
+  'image/builder/native/source/cni/plugin.c': ['{"0.3.1", "0.4.0",', 'Use 0.3.1, 0.4.0 or 1.0.0'],
+  'runtime/kubernetes/apiserver/custom-resources/openapi/custom-openapi.ts': ["Swagger', version: 'v0.1.0'"],
+  'runtime/kubernetes/node/devices/named/find-units.ts': ["cdiVersion: '0.5.0'"],
+};
 
 /** Returns one sentence for each violation. @param version that of the checkout */
 export function checkOldVersions(files: readonly TextFile[], version: string): string[] {
@@ -23,21 +30,28 @@ export function checkOldVersions(files: readonly TextFile[], version: string): s
     released.replace(/\.0$/, '').replace('.', '\\.'),
   );
   const old = `(${minors.join('|')})`;
-  const pattern = new RegExp(`(?<![\\d.])${old}\\.0(?!\\.?\\d)|(trivet|versions?) ${old}(?![.\\d]*\\d)`, 'i');
+  const pattern = new RegExp(
+    `(?<![\\d.])${old}\\.[0x](?!\\.?\\d)|(trivet|versions?)( before| up to)? ${old}(?![.\\d]*\\d)`,
+    'i',
+  );
   const named = files
     .filter(({ path }) => !mayName.some((place) => place.test(path)))
-    .flatMap(({ path, text }) =>
-      text
-        .split('\n')
-        .flatMap((line, index) =>
-          pattern.test(line) && !otherSubjects.test(line)
-            ? `${path}:${index + 1} names a released version: describe the data by what it is, or use ${previousReleaseFile}`
-            : [],
-        ),
+    .flatMap((file) =>
+      linesToCheck(file).flatMap((line, index) =>
+        pattern.test(line)
+          ? `${file.path}:${index + 1} names a released version: describe the data by what it is, or use ${previousReleaseFile}`
+          : [],
+      ),
     );
   if (compareVersions(version, removedIn) < 0) return named;
   return [
     ...named,
     `${previousReleaseFile} has expired with ${removedIn}: delete its content, and what uses it`,
   ];
+}
+
+/** Returns the lines of a file, without the texts in which a version is allowed. */
+function linesToCheck({ path, text }: TextFile): string[] {
+  const own = path === 'SECURITY.md' ? text.replace(listOfHoles, (list) => list.replace(/.+/g, '')) : text;
+  return (foreignVersions[path] ?? []).reduce((rest, foreign) => rest.replace(foreign, ''), own).split('\n');
 }
