@@ -7,7 +7,7 @@ import { copyFileSync, mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { messageOf } from '../../runtime/base/message-of.ts';
-import { askAccess, type OperatorAccess, operatorKeyWarning } from '../../runtime/cli/operator-access.ts';
+import { askAccess, type OperatorAccess } from '../../runtime/cli/operator-access.ts';
 import { openSession } from '../../runtime/cli/remote-session.ts';
 import { type ApiAccess, ask, requireSuccess } from '../../runtime/cluster/operator/api-request.ts';
 import { publishDashboardPorts } from '../../runtime/cluster/operator/dashboard-addresses.ts';
@@ -83,16 +83,15 @@ export class BootAccess {
             ? []
             : [`  trivet status${optionFor(name)}`, `  trivet kubeconfig --merge${optionFor(name)}`]),
           `For kubectl in one terminal only: export KUBECONFIG=${this.kubeconfig}`,
-          ...(this.#stored?.kubeconfig ? [] : [operatorKeyWarning]),
           `The key for --server: --keys ${this.#keys}`,
           `Addresses for --server: ${servers.map(({ name, address }) => `${name} ${address}`).join(', ')}`,
           '',
         ].join('\n');
       } catch (error) {
         problem = messageOf(error);
-        // Give up only if the cluster does not know the operator's key, because that will never change. Other
+        // Give up only if the cluster does not know the operator's key, or is too old. Other
         // errors disappear when the machines have started.
-        if (problem.includes('knows no operator')) return `kubectl cannot be used: ${problem}`;
+        if (/knows no operator|too old/.test(problem)) return `kubectl cannot be used: ${problem}`;
       }
     }
     return '';

@@ -3,7 +3,6 @@
  * turn comes, it downloads and installs the new version, and restarts.
  */
 
-import type { ClusterStatus } from '../../admin/protocol.ts';
 import { backoff } from '../../base/backoff.ts';
 import { type Clock, pause } from '../../base/clock.ts';
 import type { Log } from '../../base/logging/log.ts';
@@ -32,8 +31,6 @@ export interface OwnMachineOptions {
   readonly machine: Omit<UpdatedMachine, 'image' | 'directory' | 'readSource'>;
   /** The update source that the image names; null if it names none. */
   readonly source: SourceFacts | null;
-  /** Default: the whole URL of the source is published. */
-  readonly readStatus?: () => Promise<ClusterStatus>;
   readonly isWitness?: boolean | undefined;
   /** Says what a restart would stop right now; null if nothing. */
   readonly findLoss: () => Promise<string | null>;
@@ -206,7 +203,7 @@ class OwnMachine {
   }
 
   async publish(): Promise<void> {
-    const { nodeName, machine, source, readStatus, isWitness } = this.#options;
+    const { nodeName, machine, source, isWitness } = this.#options;
     const { holds, manifests } = machine;
     const hasRegained = await this.#hasRegained;
     const name = nodeName();
@@ -219,7 +216,7 @@ class OwnMachine {
       canReturn: true,
       isWitness: isWitness || undefined,
       noReturn: this.#noReturn,
-      source: readStatus ? await publishedSource(source, readStatus) : source,
+      source: publishedSource(source),
       ...(manifests === null ? {} : { manifests }),
     });
     const text = JSON.stringify(facts);

@@ -12,10 +12,8 @@ const source = {
 };
 const hidden = { ...source, url: plain, hasCredentials: true };
 
-t.test('publishedSource leaves the credentials out, unless an earlier version could lead', async (t) => {
-  t.same(await publishedSource(source, async () => ({ hasMembersBefore040: false })), hidden);
-  for (const status of [{}, { hasMembersBefore040: true }])
-    t.same(await publishedSource(source, async () => status), source);
+t.test('publishedSource leaves the credentials out', async (t) => {
+  t.same(publishedSource(source), hidden);
 });
 
 t.test('wholeUrl asks the newest machine that answers', async (t) => {

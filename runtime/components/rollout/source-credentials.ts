@@ -3,7 +3,6 @@
  * update contains the recipe's secrets. The leader asks a machine for the whole URL instead.
  */
 
-import type { ClusterStatus } from '../../admin/protocol.ts';
 import { compareVersions } from '../../base/version-order.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { factsIn, type SourceFacts } from '../nodes/system-facts.ts';
@@ -13,13 +12,8 @@ export function withoutCredentials(url: string): string {
   return parsed?.username || parsed?.password || parsed?.search ? parsed.origin + parsed.pathname : url;
 }
 
-/** Versions before 0.4.0 take the URL from the Nodes, so it stays there while such a member could lead. */
-export async function publishedSource(
-  source: SourceFacts | null,
-  readStatus: () => Promise<Pick<ClusterStatus, 'hasMembersBefore040'>>,
-): Promise<SourceFacts | null> {
+export function publishedSource(source: SourceFacts | null): SourceFacts | null {
   if (source === null || withoutCredentials(source.url) === source.url) return source;
-  if ((await readStatus()).hasMembersBefore040 !== false) return source;
   return { ...source, url: withoutCredentials(source.url), hasCredentials: true };
 }
 

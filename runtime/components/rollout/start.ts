@@ -51,7 +51,6 @@ export function startRollout(context: ComponentContext, machine: UpdatedMachine)
     nodeName,
     machine,
     source,
-    readStatus: context.status,
     isWitness: config().node.witness,
     findLoss: async () => findLoss(await readMachines(client, site().members), site().node),
   });
