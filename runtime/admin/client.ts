@@ -37,6 +37,14 @@ const usualLimitMilliseconds = 60_000;
 const closedMessage =
   'The agent closed the connection. Its machine may be restarting: wait until "trivet status" answers, and check whether the command must be repeated.';
 
+export const updateStep =
+  'This machine, or its leader, runs a Trivet that is too old for this command. Update it, one release at a time.';
+
+/** Adds the step to take if the agent does not know a request. No command handles that by itself. */
+export function explainRefusal(code: string | undefined, message: string): string {
+  return code === 'unknownMethod' && !message.endsWith(updateStep) ? `${message} ${updateStep}` : message;
+}
+
 /**
  * Whether an error is an `AdminError`. This compares the name instead of using `instanceof`. The code for
  * remote connections is in another bundle of the executable, which has its own copy of the class.
@@ -115,7 +123,8 @@ export class AdminClient {
     if ('event' in answer) {
       waiting.onEvent?.(answer.event);
     } else if ('error' in answer) {
-      this.#fail(answer.id, new AdminError('refused', answer.error.message, answer.error.code));
+      const { code, message } = answer.error;
+      this.#fail(answer.id, new AdminError('refused', explainRefusal(code, message), code));
     } else {
       clearTimeout(waiting.timer);
       this.#waiting.delete(answer.id);

@@ -28,7 +28,10 @@ export const maxLineCharacters = 8 * 1024 * 1024;
 
 export type NodeRole = 'voter' | 'standby' | 'spare';
 
-/** The output of `trivet status --json`. `revision` and the indexes are those of the datastore. */
+/**
+ * The output of `trivet status --json`. `revision` and the indexes are those of the datastore. An outdated
+ * agent may omit each optional field, and `trivet status` must still show its answer.
+ */
 export interface ClusterStatus {
   /** Set if the cluster has a leader that this node does not reach, although it reaches another voter. */
   readonly isCutOff?: boolean;
@@ -36,8 +39,6 @@ export interface ClusterStatus {
   readonly refusal?: string;
   /** The protocol that every member speaks, and has passed its trial with. Read it with `protocolOf`. */
   readonly protocol?: number;
-  /** Whether a member with a version before 0.4.0 has reported. Missing if such a member leads. */
-  readonly hasMembersBefore040?: boolean;
   /** The essential components that have just failed on this node. Missing if there are none. */
   readonly failingComponents?: readonly string[];
   /** The state of each enabled addon on this node, for the trial of an update. Missing if there are none. */
@@ -59,8 +60,7 @@ export interface ClusterStatus {
     readonly id: string;
     readonly name: string;
     /**
-     * SHA-256 of the node's public key (SPKI), as 64 hexadecimal digits. It begins with the node id. Older
-     * versions omit it.
+     * SHA-256 of the node's public key (SPKI), as 64 hexadecimal digits. It begins with the node id.
      */
     readonly fingerprint?: string;
     /**
@@ -72,16 +72,14 @@ export interface ClusterStatus {
   };
   /**
    * The median of the nodes' clocks, in milliseconds since 1970. Null if the status does not come from the
-   * leader. Older versions omit it.
+   * leader.
    */
   readonly time?: number | null;
-  /** Features that are enabled because every member's version supports them. Older versions omit it. */
+  /** Features that are enabled because every member's version supports them. */
   readonly features?: readonly string[];
   /** Problems that a person should know about and act on, in full sentences. */
   readonly warnings: readonly string[];
-  /**
-   * The warnings as data, and the problems that `nodes`, `reason` and `system` show. Missing before 0.4.0.
-   */
+  /** The warnings as data, and the problems that `nodes`, `reason` and `system` show. */
   readonly problems?: readonly Problem[];
   /**
    * The system status of the answering node; null if that node does not run a Trivet image. The other nodes'
@@ -177,9 +175,7 @@ export interface RolloutAnswer {
     /** Whether its application has yet to pass its trial. */
     readonly isUnproven?: boolean;
   }[];
-  /**
-   * The verdicts on the applications of recent versions. This and the next fields are missing before 0.4.0.
-   */
+  /** The verdicts on the applications of recent versions. */
   readonly verdicts?: readonly {
     readonly origin: string;
     readonly outcome: string;
@@ -203,7 +199,7 @@ export interface ResetAnswer {
     /** The name that the user must repeat to confirm. */
     readonly name: string;
     readonly losses: readonly string[];
-    /** The volumes on the machine's disks, as their labels describe them. Missing before version 0.4.0. */
+    /** The volumes on the machine's disks, as their labels describe them. */
     readonly volumes?: readonly { readonly title: string; readonly isClaimed: boolean }[];
     /** A full sentence that says whether the cluster keeps working without this machine. */
     readonly quorum: string;
@@ -236,8 +232,8 @@ export interface SettingsAnswer {
 
 /** The answer to `nodes.enrolment`. */
 export interface EnrolmentAnswer {
-  /** The replaced machines that may still return. Versions before 0.4.0 leave it out. */
-  readonly retired?: readonly Pick<NodeStatus, 'id' | 'name' | 'address'>[];
+  /** The replaced machines that may still return. */
+  readonly retired: readonly Pick<NodeStatus, 'id' | 'name' | 'address'>[];
   /**
    * Why no more machines can join with the enrolment secret, as a sentence without a full stop. Null while
    * enrolment is open.
@@ -334,11 +330,11 @@ export interface OperatorHello {
   readonly history: string;
   /** The setting `cluster.address`. */
   readonly clusterAddress?: string | undefined;
-  /** Replaces `clusterAddress` for IPv6, which the commands of 0.4.0 refuse in that field. */
+  /** Replaces `clusterAddress` for IPv6. */
   readonly clusterIpv6Address?: string | undefined;
   /** Whether the operator has connected to a floating address, at which any node may answer. */
   readonly isFloating?: boolean | undefined;
-  /** The operator's role. Before version 0.4.0 it is missing, and every operator is a full one. */
+  /** The operator's role. */
   readonly role?: string | undefined;
 }
 
@@ -367,11 +363,11 @@ export interface NodeStatus {
   readonly name: string;
   /** The address and port where the node's peers reach it. */
   readonly address: string;
-  /** Addresses of the node's machine, as last reported to the leader. Older versions omit it. */
+  /** Addresses of the node's machine, as last reported to the leader. */
   readonly hosts?: readonly string[];
   readonly role: NodeRole;
   readonly online: boolean;
-  /** The node's problem with storing data, in full sentences. Null if all is well. Older versions omit it. */
+  /** The node's problem with storing data, in full sentences. Null if all is well. */
   readonly problem?: string | null;
   /** False if the node answers but cannot store data. Such a node does not count for high availability. */
   readonly stores?: boolean;

@@ -28,6 +28,21 @@ export const previousReleaseMark = 'kubeconfig-keys';
 /** Without these fields of a report, a leader of 0.5.0 removes that mark. */
 export const reportForPreviousRelease = { knowsKubeconfigs: true } as const;
 
+/** Without this field of the leader's status, 0.5.0 publishes the update source's password in its Node. */
+export const statusForPreviousRelease = { hasMembersBefore040: false } as const;
+
+/** The commands of 0.5.0 fail on an answer to `team` without this field. */
+export const teamForPreviousRelease = { outdated: [] } as const;
+
+/** Without this field, a leader of 0.5.0 may decline to record a kubeconfig that has a key of its own. */
+export const recordingForPreviousRelease = { isSigned: true } as const;
+
+/** Trivet's version on a node of a status, for people. Null if the leader does not know it. */
+export function trivetOf(node: { readonly trivet?: string; readonly protocol?: number }): string | null {
+  if (node.protocol === undefined) return null;
+  return node.trivet ?? (node.protocol === 0 ? `before ${previousRelease}` : previousRelease);
+}
+
 /**
  * The own key, the file and the field of the leader's answer that choose a cluster's defaults in 0.5.0. The
  * number is 0 in a cluster that has `firstEditionDefaults`, until a migration has made them settings.

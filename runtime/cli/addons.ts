@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { AddonStatus, AddonsAnswer } from '../admin/addons.ts';
-import { type AgentAddress, askAgent, isAdminError } from '../admin/client.ts';
+import { type AgentAddress, askAgent } from '../admin/client.ts';
 import { textOfLines } from '../base/terminal-output.ts';
 import { type AddonName, addons, isAddonName } from '../config/addons/list.ts';
 import { readAddonName, readChanges } from './addon-words.ts';
@@ -43,7 +43,7 @@ async function change(
 ): Promise<AddonsAnswer> {
   // Change nothing through a node that could not report the result.
   await readAddons(agent);
-  await askAgent(agent, 'settings', { action: 'merge', key: `addons.${name}`, value }).catch(explainOld);
+  await askAgent(agent, 'settings', { action: 'merge', key: `addons.${name}`, value });
   const endMilliseconds = performance.now() + seconds * 1000;
   const hasFollowed = ({ state, settings }: AddonStatus): boolean =>
     ['running', 'degraded', 'disabled'].includes(state) &&
@@ -68,16 +68,7 @@ async function change(
 }
 
 function readAddons(agent: AgentAddress): Promise<AddonsAnswer> {
-  return askAgent(agent, 'addons').catch(explainOld);
-}
-
-function explainOld(error: unknown): never {
-  if (!isAdminError(error) || (error.reason !== 'unknownMethod' && !/\baction\b/.test(error.message)))
-    throw error;
-  throw new CommandError(
-    'This node or the leader runs a version of Trivet without addons. Nothing was changed. Update the machines first: trivet status shows their versions.',
-    1,
-  );
+  return askAgent(agent, 'addons');
 }
 
 function print(answer: AddonsAnswer, input: Input): void {

@@ -22,7 +22,7 @@ export async function authorityCommand(
   const answer = await askAgent(agent, 'ca', { action: operation, overlapSeconds });
   if (!isAtOnce && answer.overlapSeconds === undefined)
     process.stderr.write(
-      'trivet: there is no overlap, because the leader has an earlier version, or a node was just removed. Create kubeconfigs again now.\n',
+      'trivet: there is no overlap, because a node was just removed. Create kubeconfigs again now.\n',
     );
   process.stdout.write(`${json ? JSON.stringify(answer, null, 2) : formatAuthority(answer)}\n`);
 }

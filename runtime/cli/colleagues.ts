@@ -13,7 +13,7 @@ import {
 } from '../cluster/operator/colleague.ts';
 import { findGrantRisks } from './grant-risks.ts';
 import { formatKubeconfigs } from './kubeconfig-list.ts';
-import { askTeam, warnOfMembers } from './operators.ts';
+import { warnOfMembers } from './operators.ts';
 import { CommandError } from './words/command-error.ts';
 
 const maxShownRisks = 5;
@@ -35,8 +35,8 @@ export async function grantColleague(
     askAgent(agent, 'certificate', params),
   );
   const expiresAt = await bindColleague(api, grant, user);
-  const team = await askTeam(agent, { action: 'grant', name: grant.name, user, expiresAt });
-  if (team !== null) warnOfMembers(team);
+  const team = await askAgent(agent, 'team', { action: 'grant', name: grant.name, user, expiresAt });
+  warnOfMembers(team);
   return { ...api, ...credentials, operator: grant.name };
 }
 
@@ -45,23 +45,19 @@ export async function grantColleague(
  * @param name a colleague, or the ID of an operator's kubeconfig
  */
 export async function revokeKubeconfig(
-  api: ApiAccess & { readonly operator: string },
+  api: ApiAccess,
   agent: AgentAddress,
   name: string,
   cluster: string,
 ): Promise<string> {
-  const before = await askTeam(agent, { action: 'list' });
-  const revoke = async () => {
-    const after = await askTeam(agent, { action: 'revoke', name });
-    if (after !== null) warnOfMembers(after);
-    return after;
-  };
-  if (before?.kubeconfigs?.some(({ id }) => id === name) || before?.revokedKubeconfigs?.includes(name)) {
+  const before = await askAgent(agent, 'team', { action: 'list' });
+  const revoke = async () => warnOfMembers(await askAgent(agent, 'team', { action: 'revoke', name }));
+  if (before.kubeconfigs.some(({ id }) => id === name) || before.revokedKubeconfigs.includes(name)) {
     await revoke();
     return `The cluster ${cluster} refuses the kubeconfig ${name}.`;
   }
-  const recorded = before?.colleagues ?? [];
-  const isOperator = before?.operators.some((one) => one.name === name) ?? name === api.operator;
+  const recorded = before.colleagues;
+  const isOperator = before.operators.some((one) => one.name === name);
   const isKnown =
     recorded.some((one) => one.name === name && (one.user !== null || !isOperator)) ||
     colleaguesOf(recorded, await listBindings(api)).some((one) => one.name === name);
@@ -72,21 +68,16 @@ export async function revokeKubeconfig(
         ? `${name} is an operator, and keeps all rights. Name one kubeconfig by its ID from --list, or use: ${removal}`
         : `No user or kubeconfig ${name} is known, so nothing was revoked. See: trivet kubeconfig --list`,
     );
-  const team = await revoke();
+  await revoke();
   await unbindColleague(api, name);
   if (isOperator)
     return `The user ${name} is revoked. The operator ${name} keeps all rights, until: ${removal}`;
-  if (team?.outdated.length === 0) return `${name} has no rights in the cluster ${cluster} any more.`;
-  return `${name} has no rights from trivet kubeconfig any more. But machines with an earlier version keep open connections, and rights from other bindings. Update the cluster ${cluster}, and revoke again.`;
+  return `${name} has no rights in the cluster ${cluster} any more.`;
 }
 
 export async function listKubeconfigs(api: ApiAccess, agent: AgentAddress): Promise<string> {
-  const team = await askTeam(agent, { action: 'list' });
+  const team = await askAgent(agent, 'team', { action: 'list' });
   const text = formatKubeconfigs(team, await listBindings(api));
-  process.stderr.write(
-    team?.kubeconfigs === undefined
-      ? 'trivet: the kubeconfigs of operators are not listed, because a machine runs Trivet 0.4 or earlier.\n'
-      : 'trivet: kubeconfigs that contain an operator’s key, as those of Trivet 0.4 and earlier do, are not listed.\n',
-  );
+  process.stderr.write('trivet: kubeconfigs that contain an operator’s key are not listed.\n');
   return text;
 }

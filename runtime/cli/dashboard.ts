@@ -8,7 +8,7 @@ import { existsSync } from 'node:fs';
 import { devNull } from 'node:os';
 import tls from 'node:tls';
 import { promisify } from 'node:util';
-import { type AgentAddress, askAgent, isAdminError } from '../admin/client.ts';
+import { type AgentAddress, askAgent } from '../admin/client.ts';
 import { type DashboardLinks, linksPath } from '../admin/dashboard.ts';
 import { messageOf } from '../base/message-of.ts';
 import { oneLine, writeUnfiltered } from '../base/terminal-output.ts';
@@ -51,7 +51,7 @@ function forwardedAddress(input: Input): string | undefined {
 }
 
 async function printDataSource(agent: AgentAddress, input: Input): Promise<void> {
-  const access = await askAgent(agent, 'monitoring.grafana').catch(explainOld);
+  const access = await askAgent(agent, 'monitoring.grafana');
   const route = { local: localClusterOf(input), server: remoteOf(input)?.server, running: listRunning() };
   process.stdout.write(grafanaDataSource(throughLocalPort(access, route), askedHost(input) ?? null));
 }
@@ -65,11 +65,6 @@ function askedHost(input: Input): string | undefined {
     : parseEndpoint(remote.server, 0)?.host;
 }
 
-function explainOld(error: unknown): never {
-  if (!isAdminError(error) || error.reason !== 'unknownMethod') throw error;
-  throw new CommandError('This node runs a version of Trivet without this addon: update it first.');
-}
-
 async function askLinks(agent: AgentAddress, input: Input): Promise<DashboardLinks> {
   const [user, groups, remote] = [input.text('user'), input.texts('group'), remoteOf(input)];
   if (user === '') throw usageError('--user needs a name, such as alice.');
@@ -81,7 +76,7 @@ async function askLinks(agent: AgentAddress, input: Input): Promise<DashboardLin
     existsSync(defaultSocket) ||
     localClusterOf(input) !== undefined;
   if (has('kubeconfig', 'context') || !hasNode) return await askWithKubectl(input);
-  const links = await askAgent(agent, 'dashboard.links', { user, groups }).catch(explainOld);
+  const links = await askAgent(agent, 'dashboard.links', { user, groups });
   return { ...links, askedHost: askedHost(input) };
 }
 

@@ -24,8 +24,6 @@ export async function imageCommand(agent: AgentAddress, input: Input): Promise<v
     await runOperation(agent, input);
   } catch (error) {
     if (!isAdminError(error) || error.reason === null) throw error;
-    if (error.reason === 'unknownMethod')
-      throw new CommandError('This node runs an earlier version: update it, or choose another with --node.');
     throw advice[error.reason] ? new CommandError(`${error.message} ${advice[error.reason]}`) : error;
   }
 }

@@ -30,7 +30,7 @@ export async function joinCommand(addresses: readonly string[], options: JoinOpt
   const answer = await askToJoin(addresses, options, say);
   if (options.witness && !answer.isWitness)
     throw new CommandError(
-      'This machine is a member, but not a witness, because it had joined before or runs Trivet 0.3 or earlier. Set node.witness in its configuration, and restart it with a current version.',
+      'This machine is a member, but not a witness, because it had joined before. Set node.witness in its configuration, and restart it.',
     );
   process.stdout.write(`${json ? JSON.stringify(answer, null, 2) : formatJoined(answer)}\n`);
 }

@@ -14,7 +14,7 @@ t.test('formatKubeconfigs shows colleagues whose first binding is gone, but no r
     { name: 'idle', user: 'idle:00000001' },
     { name: 'gone', user: null },
   ];
-  const text = formatKubeconfigs({ colleagues }, [
+  const text = formatKubeconfigs({ colleagues, kubeconfigs: [] }, [
     bind('Group', 'trivet:user:grace', 'edit'),
     bind('User', 'grace:00000001', 'admin'),
     bind('Group', 'trivet:user:gone', 'edit'),

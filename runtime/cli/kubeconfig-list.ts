@@ -5,9 +5,8 @@ import { alignColumns } from './align-columns.ts';
 
 type Listed = Pick<TeamAnswer, 'colleagues' | 'kubeconfigs'>;
 
-/** @param team null for a cluster of 0.3.0 or earlier, which has only the bindings */
-export function formatKubeconfigs(team: Listed | null, bindings: readonly Binding[]): string {
-  const colleagues = colleaguesOf(team?.colleagues ?? [], bindings).flatMap(
+export function formatKubeconfigs(team: Listed, bindings: readonly Binding[]): string {
+  const colleagues = colleaguesOf(team.colleagues, bindings).flatMap(
     ({ name, expiresAt, issuedBy, bindings }) =>
       (bindings.length > 0 ? bindings : [{ role: '(none)', namespace: '-' }]).map(({ role, namespace }) => [
         name,
@@ -17,7 +16,7 @@ export function formatKubeconfigs(team: Listed | null, bindings: readonly Bindin
         issuedBy ?? '-',
       ]),
   );
-  const ofOperators = (team?.kubeconfigs ?? []).map(({ id, operator, role, createdAt, label }) => [
+  const ofOperators = team.kubeconfigs.map(({ id, operator, role, createdAt, label }) => [
     id,
     operator,
     role === 'full' ? 'admin' : 'view',

@@ -1,6 +1,7 @@
 /** Asks a member for the operator's credentials for the Kubernetes API. */
 import { hostname } from 'node:os';
 import * as z from 'zod';
+import { updateStep } from '../admin/client.ts';
 import type { OperatorCertificate } from '../admin/protocol.ts';
 import type { Answerer, SessionOptions } from '../cluster/operator/session.ts';
 import { createKubeconfigKey } from '../cluster/team/kubeconfig-key.ts';
@@ -23,8 +24,8 @@ export interface OperatorAccess {
 }
 
 /**
- * @param destination where the credentials will be stored. They then have a new key, unless the cluster has
- * older members. Without it, they have the operator's key, and must stay in this process.
+ * @param destination where the credentials will be stored. They then have a new key. Without it, they have
+ * the operator's key, and must stay in this process.
  */
 export async function askAccess(session: SessionOptions, destination?: string): Promise<OperatorAccess> {
   const made =
@@ -36,16 +37,15 @@ export async function askAccess(session: SessionOptions, destination?: string): 
   const { cluster } = answerer;
   if (data === undefined || cluster === null)
     throw new CommandError(`${formatEndpoint(session.server)} does not answer like a member of a cluster.`);
-  const { privateKey } = made && data.kubeconfig ? made : session.key;
+  if (made && data.kubeconfig === undefined)
+    throw new CommandError(`${answerer.name} gives a kubeconfig no key of its own. ${updateStep}`);
+  const { privateKey } = made ?? session.key;
   return { answerer: { ...answerer, cluster }, own: { ...data, privateKey } };
 }
 
-export const operatorKeyWarning =
-  'warning: this kubeconfig contains your operator’s key, and cannot be revoked alone, because a machine of the cluster may still run Trivet 0.4 or earlier. Give it to nobody, and replace it when all machines are updated, running, and past their trials.';
-
 /** Returns the sentences that tell an operator how a new kubeconfig ends. */
 export function explainKey({ kubeconfig }: OperatorCertificate): readonly string[] {
-  if (kubeconfig === undefined) return [operatorKeyWarning];
+  if (kubeconfig === undefined) return [];
   const { id, isListed, displaced } = kubeconfig;
   return [
     `it has a key of its own. To end it${isListed ? '' : ', once the cluster has a quorum and lists it'}: trivet kubeconfig --revoke ${id}`,

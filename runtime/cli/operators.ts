@@ -1,8 +1,9 @@
 /** `trivet operators`: lists, adds and removes the operators of a running cluster. */
 
 import { readFileSync, statSync } from 'node:fs';
-import { type AgentAddress, askAgent, isAdminError } from '../admin/client.ts';
+import { type AgentAddress, askAgent } from '../admin/client.ts';
 import { messageOf } from '../base/message-of.ts';
+import { previousRelease } from '../base/previous-release.ts';
 import {
   operatorDirectory,
   operatorFingerprint,
@@ -24,11 +25,7 @@ export async function operatorsCommand(input: Input, agent: () => AgentAddress):
   const [operation = 'list', ...words] = input.args;
   if (operation === 'key' && words.length === 0) return printOwnKey(input);
   const params = readParams(operation, words, input);
-  const first = await askTeam(agent(), params);
-  if (first === null)
-    throw new CommandError(
-      'This cluster runs an earlier version, whose operators are fixed: update it first.',
-    );
+  const first = await askAgent(agent(), 'team', params);
   const { answer, failure } =
     params.action === 'remove' ? await settleIssued(input, agent, params, first) : { answer: first };
   const text = input.flag('json') ? JSON.stringify(answer, null, 2) : formatOperators(answer);
@@ -56,7 +53,7 @@ async function settleIssued(
   if (revokesIssued && !areRevoked)
     return {
       answer,
-      failure: `${name} is removed, but nothing else is revoked, because a machine runs Trivet 0.5.0. Update it, and repeat the command.`,
+      failure: `${name} is removed, but nothing else is revoked, because a machine runs Trivet ${previousRelease}. Update it, and repeat the command.`,
     };
   if (credentials.length === 0) return { answer };
   const rows = credentials.map((one) => [`  ${one.kind}`, one.name, `issued by ${one.issuedBy ?? name}`]);
@@ -71,22 +68,14 @@ async function settleIssued(
     };
   if (!(await confirm('Revoke them?'))) return { answer };
   const wider = { ...removal, revokesIssued: true };
-  return await settleIssued(input, agent, wider, (await askTeam(agent(), wider)) ?? answer);
+  return await settleIssued(input, agent, wider, await askAgent(agent(), 'team', wider));
 }
 
-/** Returns null if the node or the leader has an earlier version. */
-export function askTeam(agent: AgentAddress, params: TeamParams): Promise<TeamAnswer | null> {
-  return askAgent(agent, 'team', params).catch((error: unknown) => {
-    if (isAdminError(error) && error.reason === 'unknownMethod') return null;
-    throw error;
-  });
-}
-
-export function warnOfMembers({ waitingFor, outdated }: TeamAnswer): void {
-  const say = (names: readonly string[], text: string) =>
-    names.length > 0 && process.stderr.write(`trivet: ${text}: ${names.join(', ')}\n`);
-  say(waitingFor, 'these machines learn of the last change when they reach the leader again');
-  say(outdated, 'these machines ignore changes of the team until you update them');
+export function warnOfMembers({ waitingFor }: TeamAnswer): void {
+  if (waitingFor.length === 0) return;
+  process.stderr.write(
+    `trivet: these machines learn of the last change when they reach the leader again: ${waitingFor.join(', ')}\n`,
+  );
 }
 
 function printOwnKey(input: Input): void {

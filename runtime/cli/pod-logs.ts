@@ -1,5 +1,5 @@
 /** `trivet logs pods` and `trivet logs pod`: the last logs of deleted pods. */
-import { type AdminClient, type AgentAddress, connectAdmin, isAdminError } from '../admin/client.ts';
+import { type AdminClient, type AgentAddress, connectAdmin } from '../admin/client.ts';
 import type { DeletedLog, DeletedPod } from '../components/deleted-pods/site-logs.ts';
 import { alignColumns } from './align-columns.ts';
 import { CommandError, usageError } from './words/command-error.ts';
@@ -21,9 +21,6 @@ export async function podLogsCommand(agent: AgentAddress, options: PodLogsOption
     const { text, warnings } = await ask(client, options);
     process.stdout.write(text);
     for (const warning of warnings) process.stderr.write(`trivet: warning: ${warning}\n`);
-  } catch (error) {
-    if (!isAdminError(error) || error.reason !== 'unknownMethod') throw error;
-    throw new CommandError('This machine’s version keeps no logs of deleted pods: update it.');
   } finally {
     client.close();
   }

@@ -1,7 +1,7 @@
 /** `trivet update rollback`, `accept` and `retry`: an operator's word on the trial of a release. */
 
 import { setTimeout as pause } from 'node:timers/promises';
-import { type AgentAddress, askAgent, isAdminError } from '../admin/client.ts';
+import { type AgentAddress, askAgent } from '../admin/client.ts';
 import { describeVerdict } from '../components/manifests/trial/describe-verdict.ts';
 import type { ListReleases } from '../components/manifests/trial/requests.ts';
 import { CommandError } from './words/command-error.ts';
@@ -66,10 +66,10 @@ async function awaitRequest(agent: AgentAddress, name: string | undefined): Prom
   );
 }
 
-/** Returns null if they are not known now. An agent before 0.4.0 has none. */
+/** Returns null if they are not known now. */
 export function readReleases(agent: AgentAddress, list?: string): Promise<readonly ListReleases[] | null> {
   return askAgent(agent, 'update.release', { action: 'status', list }).then(
     ({ lists }) => lists,
-    (error: unknown) => (isAdminError(error) && error.reason === 'unknownMethod' ? [] : null),
+    () => null,
   );
 }

@@ -6,7 +6,7 @@ import { oneLine } from '../base/terminal-output.ts';
 import type { SinglePoints } from '../components/problems/describe-point.ts';
 
 export interface ShownStatus extends ClusterStatus {
-  /** Missing with one machine, without a leader, and if the node has no API or an earlier version. */
+  /** Missing with one machine, without a leader, and if the node has no API. */
   readonly singlePoints?: SinglePoints;
   /** Why the node could not find `singlePoints` out. */
   readonly singlePointsError?: string;
@@ -31,7 +31,7 @@ export async function withSinglePoints(
     const singlePoints = await client.request('status.singlePoints', {}, options);
     return singlePoints === null ? status : { ...status, singlePoints };
   } catch (error) {
-    // Earlier versions refuse the request, and so does a node whose API does not run.
+    // A node whose API does not run refuses the request, and so does an outdated one.
     if (isAdminError(error) && error.code === 'refused' && error.reason !== 'internal') return status;
     return { ...status, singlePointsError: (error as Error).message };
   } finally {

@@ -76,3 +76,14 @@ t.test('formatStatus shows the address at which operators reach the leader', asy
   };
   t.match(formatStatus({ ...status, nodes: [leader] }), 'leader:    a  192.0.2.7:7443\n');
 });
+
+t.test('formatStatus names the versions of Trivet only while they differ', async (t) => {
+  const textOf = (...facts: readonly object[]) =>
+    formatStatus({ ...status, nodes: facts.map((one, i) => ({ ...node(`n${i}`, 'voter', true), ...one })) });
+  const current = { trivet: '0.6.0', protocol: 2 };
+  t.notMatch(textOf(current, { ...current, version: 'of a recipe' }, {}), /versions:/);
+  t.match(
+    textOf(current, { protocol: 1 }, { protocol: 0 }, {}),
+    /^versions: {2}\S+ 0\.6\.0, \S+ 0\.5\.0, \S+ before 0\.5\.0, \S+ unknown$/m,
+  );
+});

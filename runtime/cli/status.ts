@@ -2,6 +2,7 @@
 
 import { type AdminClient, connectAdmin } from '../admin/client.ts';
 import type { ClusterStatus, NodeRole, NodeStatus } from '../admin/protocol.ts';
+import { trivetOf } from '../base/previous-release.ts';
 import { serverAddresses } from '../peers/node-addresses.ts';
 import { formatProblems } from './problem-lines.ts';
 import { formatSinglePoints, type ShownStatus, withSinglePoints } from './single-points.ts';
@@ -60,6 +61,7 @@ export function formatStatus(status: ShownStatus, leaderAddress?: string): strin
     `voters:    ${formatNodes(status, 'voter')}`,
     `standbys:  ${formatNodes(status, 'standby')}`,
     `spares:    ${formatNodes(status, 'spare')}`,
+    ...formatVersions(status),
     ...formatWitnesses(status),
     ...(status.system ? formatSystem(status.system) : []),
     ...(status.reason ? [`reason:    ${status.reason}`] : []),
@@ -73,6 +75,12 @@ function formatAvailability(status: ClusterStatus): string {
   if (!status.highAvailability) return 'high-availability: no';
   const nodes = `${status.survives} node${status.survives === 1 ? '' : 's'}`;
   return `high-availability: yes            (survives the loss of ${nodes})`;
+}
+
+/** Returns a line only while the members run different versions of Trivet. */
+function formatVersions({ nodes }: ClusterStatus): readonly string[] {
+  if (new Set(nodes.flatMap((node) => trivetOf(node) ?? [])).size < 2) return [];
+  return [`versions:  ${nodes.map((node) => `${node.name} ${trivetOf(node) ?? 'unknown'}`).join(', ')}`];
 }
 
 function formatWitnesses({ nodes, survives }: ClusterStatus): readonly string[] {

@@ -1,10 +1,9 @@
 /** The operations of `trivet volumes` for data without a claim: in the trash, or on a disk. */
-import { type AgentAddress, askAgent } from '../admin/client.ts';
+import { askAgent } from '../admin/client.ts';
 import { operatorDirectory, readOperatorKey } from '../cluster/operator/operator-key.ts';
 import { bytes } from '../components/dashboard/page/format.ts';
 import type { Acceptance } from '../components/storage/accept.ts';
 import type { StoredVolume } from '../components/volumes/disks/calls.ts';
-import type { StoredAnswer } from '../components/volumes/disks/requests.ts';
 import { openSealedKey } from '../machine/recovery/sealed-key.ts';
 import { alignColumns } from './align-columns.ts';
 import { agentOf, machineOf } from './commands/reach-node.ts';
@@ -33,13 +32,6 @@ export const storedOperations = new Map<string, (input: Input) => Promise<Accept
   ],
   ['unlock-disk', unlockDisk],
 ]);
-
-/** Versions before 0.4.0 have no trash. */
-export function readStored(agent: AgentAddress): Promise<StoredAnswer> {
-  return askAgent(agent, 'volumes.stored').catch((error: { reason?: string }) =>
-    error.reason === 'unknownMethod' ? { stored: [], warnings: [] } : Promise.reject(error),
-  );
-}
 
 export function formatStored(stored: readonly StoredVolume[]): readonly string[] {
   if (stored.length === 0) return [];
@@ -82,7 +74,7 @@ async function unlockDisk(input: Input): Promise<Acceptance> {
   throw new CommandError(
     others.length > 0
       ? `The disk's recovery key is for the operator ${others.join(' or ')}: use --keys with that key.`
-      : 'The disk has no recovery key. Only its former machine can open it, and adds one from version 0.4 on.',
+      : 'The disk has no recovery key. Only its former machine can open it, and adds one when it is updated.',
   );
 }
 

@@ -8,7 +8,7 @@ import type { ListedVolume, VolumesAnswer } from '../components/volumes/list-vol
 import { alignColumns } from './align-columns.ts';
 import { print } from './backup/report.ts';
 import { agentOf } from './commands/reach-node.ts';
-import { formatStored, readStored, storedOperations } from './stored-volumes.ts';
+import { formatStored, storedOperations } from './stored-volumes.ts';
 import type { Input } from './words/command.ts';
 import { CommandError, usageError } from './words/command-error.ts';
 
@@ -23,7 +23,7 @@ export async function volumesCommand(input: Input): Promise<void> {
     );
   if (claim !== undefined) throw usageError('A PVC is only for the operations that change a volume.');
   const listed = await askAgent(agentOf(input), 'volumes.list');
-  const { stored, warnings } = await readStored(agentOf(input));
+  const { stored, warnings } = await askAgent(agentOf(input), 'volumes.stored');
   const answer = { ...listed, stored, warnings: [...listed.warnings, ...warnings] };
   print(input, answer, formatVolumes(answer, stored));
 }

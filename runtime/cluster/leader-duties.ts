@@ -8,6 +8,7 @@ import { clearInterval, dateNow, monotonicNow, setInterval } from '../base/host/
 import type { Problem } from '../base/problems/problem.ts';
 import { problemOf } from '../base/problems/problem.ts';
 import { listedProblems } from '../base/problems/sentences.ts';
+import { statusForPreviousRelease } from '../base/previous-release.ts';
 import { oldestProtocol } from '../base/protocol.ts';
 import type { Store } from '../datastore/store.ts';
 import { RpcError } from '../peers/rpc.ts';
@@ -266,7 +267,6 @@ export class LeaderDuties {
         ...listedProblems('DutyFailing', 'Cluster', [...this.#duties.problems, ...this.#roles.problems]),
         ...listedProblems('RangesConflict', 'Cluster', this.#ranges.warnings()),
         ...this.#release.warnings().map((text) => problemOf('KubernetesReleaseWaits', 'Cluster', text)),
-        ...this.team.problems(),
       ],
     });
     const { migrated } = readRecord(this.#context.replica.machine.view, clusterProgress);
@@ -274,7 +274,7 @@ export class LeaderDuties {
       Math.max(migrated, oldestProtocol),
       ...status.nodes.flatMap((node) => node.protocol ?? []),
     );
-    return { ...status, protocol: lowest, hasMembersBefore040: this.team.outdated().length > 0 };
+    return { ...status, protocol: lowest, ...statusForPreviousRelease };
   }
 
   async #round(): Promise<void> {
@@ -338,7 +338,7 @@ export class LeaderDuties {
       },
       { name: 'make the keys of the Kubernetes API', run: () => this.#makeApiKeys() },
       { name: 'switch features on', run: () => switchFeaturesOn(context, this.#book, ownReport()) },
-      { name: 'choose the form of kubeconfigs', run: () => this.team.markOwnKeys() },
+      { name: 'store the mark of the previous release', run: () => keepMark(context) },
       { name: 'delete overdue events', run: overdueEventsDuty(context.store, context.clock) },
       // These duties are the last, because they use the users' data, which can be in an external etcd that
       // does not answer.

@@ -1,5 +1,6 @@
 /** Reads and writes the own keys of `base/previous-release.ts`. */
-import { editionName, lastEdition, parseEdition } from '../base/previous-release.ts';
+import { editionName, lastEdition, parseEdition, previousReleaseMark } from '../base/previous-release.ts';
+import type { MemberContext } from './member-context.ts';
 import type { PutOperation } from '../datastore/state-machine/model.ts';
 import type { StateView } from '../datastore/state-machine/reading.ts';
 import { predecessorsKey } from './members/roster.ts';
@@ -15,4 +16,12 @@ export function readEdition(view: StateView): number {
 export function foundingEdition(view: StateView): readonly PutOperation[] {
   if (view.get(predecessorsKey) !== null) return [];
   return [{ operation: 'put', key: editionKey, value: Buffer.from(String(lastEdition)) }];
+}
+
+const markKey = Buffer.from(ownPrefix + previousReleaseMark);
+
+/** Runs on the leader. Throws `StoreError`. */
+export async function keepMark({ replica, store }: Pick<MemberContext, 'replica' | 'store'>): Promise<void> {
+  if (replica.machine.view.get(markKey) !== null) return;
+  await store.transact({ success: [{ operation: 'put', key: markKey, value: Uint8Array.of(1) }] });
 }

@@ -90,7 +90,7 @@ export function hearOwnSettings({ settings, replica }: MemberContext): void {
 /**
  * Returns the further parts for the answer to a report, except those that the member has already. They are
  * too long to be sent every second.
- * @param known the digests in the report. A member of an earlier version lacks some.
+ * @param known the digests in the report. An outdated member gets only the parts that it names.
  */
 export function partsFor(view: StateView, known: FurtherParts): FurtherParts {
   return Object.fromEntries(

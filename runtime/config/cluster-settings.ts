@@ -75,7 +75,6 @@ export const settableFields: Readonly<Record<string, 'now' | 'nextStart'>> = {
 
 /**
  * The settings are stored in parts, each with its own key in the datastore and its own file on a node.
- * Released versions know only the part `settings`, and refuse a longer text for it.
  */
 export const settingsParts = ['settings', 'registries', 'addons', 'access'] as const;
 export type SettingsPart = (typeof settingsParts)[number];

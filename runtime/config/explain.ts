@@ -32,7 +32,7 @@ export interface Origin {
 
 export interface ExplainedSource
   extends Pick<Layer, 'name' | 'title' | 'place' | 'serves' | 'problem' | 'note'> {
-  /** Full sentences about the source. Agents before 0.2.0 omit this field. */
+  /** Full sentences about the source. */
   readonly remarks?: readonly string[];
 }
 

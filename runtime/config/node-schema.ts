@@ -132,7 +132,7 @@ export const nodeSettingsSchema = z.strictObject({
     .boolean()
     .optional()
     .describe(
-      'At its next boot, a machine from before version 0.3 gets the quotas that enforce the sizes of PVCs. It can then never run an older version.',
+      'At its next boot, a machine whose data partition has no quotas gets them, which enforces the sizes of PVCs. It can then never run a version without quotas.',
     ),
 });
 

@@ -25,7 +25,7 @@ const kubeconfigRow = z.looseObject({
 });
 export type KubeconfigRow = z.infer<typeof kubeconfigRow>;
 
-/** The issuer of a credential. Both fields are missing for a machine's root, and in version 0.5.0. */
+/** The issuer of a credential. Both fields are missing if it is a machine's root, or is unknown. */
 export const issuanceShape = {
   /** The operator's name at that time. */
   issuedBy: z.string().optional(),

@@ -302,7 +302,7 @@ export class ReplicatedCore implements StoreCore {
    */
   async #forward(data: Uint8Array): Promise<WriteAttempt<CommandResult>> {
     const here = this.#replica.expectCommand(data);
-    // Version 0.1.0 ignores `mayAnswerLate`. A spare applies nothing, and so needs the answer at once.
+    // A spare applies nothing, and so needs the answer at once.
     const params = { command: data, mayAnswerLate: this.#local.followsLog };
     const answer = await Promise.race([
       this.#leader.askToWrite<Uint8Array>('store.propose', params, forwardMilliseconds),

@@ -8,7 +8,6 @@ import { setTimeout } from '../../base/host/time.ts';
 import { plainAddress } from '../../base/ip-address.ts';
 import type { MemberContext } from '../../cluster/member-context.ts';
 import { copyMessage, removedMessage } from '../../cluster/members/removal.ts';
-import { tellClock } from '../../cluster/members/tell-clock.ts';
 import { AcceptedConnections } from '../../peers/accepted-connections.ts';
 import { addressForOthers } from '../../peers/address-book.ts';
 import { memberFrameLimitBytes, strangerFrameLimitBytes } from '../../peers/frames.ts';
@@ -93,8 +92,6 @@ export class MemberListener {
       try {
         // Wait for the answer before the connection is closed: on a slow machine, signing takes many seconds.
         if (method === 'cluster.renew') return await this.#options.serve(method, params, from, '');
-        const told = method === 'cluster.report' ? tellClock(this.#options.context, from, params) : null;
-        if (told !== null) return told;
         throw new RpcError('expired', 'The certificate of this node has expired: it can only be renewed.');
       } finally {
         setTimeout(() => socket.destroy(), refusalMilliseconds).unref();

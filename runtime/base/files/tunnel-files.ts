@@ -1,6 +1,6 @@
 /**
  * The files of the WireGuard interface in the data directory, which the agent and `trivet install` share.
- * Version 0.2.0 named the interface `wg0`. Its nodes keep that name, because firewalls may use it.
+ * A node whose interface is named `wg0` keeps that name, because firewalls may use it.
  */
 
 import path from 'node:path';

@@ -54,9 +54,8 @@ export async function sendImages(
   }
 }
 
-/** Nobody can disable the images, but an agent of 0.3.0 answers `disabled` while it stops. */
 function isTemporary({ reason }: AdminError): boolean {
-  return ['unavailable', 'disabled'].includes(reason ?? 'unavailable');
+  return reason === null || reason === 'unavailable';
 }
 
 async function sendImage(client: AdminClient, image: ArchiveImage, transfer: Transfer): Promise<void> {

@@ -1,6 +1,6 @@
 /** `trivet remote-access`. */
 
-import { type AgentAddress, askAgent, isAdminError } from '../../admin/client.ts';
+import { type AgentAddress, askAgent } from '../../admin/client.ts';
 import { maxOpenMinutes, type RemoteAccessStatus } from '../../admin/remote-access.ts';
 import { textOfLines } from '../../base/terminal-output.ts';
 import { KnownClusters } from '../../cluster/operator/known-clusters.ts';
@@ -28,7 +28,7 @@ export async function remoteAccessCommand(input: Input, agent: () => AgentAddres
     );
   if (words.length > 0)
     throw usageError(`remote-access ${operation} takes no argument: leave out "${words[0]}".`);
-  process.stdout.write(await Promise.resolve(operations[operation]!()).catch(explainOld));
+  process.stdout.write(await Promise.resolve(operations[operation]!()));
 }
 
 function readMinutes(input: Input): number {
@@ -66,9 +66,4 @@ async function connect(input: Input, [cluster, ...command]: readonly string[]): 
     'Access may be closed: "trivet addons" at the site says why. For a site of a fleet, use: trivet fleet connect';
   const listenerName = listenerNameOfCluster(known.clusterId);
   await connectSite({ cluster, listenerName, fingerprints: [], explainSilence }, input, command);
-}
-
-function explainOld(error: unknown): never {
-  if (!isAdminError(error) || error.reason !== 'unknownMethod') throw error;
-  throw new CommandError('This node runs a version of Trivet without remote access: update it first.');
 }

@@ -1,5 +1,5 @@
 /**
- * Notices the end of certificates that versions before 0.4.0 have made, all of which expire in 2055. Members
+ * Notices the end of the certificates of clusters whose CA was made with a fixed end in 2055. Members
  * ignore that date, but kubectl, pods and extension servers do not. Pure.
  */
 import { X509Certificate } from 'node:crypto';

@@ -132,7 +132,7 @@ export async function endOverlap({ store }: MemberContext): Promise<void> {
 function overlapLeft({ replica, clock }: MemberContext): number {
   const { view } = replica.machine;
   const end = view.get(overlapKey);
-  // A leader with an earlier version leaves the key behind, so it may belong to another rotation.
+  // A key that was not written together with the previous CA belongs to another rotation.
   if (end === null || end.modifyRevision !== view.get(authorityPreviousKey)?.modifyRevision) return 0;
   if (view.get(rotationDueKey) !== null) return 0;
   return Math.max(0, Number(Buffer.from(end.value).toString()) - clock.now());

@@ -411,8 +411,8 @@ function validityUnder({ certificate }: CertificateAuthority): typeof lastingDat
 }
 
 /**
- * Strict clients, such as Python from 3.13 on, require key identifiers (RFC 5280, 4.2.1.1). A CA from 0.2.0
- * or earlier has none.
+ * Strict clients, such as Python from 3.13 on, require key identifiers (RFC 5280, 4.2.1.1). A stored CA may
+ * have none.
  */
 function authorityKeyOf({ certificate }: CertificateAuthority): readonly x509.Extension[] {
   const id = new x509.X509Certificate(certificate).getExtension(x509.SubjectKeyIdentifierExtension)?.keyId;

@@ -17,7 +17,7 @@ import { bundleOf } from './authority.ts';
 
 export const operatorParams = z.object({
   publicKey: z.string().max(256),
-  /** Asks for a certificate for another key. Versions before 0.5.0 ignore this field. */
+  /** Asks for a certificate for another key. */
   kubeconfig: kubeconfigRequest.optional(),
 });
 export type OperatorParams = z.infer<typeof operatorParams>;
@@ -63,7 +63,6 @@ export async function certifyOperator(
     createdAt: timeOf(dateNow()),
     label: kubeconfig.label,
   });
-  if (recorded === null) return await sign({ publicKey });
   const { serial, ...outcome } = recorded;
   const signed = await sign({
     publicKey: kubeconfig.publicKey,

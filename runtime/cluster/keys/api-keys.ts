@@ -32,8 +32,8 @@ export const apiKeysSchema = z.object({
     .array(z.object({ id: z.string().regex(/^[0-9a-f]{8}$/), key: z.string().regex(/^[0-9a-f]{64}$/) }))
     .min(1),
   /**
-   * The identity by which extension API servers recognize the cluster's API servers. A cluster that was
-   * created by an older version has no such identity until the leader creates one.
+   * The identity by which extension API servers recognize the cluster's API servers. If the stored keys
+   * have none, the leader creates one.
    */
   frontProxy: z
     .object({

@@ -1,5 +1,7 @@
 import t from 'tap';
-import { type FeatureReport, knownFeatures, knowsAll, planFeatures } from './features.ts';
+import { oldestProtocol, protocol } from '../../base/protocol.ts';
+import { reportSchema } from './reports.ts';
+import { type FeatureReport, knownFeatures, isOutdated, planFeatures } from './features.ts';
 
 const present: FeatureReport = { features: knownFeatures, isOnTrial: false };
 const earlier: FeatureReport = { features: [], isOnTrial: false };
@@ -29,9 +31,19 @@ t.test('planFeatures returns a feature if all members know it and no member is o
   t.same(planFeatures([], []), [], 'no feature is switched on before there is a roster');
 });
 
-t.test('knowsAll returns false if a member has reported, but lacks a feature that is on', async (t) => {
-  t.equal(knowsAll([], earlier), true);
-  t.equal(knowsAll(knownFeatures, earlier), false);
-  t.equal(knowsAll([...knownFeatures, 'of-a-later-version'], present), false);
-  t.equal(knowsAll(knownFeatures, null), true, 'a member without a report may hold data');
+const reportOf = (more: object) =>
+  reportSchema.parse({ name: 'a', version: '9', port: 1, appliedIndex: 0, ...more });
+
+t.test('isOutdated returns true if a member has reported, but lacks a feature that is on', async (t) => {
+  t.equal(isOutdated([], reportOf({ protocol })), false);
+  t.equal(isOutdated(knownFeatures, reportOf({ protocol })), true);
+  t.equal(isOutdated([...knownFeatures, 'of-a-later-version'], reportOf({ protocol, ...present })), true);
+  t.equal(isOutdated(knownFeatures, null), false, 'a member without a report may hold data');
+});
+
+t.test('isOutdated returns true for a protocol that is too old, even with all features', async (t) => {
+  t.equal(isOutdated(knownFeatures, reportOf({ ...present, team: 'digest' })), true, '0.4.0');
+  t.equal(isOutdated([], reportOf({})), true, '0.1.0');
+  t.equal(isOutdated([], reportOf({ protocol: oldestProtocol - 1 })), true);
+  t.equal(isOutdated(knownFeatures, reportOf({ ...present, knowsKubeconfigs: true })), false, '0.5.0');
 });

@@ -5,10 +5,12 @@
  */
 import * as z from 'zod';
 import { monotonicNow } from '../../base/host/time.ts';
+import { protocolOfReport } from '../../base/previous-release.ts';
+import { oldestProtocol } from '../../base/protocol.ts';
 import type { StateView } from '../../datastore/state-machine/reading.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { MemberContext } from '../member-context.ts';
-import type { ReportBook } from './reports.ts';
+import type { Report, ReportBook } from './reports.ts';
 import { ownPrefix, parseJson, readRoster } from './roster.ts';
 
 /**
@@ -52,11 +54,15 @@ export function planFeatures(
 }
 
 /**
- * Whether a member may hold data. True if it knows all features that are switched on, or if it has not
- * reported yet.
+ * Whether a member must not hold data, because its protocol is too old, or because it lacks a feature that is
+ * switched on. False if it has not reported yet.
  */
-export function knowsAll(enabled: readonly string[], report: FeatureReport | null): boolean {
-  return report === null || enabled.every((feature) => report.features.includes(feature));
+export function isOutdated(
+  enabled: readonly string[],
+  report: Pick<Report, 'features' | 'protocol' | 'knowsKubeconfigs'> | null,
+): boolean {
+  if (report === null) return false;
+  return protocolOfReport(report) < oldestProtocol || enabled.some((name) => !report.features.includes(name));
 }
 
 /** Runs on the leader, in every round of its duties. Throws `StoreError`. */

@@ -13,6 +13,7 @@ import {
   setTimeout,
 } from '../../base/host/time.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { reportForPreviousRelease } from '../../base/previous-release.ts';
 import { protocol } from '../../base/protocol.ts';
 import { version as trivetVersion } from '../../base/version.ts';
 import { ownHosts } from '../../peers/own-hosts.ts';
@@ -121,7 +122,7 @@ export class Reporter {
       isOnTrial: this.#context.isOnTrial(),
       ...Object.fromEntries(furtherParts.map((part) => [part, this.#context.settings.digestOf(part)])),
       operators: this.#context.settings.now.base.operators,
-      knowsKubeconfigs: true,
+      ...reportForPreviousRelease,
       wallClock: dateNow(),
       clock: this.#context.clock.now(),
     };
@@ -303,7 +304,7 @@ export class Reporter {
     for (const part of furtherParts)
       if (answer[part] !== undefined) this.#context.settings.hear(answer[part], part);
     if (answer.edition !== undefined) this.#context.settings.hearEdition(answer.edition);
-    this.#context.ranges.hear(answer.ranges);
+    if (answer.ranges !== undefined) this.#context.ranges.hear(answer.ranges);
     this.#context.enrolmentKey.hear(answer.enrolmentKey, answer.enrolmentOpen);
     for (const { id, address } of answer.members) {
       if (id !== identity.id) addresses.learn(id, address, 'leader');

@@ -20,6 +20,10 @@ const nodeId = z
 /** Maximum number of networks in a report. Further ones are left out. */
 export const maxNetworks = 64;
 
+/**
+ * Only the fields without a default are required, so that an outdated member can still be named in the
+ * status, and can still get its update.
+ */
 export const reportSchema = z.object({
   name: z.string().max(63),
   /** The version of the system, which is that of its recipe. */
@@ -34,7 +38,6 @@ export const reportSchema = z.object({
    */
   hosts: z.array(z.string().max(64)).max(64).default([]),
   appliedIndex: z.int().min(0),
-  // Older versions do not report the following fields.
   failureDomain: z.string().max(63).nullable().default(null),
   weight: z.int().default(0),
   isWitness: z.boolean().optional(),
@@ -43,7 +46,7 @@ export const reportSchema = z.object({
   load: loadSchema.nullable().default(null),
   /** The node's wall clock, in milliseconds since 1970. */
   wallClock: z.number().nullable().default(null),
-  /** The node's time on the cluster's clock, in seconds. Versions before 0.5.0 leave it out. */
+  /** The node's time on the cluster's clock, in seconds. */
   clock: z.int().min(0).optional(),
   /** A prefix of the hash of the CA that signed the node's certificate. */
   authority: z.string().max(64).default(''),
@@ -61,17 +64,14 @@ export const reportSchema = z.object({
   features: z.array(z.string().max(63)).max(100).default([]),
   /** Whether the node's version is on trial: the machine may still return to the previous version. */
   isOnTrial: z.boolean().default(false),
-  /**
-   * The IPv4 networks of the machine, such as `192.168.1.0/24`. Null in reports of versions without this
-   * field.
-   */
-  networks: z.array(z.string().max(32)).max(maxNetworks).nullable().default(null),
+  /** The IPv4 networks of the machine, such as `192.168.1.0/24`. */
+  networks: z.array(z.string().max(32)).max(maxNetworks).default([]),
   /** The digests of the further parts of the settings that the node has. */
   registries: z.string().max(64).optional(),
   addons: z.string().max(64).optional(),
   access: z.string().max(64).optional(),
   team: z.string().max(64).optional(),
-  /** Whether the node accepts operators' kubeconfigs that have keys of their own. */
+  /** Only for `protocolOfReport`. */
   knowsKubeconfigs: z.boolean().optional(),
   /** The operators in the machine's own configuration, so that a command can list and remove them. */
   operators: z
@@ -112,18 +112,16 @@ export const reportAnswerSchema = z.object({
   enrolmentOpen: z.boolean().default(true),
   /** The features that are switched on. */
   features: z.array(z.string().max(63)).max(100).default([]),
-  /**
-   * The cluster's own settings, as text; null if the answering node does not lead, or runs an older version.
-   */
+  /** The cluster's own settings, as text; null if the answering node does not lead. */
   settings: z.string().max(maxPartCharacters.settings).nullable().default(null),
   /** The further parts of the settings, if they differ from the digests in the report. */
   registries: z.string().max(maxPartCharacters.registries).optional(),
   addons: z.string().max(maxPartCharacters.addons).optional(),
   access: z.string().max(maxPartCharacters.access).optional(),
   team: z.string().max(maxTeamCharacters).optional(),
-  /** The edition of the cluster's defaults. Leaders of earlier versions do not send it. */
+  /** The edition of the cluster's defaults. Only a leader sends this field and the next. */
   edition: z.int().min(0).optional(),
-  /** The ranges of addresses for pods and Services. Leaders of earlier versions do not send them. */
+  /** The ranges of addresses for pods and Services. */
   ranges: clusterRangesSchema.optional(),
 });
 export type ReportAnswer = z.infer<typeof reportAnswerSchema>;

@@ -8,7 +8,7 @@ import { loadCost } from '../../datastore/roles/placement.ts';
 import { type ObservedNode, planRoles, type RolePlan } from '../../datastore/roles/plan-roles.ts';
 import type { NodeId, RaftStatus } from '../../raft/types.ts';
 import type { MemberContext } from '../member-context.ts';
-import { knowsAll, readFeatures } from './features.ts';
+import { isOutdated, readFeatures } from './features.ts';
 import type { Liveness } from './liveness.ts';
 import type { Report, ReportBook } from './reports.ts';
 import { type Member, readMember, readRemoving, readRoster } from './roster.ts';
@@ -50,7 +50,7 @@ export class RoleObserver {
     const { view } = this.#context.replica.machine;
     const features = readFeatures(view);
     return readRoster(view).filter(
-      (member) => !member.spareOnly && knowsAll(features, this.reportOf(member.id)),
+      (member) => !member.spareOnly && !isOutdated(features, this.reportOf(member.id)),
     );
   }
 

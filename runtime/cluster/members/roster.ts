@@ -44,7 +44,6 @@ const memberSchema = z.object({
   /** The peer port as `host:port`, with a host that others can reach. */
   address: z.string(),
   version: z.string(),
-  // Older versions did not write the following fields.
   failureDomain: z.string().nullable().default(null),
   weight: z.number().default(0),
   spareOnly: z.boolean().default(false),
@@ -61,7 +60,7 @@ export interface Member {
   readonly weight: number;
   /** The node joined with a token for spares: it may run workloads, but never holds the data. */
   readonly spareOnly: boolean;
-  /** Missing for other members, so that their records stay as earlier versions write them. */
+  /** Missing for other members. */
   readonly isWitness?: boolean;
 }
 
@@ -87,7 +86,7 @@ export function readRoster(view: StateView): Member[] {
   return readMembersBelow(view, nodesPrefix);
 }
 
-/** The key for a replaced machine that may still return (`retirement.ts`). Earlier versions ignore it. */
+/** The key for a replaced machine that may still return (`retirement.ts`). */
 export function retiredKey(id: NodeId): Uint8Array {
   return text.encode(retiredPrefix + id);
 }

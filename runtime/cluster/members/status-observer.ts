@@ -3,7 +3,9 @@
 import type { ClusterStatus, NodeStatus } from '../../admin/protocol.ts';
 import { derived } from '../../base/derived.ts';
 import { dateNow, monotonicNow } from '../../base/host/time.ts';
-import { protocolOfReport } from '../../base/previous-release.ts';
+import { previousRelease, protocolOfReport } from '../../base/previous-release.ts';
+import { oldestProtocol } from '../../base/protocol.ts';
+import { version } from '../../base/version.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { problemIf, problemOf, reportedBy } from '../../base/problems/problem.ts';
 import type { LogIndex, NodeId, RaftStatus } from '../../raft/types.ts';
@@ -11,7 +13,7 @@ import { agreedTime, clockWarning } from '../agreed-time.ts';
 import { authorityWarning, endOf } from '../certificates/authority-end.ts';
 import { readApplicants } from '../enrolment/records.ts';
 import type { MemberContext } from '../member-context.ts';
-import { knowsAll, readFeatures } from './features.ts';
+import { isOutdated, readFeatures } from './features.ts';
 import type { Liveness } from './liveness.ts';
 import { type ReportBook, roleIn } from './reports.ts';
 import type { RoleObserver } from './role-observer.ts';
@@ -102,13 +104,14 @@ export class StatusObserver {
    */
   #memberProblems(): readonly Problem[] {
     const features = readFeatures(this.#context.replica.machine.view);
-    return this.#roster().flatMap(({ id, name, version }) => {
+    return this.#roster().flatMap(({ id, name }) => {
       const report = this.#observer.reportOf(id);
       if (id === this.#context.identity.id || report === null) return [];
-      const outdated = `${name} runs version ${version}, which lacks features that this cluster uses: it holds no data and gets no pods until it is updated.`;
+      const step = protocolOfReport(report) < oldestProtocol ? `${previousRelease} first` : version;
+      const outdated = `${name} runs a version of Trivet that is too old for this cluster: it holds no data and gets no pods until it is updated. Update it to Trivet ${step}.`;
       return [
         ...problemIf('MemberUnfit', `Node ${name}`, report.problem && `${name}: ${report.problem}`),
-        ...problemIf('MemberOutdated', `Node ${name}`, !knowsAll(features, report) && outdated),
+        ...problemIf('MemberOutdated', `Node ${name}`, isOutdated(features, report) && outdated),
       ];
     });
   }

@@ -17,10 +17,7 @@ export interface ObservedRanges {
   readonly wanted: WantedRanges;
   /** The ranges that the cluster has chosen already. They never change. */
   readonly chosen: ChosenRanges;
-  /**
-   * True if Services already have addresses in the usual range, or if a member that runs an earlier version
-   * may still assign such addresses.
-   */
+  /** True if Services already have addresses in the usual range. */
   readonly hasUsualServices: boolean;
   readonly members: readonly MemberNetworks[];
 }

@@ -8,8 +8,7 @@ import { RangesDuty } from './ranges-duty.ts';
 
 const ids = ['a', 'b', 'c'].map((letter) => letter.repeat(16) as NodeId);
 
-/** @param networks null for a member of an earlier version */
-function reportOf(name: string, networks: readonly string[] | null): Report {
+function reportOf(name: string, networks: readonly string[]): Report {
   return reportSchema.parse({ name, version: '1', port: 7443, appliedIndex: 0, networks });
 }
 
@@ -47,7 +46,7 @@ function makeLeader({ services = 0 } = {}) {
     ownReport: () => reportOf('node-1', ['192.168.1.0/24']),
     objects: { range: async () => ({ items: Array(services).fill({}) }) as never },
   });
-  const hear = (index: number, networks: readonly string[] | null): void =>
+  const hear = (index: number, networks: readonly string[]): void =>
     book.receive(ids[index]!, reportOf(`node-${index + 1}`, networks), 'x:1', performance.now());
   return { duty, hear };
 }
@@ -79,22 +78,12 @@ t.test('RangesDuty waits for the reports of all members, and then never changes 
   t.same(duty.warnings(), []);
 });
 
-t.test('RangesDuty keeps the usual range for Services if an earlier version may have used it', async (t) => {
-  const network = ['10.100.0.0/16'];
-  for (const [services, networks] of [
-    [1, network],
-    [0, null],
-  ] as const) {
-    const { duty, hear } = makeLeader({ services });
-    await duty.run();
-    t.equal(
-      duty.ranges.services,
-      services > 0 ? '10.96.0.0/12' : null,
-      'before the members report, the range for Services is known only if there are Services',
-    );
-    hear(1, network);
-    hear(2, networks);
-    await duty.run();
-    t.match(duty.ranges, { services: '10.96.0.0/12', isShared: true });
-  }
+t.test('RangesDuty keeps the usual range for Services if there are Services', async (t) => {
+  const { duty, hear } = makeLeader({ services: 1 });
+  await duty.run();
+  t.equal(duty.ranges.services, '10.96.0.0/12', 'it is known before the members report');
+  hear(1, ['10.100.0.0/16']);
+  hear(2, ['10.100.0.0/16']);
+  await duty.run();
+  t.match(duty.ranges, { services: '10.96.0.0/12', isShared: true });
 });

@@ -9,7 +9,7 @@ import type { NodeId } from '../../raft/types.ts';
 import type { MemberContext } from '../member-context.ts';
 import type { Report, ReportBook } from '../members/reports.ts';
 import { readRoster } from '../members/roster.ts';
-import { chooseRanges, findOverlap, type MemberNetworks } from './choose-ranges.ts';
+import { chooseRanges, findOverlap } from './choose-ranges.ts';
 import { explainRanges } from './explain-ranges.ts';
 import {
   type ClusterRanges,
@@ -56,7 +56,7 @@ export class RangesDuty {
   /** Sentences for `status`. */
   warnings(): readonly string[] {
     const { network } = this.#options.context.settings.now.cluster;
-    const members = this.#reported().flatMap(networksOf);
+    const members = this.#reported();
     return [
       ...(this.#problem === '' ? [] : [this.#problem]),
       ...explainRanges(this.#record, network, members),
@@ -74,7 +74,7 @@ export class RangesDuty {
   async run(): Promise<void> {
     const before = this.#record;
     const after = isComplete(before) ? before : await this.#choose(before);
-    const members = this.#reported().flatMap(networksOf);
+    const members = this.#reported();
     const isShared =
       before.isShared || (after.services !== null && findOverlap(after.services, members) !== null);
     await this.#store(before, { ...after, isShared });
@@ -100,12 +100,11 @@ export class RangesDuty {
       return this.#hasServices ? { ...before, services: before.services ?? usualRanges.services } : before;
     }
     if (!this.#hasServices && before.services === null) await this.#options.beforeFirstStart?.();
-    const isOlder = reports.some(({ networks }) => networks === null);
     const { problem, ...chosen } = chooseRanges({
       wanted,
       chosen: before,
-      hasUsualServices: this.#hasServices || isOlder,
-      members: reports.flatMap(networksOf),
+      hasUsualServices: this.#hasServices,
+      members: reports,
     });
     if (problem !== '' && problem !== this.#problem) context.log.warn(problem);
     this.#problem = problem;
@@ -137,12 +136,4 @@ export class RangesDuty {
     };
     return readRoster(context.replica.machine.view).flatMap(({ id }) => reportOf(id) ?? []);
   }
-}
-
-/**
- * Returns the networks that a member has reported. Members with an earlier version report only their
- * addresses.
- */
-function networksOf({ name, networks, hosts }: Report): readonly MemberNetworks[] {
-  return [{ name, networks: networks ?? hosts.map((host) => `${host}/32`) }];
 }

@@ -33,19 +33,6 @@ t.test('openRangesKeeper saves the ranges, and calls onChange after each change'
   t.equal(openRangesKeeper(directory, files, log, () => {}).latest, null, 'a damaged file is ignored');
 });
 
-t.test(
-  'openRangesKeeper uses the usual range for Services while the leader runs an earlier version',
-  async (t) => {
-    const keeper = openRangesKeeper(t.testdir({}), files, log, () => {});
-    keeper.hear(undefined);
-    t.match(keeper.latest, { pods: null, services: '10.96.0.0/12', problem: /update all machines/ });
-    keeper.hear(ranges);
-    keeper.hear(undefined);
-    t.same(keeper.latest, ranges, 'the ranges stay if a node with an earlier version becomes leader again');
-    await written();
-  },
-);
-
 t.test('openRangesKeeper uses the ranges even if it cannot save them', async (t) => {
   const directory = t.testdir({});
   const keeper = openRangesKeeper(directory, files, log, () => {});

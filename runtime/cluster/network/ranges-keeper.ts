@@ -3,7 +3,6 @@
  * disk, because a member must be able to run its pods and Services without the others.
  */
 import path from 'node:path';
-import { usualRanges } from '../../base/cluster-network.ts';
 import type { BackgroundFiles } from '../../base/files/background-files.ts';
 import { readTextIfPresent } from '../../base/files/durable.ts';
 import type { Log } from '../../base/logging/log.ts';
@@ -13,18 +12,8 @@ import { type ClusterRanges, clusterRangesSchema } from './ranges-record.ts';
 export interface RangesKeeper {
   /** Null until the leader has chosen the range for Services, or has reported why it cannot choose one. */
   readonly latest: ClusterRanges | null;
-  /** @param ranges undefined if the leader runs an earlier version that does not send ranges */
-  readonly hear: (ranges: ClusterRanges | undefined) => void;
+  readonly hear: (ranges: ClusterRanges) => void;
 }
-
-/** The ranges in a cluster whose leader has an earlier version. */
-const underEarlierVersion: ClusterRanges = {
-  pods: null,
-  services: usualRanges.services,
-  isShared: false,
-  problem:
-    'The cluster has no addresses for pods yet, because its leader runs an earlier version: update all machines.',
-};
 
 /** @param onChange called at once if the ranges are known from disk, and after each change */
 export function openRangesKeeper(
@@ -40,11 +29,7 @@ export function openRangesKeeper(
     get latest() {
       return latest;
     },
-    hear: (told) => {
-      // During an update, a node with an earlier version can become leader again for a while. The ranges stay
-      // the same.
-      if (told === undefined && latest !== null) return;
-      const ranges = told ?? underEarlierVersion;
+    hear: (ranges) => {
       // Without ranges and without a problem, the leader has not decided yet.
       if (ranges.services === null && ranges.problem === '') return;
       const text = JSON.stringify(ranges);

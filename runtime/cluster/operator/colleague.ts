@@ -38,7 +38,7 @@ export interface Binding {
   readonly role: string;
   /** Null for the whole cluster. */
   readonly namespace: string | null;
-  /** Null unless `bindColleague` of version 0.4.0 or later has made the binding. */
+  /** Null if the binding does not name its end. */
   readonly expiresAt: string | null;
 }
 
@@ -119,8 +119,8 @@ export async function listBindings(api: ApiAccess): Promise<readonly Binding[]> 
 }
 
 /**
- * Returns the colleagues who were not revoked, each with all bindings of their user or group. Colleagues from
- * version 0.3.0 or earlier are not in the record, and are known only by their bindings.
+ * Returns the colleagues who were not revoked, each with all bindings of their user or group. Colleagues who
+ * are not in the record are known only by their bindings.
  */
 export function colleaguesOf(recorded: TeamRecord['colleagues'], all: readonly Binding[]) {
   const nameOf = ({ kind, name }: Binding['subjects'][number]): string | undefined => {

@@ -3,6 +3,7 @@
  * cluster as known.
  */
 
+import { updateStep } from '../../admin/client.ts';
 import type { TLSSocket } from 'node:tls';
 import * as z from 'zod';
 import type { OperatorHello } from '../../admin/protocol.ts';
@@ -171,7 +172,7 @@ export async function openRelay(
       );
       if (!isRefused && code !== 'protocol') throw error;
       throw new UntrustedServerError(
-        `${formatEndpoint(server)} (${answerer.name}) runs an older version of Trivet, which answers only status and kubeconfig from other machines. Update it first.`,
+        `${formatEndpoint(server)} (${answerer.name}) does not accept this command. ${updateStep}`,
       );
     },
   );

@@ -2,12 +2,11 @@ import t from 'tap';
 import { RpcError } from '../../peers/rpc.ts';
 import type { MemberContext } from '../member-context.ts';
 import { KubeconfigRecorder } from './kubeconfig-recorder.ts';
-import { ownKeysMarker } from './stored-team.ts';
 
-t.test('KubeconfigRecorder chooses the old form for an older leader, but not for a silent one', async (t) => {
+t.test('KubeconfigRecorder gives way to a leader that refuses, but not to a silent one', async (t) => {
   const context = {
     settings: { now: { dataDirectory: t.testdir({}) } },
-    replica: { machine: { view: { get: (key: Uint8Array) => (key === ownKeysMarker ? {} : null) } } },
+    replica: { machine: { view: { get: () => null } } },
   } as unknown as MemberContext;
   const record = (leader: () => Promise<unknown>) => {
     const recorder = new KubeconfigRecorder(context, leader, 10);
@@ -15,7 +14,6 @@ t.test('KubeconfigRecorder chooses the old form for an older leader, but not for
       .record({ id: 'a', owner: 'b', authority: 'c', role: 'full', createdAt: '', label: '' })
       .finally(() => recorder.close());
   };
-  t.equal(await record(() => Promise.reject(new RpcError('unknownMethod', ''))), null);
   await t.rejects(
     record(() => Promise.reject(new RpcError('refused', 'removed'))),
     /removed/,

@@ -7,13 +7,14 @@ import * as z from 'zod';
 import { readTextIfPresent, writeFileDurablySoon } from '../../base/files/durable.ts';
 import { clearTimeout, setTimeout } from '../../base/host/time.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { recordingForPreviousRelease } from '../../base/previous-release.ts';
 import { within } from '../../base/within.ts';
 import type { KubeconfigRow } from '../../config/team.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import type { MemberContext } from '../member-context.ts';
 import { maxKubeconfigs } from './plan-kubeconfigs.ts';
 import { type RecordAnswer, type RecordParams, recordAnswer, recordParams } from './protocol.ts';
-import { ownKeysMarker, readTeam } from './stored-team.ts';
+import { readTeam } from './stored-team.ts';
 
 const retryMilliseconds = 2_000;
 
@@ -49,18 +50,16 @@ export class KubeconfigRecorder {
     this.#schedule();
   }
 
-  /** Returns null if the cluster has members that would refuse the kubeconfig. Throws `RpcError`. */
-  async record(row: KubeconfigRow): Promise<(NonNullable<RecordAnswer> & { isListed: boolean }) | null> {
+  /** Throws `RpcError`. */
+  async record(row: KubeconfigRow): Promise<RecordAnswer & { isListed: boolean }> {
     try {
-      const asking = this.#askLeader({ row, isSigned: false }).then((result) => ({ result }));
+      const asking = this.#askLeader({ row, ...recordingForPreviousRelease }).then((result) => ({ result }));
       const reply = await within(this.#patienceMilliseconds, asking);
       if (reply === null) throw new RpcError('unavailable', 'The leader does not answer.');
-      const answer = recordAnswer.parse(reply.result);
-      return answer && { ...answer, isListed: true };
+      return { ...recordAnswer.parse(reply.result), isListed: true };
     } catch (error) {
       if (hasCode(error, 'refused')) throw error;
       const { view } = this.#context.replica.machine;
-      if (hasCode(error, 'unknownMethod') || view.get(ownKeysMarker) === null) return null;
       if (this.#pending.filter(({ owner }) => owner === row.owner).length >= maxKubeconfigs)
         throw new RpcError(
           'refused',
@@ -84,7 +83,7 @@ export class KubeconfigRecorder {
 
   async #sendPending(): Promise<void> {
     for (const row of this.#pending) {
-      const isDecided = await this.#askLeader({ row, isSigned: true }).then(
+      const isDecided = await this.#askLeader({ row, ...recordingForPreviousRelease }).then(
         () => true,
         (error: unknown) => hasCode(error, 'refused'),
       );

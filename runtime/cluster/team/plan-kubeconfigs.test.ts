@@ -2,7 +2,7 @@ import { generateKeyPairSync } from 'node:crypto';
 import t from 'tap';
 import { emptyTeam } from '../../config/team.ts';
 import { createKubeconfigKey, isRequestedBy } from './kubeconfig-key.ts';
-import { maxKubeconfigs, planOwnKeys, withKubeconfig } from './plan-kubeconfigs.ts';
+import { maxKubeconfigs, withKubeconfig } from './plan-kubeconfigs.ts';
 
 const row = (id: string, owner: string) => ({
   id,
@@ -23,14 +23,6 @@ t.test('withKubeconfig makes room at the cost of old CAs, then of the operator w
     next: { ...emptyTeam, kubeconfigs: [later] },
     displaced: [],
   });
-});
-
-t.test('planOwnKeys waits for older members and their trials, but not for later trials', async (t) => {
-  const [old, good] = [{ isOnTrial: false }, { isOnTrial: false, knowsKubeconfigs: true }];
-  const plans = (isOn: boolean) =>
-    [good, old, { ...good, isOnTrial: true }, null].map((other) => planOwnKeys(isOn, [good, other]));
-  t.strictSame(plans(false), [true, false, false, null]);
-  t.strictSame(plans(true), [true, false, true, true]);
 });
 
 t.test('isRequestedBy accepts only the key that the operator has signed', async (t) => {

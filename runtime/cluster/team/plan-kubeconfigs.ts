@@ -48,20 +48,3 @@ export function hasOwner({ operators }: Team, row: KubeconfigRow): boolean {
   const rank = (role: string): number => (operatorRoles as readonly string[]).indexOf(role);
   return operators.some(({ key, role }) => keyId(key) === row.owner && rank(role) >= rank(row.role));
 }
-
-/**
- * Whether new kubeconfigs get keys of their own. Returns null while that depends on a missing report. Once
- * all members have passed a trial with this ability, later trials return only to versions that have it too.
- */
-export function planOwnKeys(
-  isOn: boolean,
-  reports: readonly ({
-    readonly knowsKubeconfigs?: boolean | undefined;
-    readonly isOnTrial: boolean;
-  } | null)[],
-): boolean | null {
-  if (reports.some((report) => report !== null && !report.knowsKubeconfigs)) return false;
-  if (isOn) return true;
-  if (reports.some((report) => report?.isOnTrial)) return false;
-  return reports.includes(null) ? null : true;
-}

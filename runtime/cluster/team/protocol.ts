@@ -54,18 +54,15 @@ export interface TeamAnswer {
   }[];
   readonly former: readonly { readonly name: string; readonly fingerprint: string; readonly why: string }[];
   readonly colleagues: TeamRecord['colleagues'];
-  /** Leaders before 0.5.0 send neither of these two lists. */
-  readonly kubeconfigs?: readonly (KubeconfigRow & { readonly operator: string })[];
-  readonly revokedKubeconfigs?: readonly string[];
+  readonly kubeconfigs: readonly (KubeconfigRow & { readonly operator: string })[];
+  readonly revokedKubeconfigs: readonly string[];
   /**
    * After a removal: the credentials that go back to that operator, and whether they were revoked too. A
-   * leader with 0.5.0 does not send it.
+   * leader without it has revoked none.
    */
   readonly issued?: { readonly credentials: readonly IssuedCredential[]; readonly areRevoked: boolean };
   /** The members that do not have the present record yet, usually because they are off. */
   readonly waitingFor: readonly string[];
-  /** The members whose version ignores the record. */
-  readonly outdated: readonly string[];
 }
 
 export const recordParams = z.object({
@@ -77,13 +74,9 @@ export const recordParams = z.object({
     createdAt: z.string().max(30),
     label: kubeconfigLabel,
   }),
-  /** The kubeconfig exists already, because it was made without a quorum. */
-  isSigned: z.boolean(),
 });
 export type RecordParams = z.infer<typeof recordParams>;
 
-/** `serial` is that of the record with the new row. Null if a member would refuse the kubeconfig. */
-export const recordAnswer = z
-  .object({ serial: z.int(), displaced: z.array(z.string()).readonly() })
-  .nullable();
+/** `serial` is that of the record with the new row. */
+export const recordAnswer = z.object({ serial: z.int(), displaced: z.array(z.string()).readonly() });
 export type RecordAnswer = z.infer<typeof recordAnswer>;

@@ -4,11 +4,8 @@ import type { StateView } from '../../datastore/state-machine/reading.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import { splitBundle } from '../../peers/trust.ts';
 import { hashOfBundle } from '../certificates/authority.ts';
-import { ownPrefix, readTrustBundle } from '../members/roster.ts';
+import { readTrustBundle } from '../members/roster.ts';
 import { readSettings } from '../settings.ts';
-
-/** This key exists while new kubeconfigs get keys of their own (`planOwnKeys`). */
-export const ownKeysMarker = new TextEncoder().encode(`${ownPrefix}kubeconfig-keys`);
 
 /** Throws `RpcError`. */
 export function readTeam(view: StateView): { readonly record: TeamRecord; readonly revision: number } {

@@ -4,24 +4,22 @@
  */
 
 import { dateNow, monotonicNow, sleep } from '../../base/host/time.ts';
-import type { Problem } from '../../base/problems/problem.ts';
-import { problemOf } from '../../base/problems/problem.ts';
-import { partOf } from '../../config/cluster-settings.ts';
+import { teamForPreviousRelease } from '../../base/previous-release.ts';
 import type { Operator } from '../../config/operators-schema.ts';
 import { maxTeamCharacters, type TeamRecord, teamOf } from '../../config/team.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import type { NodeId } from '../../raft/types.ts';
 import { readTokens, tokenKey } from '../enrolment/records.ts';
 import type { MemberContext } from '../member-context.ts';
-import { offlineMilliseconds, type Report, type ReportBook } from '../members/reports.ts';
+import { type Report, type ReportBook } from '../members/reports.ts';
 import { readRoster } from '../members/roster.ts';
 import { operatorFingerprint } from '../operator/operator-key.ts';
 import { hearOwnSettings, settingsKeyOf } from '../settings.ts';
 import { keyId } from './kubeconfig-key.ts';
-import { hasOwner, kubeconfigsUnder, planOwnKeys, withKubeconfig } from './plan-kubeconfigs.ts';
+import { hasOwner, kubeconfigsUnder, withKubeconfig } from './plan-kubeconfigs.ts';
 import { findIssued, planExpiry, planTeam, type TeamSituation } from './plan-team.ts';
 import type { RecordAnswer, RecordParams, TeamAnswer, TeamChange, TeamParams } from './protocol.ts';
-import { ownKeysMarker, readAuthorityIds, readTeam } from './stored-team.ts';
+import { readAuthorityIds, readTeam } from './stored-team.ts';
 
 /** A change waits this long for the members that are online. */
 const spreadMilliseconds = 8_000;
@@ -91,12 +89,8 @@ export class TeamDuty {
   }
 
   /** Throws `StoreError` or `RpcError`. The code `refused` is final. */
-  async recordKubeconfig({ row, isSigned }: RecordParams): Promise<RecordAnswer> {
+  async recordKubeconfig({ row }: RecordParams): Promise<RecordAnswer> {
     this.#requireLeading();
-    // A new leader, or a new member, needs a moment for the first report.
-    const deadline = monotonicNow() + offlineMilliseconds;
-    while (this.#givesOwnKeys() === null && monotonicNow() < deadline) await sleep(100);
-    if (!isSigned && !this.#givesOwnKeys()) return null;
     return await this.#inTurn(async () => {
       const { record, revision } = this.#read();
       if (!hasOwner(teamOf(this.#configured(), record), row) || record.revokedKubeconfigs?.includes(row.id))
@@ -121,16 +115,6 @@ export class TeamDuty {
     });
   }
 
-  /** Stores whether kubeconfigs get keys of their own, so that voters also know it without a leader. */
-  async markOwnKeys(): Promise<void> {
-    const { replica, store } = this.#context;
-    const [key, isWanted] = [ownKeysMarker, this.#givesOwnKeys() === true];
-    if (isWanted === (replica.machine.view.get(key) !== null)) return;
-    await store.transact({
-      success: [isWanted ? { operation: 'put', key, value: Uint8Array.of(1) } : { operation: 'delete', key }],
-    });
-  }
-
   /** Removes expired keys for good, so that a clock that goes back cannot make them valid again. */
   async expire(): Promise<void> {
     const { settings, clock, log } = this.#context;
@@ -146,23 +130,6 @@ export class TeamDuty {
     log.warn('the key of an operator has expired');
   }
 
-  problems(): readonly Problem[] {
-    const { team, settings } = this.#context.settings.now;
-    const ignored = [
-      ...(team.serial > 0 ? ['the changes of operators and users'] : []),
-      ...Object.keys(settings).filter((key) => partOf(key) === 'access'),
-    ];
-    return this.#others().flatMap(({ name, report }) => {
-      if (report === null || report.knowsKubeconfigs) return [];
-      const faults = [
-        ...(report.team === undefined && ignored.length > 0 ? [`ignores ${ignored.join(', ')}`] : []),
-        ...(team.kubeconfigs?.length ? ['refuses kubeconfigs that have their own key'] : []),
-      ];
-      const text = `${name} runs an earlier version, which ${faults.join(', and ')}: update this machine.`;
-      return faults.length === 0 ? [] : [problemOf('MemberOutdated', `Node ${name}`, text)];
-    });
-  }
-
   #requireLeading(): void {
     if (this.#context.replica.status().role !== 'leader')
       throw new RpcError('notLeader', 'This node does not lead: try again.');
@@ -173,13 +140,6 @@ export class TeamDuty {
     const result = this.#lastWrite.then(() => this.#requireLeading()).then(write);
     this.#lastWrite = result.catch(() => {});
     return result;
-  }
-
-  #givesOwnKeys(): boolean | null {
-    const { replica, isOnTrial } = this.#context;
-    const own = { knowsKubeconfigs: true, isOnTrial: isOnTrial() };
-    const isOn = replica.machine.view.get(ownKeysMarker) !== null;
-    return planOwnKeys(isOn, [own, ...this.#others().map(({ report }) => report)]);
   }
 
   #read() {
@@ -232,7 +192,7 @@ export class TeamDuty {
       ),
       revokedKubeconfigs: record.revokedKubeconfigs ?? [],
       waitingFor: record.serial === 0 ? [] : this.#behind().map(({ name }) => name),
-      outdated: record.serial === 0 ? [] : this.outdated(),
+      ...teamForPreviousRelease,
     };
   }
 
@@ -244,12 +204,7 @@ export class TeamDuty {
 
   #behind() {
     const digest = this.#context.settings.digestOf('team');
-    return this.#others().filter(({ report }) => report === null || (report.team ?? digest) !== digest);
-  }
-
-  /** The names of the members with a version before 0.4.0. */
-  outdated(): readonly string[] {
-    return this.#others().flatMap(({ name, report }) => (report && report.team === undefined ? name : []));
+    return this.#others().filter(({ report }) => report?.team !== digest);
   }
 
   #others(): readonly { id: NodeId; name: string; report: Report | null }[] {

@@ -138,7 +138,7 @@ async function claimBatch(context: MemberContext, text: string): Promise<string>
   if (bundle === null || sealing.key === null)
     throw new RpcError('notReady', 'This node has no copy of the CA yet: try again.');
   const cluster = { name: clusterName, id: clusterId, bundle };
-  // A cluster that an earlier version founded has no charter yet.
+  // A cluster that was founded without a charter gets one now.
   const own = readOwnCharter(view, sealing.key) ?? createCharter(cluster);
   const charter = signCharter(own.charter, voucher, cluster);
   const revisionOf = (key: Uint8Array): number => view.get(key)?.modifyRevision ?? 0;

@@ -123,7 +123,7 @@ export function readBatches(view: StateView): (readonly ListedDevice[])[] {
 }
 
 /**
- * Returns null if the cluster has no charter: either an earlier version founded the cluster, or the founder
+ * Returns null if the cluster has no charter: either it was founded without one, or the founder
  * has not stored the charter yet.
  */
 export function readCharter(view: StateView): Charter | null {
