@@ -40,7 +40,7 @@ const rotatingFiles = {
     'images-released',
     'manifests-released',
     'waves-released',
-    'team-upgrade',
+    'outdated-member',
     'scenarios/self-update',
     'from-release',
     'one-machine/refused-update',

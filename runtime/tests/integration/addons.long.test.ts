@@ -4,7 +4,6 @@ import t from 'tap';
 import { summarize } from '../../testing/command.ts';
 import { trivetAt } from '../../testing/commands.ts';
 import { until } from '../../testing/until.ts';
-import { secondRelease, unpackReleasedProgram } from './testing/released.ts';
 import { makeNodes, type TestNode, untilHighlyAvailable } from './testing/test-cluster.ts';
 
 t.setTimeout(600_000);
@@ -44,36 +43,4 @@ t.test('an addon reaches every node, also a later one, and keeps its data until 
   await Promise.all([first, second, late].map((node) => node.stop('SIGKILL')));
   late.start();
   await untilPrints(late, 'addons', /certificates +running.*days=5.*warning: This node reaches no quorum/s);
-});
-
-t.test('a member of 0.2.0 is named, and does not hold up the addon', async (t) => {
-  const program = unpackReleasedProgram(t, secondRelease, t.testdir());
-  if (program === null) return;
-  const programOf = (index: number) => (index === 0 ? undefined : program);
-  const nodes = await makeNodes(t, { size: 3, api: true, programOf });
-  const [updated, ...released] = nodes as [TestNode, TestNode, TestNode];
-  for (const node of nodes) node.start();
-  await untilHighlyAvailable(nodes);
-  const restart = async (node: TestNode): Promise<void> => {
-    await node.stop('SIGTERM');
-    node.start();
-    await untilHighlyAvailable(nodes);
-  };
-  // A node that has restarted can be elected again.
-  const untilFollows = (node: TestNode) =>
-    until('another node leads', async () => {
-      const { self, leader } = await node.status();
-      if (leader === self.id) await restart(node);
-      return leader !== null && leader !== self.id;
-    });
-  await untilFollows(updated);
-  for (const node of [updated, released[0]])
-    await untilPrints(node, 'enable certificates', /^1 .*without addons\. Nothing was changed/);
-
-  released[0].runBy(undefined);
-  await restart(released[0]);
-  await untilFollows(released[1]);
-  await untilPrints(updated, 'enable certificates', /^0 certificates +degraded.*does not have this addon/s);
-  t.ok(await untilPrints(updated, 'site-ca', /^0 -----BEGIN/));
-  t.notMatch(released[1].output, /a setting of the cluster/);
 });

@@ -2,10 +2,11 @@
 import { chmodSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
+import { releasedCommits } from '../../../image/dev/released-versions.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { mainFile } from '../../testing/program.ts';
 import { until } from '../../testing/until.ts';
-import { firstRelease, unpackReleasedMember } from './testing/released.ts';
+import { unpackReleasedMember } from './testing/released.ts';
 import { makeNodes, type TestNode } from './testing/test-cluster.ts';
 
 t.setTimeout(300_000);
@@ -105,7 +106,7 @@ t.test('a cluster of the first release keeps the addresses of its Services', asy
     api: true,
     clusterOf: () => ({ name: 'released', secret: 'released-secret-0123456789', expect: 1, network }),
   })) as [TestNode];
-  unpackReleasedMember(firstRelease, node.directory);
+  unpackReleasedMember(releasedCommits['0.1.0'], node.directory);
   node.start();
   t.equal(await addressOf(node, 'default/kubernetes'), '10.96.0.1');
   t.equal(await addressOf(node, 'kube-system/kube-dns'), '10.96.0.10');

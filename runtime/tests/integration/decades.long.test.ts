@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import t, { type Test } from 'tap';
+import { releasedCommits } from '../../../image/dev/released-versions.ts';
 import type { AuthorityAnswer, TokensAnswer } from '../../admin/protocol.ts';
 import { objectOf } from '../../components/ingress/testing/objects.ts';
 import { trivetAt } from '../../testing/commands.ts';
@@ -15,16 +16,18 @@ import { AgingChecks } from './testing/aging-checks.ts';
 import { foundSite } from './testing/aging-site.ts';
 import { apiUser } from './testing/api-user.ts';
 import { makePerson, trivet } from './testing/person.ts';
-import { thirdRelease, unpackReleasedProgram } from './testing/released.ts';
+import { previousCommit, unpackReleasedProgram } from './testing/released.ts';
 import { makeNodes, type TestNode } from './testing/test-cluster.ts';
 
 const timeout = 1_800_000;
 t.setTimeout(timeout);
 
 t.test('a site lives for decades', { timeout }, async (t) => {
-  const released = unpackReleasedProgram(t, thirdRelease, t.testdir({}));
-  if (released === null) return;
-  const site = await foundSite(t, released);
+  const directory = t.testdir({});
+  const founder = unpackReleasedProgram(t, releasedCommits['0.3.0'], directory);
+  const previous = unpackReleasedProgram(t, previousCommit, directory);
+  if (founder === null || previous === null) return;
+  const site = await foundSite(t, founder, previous);
   const { calendar, nodes, operate, newKubeconfig, original, write } = site;
   const [first, second, third] = nodes as [TestNode, TestNode, TestNode];
   const checks = new AgingChecks(site);

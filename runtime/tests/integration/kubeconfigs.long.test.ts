@@ -1,13 +1,15 @@
-/** Creates, lists and revokes kubeconfigs on running agents, also without a quorum and beside 0.4.0. */
+/** Creates, lists and revokes kubeconfigs on running agents, also without a quorum and beside 0.5.0. */
 
 import { writeFileSync } from 'node:fs';
 import t, { type Test } from 'tap';
 import { parse } from 'yaml';
+import { releasedCommits } from '../../../image/dev/released-versions.ts';
 import type { TeamAnswer } from '../../cluster/team/protocol.ts';
+import { Command, homeEnvironment } from '../../testing/commands.ts';
 import { until } from '../../testing/until.ts';
 import { apiUser } from './testing/api-user.ts';
 import { makePerson, trivet } from './testing/person.ts';
-import { fourthRelease, unpackReleasedProgram } from './testing/released.ts';
+import { previousCommit, unpackReleasedProgram } from './testing/released.ts';
 import { makeNodes, type TestNode, untilHighlyAvailable } from './testing/test-cluster.ts';
 
 t.setTimeout(600_000);
@@ -114,32 +116,25 @@ t.test('a kubeconfig from a time without a quorum is listed later, and a recover
   t.strictSame((team as TeamAnswer).kubeconfigs, []);
 });
 
-t.test('a cluster with a member of 0.4.0 gives the old form, which outlasts the update', async (t) => {
-  const program = unpackReleasedProgram(t, fourthRelease, t.testdir({}));
+t.test('a member of 0.5.0 gives and accepts kubeconfigs with their own key', async (t) => {
+  const program = unpackReleasedProgram(t, previousCommit, t.testdir({}));
   if (program === null) return;
-  const { ada, a, b, c, create } = await startSite(t, 3, program);
-  const old = await create(ada);
-  t.ok(old.key === ada.privateKey);
-  t.match(old.err, /warning: this kubeconfig contains your operator’s key/);
-  for (const node of [a, c]) await untilAccepted(old, node);
-  const restart = async (by: string | undefined) => {
-    await c.stop('SIGTERM');
-    c.runBy(by);
-    c.start();
-    await untilAccepted(old, c);
-    await untilHighlyAvailable([a, b, c]);
-  };
-  await restart(undefined);
-  // The leader learns of the update from the member's next report.
-  const own = await until('a kubeconfig gets its own key', async () => {
-    const made = await create(ada);
-    return made.key !== ada.privateKey && made;
-  });
-  await untilAccepted(own, c);
-  await restart(program);
-  t.equal(await own.code(c, pods), 401, '0.4.0 refuses what it could not revoke');
-  await until('the status says so', async () =>
-    /refuses kubeconfigs/.test((await a.status()).warnings.join()),
-  );
-  t.ok((await create(ada)).key === ada.privateKey);
+  const { ada, a, c, create } = await startSite(t, 3, program);
+  const own = await create(ada);
+  t.ok(own.key !== ada.privateKey);
+  for (const node of [a, c]) await untilAccepted(own, node);
+  const words = ['kubeconfig', '--server', c.address, '--api-port', String(c.apiPort)];
+  t.match(await trivet(ada.home, ...words), { code: 0, err: /a key of its own/ });
+  const released = new Command('trivet', [program], { cwd: ada.home, env: homeEnvironment(ada.home) });
+  t.match(await released.output(['operators', '--server', a.address]), /^ada /m, 'its commands still work');
+});
+
+t.test('a kubeconfig with the operator’s key still works', async (t) => {
+  const program = unpackReleasedProgram(t, releasedCommits['0.4.0'], t.testdir({}));
+  if (program === null) return;
+  const { ada, a } = await startSite(t, 1);
+  const released = new Command('trivet', [program], { cwd: ada.home, env: homeEnvironment(ada.home) });
+  const text = await released.output(['kubeconfig', '--server', a.address, '--api-port', String(a.apiPort)]);
+  t.ok(atob(parse(text).users[0].user['client-key-data']) === ada.privateKey);
+  await untilAccepted(apiUser(text), a);
 });

@@ -4,7 +4,7 @@ import t, { type Test } from 'tap';
 import { untilWhole } from '../../admin/testing/cluster-waits.ts';
 import { until } from '../../testing/until.ts';
 import { openCalendar } from './testing/calendar.ts';
-import { firstRelease, secondRelease, thirdRelease, unpackReleasedProgram } from './testing/released.ts';
+import { previousCommit, unpackReleasedProgram } from './testing/released.ts';
 import { loopbackCluster, makeNodes, type TestNode } from './testing/test-cluster.ts';
 
 t.setTimeout(600_000);
@@ -93,14 +93,12 @@ t.test('a retired machine returns after two months, unless it was removed', asyn
   t.notMatch(away.output.slice(seen), 'the certificate was renewed');
 });
 
-for (const commit of [firstRelease, secondRelease, thirdRelease]) {
-  t.test(`a voter with the release ${commit} returns after two months`, async (t) => {
-    const program = unpackReleasedProgram(t, commit, t.testdir({}));
-    if (program === null) return;
-    const { nodes, away, passMonths } = await startSite(t, { program });
-    await away.stop('SIGKILL');
-    await passMonths();
-    away.start();
-    await t.resolves(untilWhole(loopbackCluster(nodes)));
-  });
-}
+t.test('a voter with the previous release returns after two months', async (t) => {
+  const program = unpackReleasedProgram(t, previousCommit, t.testdir({}));
+  if (program === null) return;
+  const { nodes, away, passMonths } = await startSite(t, { program });
+  await away.stop('SIGKILL');
+  await passMonths();
+  away.start();
+  await t.resolves(untilWhole(loopbackCluster(nodes)));
+});

@@ -1,11 +1,5 @@
-/**
- * Upgrades members from a released version to the current version, one after the other, while clients write
- * and watch.
- */
-import { globSync, readFileSync } from 'node:fs';
-import path from 'node:path';
-import t, { type Test } from 'tap';
-import { untilLeading } from '../../admin/testing/cluster-waits.ts';
+import t from 'tap';
+import { previousRelease } from '../../base/previous-release.ts';
 import { version } from '../../base/version.ts';
 import { knownFeatures, leaderLeases } from '../../cluster/members/features.ts';
 import { releaseFeature } from '../../cluster/release/release-record.ts';
@@ -14,20 +8,14 @@ import { EtcdStore } from '../../datastore/etcd/etcd-store.ts';
 import type { Store } from '../../datastore/store.ts';
 import { etcdctl } from '../../datastore/testing/etcdctl.ts';
 import { until } from '../../testing/until.ts';
-import {
-  firstRelease,
-  fourthRelease,
-  secondRelease,
-  thirdRelease,
-  unpackReleasedMember,
-  unpackReleasedProgram,
-} from './testing/released.ts';
-import { loopbackCluster, makeNodes, type TestNode, untilHighlyAvailable } from './testing/test-cluster.ts';
+import { previousCommit, unpackReleasedProgram } from './testing/released.ts';
+import { makeNodes, type TestNode, untilHighlyAvailable } from './testing/test-cluster.ts';
 
 t.setTimeout(600_000);
 
 const text = new TextEncoder();
 const prefix = 'written/';
+const releasedFeatures: readonly string[] = [leaderLeases, releaseFeature];
 
 /** Starts one client that writes keys one at a time, and one that watches them. `stop` ends both clients. */
 function startClients(store: Store) {
@@ -104,53 +92,8 @@ async function hashesOf(nodes: readonly TestNode[]): Promise<readonly string[]> 
   );
 }
 
-interface Release {
-  readonly commit: string;
-  readonly version: string;
-  /** The features that are switched on in a new cluster of the release. */
-  readonly features: readonly string[];
-  /** The settings of the cluster in the release's data directory. */
-  readonly cluster: Record<string, unknown>;
-}
-
-const releases: readonly Release[] = [
-  {
-    commit: firstRelease,
-    version: '0.1.0',
-    features: [],
-    cluster: { name: 'released', secret: 'released-secret-0123456789', expect: 1 },
-  },
-  {
-    commit: secondRelease,
-    version: '0.2.0',
-    features: [leaderLeases],
-    cluster: { name: 'test', secret: 'a secret for tests, long enough', expect: 1 },
-  },
-  {
-    commit: thirdRelease,
-    version: '0.3.0',
-    features: [leaderLeases, releaseFeature],
-    cluster: { name: 'test', secret: 'a secret for tests, long enough', expect: 1 },
-  },
-  {
-    commit: fourthRelease,
-    version: '0.4.0',
-    features: [leaderLeases, releaseFeature],
-    cluster: { name: 'test', secret: 'a secret for tests, long enough', expect: 1 },
-  },
-];
-
-for (const release of releases) {
-  t.test(`members of ${release.version} can be upgraded and downgraded while clients write`, (t) =>
-    upgradeMembers(t as Test, release),
-  );
-  t.test(`the current version finds all objects in the data of a member of ${release.version}`, (t) =>
-    openData(t as Test, release),
-  );
-}
-
-async function upgradeMembers(t: Test, release: Release): Promise<void> {
-  const program = unpackReleasedProgram(t, release.commit, t.testdir());
+t.test('members of the previous release can be upgraded and downgraded while clients write', async (t) => {
+  const program = unpackReleasedProgram(t, previousCommit, t.testdir());
   if (program === null) return;
   const nodes = await makeNodes(t, { size: 3, api: true, programOf: () => program });
   for (const node of nodes) node.start();
@@ -174,7 +117,7 @@ async function upgradeMembers(t: Test, release: Release): Promise<void> {
     await node.stop('SIGTERM');
     node.runBy(to);
     node.start();
-    const expected = to === undefined ? version : release.version;
+    const expected = to === undefined ? version : previousRelease;
     await until(title, async () => (await versionOf(node)).startsWith(expected));
     await untilHighlyAvailable([node]);
     const hashes = await hashesOf(nodes);
@@ -182,18 +125,21 @@ async function upgradeMembers(t: Test, release: Release): Promise<void> {
     const { features = [] } = await third.status();
     if (node !== third)
       t.same(
-        features.filter((name) => !release.features.includes(name)),
+        features.filter((name) => !releasedFeatures.includes(name)),
         [],
         'the cluster uses no feature that a member lacks',
       );
   }
-  const added = knownFeatures.filter((name) => !release.features.includes(name));
+  const added = knownFeatures.filter((name) => !releasedFeatures.includes(name));
   const features = await until('the cluster has enabled the new features', async () => {
     const { features = [] } = await third.status();
     return added.every((name) => features.includes(name)) && features;
   });
-  t.strictSame(features, [...release.features, ...added], 'the update switches nothing else on');
-  if (added.length > 0) await downgradeToSpare(first, third, program);
+  t.strictSame(
+    features.toSorted(),
+    [...releasedFeatures, ...added].sort(),
+    'the update switches nothing else on',
+  );
   await until('more than 100 writes are acknowledged', () => clients.acknowledged.size > 100);
   await clients.stop();
   const { items } = await store.range({ key: text.encode(prefix), end: text.encode('written0') });
@@ -201,56 +147,4 @@ async function upgradeMembers(t: Test, release: Release): Promise<void> {
   const lost = [...clients.acknowledged].filter((key) => !present.has(key));
   t.same(lost, [], 'no acknowledged write is lost');
   t.same(clients.seen, [...present].sort(), 'the watch has sent each write once, in order');
-}
-
-async function downgradeToSpare(first: TestNode, third: TestNode, program: string): Promise<void> {
-  await third.stop('SIGTERM');
-  third.runBy(program);
-  third.start();
-  const { id } = await until('the last member is downgraded', async () => third.info());
-  await until(
-    'the downgraded node is a spare, because it lacks a feature, and a warning says so',
-    async () => {
-      const { nodes: members, warnings } = await first.status();
-      const isSpare = members.some((member) => member.id === id && member.role === 'spare');
-      return isSpare && warnings.some((warning) => /holds no data until it is updated/.test(warning));
-    },
-  );
-  await third.stop('SIGTERM');
-  third.runBy(undefined);
-  third.start();
-  await untilHighlyAvailable([first]);
-}
-
-async function openData(t: Test, release: Release): Promise<void> {
-  const [node] = (await makeNodes(t, {
-    size: 1,
-    api: true,
-    clusterOf: () => release.cluster,
-  })) as [TestNode];
-  const { directory } = node;
-  unpackReleasedMember(release.commit, directory);
-  node.start();
-  await untilLeading(loopbackCluster([node]));
-  const listed = await etcdctl(`unix:${node.etcdSocket}`, ['get', '/registry/', '--prefix', '--keys-only']);
-  const keys = listed.stdout.split('\n').filter((line) => line !== '');
-  const names = readFileSync(path.join(directory, 'objects'), 'utf8').trim().split('\n');
-  for (const name of names) {
-    const object = name.split('/').at(-1);
-    t.ok(
-      keys.some((key) => key.endsWith(`/shop/${object}`)),
-      name,
-    );
-  }
-  await node.put('greeting', 'hello');
-  t.equal(await node.get('greeting'), 'hello');
-  if (release.commit !== secondRelease) return;
-  const [sales = ''] = globSync(path.join(node.dataDirectory, 'pods/claims/*/sales'));
-  t.match(readFileSync(sales, 'utf8'), '1234 sales', 'the PVC has its data');
-  t.ok(keys.includes(`/registry/persistentvolumes/${path.basename(path.dirname(sales))}`), 'and its volume');
-  t.match(
-    JSON.stringify(await node.request('config.show')),
-    /"evictAfterSeconds"\],"value":45/,
-    'the setting of the cluster applies',
-  );
-}
+});

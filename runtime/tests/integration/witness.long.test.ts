@@ -6,7 +6,7 @@ import { askAgent } from '../../admin/client.ts';
 import { untilLeading } from '../../admin/testing/cluster-waits.ts';
 import { trivetAt } from '../../testing/commands.ts';
 import { until } from '../../testing/until.ts';
-import { unpackReleasedProgram } from './testing/released.ts';
+import { previousCommit, unpackReleasedProgram } from './testing/released.ts';
 import { loopbackCluster, makeNodes, type TestNode, untilHighlyAvailable } from './testing/test-cluster.ts';
 
 t.setTimeout(600_000);
@@ -58,8 +58,8 @@ t.test('a witness leads only while no other machine can', async (t) => {
   );
 });
 
-t.test('a witness joins machines with 0.3.0 by a token, and is known after their update', async (t) => {
-  const released = unpackReleasedProgram(t, '4475c1f', t.testdir());
+t.test('a witness joins machines with 0.5.0 by a token, and is known after their update', async (t) => {
+  const released = unpackReleasedProgram(t, previousCommit, t.testdir());
   if (released === null) return;
   const nodes = await makeNodes(t, {
     size: 3,

@@ -28,8 +28,8 @@ const objects = [
   }),
 ];
 
-/** A released executable founds the site, and then all three machines are updated. */
-export async function foundSite(t: Test, released: string) {
+/** `founder` makes the CA. All machines then run the previous release, and at last this version. */
+export async function foundSite(t: Test, founder: string, previous: string) {
   const calendar = openCalendar(t);
   const { home, publicKey } = makePerson(t, 'ada');
   const images = await provideAddonImages(openCache());
@@ -43,7 +43,7 @@ export async function foundSite(t: Test, released: string) {
     size: 3,
     api: true,
     environment: calendar.environment,
-    programOf: () => released,
+    programOf: () => founder,
     moreOf: (index) => ({ ...more, node: { name: `node-${index + 1}`, containers: 'off' } }),
   });
   const first = nodes[0]!;
@@ -61,6 +61,12 @@ export async function foundSite(t: Test, released: string) {
   };
 
   for (const node of nodes) node.start();
+  await untilHighlyAvailable(nodes, 120);
+  await Promise.all(nodes.map((node) => node.stop('SIGTERM')));
+  for (const node of nodes) {
+    node.runBy(previous);
+    node.start();
+  }
   await untilHighlyAvailable(nodes, 120);
   const original = await until('the operator gets a kubeconfig', () => newKubeconfig('original'));
   const list = write('objects', JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects }));

@@ -8,14 +8,10 @@ import path from 'node:path';
 import { zstdDecompressSync } from 'node:zlib';
 import type { Test } from 'tap';
 import { releasedCommits, releasedExecutable, whyMissing } from '../../../../image/dev/released-versions.ts';
+import { previousRelease } from '../../../base/previous-release.ts';
 import { unpackFixture } from '../../fixtures/testing/archives.ts';
 
-export const {
-  '0.1.0': firstRelease,
-  '0.2.0': secondRelease,
-  '0.3.0': thirdRelease,
-  '0.4.0': fourthRelease,
-} = releasedCommits;
+export const previousCommit = releasedCommits[previousRelease];
 
 /**
  * Unpacks the executable of a release into a directory. If this machine lacks it, returns null and
