@@ -20,15 +20,15 @@ export const applyOperations: readonly FleetOperation[] = [
       fleetOption,
       withRule(dryRun, { excludes: ['--pause'] }),
       withRule(['--allow-removal', 'Also remove addons, data, and objects that may be in use'], {
-        ignoredWith: ['--pause'],
+        excludes: ['--pause'],
       }),
-      withRule(['--overwrite', 'Replace revisions that this checkout lacks'], { ignoredWith: ['--pause'] }),
+      withRule(['--overwrite', 'Replace revisions that this checkout lacks'], { excludes: ['--pause'] }),
       withRule(
         [
           '--force',
           'Publish for all sites despite faults, removals and newer revisions, and run their Jobs again',
         ],
-        { ignoredWith: ['--pause'] },
+        { excludes: ['--pause'] },
       ),
       ...waveRules.map((option) => withRule(option, { excludes: ['--pause', '--all-at-once'] })),
       ...waveActions,

@@ -53,9 +53,7 @@ export const builderCommands: readonly Command[] = [
     options: [
       ...onlyFor(
         ['new'],
-        withRule(['--extends <recipe>', 'The published recipe that a new one extends', 'cloud-x86_64'], {
-          isIgnoredElsewhere: true,
-        }),
+        ['--extends <recipe>', 'The published recipe that a new one extends', 'cloud-x86_64'],
       ),
       ...onlyFor(['check'], ['--previous <file>', `${previous}`]),
       ...onlyFor(
@@ -63,7 +61,7 @@ export const builderCommands: readonly Command[] = [
         ['--arch <name>', 'The machine’s architecture, if the recipe has several'],
       ),
       ...onlyFor(['render'], ['--secrets', 'Also print the values of Secrets']),
-      withRule(json, { ignoredWith: ['new', 'render'] }),
+      withRule(json, { excludes: ['new', 'render'] }),
     ],
     examples: [
       'trivet recipe new kitchen --extends raspberry-pi-4',
@@ -318,23 +316,15 @@ export const builderCommands: readonly Command[] = [
     options: [
       ...onlyFor(
         ['batch'],
-        withRule(['--count <n>', 'Number of devices; with --sites, of each site (default: 3)'], {
-          isIgnoredElsewhere: true,
-        }),
-        withRule(
-          [
-            '--sites <file>',
-            'Prepare many clusters for a fleet. The file is a CSV table with the column site, and optionally labels, machines, witness, access key, secret key',
-          ],
-          { isIgnoredElsewhere: true },
-        ),
+        ['--count <n>', 'Number of devices; with --sites, of each site (default: 3)'],
+        [
+          '--sites <file>',
+          'Prepare many clusters for a fleet. The file is a CSV table with the column site, and optionally labels, machines, witness, access key, secret key',
+        ],
         withRule(['--fleet <dir>', 'The directory of the fleet (default: fleet)'], {
           needs: ['--sites'],
-          isIgnoredElsewhere: true,
         }),
-        withRule(['--out <dir>', 'Directory for the batch; must not exist yet'], {
-          isIgnoredElsewhere: true,
-        }),
+        ['--out <dir>', 'Directory for the batch; must not exist yet'],
         [
           '--keys <dir>',
           'Take the cluster’s secret from these keys, unless the recipe has one (default: the keys that the recipe names)',
@@ -344,26 +334,24 @@ export const builderCommands: readonly Command[] = [
         }),
         withRule(['--prefix <name>', 'Name the devices NAME-0001, NAME-0002, …'], {
           excludes: ['--sites'],
-          isIgnoredElsewhere: true,
         }),
         withRule(['--first <n>', 'The number in the first name (default: 1)'], {
           excludes: ['--sites'],
-          ignoredWithout: ['--prefix'],
-          isIgnoredElsewhere: true,
+          needs: ['--prefix'],
         }),
         withRule(
           [
             '--serials <file>',
             'Bind each bundle to one machine. The file lists the serial numbers, one per line',
           ],
-          { excludes: ['--sites'], isIgnoredElsewhere: true },
+          { excludes: ['--sites'] },
         ),
         withRule(
           [
             '--machines <file>',
             'Give each device its own settings. The file is a CSV table with the columns name, address, gateway, dns, ntp, wifi, wifi password, wifi country, proxy, proxy bypass, witness, serial; all are optional',
           ],
-          { excludes: ['--sites'], isIgnoredElsewhere: true },
+          { excludes: ['--sites'] },
         ),
       ),
       ...onlyFor(

@@ -36,8 +36,8 @@ export const keyOperations: readonly FleetOperation[] = [
       withRule(['--key <word>', 'The public key that trivet fleet keygen has printed'], {
         needs: ['people add'],
       }),
-      withRule(discard, { ignoredWithout: ['people add', 'people remove'] }),
-      withRule(force, { ignoredWithout: ['people add', 'people remove'] }),
+      withRule(discard, { needs: ['people add', 'people remove'] }),
+      withRule(force, { needs: ['people add', 'people remove'] }),
     ],
     examples: ['trivet fleet people remove ada'],
     run: runner('people'),

@@ -29,9 +29,9 @@ t.test('an option is refused where ignoring it would give a wrong result', async
     ['logs -f -p', /--previous cannot be combined with --follow/],
     ['kv get a --revision 3', /only for "kv watch"/],
     ['kv del a --revision 3', /only for "kv watch"/],
-    ['update now --no-restart', /--no-restart cannot be combined with "now"/],
+    ['update now --no-restart', /only for "update install"/],
     ['update install --all', /--all needs FILE/],
-    ['keys replace index --development', /cannot be combined with "replace"/],
+    ['keys replace index --development', /only for "keys show"/],
     ['operators list --role read', /only for "operators add"/],
     ['restore a.backup --from /srv', /cannot be combined with FILE/],
     ['fleet image remove a --dry-run', /needs "image prune"/],
@@ -41,9 +41,7 @@ t.test('an option is refused where ignoring it would give a wrong result', async
     t.throws(() => parse(line), { message, exitCode: 2 }, line);
 });
 
-t.test('a harmless option gives one warning, and one with an effect gives none', async (t) => {
-  const written = t.capture(process.stderr, 'write', () => true);
-  const warningsOf = (line: string): string => parse(line) && written.args().join('');
+t.test('an option without an effect is refused, and one with an effect is accepted', async (t) => {
   for (const line of [
     'status --timeout 300',
     'status --socket /s --server a',
@@ -59,7 +57,7 @@ t.test('a harmless option gives one warning, and one with an effect gives none',
     'factory batch a --first 3',
     'fleet apply --pause --force',
   ])
-    t.match(warningsOf(line), /^trivet: warning: --[\w-]+ has no effect.*\.\n$/, line);
+    t.throws(() => parse(line), { message: /--[\w-]+.*\. See: trivet .* --help$/, exitCode: 2 }, line);
   for (const line of [
     'status',
     'token list',
@@ -73,7 +71,7 @@ t.test('a harmless option gives one warning, and one with an effect gives none',
     'config collect --timeout 5',
     'fleet rotate site-key oslo --by-hand --out x',
   ])
-    t.equal(warningsOf(line), '', line);
+    t.doesNotThrow(() => parse(line), line);
   t.equal(parse('kubeconfig --user grace').text('role'), 'view', 'defaults still apply');
 });
 

@@ -44,7 +44,7 @@ export const requestOperations: readonly FleetOperation[] = [
     summary: 'List objects of a site, without the values of Secrets',
     options: [
       ...sending,
-      withRule(namespace, { ignoredWith: ['--all-namespaces'] }),
+      withRule(namespace, { excludes: ['--all-namespaces'] }),
       ['-A, --all-namespaces', 'List all namespaces'],
       ['-l, --selector <labels>', 'Only objects with these labels'],
       ['-o, --output <format>', 'wide, yaml or json'],

@@ -27,14 +27,8 @@ export const sourceCommands: readonly Command[] = [
     options: [
       ...onlyFor(['create'], newDirectory),
       ...onlyFor(['complete', 'replace'], keysDirectory),
-      ...onlyFor(['show'], withRule(keysDirectory, { ignoredWith: ['--development'] })),
-      ...onlyFor(
-        ['show'],
-        withRule(['--development', 'Show the development keys'], {
-          excludes: ['replace'],
-          isIgnoredElsewhere: true,
-        }),
-      ),
+      ...onlyFor(['show'], withRule(keysDirectory, { excludes: ['--development'] })),
+      ...onlyFor(['show'], ['--development', 'Show the development keys']),
       ['--json', 'Print JSON'],
     ],
     examples: ['trivet keys create', 'trivet keys replace index --dir keys'],

@@ -19,12 +19,3 @@ t.test('every benchmark has its file, and a row in the manual', async (t) => {
     t.ok(read('docs/testing.md').includes(`| \`npm run bench -- ${name}\` |`), name);
   }
 });
-
-t.test('the scripts of version 0.3.0 keep their names', async (t) => {
-  const { scripts } = JSON.parse(read('package.json'));
-  const released = 'addons api binary containers datastore fleet image network pods scheduler volumes';
-  for (const name of released.split(' ')) {
-    t.equal(scripts[`bench:${name}`], `npm run bench -- ${name}`);
-    t.ok(benchmarks[name], name);
-  }
-});

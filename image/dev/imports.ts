@@ -32,7 +32,6 @@ const layers: readonly (readonly string[])[] = [
   ['image/cli'],
   ['image/main.ts', 'image/main.test.ts', 'image/launch'],
   ['image/dev'],
-  ['image/host'],
   ['runtime/tests'],
   ['qemu-tests'],
 ];

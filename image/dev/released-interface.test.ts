@@ -8,9 +8,7 @@ import { configSchema } from '../../runtime/config/schema.ts';
 import { recipeFields } from '../builder/recipe/schema.ts';
 import { builderCommands } from '../cli/builder-commands.ts';
 
-const lines = ['0.1.0', '0.2.0', '0.4.0'].flatMap((version) =>
-  readFileSync(path.join(import.meta.dirname, `testing/interface-${version}.txt`), 'utf8').split('\n'),
-);
+const lines = readFileSync(path.join(import.meta.dirname, 'testing/interface-0.5.0.txt'), 'utf8').split('\n');
 
 /** The words of the lines that begin with `kind`. */
 function released(kind: 'command' | 'recipe' | 'setting'): string[][] {
@@ -37,7 +35,7 @@ function namesOf({ properties = {}, items, anyOf = [], oneOf = [] }: Field, name
 }
 
 t.test('every released command still has all of its options', async (t) => {
-  t.equal(released('command').length, 29 + 38 + 55);
+  t.equal(released('command').length, 58);
   for (const [name = '', ...options] of released('command')) {
     const command = [...builderCommands, ...deviceCommands].find((one) => one.name === name);
     t.ok(command, name);

@@ -45,7 +45,10 @@ export function unpackSources(commit: string): string {
   // npm 12 no longer reads the lock file under the name that it had up to 0.4.0.
   const shrinkwrap = path.join(directory, 'npm-shrinkwrap.json');
   if (existsSync(shrinkwrap)) copyFileSync(shrinkwrap, path.join(directory, 'package-lock.json'));
-  execFileSync('sh', ['image/host/prepare.sh', 'build'], { cwd: directory });
+  const script = ['image/dev/prepare.sh', 'image/host/prepare.sh'].find((file) =>
+    existsSync(path.join(directory, file)),
+  );
+  execFileSync('sh', [script!, 'build'], { cwd: directory });
   return directory;
 }
 

@@ -106,12 +106,12 @@ export const accessCommands: readonly Command[] = [
       ...remoteOptions,
       withRule(
         ['--out <file>', 'Write to this file, which only its owner can read (default: standard output)'],
-        { excludes: ['--merge'], ignoredWith: ['--revoke'] },
+        { excludes: ['--merge', '--revoke'] },
       ),
-      withRule(['--force', 'Replace FILE if it exists'], { ignoredWithout: ['--out'] }),
+      withRule(['--force', 'Replace FILE if it exists'], { needs: ['--out'] }),
       withRule(
         ['--merge', 'Add the cluster to the kubeconfig that kubectl uses (KUBECONFIG, or ~/.kube/config)'],
-        { ignoredWith: ['--revoke'] },
+        { excludes: ['--revoke'] },
       ),
       ['--user <name>', 'Create the kubeconfig for this user'],
       withRule(

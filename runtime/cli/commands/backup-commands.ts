@@ -42,7 +42,7 @@ export const backupCommands: readonly Command[] = [
         },
       ),
       withRule(['--strict', 'Fail, and write nothing, if a volume cannot be saved'], {
-        ignoredWith: ['--without-volumes'],
+        excludes: ['--without-volumes'],
       }),
       ['--without-volumes', 'Save only the datastore'],
       json,
@@ -83,7 +83,7 @@ export const backupCommands: readonly Command[] = [
       'It shows its plan first. Without FILE and --from, a namespace or PVC comes from the repository of the addon backup.',
     options: [
       withRule(['--confirm <name>', "The cluster's name (cluster.name), to confirm"], {
-        ignoredWith: ['--check'],
+        excludes: ['--check'],
       }),
       withRule(['--check', 'Only check FILE and show its description'], {
         excludes: ['--from', '--claim', '--namespace'],
@@ -97,7 +97,7 @@ export const backupCommands: readonly Command[] = [
         { needs: ['--claim', '--namespace'] },
       ),
       withRule(['--allow-live-copy', 'Start programs even on files that were copied while they changed'], {
-        ignoredWith: ['--check'],
+        excludes: ['--check'],
       }),
       withRule(
         [
@@ -131,18 +131,17 @@ export const backupCommands: readonly Command[] = [
       ...repositoryOptions.map((option) => withRule(option, { excludes: ['FILE'] })),
       withRule(
         ['--replace', 'Also accept a machine that is the only member of a cluster, and give that cluster up'],
-        { excludes: ['--claim', '--namespace'], ignoredWith: ['--check'] },
+        { excludes: ['--claim', '--namespace', '--check'] },
       ),
       withRule(
         [
           '--without-secrets',
           'Restore without the Secrets, if neither your key nor the enrolment secret opens them',
         ],
-        { excludes: ['--claim', '--from'], ignoredWith: ['--check'] },
+        { excludes: ['--claim', '--from', '--check'] },
       ),
       withRule(['--without-volumes', 'Restore only the datastore; PVCs keep the volumes that they had'], {
-        excludes: ['--claim'],
-        ignoredWith: ['--check'],
+        excludes: ['--claim', '--check'],
       }),
       json,
       ...nodeOptions,

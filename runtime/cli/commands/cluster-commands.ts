@@ -24,7 +24,7 @@ export const clusterCommands: readonly Command[] = [
     options: [
       json,
       ['--wait-ha', 'Wait until the cluster is highly available'],
-      withRule(['--timeout <seconds>', 'How long to wait', 300], { ignoredWithout: ['--wait-ha'] }),
+      withRule(['--timeout <seconds>', 'How long to wait', 300], { needs: ['--wait-ha'] }),
       ...nodeOptions,
     ],
     examples: ['trivet status', 'trivet status --server 192.0.2.11 --wait-ha'],
@@ -188,13 +188,8 @@ export const clusterCommands: readonly Command[] = [
     options: [
       ...onlyFor(
         ['create'],
-        withRule(['--ttl <time>', 'How long the token is valid: 30m, 1h, 7d', '1h'], {
-          isIgnoredElsewhere: true,
-        }),
-        withRule(
-          ['--role <role>', 'voter: the node may get any role; spare: it never stores the data', 'voter'],
-          { isIgnoredElsewhere: true },
-        ),
+        ['--ttl <time>', 'How long the token is valid: 30m, 1h, 7d', '1h'],
+        ['--role <role>', 'voter: the node may get any role; spare: it never stores the data', 'voter'],
       ),
       json,
       ...nodeOptions,

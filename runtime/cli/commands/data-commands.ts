@@ -4,7 +4,6 @@ import { kvCommand } from '../kv.ts';
 import { recoverCommand } from '../recover.ts';
 import type { Command } from '../words/command.ts';
 import { onlyFor } from '../words/operations.ts';
-import { withRule } from '../words/option-rules.ts';
 import { agentOf, machineOf, nodeOptions } from './reach-node.ts';
 
 const json = ['--json', 'Print JSON'] as const;
@@ -22,10 +21,7 @@ export const dataCommands: readonly Command[] = [
       'watch KEY': 'Print each change of a key',
     },
     options: [
-      ...onlyFor(
-        ['get', 'del', 'watch'],
-        withRule(['--prefix', 'Use all keys that start with KEY'], { isIgnoredElsewhere: true }),
-      ),
+      ...onlyFor(['get', 'del', 'watch'], ['--prefix', 'Use all keys that start with KEY']),
       ...onlyFor(['watch'], ['--revision <n>', 'Watch from this revision on']),
       json,
       ...nodeOptions,

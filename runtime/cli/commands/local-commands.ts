@@ -82,7 +82,7 @@ export const localCommands: readonly Command[] = [
     summary: 'Show the status on the machine’s consoles, and keep it current (started by systemd)',
     options: [
       withRule(['--device <path>', 'Use this device instead of the kernel’s consoles; may be repeated'], {
-        ignoredWith: ['--once'],
+        excludes: ['--once'],
       }),
       [
         '--patience <seconds>',

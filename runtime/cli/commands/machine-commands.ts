@@ -33,16 +33,14 @@ export const machineCommands: readonly Command[] = [
     options: [
       ...onlyFor(
         [''],
-        withRule(['--explain', 'Show the source of each value, and sources that are missing or not valid'], {
-          isIgnoredElsewhere: true,
-        }),
+        ['--explain', 'Show the source of each value, and sources that are missing or not valid'],
       ),
       json,
       ...nodeOptions,
     ],
     internalOptions: [
       withRule(['--timeout <seconds>', 'Time limit for the cloud’s answer (collect, ready)', 30], {
-        ignoredWithout: ['collect', 'ready'],
+        needs: ['collect', 'ready'],
       }),
     ],
     examples: [
@@ -169,12 +167,7 @@ export const machineCommands: readonly Command[] = [
       receive: 'Install the update that an operator offers (started by systemd)',
     },
     options: [
-      ...onlyFor(
-        ['install', 'now'],
-        withRule(['--retry', 'Install a version again although it has failed its trial'], {
-          isIgnoredElsewhere: true,
-        }),
-      ),
+      ...onlyFor(['install', 'now'], ['--retry', 'Install a version again although it has failed its trial']),
       ...onlyFor(
         ['install'],
         withRule(
@@ -197,19 +190,13 @@ export const machineCommands: readonly Command[] = [
       ),
       ...onlyFor(
         ['install'],
-        withRule(['--no-restart', 'Do not restart into the new version'], {
-          isIgnoredElsewhere: true,
-          excludes: ['now'],
-        }),
+        ['--no-restart', 'Do not restart into the new version'],
         withRule(
           ['--wait', 'Wait until the new system and its application have passed or failed their trials'],
           { excludes: ['--no-restart'] },
         ),
       ),
-      ...onlyFor(
-        ['status', 'now', 'pause', 'resume', 'pin', 'unpin', 'rollback', 'accept', 'retry'],
-        withRule(json, { isIgnoredElsewhere: true }),
-      ),
+      ...onlyFor(['status', 'now', 'pause', 'resume', 'pin', 'unpin', 'rollback', 'accept', 'retry'], json),
       ...nodeOptions,
     ],
     examples: [

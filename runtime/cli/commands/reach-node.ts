@@ -37,7 +37,7 @@ export const remoteOptions: readonly Option[] = [
 export const nodeOptions: readonly Option[] = [
   withRule(
     ['--socket <path>', `The administration socket of a node on this machine (default: ${defaultSocket})`],
-    { ignoredWith: ['--server'] },
+    { excludes: ['--server'] },
   ),
   ...remoteOptions,
 ];
@@ -51,7 +51,7 @@ export function nodeOptionsUnless(terms: readonly string[], ...used: readonly st
   return nodeOptions.map((option) =>
     used.includes(flagOf(option))
       ? option
-      : withRule(option, { ignoredWith: [...(option[4]?.ignoredWith ?? []), ...terms] }),
+      : withRule(option, { excludes: [...(option[4]?.excludes ?? []), ...terms] }),
   );
 }
 

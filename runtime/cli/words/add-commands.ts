@@ -22,7 +22,7 @@ export function runCommand(
   args: readonly string[],
   typed: Readonly<Record<string, unknown>>,
 ): unknown {
-  for (const text of checkOptions(command, args, typed)) process.stderr.write(`trivet: warning: ${text}\n`);
+  checkOptions(command, args, typed);
   const defaults = Object.fromEntries(
     allOptions(command).map((option) => [keyOf(flagOf(option)), option[2]]),
   );

@@ -52,17 +52,12 @@ export type Option = readonly [
 
 /**
  * The conditions under which an option has an effect. A term is an option (`--user`), an argument from
- * `takes` (`FILE`), or the first arguments (`image add`). One term of a list is enough.
+ * `takes` (`FILE`), or the first arguments (`image add`). One term of a list is enough. A violation is a usage
+ * error.
  */
 export interface OptionRule {
-  /** A violation of these two is a usage error. */
   readonly needs?: readonly string[];
   readonly excludes?: readonly string[];
-  /** These give only a warning. They are for harmless combinations that a released version has accepted. */
-  readonly ignoredWithout?: readonly string[];
-  readonly ignoredWith?: readonly string[];
-  /** Operations outside of `onlyFor` give only a warning, for the same reason. */
-  readonly isIgnoredElsewhere?: boolean;
 }
 
 /** The arguments and options that the user typed, as text. */

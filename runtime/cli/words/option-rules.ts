@@ -13,17 +13,17 @@ export function keyOf(flag: string): string {
 }
 
 /**
- * Returns a warning for each option that is ignored without harm. Throws a usage error for other violations.
+ * Throws a usage error for an option that would have no effect.
  * @param typed the options by `keyOf`, without defaults
  */
 export function checkOptions(
   command: Command,
   args: readonly string[],
   typed: Readonly<Record<string, unknown>>,
-): readonly string[] {
+): void {
   const operation = operationOf(command, args);
   // The command explains an unknown operation better.
-  if (operation === null) return [];
+  if (operation === null) return;
   const has = (term: string): boolean => {
     if (term.startsWith('--no-')) return typed[keyOf(term)] === false;
     if (term.startsWith('--')) return (typed[keyOf(term)] ?? false) !== false;
@@ -33,39 +33,27 @@ export function checkOptions(
   const usage = `trivet ${command.name} ${operation}`.trimEnd();
   const refuse = (text: string) => usageError(`${text}. See: ${usage} --help`);
   const all = Map.groupBy([...command.options, ...(command.internalOptions ?? [])], flagOf);
-  return [...all]
-    .filter(([flag]) => has(flag))
-    .flatMap(([flag, meanings]) => {
-      const option = meanings.find(([, , , operations]) => operations?.includes(operation) ?? true);
-      const { needs, excludes, ignoredWith, ignoredWithout, isIgnoredElsewhere } =
-        (option ?? meanings[0]!)[4] ?? {};
+  for (const [flag, meanings] of all) {
+    if (!has(flag)) continue;
+    const option = meanings.find(([, , , operations]) => operations?.includes(operation) ?? true);
+    if (!option) {
       const owners = meanings.flatMap(([, , , operations = []]) =>
         operations.map((one) => `${command.name} ${one}`.trimEnd()),
       );
-      if (!option && !isIgnoredElsewhere)
-        throw refuse(`${usage} does not take ${flag}, which is only for ${anyOf(owners)}`);
-      const rival = excludes?.find(has);
-      if (rival) throw refuse(`${flag} cannot be combined with ${anyOf([rival])}: leave one out`);
-      if (!option) return `${flag} has no effect, because it is only for ${anyOf(owners)}.`;
-      if (needs && !needs.some(has)) throw refuse(`${flag} needs ${anyOf(needs)}`);
-      if (ignoredWithout && !ignoredWithout.some(has))
-        return `${flag} has no effect without ${anyOf(ignoredWithout)}.`;
-      const stronger = ignoredWith?.find(has);
-      return stronger ? `${flag} has no effect with ${anyOf([stronger])}.` : [];
-    });
+      throw refuse(`${usage} does not take ${flag}, which is only for ${anyOf(owners)}`);
+    }
+    const { needs, excludes } = option[4] ?? {};
+    const rival = excludes?.find(has);
+    if (rival) throw refuse(`${flag} cannot be combined with ${anyOf([rival])}: leave one out`);
+    if (needs && !needs.some(has)) throw refuse(`${flag} needs ${anyOf(needs)}`);
+  }
 }
 
 /** Returns the remarks for the help. */
-export function describeRule({
-  needs,
-  ignoredWithout,
-  excludes = [],
-  ignoredWith = [],
-}: OptionRule = {}): string[] {
-  const others = [...excludes, ...ignoredWith];
+export function describeRule({ needs, excludes = [] }: OptionRule = {}): string[] {
   return [
-    ...[needs, ignoredWithout].flatMap((terms) => (terms ? `needs ${anyOf(terms)}` : [])),
-    ...(others.length > 0 ? [`not with ${anyOf(others)}`] : []),
+    ...(needs ? [`needs ${anyOf(needs)}`] : []),
+    ...(excludes.length > 0 ? [`not with ${anyOf(excludes)}`] : []),
   ];
 }
 

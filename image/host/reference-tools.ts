@@ -1,2 +1,0 @@
-/** The manuals of released versions name this path. */
-import '../dev/reference-tools.ts';
