@@ -11,6 +11,7 @@ import { readdirSync, readFileSync, rmSync, statSync } from '../base/host/files.
 import { os } from '../base/host/system.ts';
 import { dateNow } from '../base/host/time.ts';
 import { fileSlots } from '../base/local-node.ts';
+import { defineRecord } from '../base/records/record.ts';
 
 const recordSchema = z.object({
   bootId: z.string(),
@@ -19,6 +20,15 @@ const recordSchema = z.object({
   crash: z.object({ lastWriteMs: z.number(), byWatchdog: z.boolean() }).nullable(),
 });
 type BootRecord = z.infer<typeof recordSchema>;
+
+export const bootRecord = defineRecord({
+  title: 'the record of the last boot',
+  place: { file: 'boot.json' },
+  version: 1,
+  schema: recordSchema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
 
 export interface Boot {
   readonly id: string;
@@ -85,13 +95,13 @@ function minuteOf(milliseconds: number): string {
 }
 
 function readRecord(dataDirectory: string): BootRecord | null {
-  return attempt(() => recordSchema.parse(JSON.parse(readFileSync(fileIn(dataDirectory), 'utf8'))));
+  return attempt(() => bootRecord.decode(readFileSync(fileIn(dataDirectory), 'utf8')));
 }
 
 function writeRecord(dataDirectory: string, record: BootRecord): void {
   attempt(() => {
     try {
-      writeFileDurably(fileIn(dataDirectory), `${JSON.stringify(record)}\n`);
+      writeFileDurably(fileIn(dataDirectory), `${bootRecord.encode(record)}\n`);
     } catch {
       // An outdated record would report a crash that never happened.
       rmSync(fileIn(dataDirectory));

@@ -4,11 +4,19 @@ import path from 'node:path';
 import * as z from 'zod';
 import type { BackgroundFiles } from '../base/files/background-files.ts';
 import { readTextIfPresent } from '../base/files/durable.ts';
+import { defineRecord } from '../base/records/record.ts';
 import { AddressBook, defaultPeerPort, parseEndpoint } from '../peers/address-book.ts';
 import { formatEndpoint } from '../peers/endpoint.ts';
 import type { NodeId } from '../raft/types.ts';
 
-const fileSchema = z.array(z.object({ id: z.string().regex(/^[0-9a-f]{16}$/), address: z.string() }));
+export const peersRecord = defineRecord({
+  title: 'the addresses of the peers',
+  place: { file: 'peers.json' },
+  version: 1,
+  schema: z.array(z.object({ id: z.string().regex(/^[0-9a-f]{16}$/), address: z.string() })).readonly(),
+  empty: [],
+  whenDamaged: 'useEmpty',
+});
 
 export interface AddressKeeper {
   readonly book: AddressBook;
@@ -45,7 +53,7 @@ export function openAddressKeeper(dataDirectory: string, files: BackgroundFiles)
     },
     save: () => {
       const hints = book.entries().map(({ id, endpoint }) => ({ id, address: formatEndpoint(endpoint) }));
-      const text = `${JSON.stringify(hints, null, 2)}\n`;
+      const text = `${peersRecord.encode(hints)}\n`;
       if (text === savedText) return saved;
       savedText = text;
       saved = files.write(file, text).catch(() => {
@@ -57,10 +65,11 @@ export function openAddressKeeper(dataDirectory: string, files: BackgroundFiles)
   };
 }
 
-function readHints(file: string): z.infer<typeof fileSchema> {
+function readHints(file: string) {
   try {
-    return fileSchema.parse(JSON.parse(readTextIfPresent(file) ?? '[]'));
+    return peersRecord.decode(readTextIfPresent(file));
   } catch {
+    // The addresses are only hints, so a file that cannot be read must not stop the agent.
     return [];
   }
 }

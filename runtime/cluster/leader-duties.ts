@@ -5,10 +5,10 @@
 
 import type { ApiKeysAnswer, AuthorityAnswer, ClusterStatus } from '../admin/protocol.ts';
 import { clearInterval, dateNow, monotonicNow, setInterval } from '../base/host/time.ts';
+import { statusForPreviousRelease } from '../base/previous-release.ts';
 import type { Problem } from '../base/problems/problem.ts';
 import { problemOf } from '../base/problems/problem.ts';
 import { listedProblems } from '../base/problems/sentences.ts';
-import { statusForPreviousRelease } from '../base/previous-release.ts';
 import { oldestProtocol } from '../base/protocol.ts';
 import type { Store } from '../datastore/store.ts';
 import { RpcError } from '../peers/rpc.ts';
@@ -54,7 +54,7 @@ import { clusterProgress, foundingProgress } from './migration-records.ts';
 import { RangesDuty } from './network/ranges-duty.ts';
 import { overdueEventsDuty } from './overdue-events.ts';
 import { readRecord } from './own-records.ts';
-import { foundingEdition, readEdition } from './previous-records.ts';
+import { foundingEdition, keepMark, readEdition } from './previous-records.ts';
 import { ReleaseDuty } from './release/release-duty.ts';
 import { hearOwnSettings, partsFor, readSettings } from './settings.ts';
 import { TeamDuty } from './team/team-duty.ts';

@@ -3,14 +3,15 @@
  * would fill the datastore of a site that loses its leader or its power every hour. The leader therefore
  * records which revision the events have reached at which time of the cluster's clock.
  */
+
 import * as z from 'zod';
 import { monotonicNow } from '../base/host/time.ts';
+import { defineRecord } from '../base/records/record.ts';
 import type { RangeQuery } from '../datastore/state-machine/model.ts';
 import { type Store, StoreError } from '../datastore/store.ts';
-import { ownPrefix, parseJson } from './members/roster.ts';
+import { keyOf, putRecord } from './own-records.ts';
 
 const text = new TextEncoder();
-const marksKey = text.encode(`${ownPrefix}event-marks`);
 const events = { key: text.encode('/registry/events/'), end: text.encode('/registry/events0') };
 
 const everyMilliseconds = 5 * 60_000;
@@ -18,7 +19,14 @@ const everyMilliseconds = 5 * 60_000;
 const overdueSeconds = 71 * 60;
 
 /** All events up to `revision` were written before `seconds` on the cluster's clock. The oldest is first. */
-const marksSchema = z.array(z.object({ revision: z.int().min(1), seconds: z.number() }));
+export const eventMarksRecord = defineRecord({
+  title: 'the ages of events',
+  place: { datastore: 'event-marks' },
+  version: 1,
+  schema: z.array(z.object({ revision: z.int().min(1), seconds: z.number() })).readonly(),
+  empty: [],
+  whenDamaged: 'useEmpty',
+});
 
 /** Returns the leader's duty, which rejects with `StoreError`. */
 export function overdueEventsDuty(store: Store, clock: { readonly now: () => number }): () => Promise<void> {
@@ -32,8 +40,8 @@ export function overdueEventsDuty(store: Store, clock: { readonly now: () => num
 
 /** Writes nothing at a site without events. Rejects with `StoreError`. */
 export async function deleteOverdueEvents(store: Store, nowSeconds: number): Promise<void> {
-  const [stored] = (await store.range({ key: marksKey })).items;
-  const marks = marksSchema.safeParse(stored && parseJson(stored.value)).data ?? [];
+  const [stored] = (await store.range({ key: keyOf(eventMarksRecord) })).items;
+  const marks = eventMarksRecord.decode(stored?.value);
   const overdue = marks.findLast(({ seconds }) => nowSeconds - seconds >= overdueSeconds);
   if (overdue !== undefined) await revokeLeases(store, { ...events, mostModifyRevision: overdue.revision });
   const kept = marks.filter(({ seconds }) => nowSeconds - seconds < overdueSeconds);
@@ -41,8 +49,7 @@ export async function deleteOverdueEvents(store: Store, nowSeconds: number): Pro
   const { items, revision } = await store.range({ ...events, leastModifyRevision, keysOnly: true, limit: 1 });
   if (items.length > 0) kept.push({ revision, seconds: nowSeconds });
   else if (overdue === undefined) return;
-  const value = text.encode(JSON.stringify(kept));
-  await store.transact({ success: [{ operation: 'put', key: marksKey, value }] });
+  await store.transact({ success: [putRecord(eventMarksRecord, kept)] });
 }
 
 /** Only events of the same minute share a lease, so all of them are due. */

@@ -1,6 +1,6 @@
 /** Reads and writes declared records (`base/records/record.ts`) among the cluster's own keys. */
 import type { StoredRecord } from '../base/records/record.ts';
-import type { PutOperation } from '../datastore/state-machine/model.ts';
+import { type PutOperation, prefixEnd } from '../datastore/state-machine/model.ts';
 import type { StateView } from '../datastore/state-machine/reading.ts';
 
 /** No key of a user begins like this. */
@@ -23,10 +23,31 @@ export function readRecord<Value, Empty>(
   return record.decode(view.get(keyOf(record, id))?.value);
 }
 
+/** The range of all keys of a record whose place ends with capitals. */
+export function rangeOf(record: Pick<StoredRecord<unknown>, 'place'>) {
+  const key = keyOf(record);
+  return { key, end: prefixEnd(key) };
+}
+
+/** Returns all values of such a record, sorted by key, and without those that count as null. */
+export function readRecords<Value>(
+  view: Pick<StateView, 'items'>,
+  record: StoredRecord<Value, null>,
+): Value[] {
+  return view.items(rangeOf(record)).flatMap(({ value }) => {
+    const one = record.decode(value);
+    return one === null ? [] : [one];
+  });
+}
+
+export function bytesOf<Value, Empty>(record: StoredRecord<Value, Empty>, value: Value): Uint8Array {
+  return text.encode(record.encode(value));
+}
+
 export function putRecord<Value, Empty>(
   record: StoredRecord<Value, Empty>,
   value: Value,
   id?: string,
 ): PutOperation {
-  return { operation: 'put', key: keyOf(record, id), value: text.encode(record.encode(value)) };
+  return { operation: 'put', key: keyOf(record, id), value: bytesOf(record, value) };
 }

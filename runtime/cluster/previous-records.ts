@@ -1,8 +1,8 @@
 /** Reads and writes the own keys of `base/previous-release.ts`. */
 import { editionName, lastEdition, parseEdition, previousReleaseMark } from '../base/previous-release.ts';
-import type { MemberContext } from './member-context.ts';
 import type { PutOperation } from '../datastore/state-machine/model.ts';
 import type { StateView } from '../datastore/state-machine/reading.ts';
+import type { MemberContext } from './member-context.ts';
 import { predecessorsKey } from './members/roster.ts';
 import { ownPrefix } from './own-records.ts';
 

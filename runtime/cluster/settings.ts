@@ -25,7 +25,7 @@ import { partialConfigSchema } from '../config/schema.ts';
 import type { StateView } from '../datastore/state-machine/reading.ts';
 import { RpcError } from '../peers/rpc.ts';
 import type { MemberContext } from './member-context.ts';
-import { ownPrefix } from './members/roster.ts';
+import { ownPrefix } from './own-records.ts';
 import {
   type FurtherParts,
   furtherParts,

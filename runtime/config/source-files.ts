@@ -3,7 +3,7 @@ import path from 'node:path';
 import { closeSync, openSync, readdirSync, readFileSync, readSync } from '../base/host/files.ts';
 import { joinParts, type Settings } from './cluster-settings.ts';
 import { decodeCollected } from './collect/collected.ts';
-import { decodeTags, type Tags } from './collect/tags.ts';
+import { type Tags, tagsRecord } from './collect/tags.ts';
 import { decodeYaml } from './decode-yaml.ts';
 import type { ObservedSource, Sight } from './layers.ts';
 import { joinFile, settingsFile } from './member-file.ts';
@@ -95,11 +95,11 @@ export function lookAtTags(collectedFile: string, kept: string): TagsSight {
   const tags = decodeCollected(readIfPresent(collectedFile) ?? '')?.tags ?? null;
   if (tags === null)
     return {
-      tags: decodeTags(readIfPresent(kept)),
+      tags: tagsRecord.decode(readIfPresent(kept)),
       note: 'no tags could be read this time',
       keep: undefined,
     };
-  return { tags, note: null, keep: { file: kept, text: JSON.stringify(tags) } };
+  return { tags, note: null, keep: { file: kept, text: tagsRecord.encode(tags) } };
 }
 
 export function lookAtCredential(directory: string): Look {

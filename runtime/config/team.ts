@@ -2,7 +2,9 @@
  * The cluster's record of its team: the operators and colleagues that commands have added or removed. It
  * overrides the `operators` of each machine's configuration. Pure.
  */
+
 import * as z from 'zod';
+import { defineRecord } from '../base/records/record.ts';
 import type { Operator } from './operators-schema.ts';
 
 /** Each role includes the rights of the roles before it. */
@@ -72,6 +74,16 @@ export type TeamRecord = z.infer<typeof teamSchema>;
 
 export const emptyTeam: TeamRecord = { serial: 0, operators: [], removed: [], colleagues: [] };
 
+/** Each node has a copy in `team.json`. */
+export const teamRecord = defineRecord({
+  title: 'the list of operators',
+  place: { datastore: 'team' },
+  version: 1,
+  schema: teamSchema,
+  empty: emptyTeam,
+  whenDamaged: { advice: 'Update the machines, or restore the cluster from a backup.' },
+});
+
 export interface TeamOperator extends Operator {
   readonly role: OperatorRole;
   /** Milliseconds since 1970. Null if the key does not expire. */
@@ -86,7 +98,7 @@ export interface Team extends Pick<TeamRecord, 'serial' | 'colleagues' | 'kubeco
 /** Returns null for an invalid text. */
 export function parseTeam(text: string): TeamRecord | null {
   try {
-    return teamSchema.parse(JSON.parse(text));
+    return teamRecord.decode(text);
   } catch {
     return null;
   }

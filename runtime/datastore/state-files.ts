@@ -1,8 +1,3 @@
-/**
- * Stores the state in real files: the state itself, the snapshot that is being received, and the copies that
- * are being sent. A received snapshot replaces the state atomically. The storage thread makes the checkpoints
- * and the copies.
- */
 import path from 'node:path';
 import * as z from 'zod';
 import { readTextIfPresent, syncDirectory, writeFileDurably } from '../base/files/durable.ts';
@@ -20,6 +15,7 @@ import {
 } from '../base/host/files.ts';
 import { os } from '../base/host/system.ts';
 import { monotonicNow } from '../base/host/time.ts';
+import { defineRecord } from '../base/records/record.ts';
 import { dropBallast, takeBallast } from './ballast.ts';
 import type { DiskBudget } from './disk-budget.ts';
 import { freeBytes, readDiskBudget } from './free-space.ts';
@@ -185,7 +181,14 @@ export class StateFiles implements StateStorage {
   }
 }
 
-const noteSchema = z.object({ digest: z.string(), sizeBytes: z.int().min(1) });
+export const incomingRecord = defineRecord({
+  title: 'the note about an incoming snapshot',
+  place: { file: 'snapshots/incoming.json' },
+  version: 1,
+  schema: z.object({ digest: z.string(), sizeBytes: z.int().min(1) }),
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
 
 /**
  * The snapshot that is being received: the data so far, and a note with its digest and size. A power failure
@@ -211,7 +214,7 @@ class IncomingFile implements IncomingState {
   begin(digest: string, sizeBytes: number): void {
     this.discard();
     closeSync(openSync(this.#file, 'w', 0o600));
-    writeFileDurably(this.#note, `${JSON.stringify({ digest, sizeBytes })}\n`);
+    writeFileDurably(this.#note, `${incomingRecord.encode({ digest, sizeBytes })}\n`);
     this.#transfer = { digest, sizeBytes, writtenBytes: 0 };
   }
 
@@ -259,8 +262,8 @@ class IncomingFile implements IncomingState {
 
   #readNote(): Transfer | null {
     try {
-      const note = noteSchema.parse(JSON.parse(readTextIfPresent(this.#note) ?? ''));
-      return { ...note, writtenBytes: Math.min(statSync(this.#file).size, note.sizeBytes) };
+      const note = incomingRecord.decode(readTextIfPresent(this.#note));
+      return note && { ...note, writtenBytes: Math.min(statSync(this.#file).size, note.sizeBytes) };
     } catch {
       return null;
     }

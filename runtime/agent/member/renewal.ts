@@ -12,7 +12,7 @@ import type { CertificateThread } from '../../cluster/certificates/thread.ts';
 import { foundCluster } from '../../cluster/forming/founding.ts';
 import type { Identity } from '../../cluster/identity.ts';
 import { keptByRecovery } from '../../cluster/kept-records.ts';
-import { type ApiKeys, apiKeysKey } from '../../cluster/keys/api-keys.ts';
+import { type ApiKeys, apiKeysKey, apiKeysRecord } from '../../cluster/keys/api-keys.ts';
 import { createSealingKey, readSealingKey } from '../../cluster/keys/sealing-key.ts';
 import { type Membership, saveMembership } from '../../cluster/members/membership.ts';
 import { encodePredecessors, predecessorsKey, systemPrefix } from '../../cluster/members/roster.ts';
@@ -111,7 +111,7 @@ export interface RenewalOptions {
 function sealWith(file: string, apiKeys: ApiKeys) {
   const key = createSealingKey();
   writeFileDurably(file, `${key.toString('hex')}\n`);
-  return { key: apiKeysKey, value: sealText(JSON.stringify(apiKeys), key) };
+  return { key: apiKeysKey, value: sealText(apiKeysRecord.encode(apiKeys), key) };
 }
 
 /** Counts the encrypted values in the prepared state. Throws `StateError`. */

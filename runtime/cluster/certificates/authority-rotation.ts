@@ -18,13 +18,13 @@ import {
   authorityKey,
   authorityPreviousKey,
   authoritySealedKey,
-  ownPrefix,
   readAuthority,
   readAuthorityHistory,
   readRoster,
   readTrustBundle,
   rotationDueKey,
 } from '../members/roster.ts';
+import { ownPrefix } from '../own-records.ts';
 import { signAuthorities } from '../vouchers/proof.ts';
 import { charterKey, putCharter, readOwnCharter } from '../vouchers/records.ts';
 import { sealText } from './authority.ts';

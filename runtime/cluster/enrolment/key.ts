@@ -4,9 +4,11 @@
  * members. While enrolment is open, every member also keeps the key in a file. A member that loses its
  * membership because of damaged data can then enrol again.
  */
+
 import * as z from 'zod';
 import { readTextIfPresent, wipeFile, writeFileDurably } from '../../base/files/durable.ts';
 import type { Log } from '../../base/logging/log.ts';
+import { defineRecord } from '../../base/records/record.ts';
 import { enrolmentKeyFile } from '../../config/member-file.ts';
 import type { StateView } from '../../datastore/state-machine/reading.ts';
 import type { Store } from '../../datastore/store.ts';
@@ -30,15 +32,19 @@ export interface EnrolmentKeeperOptions {
   readonly log: Log;
 }
 
-const fileSchema = z.object({ clusterName: z.string(), key: z.string().regex(/^[0-9a-f]{64}$/) });
+export const enrolmentKeyRecord = defineRecord({
+  title: 'the saved enrolment key',
+  place: { file: 'enrolment-key.json' },
+  version: 1,
+  schema: z.object({ clusterName: z.string(), key: z.string().regex(/^[0-9a-f]{64}$/) }),
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
 
 /** Reads the key from this machine's disk; null if there is none for this cluster name. */
 export function loadEnrolmentKey(dataDirectory: string, clusterName: string): SecretKeys | null {
-  const text = readTextIfPresent(enrolmentKeyFile(dataDirectory));
-  const parsed = fileSchema.safeParse(text === null ? null : parseJson(text));
-  return parsed.success && parsed.data.clusterName === clusterName
-    ? keysOf(clusterName, parsed.data.key)
-    : null;
+  const saved = enrolmentKeyRecord.decode(readTextIfPresent(enrolmentKeyFile(dataDirectory)));
+  return saved?.clusterName === clusterName ? keysOf(clusterName, saved.key) : null;
 }
 
 export class EnrolmentKeeper {
@@ -106,7 +112,7 @@ export class EnrolmentKeeper {
     try {
       if (keys !== null && !isSame(keys, this.#remembered)) {
         const key = keys.preSharedKey.toString('hex');
-        writeFileDurably(file, `${JSON.stringify({ clusterName, key })}\n`);
+        writeFileDurably(file, `${enrolmentKeyRecord.encode({ clusterName, key })}\n`);
       }
       if (keys === null && this.#remembered !== null) wipeFile(file);
     } catch (error) {
@@ -139,12 +145,4 @@ function keysOf(clusterName: string, key: string): SecretKeys {
 
 function isSame(one: SecretKeys, other: SecretKeys | null): boolean {
   return other?.preSharedKey.equals(one.preSharedKey) === true;
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
 }

@@ -4,34 +4,53 @@
  */
 
 import * as z from 'zod';
+import { defineRecord } from '../../base/records/record.ts';
 import { issuanceShape } from '../../config/team.ts';
-import { prefixEnd } from '../../datastore/state-machine/model.ts';
 import type { StateView } from '../../datastore/state-machine/reading.ts';
 import { tokenIdPattern } from '../../peers/token.ts';
 import type { NodeId } from '../../raft/types.ts';
-import { ownPrefix, parseJson } from '../members/roster.ts';
+import { bytesOf, keyOf, ownPrefix, rangeOf, readRecord, readRecords } from '../own-records.ts';
 import { type EnrolmentRecord, enrolmentRecordSchema, firstRecord } from './admission.ts';
 
 const text = new TextEncoder();
 
-export const clockKey = text.encode(`${ownPrefix}clock`);
-export const enrolmentKey = text.encode(`${ownPrefix}enrolment`);
+/** The leader stores it again from its running clock. */
+export const clockRecord = defineRecord({
+  title: 'the clock of the cluster',
+  place: { datastore: 'clock' },
+  version: 1,
+  schema: z.number(),
+  empty: 0,
+  whenDamaged: 'useEmpty',
+});
+export const clockKey = keyOf(clockRecord);
+
+/** If it is damaged, enrolment counts as closed until an operator opens it. */
+export const enrolmentRecord = defineRecord({
+  title: 'the state of enrolment',
+  place: { datastore: 'enrolment' },
+  version: 1,
+  schema: enrolmentRecordSchema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
+export const enrolmentKey = keyOf(enrolmentRecord);
+
 /** The value is sealed; see `key.ts`. */
 export const keptEnrolmentKey = text.encode(`${ownPrefix}enrolment-key`);
-const tokensPrefix = `${ownPrefix}tokens/`;
-const applicantsPrefix = `${ownPrefix}applicants/`;
 
-const nodeId = z.string().regex(/^[0-9a-f]{16}$/);
+const nodeId = z
+  .string()
+  .regex(/^[0-9a-f]{16}$/)
+  .transform((id) => id as NodeId);
 
 /** Returns the seconds of the cluster's clock; see cluster-clock.ts. */
 export function readClock(view: StateView): number {
-  const stored = view.get(clockKey);
-  const seconds = stored === null ? 0 : Number(parseJson(stored.value));
-  return Number.isFinite(seconds) ? Math.max(0, seconds) : 0;
+  return Math.max(0, readRecord(view, clockRecord));
 }
 
 export function encodeClock(seconds: number): Uint8Array {
-  return text.encode(JSON.stringify(seconds));
+  return bytesOf(clockRecord, seconds);
 }
 
 /**
@@ -40,12 +59,13 @@ export function encodeClock(seconds: number): Uint8Array {
  */
 export function readEnrolment(view: StateView): { record: EnrolmentRecord; revision: number } {
   const stored = view.get(enrolmentKey);
-  const parsed = enrolmentRecordSchema.safeParse(stored && parseJson(stored.value));
-  return { record: parsed.success ? parsed.data : firstRecord, revision: stored?.modifyRevision ?? 0 };
+  if (stored === null) return { record: firstRecord, revision: 0 };
+  const record = enrolmentRecord.decode(stored.value) ?? { ...firstRecord, closed: 'person' };
+  return { record, revision: stored.modifyRevision };
 }
 
 export function encodeEnrolment(record: EnrolmentRecord): Uint8Array {
-  return text.encode(JSON.stringify(record));
+  return bytesOf(enrolmentRecord, record);
 }
 
 const applicantSchema = z.object({
@@ -59,24 +79,27 @@ const applicantSchema = z.object({
 });
 
 /** A machine that knows the enrolment secret, but needs an operator's approval. */
-export interface WaitingApplicant extends z.infer<typeof applicantSchema> {
-  readonly id: NodeId;
-}
+export type WaitingApplicant = z.infer<typeof applicantSchema>;
+
+export const applicantRecord = defineRecord({
+  title: 'the entry of a waiting machine',
+  place: { datastore: 'applicants/ID' },
+  version: 1,
+  schema: applicantSchema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
 
 export function applicantKey(id: NodeId): Uint8Array {
-  return text.encode(applicantsPrefix + id);
+  return keyOf(applicantRecord, id);
 }
 
 export function encodeApplicant(applicant: WaitingApplicant): Uint8Array {
-  return text.encode(JSON.stringify(applicant));
+  return bytesOf(applicantRecord, applicant);
 }
 
 export function readApplicants(view: StateView): WaitingApplicant[] {
-  const prefix = text.encode(applicantsPrefix);
-  return view.items({ key: prefix, end: prefixEnd(prefix) }).flatMap((item) => {
-    const parsed = applicantSchema.safeParse(parseJson(item.value));
-    return parsed.success ? [parsed.data as WaitingApplicant] : [];
-  });
+  return readRecords(view, applicantRecord);
 }
 
 const tokenSchema = z.object({
@@ -92,36 +115,36 @@ const tokenSchema = z.object({
 });
 
 /** A one-time token as the datastore keeps it. */
-export interface StoredToken extends z.infer<typeof tokenSchema> {
-  readonly usedBy: NodeId | null;
-}
+export type StoredToken = z.infer<typeof tokenSchema>;
+
+/** A damaged token admits nobody. */
+export const tokenRecord = defineRecord({
+  title: 'a token',
+  place: { datastore: 'tokens/ID' },
+  version: 1,
+  schema: tokenSchema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
 
 /** The range of the datastore that contains all tokens. */
-export const allTokens = {
-  key: text.encode(tokensPrefix),
-  end: prefixEnd(text.encode(tokensPrefix)),
-};
+export const allTokens = rangeOf(tokenRecord);
 
 export function tokenKey(id: string): Uint8Array {
-  return text.encode(tokensPrefix + id);
+  return keyOf(tokenRecord, id);
 }
 
 export function encodeToken(token: StoredToken): Uint8Array {
-  return text.encode(JSON.stringify(token));
+  return bytesOf(tokenRecord, token);
 }
 
 /** Returns the token and its revision. */
 export function readToken(view: StateView, id: string): { token: StoredToken; revision: number } | null {
   const stored = view.get(tokenKey(id));
-  const parsed = tokenSchema.safeParse(stored && parseJson(stored.value));
-  return stored && parsed.success
-    ? { token: parsed.data as StoredToken, revision: stored.modifyRevision }
-    : null;
+  const token = tokenRecord.decode(stored?.value);
+  return stored && token && { token, revision: stored.modifyRevision };
 }
 
 export function readTokens(view: StateView): StoredToken[] {
-  return view.items(allTokens).flatMap((item) => {
-    const parsed = tokenSchema.safeParse(parseJson(item.value));
-    return parsed.success ? [parsed.data as StoredToken] : [];
-  });
+  return readRecords(view, tokenRecord);
 }

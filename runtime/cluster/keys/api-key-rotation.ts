@@ -6,6 +6,7 @@
  * all tokens signed with them must become invalid. After a removal, the identity that extension API servers
  * trust is replaced too.
  */
+
 import * as z from 'zod';
 import type { ApiKeysAnswer } from '../../admin/protocol.ts';
 import { RpcError } from '../../peers/rpc.ts';
@@ -16,6 +17,7 @@ import { apiKeysDueKey, apiKeysPendingKey, readRoster } from '../members/roster.
 import {
   type ApiKeys,
   apiKeysKey,
+  apiKeysRecord,
   keysDigest,
   makeSecretKey,
   makeSigningKey,
@@ -162,7 +164,7 @@ type Operations = Parameters<MemberContext['store']['transact']>[0]['success'];
 async function store(context: MemberContext, keys: ApiKeys, more: Operations): Promise<boolean> {
   const { sealing, replica } = context;
   const is = replica.machine.view.get(apiKeysKey)?.modifyRevision ?? 0;
-  const value = sealText(JSON.stringify(keys), sealing.key as Buffer);
+  const value = sealText(apiKeysRecord.encode(keys), sealing.key as Buffer);
   const { succeeded } = await context.store.transact({
     compare: [{ key: apiKeysKey, target: 'modifyRevision', is }],
     success: [{ operation: 'put', key: apiKeysKey, value }, ...more],

@@ -3,7 +3,7 @@ import t from 'tap';
 import { openSoloStore } from '../../datastore/testing/solo-store.ts';
 import { openSealedText, sealText } from '../certificates/authority.ts';
 import { createCertificateAuthority, createProxyIdentity } from '../certificates/certificates.ts';
-import { ownPrefix } from '../members/roster.ts';
+import { ownPrefix } from '../own-records.ts';
 import { type ApiKeys, makeApiKeys, proxyName } from './api-keys.ts';
 
 const clusterId = '0123456789abcdef';

@@ -4,6 +4,7 @@
  * this cluster (`frontProxy`). The leader creates them. They are sealed in the datastore, where voters can
  * open them. Voters send them to the other members. The keys are never written to a disk unsealed.
  */
+
 import { createHash } from 'node:crypto';
 import { promisify } from 'node:util';
 import * as z from 'zod';
@@ -12,13 +13,14 @@ import { randomBytes } from '../../base/host/random.ts';
 import { clearTimeout, setTimeout } from '../../base/host/time.ts';
 import type { Log } from '../../base/logging/log.ts';
 import { oncePerObject } from '../../base/once-per-object.ts';
+import { defineRecord } from '../../base/records/record.ts';
 import type { StateView } from '../../datastore/state-machine/reading.ts';
 import type { Store } from '../../datastore/store.ts';
 import type { RpcLinks } from '../../peers/rpc-links.ts';
 import type { Configuration, NodeId } from '../../raft/types.ts';
 import { openSealedText, sealText } from '../certificates/authority.ts';
 import { endOf, endsSoon } from '../certificates/authority-end.ts';
-import { ownPrefix } from '../members/roster.ts';
+import { keyOf } from '../own-records.ts';
 import type { SealingKeeper } from './sealing-key.ts';
 
 export const apiKeysSchema = z.object({
@@ -52,7 +54,17 @@ export type ApiKeys = z.infer<typeof apiKeysSchema>;
  */
 export const proxyName = 'front-proxy-client';
 
-export const apiKeysKey = new TextEncoder().encode(`${ownPrefix}api-keys`);
+/** It is stored sealed. New keys could not read the stored Secrets. */
+export const apiKeysRecord = defineRecord({
+  title: 'the keys of the Kubernetes API',
+  place: { datastore: 'api-keys' },
+  version: 1,
+  schema: apiKeysSchema,
+  empty: null,
+  whenDamaged: { advice: 'Restore the cluster from a backup.' },
+});
+export const apiKeysKey = keyOf(apiKeysRecord);
+
 const answerMilliseconds = 3_000;
 const untilKnownMilliseconds = 1_000;
 const whenKnownMilliseconds = 5_000;
@@ -84,7 +96,7 @@ export async function makeApiKeys(making: ApiKeyMaking): Promise<void> {
   const keys: ApiKeys = { ...(known ?? (await makeFirstKeys())), frontProxy: await makeProxyIdentity() };
   await store.transact({
     compare: [{ key: apiKeysKey, target: 'modifyRevision', is: stored?.modifyRevision ?? 0 }],
-    success: [{ operation: 'put', key: apiKeysKey, value: sealText(JSON.stringify(keys), sealingKey) }],
+    success: [{ operation: 'put', key: apiKeysKey, value: sealText(apiKeysRecord.encode(keys), sealingKey) }],
   });
 }
 
@@ -115,8 +127,8 @@ export function openApiKeys(view: StateView, sealingKey: Buffer): ApiKeys | null
   if (stored === null) return null;
   const known = opened.get(stored.value);
   if (known?.sealingKey === sealingKey) return known.keys;
-  const keys = apiKeysSchema.parse(JSON.parse(openSealedText(stored.value, sealingKey)));
-  opened.set(stored.value, { sealingKey, keys });
+  const keys = apiKeysRecord.decode(openSealedText(stored.value, sealingKey));
+  if (keys !== null) opened.set(stored.value, { sealingKey, keys });
   return keys;
 }
 

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { oldestProtocol, protocol } from '../../base/protocol.ts';
+import { type FeatureReport, isOutdated, knownFeatures, planFeatures } from './features.ts';
 import { reportSchema } from './reports.ts';
-import { type FeatureReport, knownFeatures, isOutdated, planFeatures } from './features.ts';
 
 const present: FeatureReport = { features: knownFeatures, isOnTrial: false };
 const earlier: FeatureReport = { features: [], isOnTrial: false };

@@ -3,15 +3,18 @@
  * when every member has reported that it knows the feature. To do so, it writes the feature's name into the
  * datastore. From then on, a member that does not know the feature can only be a spare, without data.
  */
+
 import * as z from 'zod';
 import { monotonicNow } from '../../base/host/time.ts';
 import { protocolOfReport } from '../../base/previous-release.ts';
 import { oldestProtocol } from '../../base/protocol.ts';
+import { defineRecord } from '../../base/records/record.ts';
 import type { StateView } from '../../datastore/state-machine/reading.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { MemberContext } from '../member-context.ts';
+import { keyOf, putRecord, readRecord } from '../own-records.ts';
 import type { Report, ReportBook } from './reports.ts';
-import { ownPrefix, parseJson, readRoster } from './roster.ts';
+import { readRoster } from './roster.ts';
 
 /**
  * The name of a feature: the Kubernetes controllers elect their leader with a datastore lease. Renewals of
@@ -22,14 +25,20 @@ export const leaderLeases = 'leader-leases';
 /** The features that this version knows, the oldest first. */
 export const knownFeatures: readonly string[] = [leaderLeases];
 
-const featuresKey = new TextEncoder().encode(`${ownPrefix}features`);
-const featuresSchema = z.array(z.string().max(63)).max(100);
+/** The leader switches the features on again that all members report. */
+export const featuresRecord = defineRecord({
+  title: 'the list of features',
+  place: { datastore: 'features' },
+  version: 1,
+  schema: z.array(z.string().max(63)).max(100).readonly(),
+  empty: [],
+  whenDamaged: 'useEmpty',
+});
+const featuresKey = keyOf(featuresRecord);
 
 /** The features that are switched on, including those of later versions. */
 export function readFeatures(view: StateView): readonly string[] {
-  const stored = view.get(featuresKey);
-  const parsed = featuresSchema.safeParse(stored === null ? [] : parseJson(stored.value));
-  return parsed.success ? parsed.data : [];
+  return readRecord(view, featuresRecord);
 }
 
 /** The part of a member's report that concerns features. */
@@ -93,11 +102,10 @@ export async function addFeatures(
   added: readonly string[],
 ): Promise<void> {
   const { view } = replica.machine;
-  const value = new TextEncoder().encode(JSON.stringify([...readFeatures(view), ...added]));
   const revision = view.get(featuresKey)?.modifyRevision ?? 0;
   await store.transact({
     compare: [{ target: 'modifyRevision', key: featuresKey, is: revision }],
-    success: [{ operation: 'put', key: featuresKey, value }],
+    success: [putRecord(featuresRecord, [...readFeatures(view), ...added])],
   });
   log.info({ features: added }, 'every member knows these features: they are switched on');
 }

@@ -2,11 +2,13 @@
  * The node's membership: its cluster, and the certificates and keys that prove it. `member.json` is written
  * last: without this file, the node is blank.
  */
+
 import path from 'node:path';
 import * as z from 'zod';
 import type { BackgroundFiles } from '../../base/files/background-files.ts';
 import { makeDirectoryDurably, readTextIfPresent, writeFileDurably } from '../../base/files/durable.ts';
 import { rmSync } from '../../base/host/files.ts';
+import { defineRecord, RecordError, type StoredRecord } from '../../base/records/record.ts';
 import { memberFile } from '../../config/member-file.ts';
 import { DamagedError } from '../../datastore/recovery.ts';
 import type { Credentials } from '../../peers/trust.ts';
@@ -38,6 +40,26 @@ const memberSchema = z.object({
   clusterName: z.string(),
 });
 
+const advice = 'The machine must join its cluster again.';
+
+export const ownClusterRecord = defineRecord({
+  title: 'the membership of this node',
+  place: { file: 'member.json' },
+  version: 1,
+  schema: memberSchema,
+  empty: null,
+  whenDamaged: { advice },
+});
+
+export const ownCharterRecord = defineRecord({
+  title: 'the sealed charter of a new cluster',
+  place: { file: 'pki/charter.sealed' },
+  version: 1,
+  schema: ownCharterSchema,
+  empty: null,
+  whenDamaged: { advice },
+});
+
 function pathsIn(dataDirectory: string) {
   const directory = path.join(dataDirectory, 'pki');
   return {
@@ -60,8 +82,7 @@ function pathsIn(dataDirectory: string) {
  */
 export function loadOwnCluster(dataDirectory: string): OwnCluster | null {
   const file = memberFile(dataDirectory);
-  const text = readTextIfPresent(file);
-  return text === null ? null : parseMember(file, text);
+  return decodeFile(ownClusterRecord, file, readTextIfPresent(file));
 }
 
 /**
@@ -104,13 +125,7 @@ function loadAuthority(dataDirectory: string, certificate: string): CertificateA
 /** Returns null if there is no file: only a founder writes one, and `forgetAuthorityKey` deletes it. */
 function loadCharter(dataDirectory: string): OwnCharter | null {
   const { charter } = pathsIn(dataDirectory);
-  const text = readSealed(dataDirectory, charter);
-  if (text === null) return null;
-  try {
-    return ownCharterSchema.parse(JSON.parse(text));
-  } catch {
-    throw damaged(charter);
-  }
+  return decodeFile(ownCharterRecord, charter, readSealed(dataDirectory, charter));
 }
 
 function readSealed(dataDirectory: string, file: string): string | null {
@@ -135,13 +150,13 @@ export function saveMembership(dataDirectory: string, clusterName: string, membe
   const { credentials, authority, charter, newSealingKey } = membership;
   makeDirectoryDurably(at.directory);
   if (newSealingKey) saveSealingKey(dataDirectory, newSealingKey);
-  if (charter && newSealingKey) writeSealed(at.charter, JSON.stringify(charter), newSealingKey);
+  if (charter && newSealingKey) writeSealed(at.charter, ownCharterRecord.encode(charter), newSealingKey);
   if (authority && newSealingKey) writeSealed(at.caKey, authority.privateKey, newSealingKey);
   writeFileDurably(at.caCertificate, credentials.caCertificate);
   writeFileDurably(at.certificate, credentials.certificate);
   writeFileDurably(
     at.member,
-    `${JSON.stringify({ clusterId: credentials.clusterId, clusterName }, null, 2)}\n`,
+    `${ownClusterRecord.encode({ clusterId: credentials.clusterId, clusterName })}\n`,
   );
 }
 
@@ -171,11 +186,15 @@ export function forgetAuthorityKey(dataDirectory: string): void {
   rmSync(at.charter, { force: true });
 }
 
-function parseMember(file: string, text: string): OwnCluster {
+function decodeFile<Value>(
+  record: StoredRecord<Value, null>,
+  file: string,
+  text: string | null,
+): Value | null {
   try {
-    return memberSchema.parse(JSON.parse(text));
-  } catch {
-    throw damaged(file);
+    return record.decode(text);
+  } catch (error) {
+    throw error instanceof RecordError && error.code === 'damagedRecord' ? damaged(file) : error;
   }
 }
 

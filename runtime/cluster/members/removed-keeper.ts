@@ -2,14 +2,24 @@
  * Keeps the ids of removed nodes on disk. A spare has no copy of the datastore, but must know these ids as
  * soon as it starts.
  */
+
 import path from 'node:path';
 import * as z from 'zod';
 import type { BackgroundFiles } from '../../base/files/background-files.ts';
 import { readTextIfPresent } from '../../base/files/durable.ts';
+import { defineRecord } from '../../base/records/record.ts';
 import { DenyList } from '../../peers/deny-list.ts';
 import type { NodeId } from '../../raft/types.ts';
 
-const fileSchema = z.array(z.string().regex(/^[0-9a-f]{16}$/));
+/** The datastore and the leader name the ids again. */
+export const removedIdsRecord = defineRecord({
+  title: 'the list of removed nodes',
+  place: { file: 'removed.json' },
+  version: 1,
+  schema: z.array(z.string().regex(/^[0-9a-f]{16}$/)).readonly(),
+  empty: [],
+  whenDamaged: 'useEmpty',
+});
 
 export interface RemovedKeeper {
   readonly denied: DenyList;
@@ -26,15 +36,16 @@ export function openRemovedKeeper(dataDirectory: string, files: BackgroundFiles)
       if (!denied.add(ids)) return;
       // The disk may be full. The ids are refused all the same, and after a restart the other members report
       // them again.
-      files.write(file, `${JSON.stringify(denied.ids)}\n`).catch(() => undefined);
+      files.write(file, `${removedIdsRecord.encode(denied.ids)}\n`).catch(() => undefined);
     },
   };
 }
 
 function readIds(file: string): NodeId[] {
   try {
-    return fileSchema.parse(JSON.parse(readTextIfPresent(file) ?? '[]')) as NodeId[];
+    return removedIdsRecord.decode(readTextIfPresent(file)) as NodeId[];
   } catch {
+    // A file that cannot be read must not stop the agent.
     return [];
   }
 }

@@ -4,15 +4,14 @@
  */
 
 import * as z from 'zod';
-import { after, prefixEnd } from '../../datastore/state-machine/model.ts';
+import { defineRecord } from '../../base/records/record.ts';
+import { after } from '../../datastore/state-machine/model.ts';
 import type { StateView } from '../../datastore/state-machine/reading.ts';
 import type { NodeId } from '../../raft/types.ts';
 import { bundleOf, type CertificateAuthority, openSealedText } from '../certificates/authority.ts';
-import { ownPrefix } from '../own-records.ts';
+import { bytesOf, keyOf, ownPrefix, rangeOf, readRecord } from '../own-records.ts';
 
 const text = new TextEncoder();
-
-export { ownPrefix };
 
 /** The prefix of all keys of the cluster itself. */
 export const systemPrefix = text.encode(ownPrefix);
@@ -31,15 +30,13 @@ export const rotationDueKey = text.encode(`${ownPrefix}ca-rotation-due`);
 export const apiKeysDueKey = text.encode(`${ownPrefix}api-keys-due`);
 /** Holds the id of the new key, and the reason for the change. The key is used once all members know it. */
 export const apiKeysPendingKey = text.encode(`${ownPrefix}api-keys-pending`);
-export const predecessorsKey = text.encode(`${ownPrefix}predecessors`);
-const nodesPrefix = `${ownPrefix}nodes/`;
-const retiredPrefix = `${ownPrefix}retired/`;
-const removingPrefix = `${ownPrefix}removing/`;
-const removedPrefix = `${ownPrefix}removed/`;
 
-const predecessorsSchema = z.array(z.string());
+const nodeIdSchema = z
+  .string()
+  .regex(/^[0-9a-f]{16}$/)
+  .transform((id) => id as NodeId);
 const memberSchema = z.object({
-  id: z.string().regex(/^[0-9a-f]{16}$/),
+  id: nodeIdSchema,
   name: z.string(),
   /** The peer port as `host:port`, with a host that others can reach. */
   address: z.string(),
@@ -48,8 +45,58 @@ const memberSchema = z.object({
   weight: z.number().default(0),
   spareOnly: z.boolean().default(false),
   isWitness: z.boolean().optional(),
+}) as z.ZodType<Member>;
+const removedSchema = z.object({ id: nodeIdSchema, name: z.string() });
+
+/** The leader writes it again from the member's next report. */
+export const memberRecord = defineRecord({
+  title: 'the entry of a member',
+  place: { datastore: 'nodes/ID' },
+  version: 1,
+  schema: memberSchema,
+  empty: null,
+  whenDamaged: 'useEmpty',
 });
-const removedSchema = z.object({ id: memberSchema.shape.id, name: z.string() });
+
+/** A replaced machine that may still return (`retirement.ts`). */
+export const retiredRecord = defineRecord({
+  title: 'the entry of a replaced machine',
+  place: { datastore: 'retired/ID' },
+  version: 1,
+  schema: memberSchema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
+
+/** The key alone counts for this record and the next, so damage loses only the name. */
+export const removingRecord = defineRecord({
+  title: 'the entry of a node that is being removed',
+  place: { datastore: 'removing/ID' },
+  version: 1,
+  schema: removedSchema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
+
+export const removedRecord = defineRecord({
+  title: 'the entry of a removed node',
+  place: { datastore: 'removed/ID' },
+  version: 1,
+  schema: removedSchema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
+
+/** Without it, the members of those clusters do not join by themselves. */
+export const predecessorsRecord = defineRecord({
+  title: 'the list of replaced clusters',
+  place: { datastore: 'predecessors' },
+  version: 1,
+  schema: z.array(z.string()).readonly(),
+  empty: [],
+  whenDamaged: 'useEmpty',
+});
+export const predecessorsKey = keyOf(predecessorsRecord);
 
 export interface Member {
   readonly id: NodeId;
@@ -74,33 +121,28 @@ export interface RemovedMember {
 }
 
 export function nodeKey(id: NodeId): Uint8Array {
-  return text.encode(nodesPrefix + id);
+  return keyOf(memberRecord, id);
 }
 
 export function encodeMember(member: Member): Uint8Array {
-  return text.encode(JSON.stringify(member));
+  return bytesOf(memberRecord, member);
 }
 
 /** The members in this node's copy of the state, sorted by id. */
 export function readRoster(view: StateView): Member[] {
-  return readMembersBelow(view, nodesPrefix);
+  return readMembersBelow(view, memberRecord);
 }
 
-/** The key for a replaced machine that may still return (`retirement.ts`). */
 export function retiredKey(id: NodeId): Uint8Array {
-  return text.encode(retiredPrefix + id);
+  return keyOf(retiredRecord, id);
 }
 
 export function readRetired(view: StateView): Member[] {
-  return readMembersBelow(view, retiredPrefix);
+  return readMembersBelow(view, retiredRecord);
 }
 
-function readMembersBelow(view: StateView, below: string): Member[] {
-  const prefix = text.encode(below);
-  return view.items({ key: prefix, end: prefixEnd(prefix) }).flatMap((item) => {
-    const parsed = parseMember(item.value);
-    return parsed ? [parsed] : [];
-  });
+function readMembersBelow(view: StateView, record: typeof memberRecord): Member[] {
+  return view.items(rangeOf(record)).flatMap(({ value }) => parseMember(value) ?? []);
 }
 
 export function readMember(view: StateView, id: NodeId): Member | null {
@@ -115,30 +157,30 @@ export function isMemberOrRetired(view: StateView, id: NodeId): boolean {
 
 /** The key for a node that an operator wants to remove. The node is removed as soon as it has no seat. */
 export function removingKey(id: NodeId): Uint8Array {
-  return text.encode(removingPrefix + id);
+  return keyOf(removingRecord, id);
 }
 
 export function removedKey(id: NodeId): Uint8Array {
-  return text.encode(removedPrefix + id);
+  return keyOf(removedRecord, id);
 }
 
 export function encodeRemoved({ id, name }: RemovedMember): Uint8Array {
-  return text.encode(JSON.stringify({ id, name }));
+  return bytesOf(removedRecord, { id, name });
 }
 
 export function readRemoving(view: StateView): RemovedMember[] {
-  return readRemovedBelow(view, removingPrefix);
+  return readRemovedBelow(view, removingRecord);
 }
 
 export function readRemoved(view: StateView): RemovedMember[] {
-  return readRemovedBelow(view, removedPrefix);
+  return readRemovedBelow(view, removedRecord);
 }
 
-function readRemovedBelow(view: StateView, below: string): RemovedMember[] {
-  const prefix = text.encode(below);
-  return view.items({ key: prefix, end: prefixEnd(prefix) }).flatMap((item) => {
-    const parsed = removedSchema.safeParse(parseJson(item.value));
-    return parsed.success ? [parsed.data as RemovedMember] : [];
+function readRemovedBelow(view: StateView, record: typeof removedRecord): RemovedMember[] {
+  const range = rangeOf(record);
+  return view.items(range).map(({ key, value }) => {
+    const id = Buffer.from(key.subarray(range.key.length)).toString() as NodeId;
+    return record.decode(value) ?? { id, name: id };
   });
 }
 
@@ -183,17 +225,15 @@ function readText(view: StateView, key: Uint8Array): string {
  * it joins this cluster as a new node.
  */
 export function encodePredecessors(clusterIds: readonly string[]): Uint8Array {
-  return text.encode(JSON.stringify(clusterIds));
+  return bytesOf(predecessorsRecord, clusterIds);
 }
 
 export function readPredecessors(view: StateView): readonly string[] {
-  return parsePredecessors(view.get(predecessorsKey));
+  return readRecord(view, predecessorsRecord);
 }
 
 export function parsePredecessors(stored: { readonly value: Uint8Array } | null): readonly string[] {
-  if (stored === null) return [];
-  const parsed = predecessorsSchema.safeParse(JSON.parse(Buffer.from(stored.value).toString('utf8')));
-  return parsed.success ? parsed.data : [];
+  return predecessorsRecord.decode(stored?.value);
 }
 
 /**
@@ -210,17 +250,7 @@ const parsedMembers = new WeakMap<Uint8Array, Member | null>();
 function parseMember(value: Uint8Array): Member | null {
   const known = parsedMembers.get(value);
   if (known !== undefined) return known;
-  const parsed = memberSchema.safeParse(parseJson(value));
-  const member = parsed.success ? (parsed.data as Member) : null;
+  const member = memberRecord.decode(value);
   parsedMembers.set(value, member);
   return member;
-}
-
-/** Returns null if the value is not JSON. */
-export function parseJson(value: Uint8Array): unknown {
-  try {
-    return JSON.parse(Buffer.from(value).toString('utf8'));
-  } catch {
-    return null;
-  }
 }

@@ -2,12 +2,22 @@
  * Keeps the cluster's ranges of addresses on one member, as the leader last reported them. They are saved on
  * disk, because a member must be able to run its pods and Services without the others.
  */
+
 import path from 'node:path';
 import type { BackgroundFiles } from '../../base/files/background-files.ts';
 import { readTextIfPresent } from '../../base/files/durable.ts';
 import type { Log } from '../../base/logging/log.ts';
-import { parseJson } from '../members/roster.ts';
+import { defineRecord } from '../../base/records/record.ts';
 import { type ClusterRanges, clusterRangesSchema } from './ranges-record.ts';
+
+export const savedRangesRecord = defineRecord({
+  title: 'the saved ranges of addresses',
+  place: { file: 'ranges.json' },
+  version: 1,
+  schema: clusterRangesSchema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
 
 export interface RangesKeeper {
   /** Null until the leader has chosen the range for Services, or has reported why it cannot choose one. */
@@ -23,7 +33,7 @@ export function openRangesKeeper(
   onChange: (ranges: ClusterRanges) => void,
 ): RangesKeeper {
   const file = path.join(dataDirectory, 'ranges.json');
-  let latest = readSaved(file);
+  let latest = savedRangesRecord.decode(readTextIfPresent(file));
   if (latest !== null) onChange(latest);
   return {
     get latest() {
@@ -32,8 +42,8 @@ export function openRangesKeeper(
     hear: (ranges) => {
       // Without ranges and without a problem, the leader has not decided yet.
       if (ranges.services === null && ranges.problem === '') return;
-      const text = JSON.stringify(ranges);
-      if (text === JSON.stringify(latest)) return;
+      const text = savedRangesRecord.encode(ranges);
+      if (latest !== null && text === savedRangesRecord.encode(latest)) return;
       latest = ranges;
       onChange(ranges);
       files.write(file, text).catch((error: unknown) => {
@@ -42,11 +52,4 @@ export function openRangesKeeper(
       });
     },
   };
-}
-
-/** Returns null if the file is missing or damaged. */
-function readSaved(file: string): ClusterRanges | null {
-  const text = readTextIfPresent(file);
-  const parsed = clusterRangesSchema.safeParse(text === null ? null : parseJson(Buffer.from(text)));
-  return parsed.success ? parsed.data : null;
 }

@@ -1,7 +1,9 @@
 /** The cluster's ranges of addresses, in the datastore and in messages between members. */
+
 import * as z from 'zod';
+import { defineRecord } from '../../base/records/record.ts';
 import type { StateView } from '../../datastore/state-machine/reading.ts';
-import { ownPrefix, parseJson } from '../members/roster.ts';
+import { bytesOf, keyOf, readRecord } from '../own-records.ts';
 import type { ChosenRanges } from './choose-ranges.ts';
 
 const rangeSchema = z.string().max(32).nullable().default(null);
@@ -26,17 +28,24 @@ export const clusterRangesSchema = recordSchema.extend({
 export type RangesRecord = z.infer<typeof recordSchema>;
 export type ClusterRanges = z.infer<typeof clusterRangesSchema>;
 
-export const rangesKey = new TextEncoder().encode(`${ownPrefix}ranges`);
+/** The leader chooses missing ranges again, by the settings and the networks of the members. */
+export const rangesRecord = defineRecord({
+  title: 'the ranges of addresses',
+  place: { datastore: 'ranges' },
+  version: 1,
+  schema: recordSchema,
+  empty: { pods: null, services: null, isShared: false },
+  whenDamaged: 'useEmpty',
+});
+export const rangesKey = keyOf(rangesRecord);
 
 /** Returns empty ranges if the cluster has not chosen any yet. */
 export function readRanges(view: StateView): RangesRecord {
-  const stored = view.get(rangesKey);
-  const parsed = recordSchema.safeParse(stored === null ? {} : parseJson(stored.value));
-  return parsed.success ? parsed.data : { pods: null, services: null, isShared: false };
+  return readRecord(view, rangesRecord);
 }
 
 export function encodeRanges({ pods, services, isShared }: RangesRecord): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify({ pods, services, isShared }));
+  return bytesOf(rangesRecord, { pods, services, isShared });
 }
 
 /**

@@ -3,9 +3,9 @@
  * cluster as known.
  */
 
-import { updateStep } from '../../admin/client.ts';
 import type { TLSSocket } from 'node:tls';
 import * as z from 'zod';
+import { updateStep } from '../../admin/client.ts';
 import type { OperatorHello } from '../../admin/protocol.ts';
 import { alpn } from '../../peers/alpn.ts';
 import type { DialError } from '../../peers/dial.ts';

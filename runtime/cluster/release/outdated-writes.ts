@@ -5,7 +5,7 @@
  */
 import { decodeCommand } from '../../datastore/state-machine/command-codec.ts';
 import type { Operation } from '../../datastore/state-machine/model.ts';
-import { ownPrefix } from '../members/roster.ts';
+import { ownPrefix } from '../own-records.ts';
 
 const closedPrefixes = ['/registry/', `${ownPrefix}leaders/`];
 

@@ -3,7 +3,7 @@ import { servedRelease } from '../../base/kubernetes-release.ts';
 import type { Store } from '../../datastore/store.ts';
 import type { MemberContext } from '../member-context.ts';
 import { addFeatures, readFeatures } from '../members/features.ts';
-import { ownPrefix } from '../members/roster.ts';
+import { ownPrefix } from '../own-records.ts';
 
 export const releaseKey = new TextEncoder().encode(`${ownPrefix}kubernetes`);
 

@@ -2,12 +2,14 @@
  * Gets the kubeconfigs that this node signs into the team's record. Without a quorum, their rows wait on the
  * node's disk, and are sent again until a leader has decided.
  */
+
 import path from 'node:path';
 import * as z from 'zod';
 import { readTextIfPresent, writeFileDurablySoon } from '../../base/files/durable.ts';
 import { clearTimeout, setTimeout } from '../../base/host/time.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { recordingForPreviousRelease } from '../../base/previous-release.ts';
+import { defineRecord } from '../../base/records/record.ts';
 import { within } from '../../base/within.ts';
 import type { KubeconfigRow } from '../../config/team.ts';
 import { RpcError } from '../../peers/rpc.ts';
@@ -17,6 +19,15 @@ import { type RecordAnswer, type RecordParams, recordAnswer, recordParams } from
 import { readTeam } from './stored-team.ts';
 
 const retryMilliseconds = 2_000;
+
+export const pendingKubeconfigsRecord = defineRecord({
+  title: 'the kubeconfigs that wait for a quorum',
+  place: { file: 'pending-kubeconfigs.json' },
+  version: 1,
+  schema: z.array(recordParams.shape.row).readonly(),
+  empty: [],
+  whenDamaged: { advice: 'Create the kubeconfigs again that were made without a quorum.' },
+});
 
 export class KubeconfigRecorder {
   readonly #context: MemberContext;
@@ -39,13 +50,9 @@ export class KubeconfigRecorder {
     this.#askLeader = askLeader;
     this.#file = path.join(context.settings.now.dataDirectory, 'pending-kubeconfigs.json');
     try {
-      this.#pending = z
-        .array(recordParams.shape.row)
-        .parse(JSON.parse(readTextIfPresent(this.#file) ?? '[]'));
-    } catch {
-      context.log.warn(
-        `${this.#file} is damaged: create the kubeconfigs again that were made without a quorum.`,
-      );
+      this.#pending = pendingKubeconfigsRecord.decode(readTextIfPresent(this.#file));
+    } catch (error) {
+      context.log.warn(messageOf(error));
     }
     this.#schedule();
   }
@@ -98,7 +105,7 @@ export class KubeconfigRecorder {
   #keep(rows: readonly KubeconfigRow[]): Promise<void> {
     this.#pending = rows;
     this.#saved = this.#saved
-      .then(() => writeFileDurablySoon(this.#file, JSON.stringify(rows)))
+      .then(() => writeFileDurablySoon(this.#file, pendingKubeconfigsRecord.encode(rows)))
       .catch((error: unknown) =>
         this.#context.log.warn(`${this.#file} cannot be written: ${messageOf(error)}`),
       );

@@ -6,14 +6,15 @@
 import { dateNow, monotonicNow, sleep } from '../../base/host/time.ts';
 import { teamForPreviousRelease } from '../../base/previous-release.ts';
 import type { Operator } from '../../config/operators-schema.ts';
-import { maxTeamCharacters, type TeamRecord, teamOf } from '../../config/team.ts';
+import { maxTeamCharacters, type TeamRecord, teamOf, teamRecord } from '../../config/team.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import type { NodeId } from '../../raft/types.ts';
 import { readTokens, tokenKey } from '../enrolment/records.ts';
 import type { MemberContext } from '../member-context.ts';
-import { type Report, type ReportBook } from '../members/reports.ts';
+import type { Report, ReportBook } from '../members/reports.ts';
 import { readRoster } from '../members/roster.ts';
 import { operatorFingerprint } from '../operator/operator-key.ts';
+import { bytesOf } from '../own-records.ts';
 import { hearOwnSettings, settingsKeyOf } from '../settings.ts';
 import { keyId } from './kubeconfig-key.ts';
 import { hasOwner, kubeconfigsUnder, withKubeconfig } from './plan-kubeconfigs.ts';
@@ -149,9 +150,7 @@ export class TeamDuty {
   async #store(record: TeamRecord, revision: number): Promise<void> {
     const { clusterId } = this.#context;
     const key = settingsKeyOf('team');
-    const value = new TextEncoder().encode(
-      JSON.stringify({ ...record, clusterId, serial: record.serial + 1 }),
-    );
+    const value = bytesOf(teamRecord, { ...record, clusterId, serial: record.serial + 1 });
     const { succeeded } = await this.#context.store.transact({
       compare: [{ target: 'modifyRevision', key, is: revision }],
       success: [{ operation: 'put', key, value }],

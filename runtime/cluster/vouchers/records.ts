@@ -2,23 +2,21 @@
  * The records of vouchers in the datastore: the trusted batches, the used and the refused vouchers, and the
  * cluster's charter.
  */
+
 import * as z from 'zod';
-import { prefixEnd } from '../../datastore/state-machine/model.ts';
+import { defineRecord } from '../../base/records/record.ts';
 import type { StateView } from '../../datastore/state-machine/reading.ts';
 import type { NodeId } from '../../raft/types.ts';
 import { openSealedText, sealText } from '../certificates/authority.ts';
-import { ownPrefix, parseJson, readMember } from '../members/roster.ts';
+import { readMember } from '../members/roster.ts';
+import { bytesOf, keyOf, ownPrefix, rangeOf, readRecord, readRecords } from '../own-records.ts';
 import type { BatchDevice } from './format/manifest.ts';
 import { voucherIdPattern } from './format/voucher-id.ts';
 import { type Charter, charterSchema, type OwnCharter } from './proof.ts';
 
 const text = new TextEncoder();
 
-export const charterKey = text.encode(`${ownPrefix}charter`);
 const charterSealedKey = text.encode(`${ownPrefix}charter-key`);
-export const trustedKey = text.encode(`${ownPrefix}voucher-keys`);
-const vouchersPrefix = `${ownPrefix}vouchers/`;
-const batchesPrefix = `${ownPrefix}batches/`;
 /**
  * Maximum number of devices in one stored value. A batch may need several values, because a request to the
  * datastore can have at most 1.5 MB.
@@ -31,7 +29,10 @@ export const devicesInAPart = 1_000;
  */
 const maxVouchers = 60_000;
 
-const nodeId = z.string().regex(/^[0-9a-f]{16}$/);
+const nodeId = z
+  .string()
+  .regex(/^[0-9a-f]{16}$/)
+  .transform((id) => id as NodeId);
 
 const recordSchema = z.object({
   id: z.string().regex(voucherIdPattern),
@@ -42,21 +43,59 @@ const recordSchema = z.object({
   refused: z.boolean(),
 });
 /** A voucher that was used or refused. Other vouchers have no record. */
-export interface VoucherRecord extends z.infer<typeof recordSchema> {
-  readonly usedBy: NodeId | null;
-}
+export type VoucherRecord = z.infer<typeof recordSchema>;
 
-const trustedSchema = z.array(z.string().length(46));
 /** The devices in one value, with the fields that the operator sees. */
 const partSchema = z.array(recordSchema.pick({ id: true, name: true, serial: true }));
 export type ListedDevice = z.infer<typeof partSchema>[number];
 
+/** If it is damaged, the voucher counts as refused. */
+export const voucherRecord = defineRecord({
+  title: 'the state of a voucher',
+  place: { datastore: 'vouchers/ID' },
+  version: 1,
+  schema: recordSchema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
+
+/** The leader stores the keys of its configuration again. */
+export const trustedRecord = defineRecord({
+  title: 'the keys of trusted batches',
+  place: { datastore: 'voucher-keys' },
+  version: 1,
+  schema: z.array(z.string().length(46)).readonly(),
+  empty: [],
+  whenDamaged: 'useEmpty',
+});
+export const trustedKey = keyOf(trustedRecord);
+
+/** The list only informs people, and `trivet vouchers claim` stores it again. */
+export const batchRecord = defineRecord({
+  title: 'the devices of a batch',
+  place: { datastore: 'batches/PART' },
+  version: 1,
+  schema: partSchema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
+
+export const charterRecord = defineRecord({
+  title: 'the charter of the cluster',
+  place: { datastore: 'charter' },
+  version: 1,
+  schema: charterSchema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
+export const charterKey = keyOf(charterRecord);
+
 export function voucherKey(id: string): Uint8Array {
-  return text.encode(vouchersPrefix + id);
+  return keyOf(voucherRecord, id);
 }
 
 export function encodeVoucher(record: VoucherRecord): Uint8Array {
-  return text.encode(JSON.stringify(record));
+  return bytesOf(voucherRecord, record);
 }
 
 /**
@@ -68,18 +107,13 @@ export function readVoucher(
   id: string,
 ): { readonly record: VoucherRecord | null; readonly revision: number } {
   const stored = view.get(voucherKey(id));
-  const parsed = recordSchema.safeParse(stored && parseJson(stored.value));
-  return {
-    record: parsed.success ? (parsed.data as VoucherRecord) : null,
-    revision: stored?.modifyRevision ?? 0,
-  };
+  if (stored === null) return { record: null, revision: 0 };
+  const refused = { id, name: null, serial: null, usedBy: null, refused: true };
+  return { record: voucherRecord.decode(stored.value) ?? refused, revision: stored.modifyRevision };
 }
 
 export function readVouchers(view: StateView): VoucherRecord[] {
-  return itemsBelow(view, vouchersPrefix).flatMap((value) => {
-    const parsed = recordSchema.safeParse(value);
-    return parsed.success ? [parsed.data as VoucherRecord] : [];
-  });
+  return readRecords(view, voucherRecord);
 }
 
 /** The public keys of the trusted batches. If there is at least one key, machines need a voucher. */
@@ -88,12 +122,11 @@ export function readTrusted(view: StateView): {
   readonly revision: number;
 } {
   const stored = view.get(trustedKey);
-  const parsed = trustedSchema.safeParse(stored && parseJson(stored.value));
-  return { keys: parsed.success ? parsed.data : [], revision: stored?.modifyRevision ?? 0 };
+  return { keys: trustedRecord.decode(stored?.value), revision: stored?.modifyRevision ?? 0 };
 }
 
 export function encodeTrusted(keys: readonly string[]): Uint8Array {
-  return text.encode(JSON.stringify([...new Set(keys)].sort()));
+  return bytesOf(trustedRecord, [...new Set(keys)].sort());
 }
 
 /** Returns the list of a batch's devices, split into several keys and values. */
@@ -106,8 +139,8 @@ export function encodeBatch(
     const part = devices
       .slice(i * devicesInAPart, (i + 1) * devicesInAPart)
       .map(({ id, name, serial }) => ({ id, name, serial }));
-    const key = `${batchesPrefix}${batch}/${String(i).padStart(4, '0')}`;
-    return { key: text.encode(key), value: text.encode(JSON.stringify(part)) };
+    const key = keyOf(batchRecord, `${batch}/${String(i).padStart(4, '0')}`);
+    return { key, value: bytesOf(batchRecord, part) };
   });
 }
 
@@ -116,10 +149,7 @@ export function encodeBatch(
  * value.
  */
 export function readBatches(view: StateView): (readonly ListedDevice[])[] {
-  return itemsBelow(view, batchesPrefix).flatMap((value) => {
-    const parsed = partSchema.safeParse(value);
-    return parsed.success ? [parsed.data] : [];
-  });
+  return readRecords(view, batchRecord);
 }
 
 /**
@@ -127,13 +157,7 @@ export function readBatches(view: StateView): (readonly ListedDevice[])[] {
  * has not stored the charter yet.
  */
 export function readCharter(view: StateView): Charter | null {
-  const stored = view.get(charterKey);
-  const parsed = charterSchema.safeParse(stored && parseJson(stored.value));
-  return parsed.success ? parsed.data : null;
-}
-
-function encodeCharter(charter: Charter): Uint8Array {
-  return text.encode(JSON.stringify(charter));
+  return readRecord(view, charterRecord);
 }
 
 /**
@@ -152,7 +176,7 @@ export function putCharter(
   sealingKey: Buffer,
 ): { readonly operation: 'put'; readonly key: Uint8Array; readonly value: Uint8Array }[] {
   return [
-    { operation: 'put', key: charterKey, value: encodeCharter(charter) },
+    { operation: 'put', key: charterKey, value: bytesOf(charterRecord, charter) },
     { operation: 'put', key: charterSealedKey, value: sealText(privateKey, sealingKey) },
   ];
 }
@@ -164,8 +188,7 @@ export function putCharter(
  * vouchers again.
  */
 export function vouchersToKeep(view: StateView): { readonly key: Uint8Array; readonly value: Uint8Array }[] {
-  const prefix = text.encode(batchesPrefix);
-  const batches = view.items({ key: prefix, end: prefixEnd(prefix) });
+  const batches = view.items(rangeOf(batchRecord));
   const worthless = readVouchers(view)
     .filter(({ usedBy }) => usedBy === null || readMember(view, usedBy) === null)
     .slice(0, maxVouchers);
@@ -175,9 +198,4 @@ export function vouchersToKeep(view: StateView): { readonly key: Uint8Array; rea
     ...batches.map(({ key, value }) => ({ key, value })),
     ...worthless.map((record) => ({ key: voucherKey(record.id), value: encodeVoucher(record) })),
   ];
-}
-
-function itemsBelow(view: StateView, below: string): unknown[] {
-  const prefix = text.encode(below);
-  return view.items({ key: prefix, end: prefixEnd(prefix) }).map(({ value }) => parseJson(value));
 }

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { fc } from '../../testing/fast-check.ts';
 import { maxAddresses } from '../schema.ts';
-import { decodeTags, readTags, tagsSchema } from './tags.ts';
+import { readTags, tagsRecord, tagsSchema } from './tags.ts';
 
 t.test('readTags takes valid values, and reports invalid addresses and cluster names', async (t) => {
   t.same(
@@ -41,18 +41,21 @@ t.test('readTags takes valid values, and reports invalid addresses and cluster n
   });
 });
 
-t.test('decodeTags accepts every result of readTags, and returns null for any invalid text', async () => {
-  const maybe = fc.option(fc.string({ maxLength: 300 }));
-  fc.assert(
-    fc.property(maybe, maybe, maybe, (peers, cluster, zone) => {
-      const tags = readTags({ peers, cluster, zone }, 'here');
-      return tagsSchema.safeParse(decodeTags(JSON.stringify(tags))).success;
-    }),
-  );
-  fc.assert(
-    fc.property(fc.oneof(fc.string(), fc.json()), (text) => {
-      const tags = decodeTags(text);
-      return tags === null || tagsSchema.safeParse(tags).success;
-    }),
-  );
-});
+t.test(
+  'tagsRecord.decode accepts every result of readTags, and returns null for any invalid text',
+  async () => {
+    const maybe = fc.option(fc.string({ maxLength: 300 }));
+    fc.assert(
+      fc.property(maybe, maybe, maybe, (peers, cluster, zone) => {
+        const tags = readTags({ peers, cluster, zone }, 'here');
+        return tagsSchema.safeParse(tagsRecord.decode(JSON.stringify(tags))).success;
+      }),
+    );
+    fc.assert(
+      fc.property(fc.oneof(fc.string(), fc.json()), (text) => {
+        const tags = tagsRecord.decode(text);
+        return tags === null || tagsSchema.safeParse(tags).success;
+      }),
+    );
+  },
+);

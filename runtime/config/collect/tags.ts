@@ -2,7 +2,9 @@
  * Tags that the owner gave a machine in its cloud: addresses where peers may be, and the name of their
  * cluster. The cloud adds the zone. All three are hints, not configuration. Pure.
  */
+
 import * as z from 'zod';
+import { defineRecord } from '../../base/records/record.ts';
 import { addressSchema, dnsLabelSchema, failureDomainSchema, maxAddresses } from '../schema.ts';
 
 /** The names of the tags are the same in every cloud. */
@@ -58,14 +60,14 @@ export function readTags(raw: RawTags, place: string): Tags {
   };
 }
 
-/** Reads tags that were stored as JSON. Null if the text is missing or invalid. */
-export function decodeTags(text: string | null): Tags | null {
-  try {
-    return text === null ? null : tagsSchema.parse(JSON.parse(text));
-  } catch {
-    return null;
-  }
-}
+export const tagsRecord = defineRecord({
+  title: 'the last tags from the cloud',
+  place: { file: 'platform-tags.json' },
+  version: 1,
+  schema: tagsSchema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
 
 /**
  * Reads tags that are single words: `trivet-cluster=edge`, or with a colon in clouds that do not allow "=".

@@ -3,7 +3,7 @@
  * a lease of the datastore, which the leader renews in memory. No method waits for the datastore.
  */
 import type { MonotonicClock } from '../../../base/clock.ts';
-import { ownPrefix } from '../../../cluster/members/roster.ts';
+import { ownPrefix } from '../../../cluster/own-records.ts';
 import { type Store, StoreError } from '../../../datastore/store.ts';
 import type { Group, Timing } from './timing.ts';
 
