@@ -185,8 +185,6 @@ export interface RolloutAnswer {
   readonly failures?: readonly { readonly version: string; readonly node: string; readonly reason: string }[];
   /** The version from an operator's file, until all machines run it or it has failed. */
   readonly offered?: string | null;
-  /** Whether a machine runs an image of Trivet 0.2 or 0.3. */
-  readonly hasEarlierVersions?: boolean;
 }
 
 /**
@@ -233,7 +231,7 @@ export interface SettingsAnswer {
 /** The answer to `nodes.enrolment`. */
 export interface EnrolmentAnswer {
   /** The replaced machines that may still return. */
-  readonly retired: readonly Pick<NodeStatus, 'id' | 'name' | 'address'>[];
+  readonly retired?: readonly Pick<NodeStatus, 'id' | 'name' | 'address'>[];
   /**
    * Why no more machines can join with the enrolment secret, as a sentence without a full stop. Null while
    * enrolment is open.
