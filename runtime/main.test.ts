@@ -38,7 +38,10 @@ t.test('trivet exits with 2 on wrong usage, and explains it without a stack trac
     [['statsu'], /There is no command "statsu"/],
     [['status', '--bogus'], /Unknown option `--bogus`/],
     [['--help-me'], /^trivet: Unknown option `--help-me`\. See: trivet --help\n$/],
-    [['status', '--timeout', 'soon'], /--timeout must be a whole number of at least 1, not "soon"/],
+    [
+      ['status', '--wait-ha', '--timeout', 'soon'],
+      /--timeout must be a whole number of at least 1, not "soon"/,
+    ],
     [['kv', 'put', 'only-a-key'], /Usage: trivet kv put KEY VALUE/],
     [['kv', 'burn', 'key'], /kv has no operation "burn": use get, put, del or watch/],
     [['kv', 'watch', 'key', '--revision', 'now'], /--revision must be a whole number/],
