@@ -35,6 +35,7 @@ import { tryKernel } from '../machine/install/try-kernel.ts';
 import { validateMachine } from '../machine/install/validate-machine.ts';
 import { startUnits, writeInstallation, writePackageChoices } from '../machine/install/write-installation.ts';
 import { ask, canAsk } from './ask-person.ts';
+import { requireNoObstacle } from './install-obstacles.ts';
 import { openPackage } from './install-package.ts';
 import { askToJoin, readParams } from './join.ts';
 import { CommandError, usageError } from './words/command-error.ts';
@@ -104,6 +105,7 @@ export async function installCommand(given: InstallOptions): Promise<void> {
     isJoining,
   });
   refuse(refusals);
+  if (isUpgrade) await requireNoObstacle(machine);
 
   const hasContainers = withoutContainers === null;
   const archive = hasContainers ? (options.engine ?? null) : null;

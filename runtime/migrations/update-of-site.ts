@@ -25,18 +25,26 @@ function openedFile(dataDirectory: string): string {
 }
 
 /**
- * Whether the data is that of a running site, which another version can still serve. That is the case on a
- * trial, and when this version first meets a member that has peers. Data that is opened alone is migrated.
- * A version that has passed is never stopped, because the machine has nothing else to run.
+ * Whether this is a member's data that this protocol has never run. Once it has, nothing is refused: a later
+ * version of the recipe breaks nothing new, and a version that has passed has nothing to return to.
  */
-export function isUpdateOfSite({ dataDirectory }: Config, system = readSystemStatus()): boolean {
-  if (!existsSync(memberFile(dataDirectory))) return false;
-  if (system?.state === 'trial' && system.other?.state === 'good') return true;
-  if (openedRecord.decode(readTextIfPresent(openedFile(dataDirectory))) !== null) return false;
+export function isFromEarlierProtocol(dataDirectory: string): boolean {
+  const opened = openedRecord.decode(readTextIfPresent(openedFile(dataDirectory)));
+  return existsSync(memberFile(dataDirectory)) && (opened?.protocol ?? 0) < protocol;
+}
+
+/** Whether the earlier version can still serve the site. Data that is opened alone is migrated instead. */
+export function isUpdateOfSite(
+  { dataDirectory }: Pick<Config, 'dataDirectory'>,
+  system = readSystemStatus,
+): boolean {
+  if (!isFromEarlierProtocol(dataDirectory)) return false;
+  const { state, other } = system() ?? {};
+  if (state === 'trial' && other?.state === 'good') return true;
   return openAddressKeeper(dataDirectory, new BackgroundFiles()).book.entries().length > 0;
 }
 
-export function noteOpened({ dataDirectory }: Config): void {
+export function noteOpened({ dataDirectory }: Pick<Config, 'dataDirectory'>): void {
   const [file, text] = [openedFile(dataDirectory), openedRecord.encode({ protocol })];
   if (readTextIfPresent(file) === text) return;
   makeDirectoryDurably(dataDirectory);

@@ -53,5 +53,5 @@ t.test('the update fails its trial before a pod starts', needsHistory, async (t)
   await expectStart(2, { version: '0.4.0', slot: 'a', other: { version, state: 'failed' } });
   t.ok(countLines(machine, advice) > 0, 'the console has the step to take');
   t.equal(countLines(machine, /Linux version/), 3, 'the version has had one try');
-  t.match(await released.output(['logs']), advice, 'so has the log that version 0.4.0 shows');
+  t.match(await released.output(['logs', '--previous']), advice, 'so has the log that version 0.4.0 shows');
 });
