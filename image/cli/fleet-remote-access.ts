@@ -28,7 +28,7 @@ export async function connectCommand(input: Input, [name = '', ...command]: read
   if (remoteAccess === undefined)
     throw new BuildError(
       'publish',
-      `${name} reports no key for a relay. Enable the addon remote-access in its settings.yaml, and update machines that run Trivet 0.4 (docs/remote-access.md).`,
+      `${name} reports no key for a relay. Enable the addon remote-access in its settings.yaml (docs/remote-access.md).`,
     );
   const isAsked = input.text('minutes') !== undefined;
   if (isAsked && remoteAccess.isAlwaysOpen)

@@ -1,8 +1,7 @@
 /**
  * Lets a single write through while the space alarm is active. The caller uses this only for writes that add
  * almost no data. Three log entries disarm the alarm, apply the write and raise the alarm again. They are
- * consecutive, so no other write can come between them. Members with an older version of Trivet apply these
- * entries in the same way.
+ * consecutive, so no other write can come between them.
  */
 import type { ProposalOutcome } from '../raft/types.ts';
 import { Commands } from './commands-in-flight.ts';

@@ -23,7 +23,7 @@ export function unfinishedPath(finished: string): string {
 }
 
 export function ownerState(name: string): OwnerState {
-  // The names of version 0.1.0 end with a process id, and have no namespace.
+  // A name without a namespace is taken for one of this namespace.
   const [, namespace = processNamespace(), processId] = /(?:\.([0-9a-f]{12})\.)?(\d+)$/.exec(name) ?? [];
   if (processId === undefined || namespace !== processNamespace()) return 'unknown';
   return isRunning(Number(processId)) ? 'running' : 'ended';

@@ -77,7 +77,7 @@ const lockSchema = z.strictObject({
   kernel: z.string(),
 });
 
-/** Versions up to 0.3.0 ran on x86_64, and used the host's compiler, which `toolchain` describes. */
+/** A lock file with `toolchain` is from a build on x86_64 that used the host's own compiler. */
 const releasedSchema = lockSchema
   .omit({ hosts: true, libraries: true, dates: true })
   .extend({ tools: z.array(packageSchema), toolchain: z.array(z.string()) })

@@ -19,7 +19,7 @@ export function networkParts(recipe: Recipe, target: Target): OptionalParts {
   ]);
 }
 
-/** The Ethernet drivers of version 0.3.0. Their cards get the first names, so never extend these lists. */
+/** The cards of these Ethernet drivers get the first names. A further driver here would rename cards. */
 const firstDrivers: Readonly<Partial<Record<Target['name'], string>>> = {
   generic: `hv_netvsc xen_netfront vmxnet3 e1000 e1000e igb igc ixgbe i40e ice r8169 tg3 bnxt_en bnx2 alx
     atlantic mlx4_core mlx5_core pcnet32 8139cp 8139too`,

@@ -82,7 +82,7 @@ async function readConfig(file: string | undefined): Promise<CheckedFile | null>
   const ignored = explained(() => checkPartialConfig(text, file, 'ignored'));
   const warnings = ignored.map(
     (field) =>
-      `${field}${field.endsWith('?') ? '' : '.'} A device ignores this field. A device with Trivet 0.1 ignores the whole file.`,
+      `${field}${field.endsWith('?') ? '' : '.'} A device ignores this field.`,
   );
   return { file: { name: configName, text, source: file }, warnings };
 }

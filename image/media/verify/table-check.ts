@@ -52,8 +52,7 @@ function compare(
   decoded: { readonly first: PartitionTable | string; readonly last: PartitionTable | string },
 ): CheckResult {
   const expected = encodeTable(table, diskSectors);
-  // Also accept the boot record `protective`: version 0.1.0 wrote it even for a Raspberry Pi, which needs
-  // `hybrid`.
+  // Also accept the boot record `protective`, which some images for a Raspberry Pi have instead of `hybrid`.
   const isFirstGood = [expected, encodeTable(table, diskSectors, 'protective')].some((each) =>
     primary.equals(each.primary),
   );

@@ -1,7 +1,6 @@
 /**
  * The schema of `machine.yaml`, a file on the boot partition with the settings of one machine: host name,
- * network, time servers, node and sysctls as in a recipe, and a proxy. They have a file of their own, because
- * earlier versions of Trivet refuse a `trivet.yaml` with unknown fields.
+ * network, time servers, node and sysctls as in a recipe, and a proxy.
  */
 
 import * as z from 'zod';

@@ -27,7 +27,7 @@ export interface ToolchainPackages {
 }
 
 const gccVersion = 14;
-/** The programs of `native/` need it. Lock files of versions up to 0.4.0 lack it. */
+/** The programs of `native/` need it. A lock file may lack it. */
 export const jsonLibrary = 'libjansson-dev';
 const linkedNames = ['libc6-dev', `libgcc-${gccVersion}-dev`, `libstdc++-${gccVersion}-dev`, jsonLibrary];
 
