@@ -5,7 +5,7 @@
 #   card NAME MAC PLACE KIND RANK ORDER       a card that needs a name; those that come first are preferred
 #
 # KIND is "fixed", "usb", or "router" for USB classes that phones and mobile sticks use too. RANK is below 2 for
-# the drivers of version 0.3.0. The result has the new "saved" lines, "rename OLD NEW", and "unsure" if a card that is
+# the drivers in `firstDrivers`. The result has the new "saved" lines, "rename OLD NEW", and "unsure" if a card that is
 # still starting could change the result.
 
 function give(card, name) {
