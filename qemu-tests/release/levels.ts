@@ -35,9 +35,8 @@ const rotatingFiles = {
     'hosts/firewalld',
     'one-machine/raspberry-pi-5',
   ],
-  // The gate opens the stored data of these versions, with their executables as processes.
-  membersBefore040: [
-    'images-released',
+  // The gate opens the stored data of all released versions, and updates a site from the previous one.
+  releasedVersions: [
     'manifests-released',
     'waves-released',
     'outdated-member',

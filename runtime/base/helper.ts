@@ -24,13 +24,6 @@ export type HelperRequest =
       readonly mode: number;
     }
   | {
-      /** Creates a missing target: a directory if the source is a directory, otherwise a file. */
-      readonly operation: 'bind';
-      readonly source: string;
-      readonly target: string;
-      readonly readOnly?: boolean;
-    }
-  | {
       readonly operation: 'mountHugePages';
       readonly path: string;
       readonly pageBytes: number;
@@ -38,7 +31,7 @@ export type HelperRequest =
     }
   /** Mounts a read-only overlay. `layers` are directories, the top one first, separated by colons. */
   | { readonly operation: 'mountLayers'; readonly path: string; readonly layers: string }
-  /** Like `bind`, but the source may be anywhere. `options` are mount options, separated by commas. */
+  /** Creates a missing target like its source, which may be anywhere. Commas separate the `options`. */
   | {
       readonly operation: 'bindHostPath';
       readonly source: string;

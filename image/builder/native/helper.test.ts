@@ -98,21 +98,22 @@ t.test('mountTmpfs sets size and mode, and unmount removes the tmpfs', { skip: c
   t.equal(await shell('ls a/volumes/cache'), '');
 });
 
-t.test('bind mounts files and directories, read-write or read-only', { skip: cannotCreate }, async (t) => {
+t.test('bindHostPath mounts files and directories, read-write or read-only', { skip: cannotCreate }, async (t) => {
   const { pods, ask, shell } = await startHelper(t);
   await shell('mkdir -p a/data/sub a/mounts && echo content > a/data/sub/file');
   const directory = {
-    operation: 'bind',
+    operation: 'bindHostPath',
     source: `${pods}/a/data/sub`,
     target: `${pods}/a/mounts/0`,
+    options: '',
   } as const;
   await ask(directory);
   await ask(directory);
   await ask({
-    operation: 'bind',
+    operation: 'bindHostPath',
     source: `${pods}/a/data/sub/file`,
     target: `${pods}/a/mounts/1`,
-    readOnly: true,
+    options: 'ro',
   });
   t.equal(await shell('cat a/mounts/0/file a/mounts/1'), 'content\ncontent');
   t.match(await shell('echo more >> a/mounts/1'), /Read-only file system/);
@@ -122,7 +123,7 @@ t.test('bind mounts files and directories, read-write or read-only', { skip: can
     message: /Something else/,
   });
   await t.rejects(
-    ask({ ...directory, readOnly: true }),
+    ask({ ...directory, options: 'ro' }),
     { code: 'EBUSY' },
     'an existing writable mount does not fulfil a request for a read-only one',
   );
@@ -139,8 +140,7 @@ t.test(
     const link = `${pods}/a/link`;
     const requests: readonly HelperRequest[] = [
       { operation: 'mountTmpfs', path: link, sizeBytes: 4096, mode: 0o777 },
-      { operation: 'bind', source: `${link}/file`, target: `${pods}/a/target` },
-      { operation: 'bind', source: `${pods}/a`, target: `${link}/target` },
+      { operation: 'bindHostPath', source: `${pods}/a`, target: `${link}/target`, options: '' },
       { operation: 'unmount', path: `${link}/file` },
       { operation: 'makeDirectory', path: `${link}/new`, mode: 0o777 },
       { operation: 'remove', path: `${link}/file` },
@@ -408,8 +408,7 @@ t.test(
       [JSON.stringify({ operation: 'makeDirectory', path, mode: '755' }), /"mode" must be a number/],
       [JSON.stringify({ operation: 'setOwner', path, user: -1 }), /"user" must be a number/],
       [JSON.stringify({ operation: 'nft', input: 'a\0b' }), /not valid JSON/],
-      [JSON.stringify({ operation: 'forgetConnections', address: '10.1.1.1', port: 0 }), /"port" must be/],
-      [JSON.stringify({ operation: 'forgetConnections', address: 'a', port: 53 }), /"address" must be an IP/],
+      [JSON.stringify({ operation: 'forgetAddress', address: 'a' }), /"address" must be an IP/],
       [
         JSON.stringify({ operation: 'forgetStaleConnections', input: '10.1.1.1 53\n10.1.1.1 70000' }),
         /line 2 of/,

@@ -19,7 +19,6 @@ enum { conntrack = NFNL_SUBSYS_CTNETLINK << 8 };
 struct endpoint {
   int family;
   unsigned char address[16];
-  uint16_t port;
 };
 
 /* Decides whether an entry is deleted. */
@@ -28,27 +27,6 @@ typedef bool entry_filter(const struct nlmsghdr *entry, const void *context);
 static bool holds(const struct nlattr *attribute, const void *data, size_t size) {
   return attribute != NULL && attribute->nla_len == sizeof *attribute + size &&
          memcmp(attribute + 1, data, size) == 0;
-}
-
-/*
- * Whether a Service has directed the connection to this endpoint. Such a connection has DNAT, and its replies
- * come from the endpoint.
- */
-static bool leads_to(const struct nlmsghdr *entry, const void *context) {
-  const struct endpoint *endpoint = context;
-  const struct nlattr *status = attribute_of(entry, CTA_STATUS);
-  uint32_t bits = 0;
-  if (status != NULL) memcpy(&bits, status + 1, sizeof bits);
-  if ((ntohl(bits) & IPS_DST_NAT) == 0) return false;
-  const struct nlattr *answer = attribute_of(entry, CTA_TUPLE_REPLY);
-  const struct nlattr *address = attribute_in(answer, CTA_TUPLE_IP);
-  const struct nlattr *port = attribute_in(answer, CTA_TUPLE_PROTO);
-  const bool is_ipv4 = endpoint->family == AF_INET;
-  const uint8_t udp = IPPROTO_UDP;
-  return holds(attribute_in(port, CTA_PROTO_NUM), &udp, sizeof udp) &&
-         holds(attribute_in(port, CTA_PROTO_SRC_PORT), &endpoint->port, sizeof endpoint->port) &&
-         holds(attribute_in(address, is_ipv4 ? CTA_IP_V4_SRC : CTA_IP_V6_SRC), endpoint->address,
-               is_ipv4 ? 4 : 16);
 }
 
 struct search {
@@ -74,15 +52,6 @@ static bool forget_matching(int family, entry_filter *matches, const void *conte
   const int error = is_sent ? read_dump(list, delete_matching, &search) : errno;
   return error == 0 ||
          fail(problem, error, "The kernel's list of connections cannot be read: %s", strerror(error));
-}
-
-bool forget_connections(json_t *request, struct problem *problem) {
-  const char *address = string_field(request, "address");
-  struct endpoint endpoint = {.family = strchr(address, ':') == NULL ? AF_INET : AF_INET6,
-                              .port = htons((uint16_t)number_field(request, "port"))};
-  if (inet_pton(endpoint.family, address, endpoint.address) != 1)
-    return fail(problem, EINVAL, "forgetConnections: \"address\" must be an IP address, not \"%.60s\"", address);
-  return forget_matching(endpoint.family, leads_to, &endpoint, problem);
 }
 
 /* The sources of both directions are the real ends of a connection, whatever NAT has changed. */

@@ -132,16 +132,6 @@ bool bind_opened(int source, const char *path, struct mount_attr attributes, uns
          fail_at(&to, problem);
 }
 
-bool bind_mount(json_t *request, struct problem *problem) {
-  struct place from;
-  if (!find_place(string_field(request, "source"), &from, problem)) return false;
-  int source = open_place(&from, problem);
-  /* Without MS_PRIVATE, later mounts in the source would appear here too. */
-  const struct mount_attr attributes = {.attr_set = has_flag(request, "readOnly") ? MOUNT_ATTR_RDONLY : 0,
-                                        .propagation = MS_PRIVATE};
-  return source >= 0 && bind_opened(source, string_field(request, "target"), attributes, 0, problem);
-}
-
 bool detach(int parent, const char *name) {
   /* umount2 takes no descriptor. This path refers to the open directory, so it cannot be redirected. */
   char path[512];

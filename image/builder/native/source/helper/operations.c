@@ -20,7 +20,6 @@ struct operation {
 
 static const struct operation operations[] = {
     {"mountTmpfs", mount_tmpfs, {{"path", PATH}, {"sizeBytes", SIZE}, {"mode", MODE}}},
-    {"bind", bind_mount, {{"source", PATH}, {"target", PATH}, {"readOnly", FLAG, true}}},
     {"mountHugePages", mount_huge_pages, {{"path", PATH}, {"pageBytes", SIZE}, {"mode", MODE}}},
     {"mountLayers", mount_layers, {{"path", PATH}, {"layers", TEXT}}},
     {"bindHostPath", bind_host_path, {{"source", PATH}, {"target", PATH}, {"options", TEXT}}},
@@ -56,7 +55,6 @@ static const struct operation operations[] = {
     {"checkRoot", check_root, {{"path", PATH}}},
     {"checksumBlocks", checksum_blocks, {{"loop", ID}, {"first", ID}, {"count", ID}}},
     {"growFileSystem", grow_file_system, {{"path", PATH}, {"sizeBytes", SIZE}}},
-    {"forgetConnections", forget_connections, {{"address", TEXT}, {"port", PORT}}},
     {"forgetAddress", forget_address, {{"address", TEXT}}},
     {"forgetStaleConnections", forget_stale_connections, {{"input", TEXT}}},
     {"describeImages", describe_images, {{"path", PATH}, {"slot", OBJECT, true}}},

@@ -25,7 +25,6 @@ extern char answer_text[max_answer_text];
  * The functions may leave descriptors open; the caller closes them.
  */
 bool mount_tmpfs(json_t *request, struct problem *problem);
-bool bind_mount(json_t *request, struct problem *problem);
 bool mount_layers(json_t *request, struct problem *problem);
 bool mount_huge_pages(json_t *request, struct problem *problem);
 bool bind_host_path(json_t *request, struct problem *problem);
@@ -57,7 +56,6 @@ bool check_replica(json_t *request, struct problem *problem);
 bool check_root(json_t *request, struct problem *problem);
 bool checksum_blocks(json_t *request, struct problem *problem);
 bool grow_file_system(json_t *request, struct problem *problem);
-bool forget_connections(json_t *request, struct problem *problem);
 bool forget_address(json_t *request, struct problem *problem);
 bool forget_stale_connections(json_t *request, struct problem *problem);
 bool describe_images(json_t *request, struct problem *problem);
