@@ -1,12 +1,26 @@
 /** Reads a small JSON file that may be missing, damaged, or from a stranger's disk. */
 import type * as z from 'zod';
+import { decodeOrNull, type StoredRecord } from '../records/record.ts';
 import { readTextIfPresent } from './durable.ts';
 
 /** Returns null if the file is missing or has another format. Throws if the disk cannot tell. */
-export function readCheckedJson<Value>(file: string, schema: z.ZodType<Value>): Value | null {
-  const text = readTextIfPresent(file);
+export function readCheckedJson<Value>(file: string, record: StoredRecord<Value, null>): Value | null {
+  return decodeOrNull(record, readTextIfPresent(file));
+}
+
+/** Returns null also if the disk cannot tell. */
+export function readRecordFileOrNull<Value>(file: string, record: StoredRecord<Value, null>): Value | null {
   try {
-    return text === null ? null : schema.parse(JSON.parse(text));
+    return readCheckedJson(file, record);
+  } catch {
+    return null;
+  }
+}
+
+/** The same for a file in /run, which is no record because it ends with the boot. */
+export function readRunFile<Value>(file: string, schema: z.ZodType<Value>): Value | null {
+  try {
+    return schema.parse(JSON.parse(readTextIfPresent(file) ?? ''));
   } catch {
     return null;
   }

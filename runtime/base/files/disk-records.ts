@@ -2,20 +2,35 @@
  * The list of a machine's further disks. `runtime/machine/disks` writes it and mounts the disks, and the
  * agent reads it. It is on the data partition, so a disk that is missing is still listed.
  */
-import path from 'node:path';
-import { existsSync, readFileSync } from '../host/files.ts';
 
-export interface DiskRecord {
-  readonly name: string;
+import path from 'node:path';
+import * as z from 'zod';
+import { existsSync, readFileSync } from '../host/files.ts';
+import { defineRecord } from '../records/record.ts';
+
+const diskSchema = z.object({
+  name: z.string(),
   /** Empty if the settings no longer name the disk. It then only serves the volumes that it has. */
-  readonly use: readonly ('volumes' | 'images' | 'backups')[];
+  use: z.array(z.enum(['volumes', 'images', 'backups'])).readonly(),
   /** Identifies the file system, or the LUKS header around it. Null until a disk is chosen. */
-  readonly uuid: string | null;
+  uuid: z.string().nullable(),
   /** False from the choice of a disk until its file system is complete. */
-  readonly isFormatted: boolean;
+  isFormatted: z.boolean(),
   /** Why the disk is not mounted, and what to do. Empty if it was mounted. */
-  readonly problem: string;
-}
+  problem: z.string(),
+});
+export type DiskRecord = Readonly<z.infer<typeof diskSchema>>;
+
+export const disksRecord = defineRecord({
+  title: 'the list of further disks',
+  place: { file: 'pods/disks/disks.json' },
+  version: 1,
+  schema: z.array(diskSchema).readonly(),
+  empty: [],
+  whenDamaged: {
+    advice: 'Repair the file, or reinstall the machine. Without it, volumes on these disks seem to be gone.',
+  },
+});
 
 /** A file at the top of each disk. It tells a mounted disk from an empty mount point. */
 export const diskMark = 'trivet-disk';
@@ -31,7 +46,7 @@ export function diskDirectory(podsDirectory: string, name: string): string {
 
 export function readDiskRecords(podsDirectory: string): readonly DiskRecord[] {
   const file = diskRecordsFile(podsDirectory);
-  return existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as DiskRecord[]) : [];
+  return disksRecord.decode(existsSync(file) ? readFileSync(file, 'utf8') : null);
 }
 
 export function isDiskMounted(podsDirectory: string, name: string): boolean {

@@ -1,21 +1,26 @@
 /** A small JSON file that survives power cuts. It is written only when its value changes. */
-import type * as z from 'zod';
+
 import { readFileSync } from '../host/files.ts';
+import { RecordError, type StoredRecord } from '../records/record.ts';
 import { writeFileDurablySoon } from './durable.ts';
 
 export class RecordFile<Value> {
   readonly #file: string;
+  readonly #encode: (value: Value) => string;
+  /** Set if the file must not be overwritten, as when it has the format of another version. */
+  readonly #refusal: RecordError | null = null;
   #value: Value | null = null;
   #writtenText = '';
   #writing: Promise<void> = Promise.resolve();
 
-  constructor(file: string, schema: z.ZodType<Value>) {
+  constructor(file: string, record: StoredRecord<Value, null>) {
     this.#file = file;
+    this.#encode = record.encode;
     try {
-      this.#value = schema.parse(JSON.parse(readFileSync(file, 'utf8')));
-      this.#writtenText = JSON.stringify(this.#value);
-    } catch {
-      // A damaged file counts as missing.
+      this.#value = record.decode(readFileSync(file, 'utf8'));
+      if (this.#value !== null) this.#writtenText = record.encode(this.#value);
+    } catch (error) {
+      if (error instanceof RecordError) this.#refusal = error;
     }
   }
 
@@ -28,7 +33,8 @@ export class RecordFile<Value> {
   write(value: Value): Promise<void> {
     this.#value = value;
     const flush = async (): Promise<void> => {
-      const text = JSON.stringify(this.#value);
+      if (this.#refusal !== null) throw this.#refusal;
+      const text = this.#encode(this.#value as Value);
       if (text !== this.#writtenText) await writeFileDurablySoon(this.#file, text);
       this.#writtenText = text;
     };

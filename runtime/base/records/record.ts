@@ -12,7 +12,7 @@ export type Place =
   /** `NAME/KEY` in `kube-system`. */
   | { readonly configMap: string }
   | { readonly secret: string }
-  /** `KIND NAME`, such as `Node trivet/system`. */
+  /** `KIND NAME`, such as `Node trivet/system`. The object's name may stand between them. */
   | { readonly annotation: string }
   /** Relative to the data directory, unless it is absolute. */
   | { readonly file: string };
@@ -63,6 +63,22 @@ export function defineRecord<Value, const Empty extends Value | null>(
       stored === null || stored === undefined ? declaration.empty : decode(declaration, stored),
     encode: (value) => JSON.stringify(version === 1 ? value : { ...value, recordVersion: version }),
   };
+}
+
+/**
+ * Returns null where `decode` throws. This is for a reader that reports it in its own words, and for one
+ * that a single record among many must not stop.
+ */
+export function decodeOrNull<Value, Empty>(
+  record: StoredRecord<Value, Empty>,
+  stored: string | null,
+): Value | Empty | null {
+  try {
+    return record.decode(stored);
+  } catch (error) {
+    if (error instanceof RecordError) return null;
+    throw error;
+  }
 }
 
 function decode<Value, Empty>(

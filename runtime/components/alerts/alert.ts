@@ -5,6 +5,7 @@ import type { ProblemCode } from '../../base/problems/catalogue.ts';
 import { problemKinds } from '../../base/problems/entry.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { redactProblem } from '../../base/problems/problem.ts';
+import { decodeOrNull, defineRecord } from '../../base/records/record.ts';
 import type { AddonsConfig } from '../../config/addons/list.ts';
 
 export type AlertSettings = NonNullable<AddonsConfig['alerts']>;
@@ -41,12 +42,19 @@ const alertSchema = z
   .transform((alert) => ({ ...alert, code: alert.code ?? (alert.kind as ProblemCode) }));
 
 /** Leaves out damaged alerts, and the kinds of later versions. */
+export const alertsRecord = defineRecord({
+  title: 'the list of alerts',
+  place: { configMap: 'trivet-alerts/alerts' },
+  version: 1,
+  schema: z
+    .array(alertSchema.nullable().catch(null))
+    .transform((all): readonly Alert[] => all.filter((one) => one !== null)),
+  empty: [],
+  whenDamaged: 'useEmpty',
+});
+
 export function parseAlerts(text: string): readonly Alert[] {
-  try {
-    return (JSON.parse(text) as unknown[]).flatMap((one) => alertSchema.safeParse(one).data ?? []);
-  } catch {
-    return [];
-  }
+  return decodeOrNull(alertsRecord, text) ?? [];
 }
 
 const maxTextCharacters = 600;

@@ -9,7 +9,7 @@ import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import { CopyFiles } from '../../kubernetes/node/local-copy/copy-files.ts';
 import type { ComponentContext } from '../component.ts';
-import { type Alert, parseAlerts } from './alert.ts';
+import { type Alert, alertsRecord, parseAlerts } from './alert.ts';
 import type { StoredAlerts } from './notifier.ts';
 
 const limitMilliseconds = 5_000;
@@ -47,7 +47,7 @@ export class LocalRecord {
 
   keepAlerts({ alerts, sightings }: StoredAlerts): Promise<void> {
     this.#values.set('sightings', sightings);
-    this.#values.set('alerts', JSON.stringify(alerts));
+    this.#values.set('alerts', alertsRecord.encode(alerts));
     return this.#save();
   }
 

@@ -4,10 +4,11 @@ import { isFirstFailure, repeat } from '../../base/repeat.ts';
 import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
+import { applyConfigMap } from '../../kubernetes/client/object-records.ts';
 import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import { followWorkloads } from '../problems/follow-workloads.ts';
 import type { Statuses } from '../problems/read-statuses.ts';
-import { parseAlerts } from './alert.ts';
+import { alertsRecord, parseAlerts } from './alert.ts';
 import { Notifier, type NotifierOptions, roundMilliseconds, type StoredAlerts } from './notifier.ts';
 import { observeSite } from './observe-site.ts';
 
@@ -51,14 +52,13 @@ export async function watchSite(context: ControllerContext, options: WatchOption
     // Send before storing, so that a full disk can still be reported.
     await notifier.step(observeSite(statuses, workloads()));
     const data = {
-      alerts: JSON.stringify(notifier.alerts),
+      alerts: alertsRecord.encode(notifier.alerts),
       failures: notifier.failures().join('\n'),
       failing: Object.keys(notifier.failing()).join(' '),
       sightings: notifier.sightings,
     };
     if (JSON.stringify(data) === written) return;
-    const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data };
-    await client.patch(recordRef, { kind: 'apply', force: true, body });
+    await applyConfigMap(client, recordRef, data);
     written = JSON.stringify(data);
   };
   const everyMilliseconds = () => roundMilliseconds(options.settings());

@@ -4,7 +4,7 @@ import { keyOf, resources, splitKey } from '../../kubernetes/client/object-ref.t
 import type { Outcome } from './attempts.ts';
 import { store } from './issuers.ts';
 import { type OrderContext, pursueCertificate } from './orders/pursue.ts';
-import { openRecord, type RecordId, readRecord, recordName } from './orders/record.ts';
+import { openRecord, ordersRecord, type RecordId, readRecord, recordName } from './orders/record.ts';
 import { chooseIssued } from './orders/renewal.ts';
 import type { CertificatePlan, CertificateSettings } from './plan-certificate.ts';
 import { filledSecret, type KeyPair, pairIn, type SecretFacts, siteIssuer } from './tls-secret.ts';
@@ -32,8 +32,9 @@ export function nextStep(context: OrderContext, situation: Situation): Step | nu
   const [{ hosts }, { certificate }] = [wanted, secret];
   const shared = { server: settings.acmeServer, hosts };
   const ofNamespace = { ...shared, namespace: splitKey(wanted.key).namespace };
+  // A damaged record stops only the steps that open it, and these report it.
   const read = (id: RecordId) =>
-    readRecord(context.records.lister.byKey(keyOf({ metadata: recordName(id) })));
+    readRecord(context.records.lister.byKey(keyOf({ metadata: recordName(id) }))) ?? ordersRecord.empty;
   const { issued, isAsked, failure } = read(shared);
   const held = certificate && plan.order !== 'new' ? { ...pairIn(object), ...certificate } : undefined;
   const best = chooseIssued(issued, read(ofNamespace).issued, held);

@@ -4,9 +4,9 @@
 
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { generateKeyPairSync } from '../../base/host/random.ts';
-import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import { applyConfigMap } from '../../kubernetes/client/object-records.ts';
 import { type ObjectRef, refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import { perform, removalOf } from '../../kubernetes/client/writes.ts';
 import { challengesName } from './names.ts';
@@ -14,6 +14,7 @@ import { onlyRecords } from './orders/record.ts';
 import { readSecret, tlsType } from './tls-secret.ts';
 
 const namespace = 'kube-system';
+const labels = { 'app.kubernetes.io/managed-by': 'trivet' };
 export const authorityName = { namespace, name: 'trivet-site-ca' } as const;
 export const authorityRef = refIn(resources.secrets, authorityName);
 export const challengesRef = refIn(resources.configMaps, challengesName);
@@ -27,7 +28,7 @@ export async function writeData(
   ref: ObjectRef,
   data: Readonly<Record<string, string>>,
 ): Promise<void> {
-  await client.patch(ref, { kind: 'apply', force: true, body: objectOf('ConfigMap', ref, data) });
+  await applyConfigMap(client, ref, data, labels);
 }
 
 export async function readProblems(client: ApiClient): Promise<readonly string[]> {
@@ -41,9 +42,10 @@ export async function accountKey(client: ApiClient): Promise<KeyObject> {
   const encoding = { format: 'der', type: 'pkcs8' } as const;
   const make = () =>
     generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export(encoding).toString('base64');
+  const metadata = { namespace, name: accountRef.name, labels };
   const secret =
     (await client.find(accountRef)) ??
-    (await client.create(accountRef, objectOf('Secret', accountRef, { key: make() })));
+    (await client.create(accountRef, { apiVersion: 'v1', kind: 'Secret', metadata, data: { key: make() } }));
   try {
     return createPrivateKey({ ...encoding, key: Buffer.from(stringAt(secret, 'data', 'key'), 'base64') });
   } catch {
@@ -63,9 +65,4 @@ export async function removeOwnObjects(client: ApiClient, withData: boolean): Pr
   const { items } = await client.list({ ...resources.secrets, namespace: '', ...onlyTls });
   for (const secret of items)
     if (readSecret(secret).owner === 'addon') await perform(client, removalOf(resources.secrets, secret));
-}
-
-function objectOf(kind: string, { name }: ObjectRef, data: object): ApiObject {
-  const metadata = { namespace, name, labels: { 'app.kubernetes.io/managed-by': 'trivet' } };
-  return { apiVersion: 'v1', kind, metadata, data } as ApiObject;
 }

@@ -1,7 +1,9 @@
 /** The addon's objects in `kube-system`. */
+
 import * as z from 'zod';
-import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import { defineRecord } from '../../base/records/record.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import { applyConfigMap, decodeFrom, entryFor } from '../../kubernetes/client/object-records.ts';
 import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import { fleetInventory } from '../manifests/inventory.ts';
 import { openStoredList, type StoredList } from '../manifests/stored-list.ts';
@@ -21,8 +23,17 @@ const acceptedSchema = configurationSchema.omit({ manifests: true }).extend({
 /** The last accepted configuration. */
 export type Accepted = z.infer<typeof acceptedSchema>;
 
+export const acceptedRecord = defineRecord({
+  title: 'the accepted configuration of the fleet',
+  place: { annotation: `Secret ${fleetInventory} trivet/manifests` },
+  version: 1,
+  schema: acceptedSchema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
+
 export function openAccepted(client: ApiClient): StoredList<Accepted> {
-  return openStoredList(client, acceptedRef.name, acceptedSchema);
+  return openStoredList(client, acceptedRef.name, acceptedRecord);
 }
 
 export async function readAccepted(client: ApiClient, key: SiteKey | null): Promise<Accepted | null> {
@@ -45,17 +56,19 @@ const recordSchema = z.object({
 });
 export type SettingsRecord = z.infer<typeof recordSchema>;
 
+export const fleetSettingsRecord = defineRecord({
+  title: 'the settings that the fleet has set',
+  place: { configMap: `${keySecretName.name}/record` },
+  version: 1,
+  schema: recordSchema,
+  empty: { revision: 0, owned: [], problems: [] } as SettingsRecord,
+  whenDamaged: 'useEmpty',
+});
+
 export async function readRecord(client: ApiClient): Promise<SettingsRecord> {
-  const text = stringAt(await client.find(recordRef), 'data', 'record');
-  try {
-    return recordSchema.parse(JSON.parse(text));
-  } catch {
-    return { revision: 0, owned: [], problems: [] };
-  }
+  return decodeFrom(await client.find(recordRef), fleetSettingsRecord);
 }
 
 export async function writeRecord(client: ApiClient, record: SettingsRecord): Promise<void> {
-  const data = { record: JSON.stringify(record) };
-  const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata: keySecretName, data };
-  await client.patch(recordRef, { kind: 'apply', force: true, body });
+  await applyConfigMap(client, recordRef, entryFor(fleetSettingsRecord, record));
 }

@@ -9,6 +9,7 @@ import { backoff } from '../../base/backoff.ts';
 import { pause } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { type Problem, sentencesOf } from '../../base/problems/problem.ts';
+import { defineRecord } from '../../base/records/record.ts';
 import type { ManifestSource } from '../../config/manifests-schema.ts';
 import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
@@ -35,6 +36,15 @@ export interface FollowOptions extends Pick<ManifestsOptions, 'client' | 'invent
 /** The field `settings` is a hash of the source's settings at the time when the manifests were fetched. */
 const aboutSchema = z.object({ settings: z.string(), revision: revisionSchema });
 type About = z.infer<typeof aboutSchema>;
+
+export const sourceListRecord = defineRecord({
+  title: 'the revision of a source’s manifests',
+  place: { annotation: 'Secret trivet-manifests-SOURCE trivet/manifests' },
+  version: 1,
+  schema: aboutSchema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
 
 const firstRetryMilliseconds = 5_000;
 /** An error message is cut after this many characters, because it can quote a file. */
@@ -87,7 +97,7 @@ class SourceFollower {
   constructor(context: ControllerContext, options: FollowOptions) {
     this.#context = context;
     this.#options = options;
-    this.#store = openStoredList(options.client, inventoryOf(options.source.name), aboutSchema);
+    this.#store = openStoredList(options.client, inventoryOf(options.source.name), sourceListRecord);
     const { pollSeconds: _, login: __, ...decisive } = options.source;
     this.#settings = createHash('sha256').update(JSON.stringify(decisive)).digest('hex');
   }

@@ -9,6 +9,7 @@ import { type Clock, pause } from '../../base/clock.ts';
 import { existsSync, statSync } from '../../base/host/files.ts';
 import type { Log } from '../../base/logging/log.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { defineRecord } from '../../base/records/record.ts';
 import { type ManifestSource, sourcesSchema } from '../../config/manifests-schema.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { booleanAt, listAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
@@ -44,6 +45,16 @@ export interface ImageManifests {
 }
 
 const aboutSchema = z.object({ hash: z.string(), sources: sourcesSchema });
+
+export const imageListRecord = defineRecord({
+  title: 'the hash of an image’s manifests',
+  place: { annotation: `Secret ${imageInventory} trivet/manifests` },
+  version: 1,
+  schema: aboutSchema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
+
 /**
  * A new list is offered under this name. It replaces the copy named `imageInventory` only when it has passed.
  */
@@ -83,9 +94,12 @@ export function imageManifestsReader(
     if (known?.hash !== hash && hash === own.hash)
       known = { hash, objects: readOrReport(own.file, log), sources: own.sources };
     if (known?.hash !== hash) {
-      const offered = openStoredList(client, offeredName, aboutSchema);
+      const offered = openStoredList(client, offeredName, imageListRecord);
       const isOffered = (await offered.about())?.hash === hash;
-      const stored = await (isOffered ? offered : openStoredList(client, imageInventory, aboutSchema)).read();
+      const stored = await (isOffered
+        ? offered
+        : openStoredList(client, imageInventory, imageListRecord)
+      ).read();
       if (stored?.about.hash !== hash) return null;
       known = { ...stored.about, objects: stored.objects };
     }
@@ -99,7 +113,7 @@ export function imageManifestsReader(
 /** Returns the applied list of a cluster without a state of trials; null if there is no copy of it. */
 export async function readEarlierList(client: ApiClient): Promise<ManifestList | null> {
   const origin = stringAt(await client.find(inventoryRef(imageInventory)), 'data', 'origin');
-  const stored = await openStoredList(client, imageInventory, aboutSchema).read();
+  const stored = await openStoredList(client, imageInventory, imageListRecord).read();
   return stored && origin ? { origin, version: origin.split(' ')[1], objects: stored.objects } : null;
 }
 
@@ -149,7 +163,7 @@ export async function shareImageManifests(
   { clock, log, signal }: { readonly clock: Clock; readonly log: Log; readonly signal: AbortSignal },
 ): Promise<void> {
   if (hash === null) return;
-  const copy = openStoredList(client, imageInventory, aboutSchema);
+  const copy = openStoredList(client, imageInventory, imageListRecord);
   /** Returns false if the manifests can never be stored. */
   const share = async (): Promise<boolean> => {
     const applied = await copy.about();
@@ -159,7 +173,8 @@ export async function shareImageManifests(
     if (manifests !== hash) return true;
     const hasPassed =
       trialStateIn(await client.find(trialRef(imageInventory)))?.good.origin === `${name} ${version}`;
-    const target = applied === null || hasPassed ? copy : openStoredList(client, offeredName, aboutSchema);
+    const target =
+      applied === null || hasPassed ? copy : openStoredList(client, offeredName, imageListRecord);
     if ((await target.about())?.hash === hash) return true;
     const packed = gzipSync(readListText(file));
     if (packed.length > limits.packedBytes.max) return false;

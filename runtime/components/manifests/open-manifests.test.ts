@@ -2,11 +2,11 @@ import { hash } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
 import t from 'tap';
 import { parse } from 'yaml';
-import * as z from 'zod';
 import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { until } from '../../testing/until.ts';
 import { mapOf, openSourceServer } from './fetch/testing/source-server.ts';
+import { sourceListRecord } from './follow-source.ts';
 import { imageInventory, inventoryOf, inventoryRef } from './inventory.ts';
 import { openStoredList } from './stored-list.ts';
 import { openSite } from './testing/open-site.ts';
@@ -141,9 +141,13 @@ t.test('a stored list keeps its objects until the next release, whichever machin
   const signers = [key.line, makeKey('bob').line];
   // This is how a leader without the present defaults has stored the list.
   const settings = hash('sha256', JSON.stringify({ name: 'plain', archive, signers }));
-  const revision = { kind: 'archive', sha256, signed: { serial: 1, signatureHash: 'another signature' } };
+  const revision = {
+    kind: 'archive' as const,
+    sha256,
+    signed: { serial: 1, signatureHash: 'another signature' },
+  };
   const items = [parse(mapOf('a')), workload];
-  const store = openStoredList(client, inventoryOf('plain'), z.unknown());
+  const store = openStoredList(client, inventoryOf('plain'), sourceListRecord);
   await store.write({ settings, revision }, gzipSync(JSON.stringify({ items })));
   const checksum = async () => {
     const live = await client.find({ ...resources.deployments, namespace: 'default', name: 'web' });

@@ -2,16 +2,17 @@
  * Keeps a list of manifests in a Secret, so that every node can apply the list. That includes nodes that run
  * another image or cannot reach the source. A ConfigMap would not do, because manifests can contain Secrets.
  */
+
 import { gunzipSync } from 'node:zlib';
-import type * as z from 'zod';
+import type { StoredRecord } from '../../base/records/record.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import { decodeFromOrNull, entryFor } from '../../kubernetes/client/object-records.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { namespace } from './inventory.ts';
 import { objectsIn } from './manifest-list.ts';
 
-const aboutAnnotation = 'trivet/manifests';
 const listKey = 'list.json.gz';
 
 export interface Stored<About> {
@@ -32,10 +33,11 @@ export interface StoredList<About> {
   readonly describe: (about: About) => Promise<void>;
 }
 
+/** @param record declares the facts, as the annotation `trivet/manifests` */
 export function openStoredList<About>(
   client: ApiClient,
   name: string,
-  schema: z.ZodType<About>,
+  record: StoredRecord<About, null>,
 ): StoredList<About> {
   const of = { ...resources.secrets, namespace };
   const findMetadata = async (): Promise<ApiObject | null> =>
@@ -43,23 +45,23 @@ export function openStoredList<About>(
     null;
   let known: { readonly version: string; readonly stored: Stored<About> | null } | null = null;
   return {
-    about: async () => aboutIn(await findMetadata(), schema),
+    about: async () => decodeFromOrNull(await findMetadata(), record),
     read: async () => {
       const version = (await findMetadata())?.metadata.resourceVersion;
       if (version === undefined) return null;
       if (known?.version !== version)
-        known = { version, stored: decode(await client.get({ ...of, name }), schema) };
+        known = { version, stored: decode(await client.get({ ...of, name }), record) };
       return known.stored;
     },
     describe: async (about) => {
-      const metadata = { annotations: { [aboutAnnotation]: JSON.stringify(about) } };
+      const metadata = { annotations: entryFor(record, about) };
       await client.patch({ ...of, name }, { kind: 'merge', body: { metadata } });
     },
     write: async (about, packed) => {
       const secret = {
         apiVersion: 'v1',
         kind: 'Secret',
-        metadata: { name, namespace, annotations: { [aboutAnnotation]: JSON.stringify(about) } },
+        metadata: { name, namespace, annotations: entryFor(record, about) },
         data: { [listKey]: Buffer.from(packed).toString('base64') },
       };
       await ((await findMetadata()) === null ? client.create(of, secret) : client.update(of, secret));
@@ -68,19 +70,11 @@ export function openStoredList<About>(
 }
 
 /** Returns null if the Secret is damaged, so that it is written again. */
-function decode<About>(secret: ApiObject, schema: z.ZodType<About>): Stored<About> | null {
-  const about = aboutIn(secret, schema);
+function decode<About>(secret: ApiObject, record: StoredRecord<About, null>): Stored<About> | null {
+  const about = decodeFromOrNull(secret, record);
   try {
     const text = gunzipSync(Buffer.from(stringAt(secret, 'data', listKey), 'base64')).toString('utf8');
     return about === null ? null : { about, objects: objectsIn(text) };
-  } catch {
-    return null;
-  }
-}
-
-function aboutIn<About>(secret: ApiObject | null, schema: z.ZodType<About>): About | null {
-  try {
-    return schema.parse(JSON.parse(stringAt(secret, 'metadata', 'annotations', aboutAnnotation)));
   } catch {
     return null;
   }

@@ -5,8 +5,9 @@
 
 import * as z from 'zod';
 import type { SystemStatus } from '../../admin/protocol.ts';
+import { defineRecord } from '../../base/records/record.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import { decodeFromOrNull } from '../../kubernetes/client/object-records.ts';
 import { copySchema } from '../../machine/updates/copies/copy-format.ts';
 import { signedDocumentSchema } from '../../machine/updates/source/signed-document.ts';
 
@@ -70,6 +71,15 @@ const factsSchema = z.object({
 });
 export type SystemFacts = z.infer<typeof factsSchema>;
 
+export const systemFactsRecord = defineRecord({
+  title: 'the facts about a machine’s system',
+  place: { annotation: `Node ${systemAnnotation}` },
+  version: 1,
+  schema: factsSchema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
+
 export function factsOf(
   system: SystemStatus,
   more: Pick<
@@ -104,12 +114,7 @@ export function factsOf(
 
 /** Returns null if the Node has no facts that this version can parse. Such a machine is not updated. */
 export function factsIn(node: ApiObject | null): SystemFacts | null {
-  const annotation = stringAt(node, 'metadata', 'annotations', systemAnnotation);
-  try {
-    return factsSchema.safeParse(JSON.parse(annotation)).data ?? null;
-  } catch {
-    return null;
-  }
+  return decodeFromOrNull(node, systemFactsRecord);
 }
 
 export function hasFailed(system: Pick<SystemFacts, 'other'> | null, version: string): boolean {

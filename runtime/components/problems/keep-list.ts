@@ -9,6 +9,7 @@ import { repeat } from '../../base/repeat.ts';
 import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
+import { applyConfigMap } from '../../kubernetes/client/object-records.ts';
 import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import type { NodeServices } from '../component.ts';
 import type { Workloads } from './application-problems.ts';
@@ -98,8 +99,7 @@ export class SiteList {
     const sightings = formatSightings([...all].filter(([key]) => keys.has(key)));
     const data = { keeper: sightings && (nodeName() ?? ''), sightings };
     if (data.keeper === this.#stored.keeper && sightings === this.#stored.sightings) return;
-    const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data };
-    await client.patch(recordRef, { kind: 'apply', force: true, body });
+    await applyConfigMap(client, recordRef, data);
     this.#stored = data;
   }
 }

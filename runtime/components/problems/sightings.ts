@@ -2,7 +2,9 @@
  * Measures how long problems have lasted. It adds up monotonic time, and the sums are stored in steps. So a
  * delay continues after a restart or on another node, and no wall clock affects it. Pure.
  */
+
 import * as z from 'zod';
+import { decodeOrNull, defineRecord } from '../../base/records/record.ts';
 
 export interface Sighting {
   /** Milliseconds since 1970. Only shown. */
@@ -29,7 +31,16 @@ export interface Look {
 const stepSeconds = 30;
 /** So that the record fits into a ConfigMap. Further problems are measured only in memory. */
 const maxStored = 300;
-const storedSchema = z.array(z.tuple([z.string(), z.number(), z.number(), z.boolean()]));
+
+/** A damaged record only makes the delays begin again. */
+export const sightingsRecord = defineRecord({
+  title: 'the ages of problems',
+  place: { configMap: 'trivet-NAME/sightings' },
+  version: 1,
+  schema: z.array(z.tuple([z.string(), z.number(), z.number(), z.boolean()]).readonly()),
+  empty: [],
+  whenDamaged: 'useEmpty',
+});
 
 export function advanceSightings(before: Sightings, look: Look): Sightings {
   const { delays, elapsedSeconds, wallNow, maxCalmSeconds = 60 } = look;
@@ -53,8 +64,10 @@ export function formatSightings(sightings: Iterable<readonly [string, Sighting]>
   const rows = [...sightings]
     .filter(([, { isDue, ageSeconds }]) => isDue || ageSeconds >= stepSeconds)
     .slice(0, maxStored)
-    .map(([key, { since, ageSeconds, isDue }]) => [key, since, isDue ? 0 : lastStep(ageSeconds), isDue]);
-  return rows.length === 0 ? '' : JSON.stringify(rows.sort());
+    .map(
+      ([key, { since, ageSeconds, isDue }]) => [key, since, isDue ? 0 : lastStep(ageSeconds), isDue] as const,
+    );
+  return rows.length === 0 ? '' : sightingsRecord.encode(rows.sort());
 }
 
 function lastStep(seconds: number): number {
@@ -63,14 +76,9 @@ function lastStep(seconds: number): number {
   return step;
 }
 
-/** A damaged text only makes the delays begin again. */
 export function parseSightings(text: string): Sightings {
-  try {
-    const rows = storedSchema.parse(JSON.parse(text));
-    return new Map(
-      rows.map(([key, since, ageSeconds, isDue]) => [key, { since, ageSeconds, isDue, calmSeconds: 0 }]),
-    );
-  } catch {
-    return new Map();
-  }
+  const rows = decodeOrNull(sightingsRecord, text) ?? [];
+  return new Map(
+    rows.map(([key, since, ageSeconds, isDue]) => [key, { since, ageSeconds, isDue, calmSeconds: 0 }]),
+  );
 }

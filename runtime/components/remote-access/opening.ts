@@ -2,15 +2,27 @@
  * The last request to open or close remote access, as this machine knows it. An opening ends when its time
  * has run out on the monotonic clock, or by the date. So a wrong date can shorten it, but never prolong it.
  */
+
 import * as z from 'zod';
 import type { Clock } from '../../base/clock.ts';
 import { RecordFile } from '../../base/files/record-file.ts';
 import { rmSync } from '../../base/host/files.ts';
+import { defineRecord } from '../../base/records/record.ts';
 import { type SharedOpening, sharedOpeningSchema } from './calls.ts';
 
 /** The file has the time that is left at the end of this period, so that a restart gains nothing. */
 const savedAheadMilliseconds = 30_000;
 const recordSchema = sharedOpeningSchema.extend({ endDate: z.number() });
+
+export const openingRecord = defineRecord({
+  title: 'the opening of remote access',
+  place: { file: 'remote-access.json' },
+  version: 1,
+  schema: recordSchema,
+  empty: null,
+  // Access is then closed.
+  whenDamaged: 'useEmpty',
+});
 
 export class Opening {
   readonly #clock: Clock;
@@ -22,7 +34,7 @@ export class Opening {
   constructor(file: string, clock: Clock) {
     this.#clock = clock;
     this.#path = file;
-    this.#file = new RecordFile(file, recordSchema);
+    this.#file = new RecordFile(file, openingRecord);
     if (this.#file.value === null) return;
     const { millisecondsLeft, ...request } = this.#file.value;
     this.#request = request;

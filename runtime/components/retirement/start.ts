@@ -9,6 +9,7 @@ import { problemOf } from '../../base/problems/problem.ts';
 import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
+import { applyConfigMap } from '../../kubernetes/client/object-records.ts';
 import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import type { ComponentContext, RunningComponent, Server } from '../component.ts';
 import { formatSightings, parseSightings } from '../problems/sightings.ts';
@@ -82,8 +83,7 @@ async function run(
       kept,
     };
     if (Object.entries(data).every(([key, text]) => stored(key) === text)) return;
-    const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data };
-    await client.patch(recordRef, { kind: 'apply', force: true, body });
+    await applyConfigMap(client, recordRef, data);
   };
   for (; !signal.aborted; await pause(clock, roundMilliseconds, signal))
     await round().catch((error: unknown) => {

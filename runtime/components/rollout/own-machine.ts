@@ -13,7 +13,13 @@ import { resources } from '../../kubernetes/client/object-ref.ts';
 import { awaitContacts, noContacts } from '../../machine/updates/contacts.ts';
 import type { SlotStep } from '../../machine/updates/offered-update.ts';
 import { requestedPause } from '../downloads/download-error.ts';
-import { factsOf, type SourceFacts, type SystemFacts, systemAnnotation } from '../nodes/system-facts.ts';
+import {
+  factsOf,
+  type SourceFacts,
+  type SystemFacts,
+  systemAnnotation,
+  systemFactsRecord,
+} from '../nodes/system-facts.ts';
 import type { UpdatedMachine } from './machine.ts';
 import { fallbackOf, planOwnSlot, type SlotAction } from './plan-own-slot.ts';
 import { blankOfferOf } from './site-version.ts';
@@ -229,7 +235,7 @@ class OwnMachine {
       source: publishedSource(source),
       ...(manifests === null ? {} : { manifests }),
     });
-    const text = JSON.stringify({ ...facts, ...previousSystemFacts });
+    const text = systemFactsRecord.encode({ ...facts, ...previousSystemFacts });
     if (text === this.#published) return;
     const ref = { ...resources.nodes, namespace: '', name };
     const body = { metadata: { annotations: { [systemAnnotation]: text } } };

@@ -5,6 +5,7 @@
  */
 
 import * as z from 'zod';
+import { decodeOrNull, defineRecord } from '../../base/records/record.ts';
 import { signedDocumentSchema } from '../../machine/updates/source/signed-document.ts';
 import { withoutCredentials } from './source-credentials.ts';
 import {
@@ -91,17 +92,24 @@ export type RolloutState = z.infer<typeof stateSchema>;
 
 export const firstState: RolloutState = stateSchema.parse({ format: 1 });
 
+export const stateAdvice = `If a machine runs a newer version of Trivet, send the command to that one. Otherwise delete the state, which forgets the pause, the pin and the failed versions: kubectl delete configmap -n kube-system ${stateName}`;
+
+export const rolloutRecord = defineRecord({
+  title: 'the state of the updates',
+  place: { configMap: `${stateName}/state` },
+  version: 1,
+  schema: stateSchema,
+  empty: firstState,
+  whenDamaged: { advice: stateAdvice },
+});
+
 export function departureOf({ turn, returning }: RolloutState): Departure | null {
   return turn ?? returning;
 }
 
 /** Returns null if the text is damaged, or has the format of a later version. */
 export function readState(text: string): RolloutState | null {
-  try {
-    return stateSchema.parse(JSON.parse(text));
-  } catch {
-    return null;
-  }
+  return decodeOrNull(rolloutRecord, text);
 }
 
 /**

@@ -1,11 +1,13 @@
 /** Reads and writes the ConfigMap with the state of the cluster's updates. */
 
+import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import { objectAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import { ApiError } from '../../kubernetes/api/status.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import { writeIfUnchanged } from '../../kubernetes/client/object-records.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
-import { firstState, type RolloutState, readState, stateName } from './state.ts';
+import { firstState, type RolloutState, readState, rolloutRecord, stateAdvice, stateName } from './state.ts';
 
 export interface StoredState {
   readonly state: RolloutState;
@@ -41,26 +43,17 @@ export async function writeStored(
   next: Pick<StoredState, 'state' | 'text' | 'problem'>,
 ): Promise<void> {
   const data = {
-    state: JSON.stringify(next.state),
+    state: rolloutRecord.encode(next.state),
     status: next.text,
     ...(next.problem === null ? {} : { problem: next.problem }),
   };
   const { object } = before;
-  if (object !== null && JSON.stringify(sorted(object.data as object)) === JSON.stringify(sorted(data)))
-    return;
-  const { name, namespace } = stateRef;
-  if (object === null) {
-    const created = { kind: 'ConfigMap', apiVersion: 'v1', metadata: { name, namespace }, data };
-    await client.create(resources.configMaps, created);
-  } else await client.update(resources.configMaps, { ...object, data });
-}
-
-function sorted(data: object): readonly [string, unknown][] {
-  return Object.entries(data).toSorted(([a], [b]) => (a < b ? -1 : 1));
+  if (!isDeepStrictEqual({ ...objectAt(object, 'data') }, data))
+    await writeIfUnchanged(client, stateRef, object, data);
 }
 
 const maxAttempts = 5;
-export const unreadableState = `The state of the updates cannot be read. If a machine runs a newer version of Trivet, send the command to that one. Otherwise delete the state, which forgets the pause, the pin and the failed versions: kubectl delete configmap -n kube-system ${stateName}`;
+export const unreadableState = `The state of the updates cannot be read. ${stateAdvice}`;
 
 /** Applies a change, and tries again if another node was faster. Rejects with an `ApiError`. */
 export async function changeStored(

@@ -1,12 +1,14 @@
 /** Puts a record into its PersistentVolume. Pure. */
+
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { objectAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
-import { replicationAnnotation } from '../../kubernetes/api/objects/replication-annotation.ts';
 import { canonicalQuantity } from '../../kubernetes/api/schemas/quantity.ts';
+import { entryFor } from '../../kubernetes/client/object-records.ts';
 import { provisionerAnnotation } from '../../kubernetes/controllers/volumes/local-class.ts';
 import {
   recordOf,
   replicatedProvisioner,
+  replicationRecord,
   type VolumeRecord,
 } from '../../kubernetes/controllers/volumes/replicated-class.ts';
 import { usableCopies } from './arbiter.ts';
@@ -38,7 +40,7 @@ export function withRecord(volume: ApiObject, next: VolumeRecord): ApiObject {
   const expression = { key: 'kubernetes.io/hostname', operator: 'In', values };
   const annotations = {
     ...objectAt(volume.metadata, 'annotations'),
-    [replicationAnnotation]: JSON.stringify(record),
+    ...entryFor(replicationRecord, record),
   };
   return {
     ...volume,

@@ -2,10 +2,11 @@
 
 import path from 'node:path';
 import * as z from 'zod';
-import { readCheckedJson } from '../../base/files/checked-json.ts';
+import { readCheckedJson, readRunFile } from '../../base/files/checked-json.ts';
 import { readDiskRecords } from '../../base/files/disk-records.ts';
 import { syncDirectory, writeFileDurably } from '../../base/files/durable.ts';
 import { rmSync } from '../../base/host/files.ts';
+import { defineRecord } from '../../base/records/record.ts';
 import type { DiskPaths } from './disk-paths.ts';
 
 const unusedSchema = z.object({
@@ -25,8 +26,17 @@ const orderSchema = z.discriminatedUnion('kind', [
 export type UnusedDisk = z.infer<typeof unusedSchema>;
 export type DiskOrder = z.infer<typeof orderSchema>;
 
+export const diskOrdersRecord = defineRecord({
+  title: 'the orders to erase or unlock disks',
+  place: { file: 'disk-orders.json' },
+  version: 1,
+  schema: z.array(orderSchema),
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
+
 export function readUnusedDisks({ unused }: DiskPaths): readonly UnusedDisk[] {
-  return readCheckedJson(unused, z.array(unusedSchema)) ?? [];
+  return readRunFile(unused, z.array(unusedSchema)) ?? [];
 }
 
 /** Whether an entry for volumes has no disk, while a locked disk is connected. */
@@ -39,11 +49,11 @@ export function awaitsKey(paths: DiskPaths): boolean {
 
 export function addOrder(paths: DiskPaths, order: DiskOrder): void {
   const others = readOrders(paths).filter(({ uuid }) => uuid !== order.uuid);
-  writeFileDurably(paths.orders, JSON.stringify([...others, order]));
+  writeFileDurably(paths.orders, diskOrdersRecord.encode([...others, order]));
 }
 
 export function readOrders({ orders }: DiskPaths): readonly DiskOrder[] {
-  return readCheckedJson(orders, z.array(orderSchema)) ?? [];
+  return readCheckedJson(orders, diskOrdersRecord) ?? [];
 }
 
 export function dropOrders({ orders }: DiskPaths): void {

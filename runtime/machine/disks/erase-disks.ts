@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { eraseDisk } from '../../base/erase.ts';
-import type { DiskRecord } from '../../base/files/disk-records.ts';
+import { disksRecord } from '../../base/files/disk-records.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { isOverwritten } from './disk-content.ts';
 import { type DiskHost, waitForDisks } from './disk-host.ts';
@@ -10,7 +10,7 @@ import type { Disk } from './list-disks.ts';
 import { hasUuid, holdsBackups } from './plan-disks.ts';
 
 export async function eraseDisks(host: DiskHost): Promise<void> {
-  const all = JSON.parse(readFileSync(host.paths.beforeReset, 'utf8')) as DiskRecord[];
+  const all = disksRecord.decode(readFileSync(host.paths.beforeReset, 'utf8'));
   const records = all.filter((record) => record.uuid !== null && !holdsBackups(record));
   const disks = await waitForDisks(host, (found) =>
     records.every(({ uuid }) => found.some((disk) => hasUuid(disk, uuid))),

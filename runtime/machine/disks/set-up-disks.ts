@@ -6,7 +6,12 @@
 import { randomUUID } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { type DiskRecord, diskRecordsFile, readDiskRecords } from '../../base/files/disk-records.ts';
+import {
+  type DiskRecord,
+  diskRecordsFile,
+  disksRecord,
+  readDiskRecords,
+} from '../../base/files/disk-records.ts';
 import { makeDirectoryDurably, readTextIfPresent, writeFileDurably } from '../../base/files/durable.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { DiskSetting } from '../../config/disks-schema.ts';
@@ -123,7 +128,7 @@ function act(host: DiskHost, step: DiskStep, save: (record: DiskRecord) => void)
 
 function writeRecords(podsDirectory: string, records: readonly DiskRecord[]): void {
   const file = diskRecordsFile(podsDirectory);
-  const text = `${JSON.stringify(records)}\n`;
+  const text = `${disksRecord.encode(records)}\n`;
   if (readTextIfPresent(file) === text) return;
   makeDirectoryDurably(path.dirname(file));
   writeFileDurably(file, text);

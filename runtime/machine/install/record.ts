@@ -8,6 +8,7 @@ import * as z from 'zod';
 import { tunnelNames } from '../../base/cluster-network.ts';
 import { writeFileDurably } from '../../base/files/durable.ts';
 import { readFileSync } from '../../base/host/files.ts';
+import { defineRecord } from '../../base/records/record.ts';
 import { firewallModes } from './firewall/entries.ts';
 import type { Machine } from './machine.ts';
 import { installPaths } from './paths.ts';
@@ -37,9 +38,18 @@ const recordSchema = z.object({
 
 export type InstallationRecord = z.infer<typeof recordSchema>;
 
+export const installationRecord = defineRecord({
+  title: 'the list of installed files',
+  place: { file: installPaths.record },
+  version: 1,
+  schema: recordSchema,
+  empty: null,
+  whenDamaged: { advice: 'Repeat trivet install, which writes it again.' },
+});
+
 /**
  * Returns null if Trivet is not installed.
- * @throws Error if the list is damaged
+ * @throws RecordError
  */
 export function readRecord(machine: Pick<Machine, 'at'>): InstallationRecord | null {
   let text: string;
@@ -48,11 +58,7 @@ export function readRecord(machine: Pick<Machine, 'at'>): InstallationRecord | n
   } catch {
     return null;
   }
-  const parsed = recordSchema.safeParse(parseJson(text));
-  if (parsed.success) return parsed.data;
-  throw new Error(
-    `${installPaths.record} is damaged or from a newer version: repeat trivet install, which writes it again.`,
-  );
+  return installationRecord.decode(text);
 }
 
 /** Returns null also if the record is damaged. An installation then writes a new one, with the same paths. */
@@ -66,14 +72,7 @@ export function readRecordOrNull(machine: Pick<Machine, 'at'>): InstallationReco
 
 /** Writes only a changed record, so that a machine with a full disk still starts. */
 export function writeRecord(machine: Machine, record: InstallationRecord): void {
-  if (isDeepStrictEqual(readRecordOrNull(machine), JSON.parse(JSON.stringify(record)))) return;
-  writeFileDurably(machine.at(installPaths.record), `${JSON.stringify(record, null, 2)}\n`, 0o644);
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
+  const stored: unknown = JSON.parse(installationRecord.encode(record));
+  if (isDeepStrictEqual(readRecordOrNull(machine), stored)) return;
+  writeFileDurably(machine.at(installPaths.record), `${JSON.stringify(stored, null, 2)}\n`, 0o644);
 }

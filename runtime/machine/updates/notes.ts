@@ -2,10 +2,13 @@
  * Stores notes for the next version on the data partition. Stores the results of the last installation and
  * of the boot loader's update in /run, where `status.ts` reads them.
  */
+
 import path from 'node:path';
 import * as z from 'zod';
-import { readTextIfPresent, syncDirectory, writeFileDurably } from '../../base/files/durable.ts';
+import { readRecordFileOrNull, readRunFile } from '../../base/files/checked-json.ts';
+import { syncDirectory, writeFileDurably } from '../../base/files/durable.ts';
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from '../../base/host/files.ts';
+import { defineRecord } from '../../base/records/record.ts';
 import { contactKinds } from './contacts.ts';
 import type { DevicePaths } from './device.ts';
 import type { HealthBefore } from './health.ts';
@@ -23,13 +26,33 @@ const outcomeSchema = z.object({ ok: z.boolean(), message: z.string() });
 /** The result of the last attempt to install. */
 export type LastOutcome = z.infer<typeof outcomeSchema>;
 
+export const beforeRecord = defineRecord({
+  title: 'the machine’s state before an update',
+  place: { file: '/var/lib/trivet-update/before.json' },
+  version: 1,
+  schema: z.union([beforeSchema, z.object({ leftVersion: z.string() })]) as z.ZodType<
+    HealthBefore | { leftVersion: string }
+  >,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
+
+export const slotNoteRecord = defineRecord({
+  title: 'the note about the other slot',
+  place: { file: '/var/lib/trivet-update/slot.json' },
+  version: 1,
+  schema: slotNoteSchema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
+
 /**
  * Records the machine's state before the update. During the trial, `decideHealth` compares the new state with
  * this record.
  */
 export function noteBefore(paths: DevicePaths, before: HealthBefore): void {
   mkdirSync(paths.notes, { recursive: true, mode: 0o700 });
-  writeFileDurably(path.join(paths.notes, 'before.json'), JSON.stringify(before));
+  writeFileDurably(path.join(paths.notes, 'before.json'), beforeRecord.encode(before));
 }
 
 /**
@@ -37,31 +60,30 @@ export function noteBefore(paths: DevicePaths, before: HealthBefore): void {
  * then skips its comparisons with the previous state.
  */
 export function readBefore(paths: DevicePaths): HealthBefore | null {
-  return readJson(path.join(paths.notes, 'before.json'), beforeSchema);
+  const note = readRecordFileOrNull(path.join(paths.notes, 'before.json'), beforeRecord);
+  return note !== null && 'wasMember' in note ? note : null;
 }
 
 /** Replaces the note of `noteBefore`, so that the next installation forgets it. */
 export function noteLeftVersion(paths: DevicePaths, leftVersion: string): void {
   mkdirSync(paths.notes, { recursive: true, mode: 0o700 });
-  writeFileDurably(path.join(paths.notes, 'before.json'), JSON.stringify({ leftVersion }));
+  writeFileDurably(path.join(paths.notes, 'before.json'), beforeRecord.encode({ leftVersion }));
 }
 
 /** The version from which the machine has returned since its last installation; null if there is none. */
 export function readLeftVersion(paths: DevicePaths): string | null {
-  return (
-    readJson(path.join(paths.notes, 'before.json'), z.object({ leftVersion: z.string() }))?.leftVersion ??
-    null
-  );
+  const note = readRecordFileOrNull(path.join(paths.notes, 'before.json'), beforeRecord);
+  return note !== null && 'leftVersion' in note ? note.leftVersion : null;
 }
 
 export function writeSlotNote(paths: DevicePaths, note: SlotNote): void {
   mkdirSync(paths.notes, { recursive: true, mode: 0o700 });
-  writeFileDurably(slotNoteFile(paths), JSON.stringify(note));
+  writeFileDurably(slotNoteFile(paths), slotNoteRecord.encode(note));
 }
 
 /** Null if it is missing or damaged. A slot without tries then counts as failed, for an unknown cause. */
 export function readSlotNote(paths: DevicePaths): SlotNote | null {
-  return readJson(slotNoteFile(paths), slotNoteSchema);
+  return readRecordFileOrNull(slotNoteFile(paths), slotNoteRecord);
 }
 
 /** For a step that must go on even if the data partition is full or read-only. Null removes the note. */
@@ -85,7 +107,7 @@ export function noteOutcome(paths: DevicePaths, outcome: LastOutcome): void {
 }
 
 export function readOutcome(paths: DevicePaths): LastOutcome | null {
-  return readJson(paths.lastOutcome, outcomeSchema);
+  return readRunFile(paths.lastOutcome, outcomeSchema);
 }
 
 export function noteBootLoaderOutcome(paths: DevicePaths, outcome: LastOutcome): void {
@@ -93,7 +115,7 @@ export function noteBootLoaderOutcome(paths: DevicePaths, outcome: LastOutcome):
 }
 
 export function readBootLoaderOutcome(paths: DevicePaths): LastOutcome | null {
-  return readJson(paths.bootLoaderOutcome, outcomeSchema);
+  return readRunFile(paths.bootLoaderOutcome, outcomeSchema);
 }
 
 /**
@@ -103,12 +125,4 @@ export function readBootLoaderOutcome(paths: DevicePaths): LastOutcome | null {
 export function countNetworkDevices({ networkDevices }: DevicePaths): number {
   const hasDriver = (name: string): boolean => existsSync(path.join(networkDevices, name, 'device'));
   return readdirSync(networkDevices).filter(hasDriver).length;
-}
-
-function readJson<Schema extends z.ZodType>(file: string, schema: Schema): z.infer<Schema> | null {
-  try {
-    return schema.parse(JSON.parse(readTextIfPresent(file) ?? ''));
-  } catch {
-    return null;
-  }
 }

@@ -5,7 +5,7 @@ import { readTextIfPresent, writeFileDurably } from '../../base/files/durable.ts
 import { messageOf } from '../../base/message-of.ts';
 import { uplinkNetworkFile } from '../../config/machine/uplink-files.ts';
 import type { ModemSettings } from '../../config/machine/uplink-schema.ts';
-import { type PinAttempt, refusePin } from './pin-rule.ts';
+import { type PinAttempt, pinAttemptsRecord, refusePin } from './pin-rule.ts';
 import type { RunProgram } from './run-program.ts';
 
 export interface ModemOptions {
@@ -149,10 +149,10 @@ export class Modem {
   }
 
   #attempts(): readonly PinAttempt[] {
-    return JSON.parse(readTextIfPresent(this.#options.attemptsFile) ?? '[]');
+    return pinAttemptsRecord.decode(readTextIfPresent(this.#options.attemptsFile));
   }
 
   #saveAttempts(attempts: readonly PinAttempt[]): void {
-    writeFileDurably(this.#options.attemptsFile, JSON.stringify(attempts));
+    writeFileDurably(this.#options.attemptsFile, pinAttemptsRecord.encode(attempts));
   }
 }

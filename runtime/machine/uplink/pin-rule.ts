@@ -1,12 +1,21 @@
 /**
  * Decides whether a SIM may get the PIN. Three wrong tries lock it, and nobody is there to enter a PUK. Pure.
  */
+import * as z from 'zod';
+import { defineRecord } from '../../base/records/record.ts';
 
 /** A try that is not known to have succeeded. It is saved before the PIN is sent. */
-export interface PinAttempt {
-  readonly digest: string;
-  readonly bootId: string;
-}
+const attemptSchema = z.object({ bootId: z.string(), digest: z.string() });
+export type PinAttempt = Readonly<z.infer<typeof attemptSchema>>;
+
+export const pinAttemptsRecord = defineRecord({
+  title: 'the tries of the SIM’s PIN',
+  place: { file: '/var/lib/trivet-uplink/pin-attempts.json' },
+  version: 1,
+  schema: z.array(attemptSchema).readonly(),
+  empty: [],
+  whenDamaged: { advice: 'No PIN is sent. Check the PIN, and then delete the file.' },
+});
 
 /**
  * Returns why the PIN must not be sent, or null.

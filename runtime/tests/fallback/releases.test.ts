@@ -12,7 +12,7 @@ import {
   unprovenOf,
   verdictsOf,
 } from '../../components/manifests/trial/state.ts';
-import { encodeState, stateSchema } from '../../components/manifests/trial/state-format.ts';
+import { decodeState, encodeState } from '../../components/manifests/trial/state-format.ts';
 import { pick, seededRandom } from '../../raft/testing/seeded-random.ts';
 import { openReleased, withCommit } from './testing/released-code.ts';
 
@@ -36,10 +36,10 @@ t.test('each version reads the other’s states, and decides the same', withComm
     if (random() < 0.12) version += pick(random, [1, 1, 1, -1]);
     const look = randomLook(random, releaseOf(version));
     const ofOld = old.encodeState(planOld(old.stateSchema.parse(JSON.parse(stored)), look));
-    const next = planTrial(stateSchema.parse(JSON.parse(stored)), look);
+    const next = planTrial(decodeState(stored)!, look);
     const asRead = old.stateSchema.parse(JSON.parse(encodeState(next)));
-    assert.deepEqual(summarize(asRead), summarize(stateSchema.parse(JSON.parse(ofOld))));
-    assert.deepEqual(stateSchema.parse(JSON.parse(encodeState(next))), next);
+    assert.deepEqual(summarize(asRead), summarize(decodeState(ofOld)!));
+    assert.deepEqual(decodeState(encodeState(next))!, next);
     reached.add(`${next.trial?.phase ?? 'rest'}${unprovenOf(next) ? ', unproven' : ''}`);
     stored = pick(random, [ofOld, encodeState(next)]);
   }

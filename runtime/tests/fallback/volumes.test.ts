@@ -107,7 +107,12 @@ t.test(
   withHistory,
   async (t) => {
     const podsDirectory = t.testdir({
-      disks: { ssd: { 'trivet-disk': '' }, 'disks.json': '[{"name":"ssd","use":["volumes"]}]' },
+      disks: {
+        ssd: { 'trivet-disk': '' },
+        'disks.json': JSON.stringify([
+          { name: 'ssd', use: ['volumes'], uuid: '1', isFormatted: true, problem: '' },
+        ]),
+      },
     });
     const { provideLocalDirectory } = await released('kubernetes/node/volumes/local-directory.ts');
     const { keepLocalVolume } = await released('kubernetes/node/volumes/keep-local-volumes.ts');

@@ -1,11 +1,13 @@
 /** The objects of the addon in `kube-system`: the repository's key, the bucket's key, and the last run. */
 
 import { randomBytes } from '../../../base/host/random.ts';
+import { defineRecord } from '../../../base/records/record.ts';
 import { type Repository, repositorySchema } from '../../../cluster/backup/repository.ts';
 import { parseDisk } from '../../../config/addons/backup.ts';
 import { addonSettings } from '../../../config/addons/list.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { applyConfigMap, decodeFrom, entryFor } from '../../../kubernetes/client/object-records.ts';
 import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
 import { type BackupContext, requireQuorum } from '../site.ts';
 import { locateBucket } from '../stores/locate-bucket.ts';
@@ -63,22 +65,23 @@ function fieldOf(secret: ApiObject | null, key: string): string {
     .trim();
 }
 
-/** Returns null if the record is missing or damaged. */
+export const runRecord = defineRecord({
+  title: 'the record of the last backup',
+  place: { configMap: 'trivet-backup/record' },
+  version: 1,
+  schema: recordSchema,
+  empty: null,
+  // It may say that the repository is damaged, so that no old backup may expire.
+  whenDamaged: {
+    advice: `No backup is made. Delete it, and then run "trivet backups check": kubectl delete configmap -n ${namespace} ${recordName.name}`,
+  },
+});
+
+/** Returns null if there is none. Rejects with a `RecordError` if it is damaged. */
 export async function readRecord({ client }: Pick<BackupContext, 'client'>): Promise<RunRecord | null> {
-  const text = stringAt(await client.find(recordRef), 'data', 'record');
-  try {
-    return recordSchema.parse(JSON.parse(text));
-  } catch {
-    return null;
-  }
+  return decodeFrom(await client.find(recordRef), runRecord);
 }
 
 export async function writeRecord({ client }: BackupContext, record: RunRecord): Promise<void> {
-  const body = {
-    kind: 'ConfigMap',
-    apiVersion: 'v1',
-    metadata: recordName,
-    data: { record: JSON.stringify(record) },
-  };
-  await client.patch(recordRef, { kind: 'apply', force: true, body });
+  await applyConfigMap(client, recordRef, entryFor(runRecord, record));
 }

@@ -7,6 +7,7 @@ import { pause } from '../../../base/clock.ts';
 import type { Problem } from '../../../base/problems/problem.ts';
 import { problemIf, problemOf, sentencesOf } from '../../../base/problems/problem.ts';
 import { listedProblems } from '../../../base/problems/sentences.ts';
+import { RecordError } from '../../../base/records/record.ts';
 import { addonSettings } from '../../../config/addons/list.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { clientAs, masterUser } from '../../../kubernetes/client/open-context.ts';
@@ -72,7 +73,7 @@ export function start(context: ComponentContext): RunningComponent {
           .concat(hasOperator ? [] : advice) ?? []
       );
     },
-    clusterProblems: async () => problemsFor(site, await readCurrentRecord(site)),
+    clusterProblems: () => readClusterProblems(site),
   };
 }
 
@@ -80,6 +81,15 @@ async function readCurrentRecord(site: BackupContext): Promise<RunRecord | null>
   const record = await readRecord(site);
   const { repository } = addonSettings(site.config(), 'backup');
   return record?.clusterId === site.credentials().clusterId && record.address === repository ? record : null;
+}
+
+export async function readClusterProblems(site: BackupContext): Promise<readonly Problem[]> {
+  try {
+    return problemsFor(site, await readCurrentRecord(site));
+  } catch (error) {
+    if (error instanceof RecordError) return listedProblems('BackupFailed', 'Addon backup', [error.message]);
+    throw error;
+  }
 }
 
 function problemsFor(site: BackupContext, record: RunRecord | null): readonly Problem[] {

@@ -2,12 +2,13 @@
  * Records that the restore of a namespace has begun, in a ConfigMap. After an interruption, `trivet status`
  * shows it, and the repeated command knows which claims are restored already.
  */
+
 import * as z from 'zod';
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { defineRecord } from '../../../base/records/record.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
+import { applyConfigMap, decodeFromOrNull, entryFor } from '../../../kubernetes/client/object-records.ts';
 import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform } from '../../../kubernetes/client/writes.ts';
-import { readKey } from '../../manifests/trial/verdicts.ts';
 import { orderPrefix } from '../restore/orders.ts';
 
 const progressSchema = z.object({
@@ -27,6 +28,15 @@ const progressSchema = z.object({
 });
 export type Progress = z.infer<typeof progressSchema>;
 
+export const progressRecord = defineRecord({
+  title: 'the progress of restoring a namespace',
+  place: { configMap: 'trivet-restore-of.NAMESPACE/progress' },
+  version: 1,
+  schema: progressSchema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
+
 const label = 'trivet/namespace-restore';
 
 /** The prefix makes the restore of a whole site drop the record. */
@@ -34,24 +44,13 @@ function refOf(namespace: string) {
   return refIn(resources.configMaps, { namespace: 'kube-system', name: `${orderPrefix}of.${namespace}` });
 }
 
-function progressIn(object: ApiObject | null): Progress | null {
-  return readKey(object, 'progress', progressSchema);
-}
-
 export async function readProgress(client: ApiClient, namespace: string): Promise<Progress | null> {
-  return progressIn(await client.find(refOf(namespace)));
+  return decodeFromOrNull(await client.find(refOf(namespace)), progressRecord);
 }
 
 export async function writeProgress(client: ApiClient, progress: Progress): Promise<void> {
-  const ref = refOf(progress.namespace);
-  const metadata = { name: ref.name, namespace: ref.namespace, labels: { [label]: 'true' } };
-  const body = {
-    kind: 'ConfigMap',
-    apiVersion: 'v1',
-    metadata,
-    data: { progress: JSON.stringify(progress) },
-  };
-  await client.patch(ref, { kind: 'apply', force: true, body });
+  const data = entryFor(progressRecord, progress);
+  await applyConfigMap(client, refOf(progress.namespace), data, { [label]: 'true' });
 }
 
 export function removeProgress(client: ApiClient, namespace: string): Promise<void> {
@@ -66,7 +65,7 @@ export async function describeUnfinished(client: ApiClient): Promise<readonly st
     labelSelector: label,
   });
   return items
-    .flatMap((item) => progressIn(item) ?? [])
+    .flatMap((item) => decodeFromOrNull(item, progressRecord) ?? [])
     .map(
       ({ namespace }) =>
         `The restore of the namespace ${namespace} has not finished. If its command has ended, repeat it. To give it up: kubectl -n kube-system delete configmap ${refOf(namespace).name}`,

@@ -5,10 +5,11 @@
  */
 
 import * as z from 'zod';
+import { defineRecord } from '../../../base/records/record.ts';
 import { claimKey, savedVolumeSchema } from '../../../cluster/backup/manifest.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
+import { decodeFromOrNull, entryFor } from '../../../kubernetes/client/object-records.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { cancelCommand, claimRefOf } from '../claims.ts';
 import { orderRef } from '../restore/orders.ts';
@@ -60,6 +61,15 @@ export const replacementSchema = z.object({
 });
 export type Replacement = z.infer<typeof replacementSchema>;
 
+export const replacementRecord = defineRecord({
+  title: 'the replacement of volumes',
+  place: { configMap: 'trivet-restore-ID/replacement' },
+  version: 1,
+  schema: replacementSchema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
+
 const namespace = 'kube-system';
 const label = 'trivet/replacement';
 const stagingPrefix = 'trivet-new-';
@@ -85,20 +95,11 @@ export function replacementObject(replacement: Replacement, resourceVersion?: st
     labels: { [label]: 'true' },
     ...(resourceVersion && { resourceVersion }),
   };
-  return {
-    kind: 'ConfigMap',
-    apiVersion: 'v1',
-    metadata,
-    data: { replacement: JSON.stringify(replacement) },
-  };
+  return { kind: 'ConfigMap', apiVersion: 'v1', metadata, data: entryFor(replacementRecord, replacement) };
 }
 
 export function replacementIn(object: ApiObject | null): Replacement | null {
-  try {
-    return replacementSchema.parse(JSON.parse(stringAt(object, 'data', 'replacement')));
-  } catch {
-    return null;
-  }
+  return decodeFromOrNull(object, replacementRecord);
 }
 
 export async function readReplacements(client: ApiClient): Promise<readonly Replacement[]> {

@@ -17,7 +17,12 @@ t.test('a blank machine requests the disk with the backups, and says why it is m
     awaitDisk(config as unknown as Config, directory, new AbortController().signal);
   await wait('/mnt/other');
   t.notOk(existsSync(request));
-  writeFileSync(diskRecordsFile(pods), JSON.stringify([{ name: 'usb', problem: 'no disk matches.' }]));
+  writeFileSync(
+    diskRecordsFile(pods),
+    JSON.stringify([
+      { name: 'usb', use: ['backups'], uuid: null, isFormatted: false, problem: 'no disk matches.' },
+    ]),
+  );
   await t.rejects(wait(`${pods}/disks/usb`), /no disk matches/);
   t.ok(existsSync(request));
   writeFileSync(`${pods}/disks/usb/${diskMark}`, '');

@@ -4,12 +4,13 @@
  */
 
 import * as z from 'zod';
+import { defineRecord } from '../../../base/records/record.ts';
 import { savedVolumeSchema } from '../../../cluster/backup/manifest.ts';
 import type { Repository } from '../../../cluster/backup/repository.ts';
 import { repositorySchema } from '../../../cluster/backup/repository.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
+import { decodeFrom, decodeFromOrNull, entryFor } from '../../../kubernetes/client/object-records.ts';
 import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
 
 export const orderSchema = z.object({
@@ -28,6 +29,25 @@ export const orderSchema = z.object({
 });
 export type Order = z.infer<typeof orderSchema>;
 
+export const orderRecord = defineRecord({
+  title: 'the order to restore a claim',
+  place: { configMap: 'trivet-restore-ID/order' },
+  version: 1,
+  schema: orderSchema.loose() as z.ZodType<Order>,
+  empty: null,
+  // The claim of a damaged order is reported as a claim without an order.
+  whenDamaged: 'useEmpty',
+});
+
+export const accessRecord = defineRecord({
+  title: 'the access to the repository of a restore',
+  place: { secret: 'trivet-restore-ID/repository' },
+  version: 1,
+  schema: repositorySchema,
+  empty: null,
+  whenDamaged: { advice: 'Cancel the restore, and start it again.' },
+});
+
 const namespace = 'kube-system';
 const label = 'trivet/restore';
 export const orderPrefix = 'trivet-restore-';
@@ -38,12 +58,11 @@ export const orderRef = (id: string) =>
 export const accessRef = (id: string) => refIn(resources.secrets, { namespace, name: `${orderPrefix}${id}` });
 
 export function orderObject(order: Order): ApiObject {
-  return objectOf('ConfigMap', order.id, { data: { order: JSON.stringify(order) } });
+  return objectOf('ConfigMap', order.id, { data: entryFor(orderRecord, order) });
 }
 
 export function accessObject(id: string, repository: Repository): ApiObject {
-  const data = { repository: Buffer.from(JSON.stringify(repository)).toString('base64') };
-  return objectOf('Secret', id, { type: 'Opaque', data });
+  return objectOf('Secret', id, { type: 'Opaque', data: entryFor(accessRecord, repository) });
 }
 
 function objectOf(kind: string, id: string, content: object): ApiObject {
@@ -56,21 +75,13 @@ export async function readAccess(
   { id, address }: Pick<Order, 'id' | 'address'>,
   folder: string,
 ): Promise<Repository> {
-  const access = Buffer.from(stringAt(await client.find(accessRef(id)), 'data', 'repository'), 'base64');
-  return repositorySchema.parse({ ...JSON.parse(String(access) || '{}'), address, folder });
+  const access = decodeFrom(await client.find(accessRef(id)), accessRecord);
+  return repositorySchema.parse({ ...access, address, folder });
 }
 
 export async function readOrders(client: ApiClient): Promise<readonly Order[]> {
   const { items } = await client.list({ ...resources.configMaps, namespace, labelSelector: label });
-  return items.flatMap((item) => {
-    try {
-      const order: Order = JSON.parse(stringAt(item, 'data', 'order'));
-      return order.source.snapshot ? order : [];
-    } catch {
-      // The claim of a damaged order is reported as a claim without an order.
-      return [];
-    }
-  });
+  return items.flatMap((item) => decodeFromOrNull(item, orderRecord) ?? []);
 }
 
 export function describeOrder({ namespace, name, problem }: Order): string {

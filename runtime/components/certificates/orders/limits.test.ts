@@ -1,13 +1,13 @@
 import t from 'tap';
 import { AcmeError } from '../acme/transport.ts';
 import { type Attempt, afterFailure, findDelay, isObsolete } from './limits.ts';
-import { type OrderRecord, readRecord } from './record.ts';
+import { type OrderRecord, ordersRecord } from './record.ts';
 import { chooseIssued, untilNextCheck } from './renewal.ts';
 
 const [minute, hour, day] = [60_000, 3_600_000, 86_400_000];
 const host = 'shop.example.net';
 const blank = {
-  ...readRecord(null),
+  ...ordersRecord.empty,
   server: 'https://acme-v02.api.letsencrypt.org/directory',
   hosts: [host],
 };

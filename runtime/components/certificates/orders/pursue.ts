@@ -84,7 +84,7 @@ async function orderWithinLimits(
   const { directory, record, settings, hosts, held } = session;
   const others = context.records.lister
     .all()
-    .map(readRecord)
+    .flatMap((secret) => readRecord(secret) ?? [])
     .filter((one) => one.server === settings.acmeServer && one.hosts.join() !== hosts.join());
   const attempt = (): Attempt => ({
     record: record.now(),
@@ -156,7 +156,9 @@ async function obtain(context: OrderContext, session: Session, replaces?: string
 /** Ignores failures, because the next order does the same. */
 async function tidy({ client, records }: OrderContext, now: number): Promise<void> {
   await writeData(client, challengesRef, {}).catch(() => {});
-  for (const secret of records.lister.all())
-    if (isObsolete(readRecord(secret), now))
+  for (const secret of records.lister.all()) {
+    const record = readRecord(secret);
+    if (record !== null && isObsolete(record, now))
       await perform(client, removalOf(resources.secrets, secret)).catch(() => {});
+  }
 }

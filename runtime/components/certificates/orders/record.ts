@@ -2,11 +2,13 @@
  * The record of the orders for one set of names at one ACME server. It is a Secret in `kube-system`, so that
  * it outlasts leaders, power cuts and the Secrets of applications. All its times are on the server's clock.
  */
+
 import { hash } from 'node:crypto';
 import * as z from 'zod';
+import { defineRecord } from '../../../base/records/record.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
+import { decodeFrom, decodeFromOrNull, entryFor } from '../../../kubernetes/client/object-records.ts';
 import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
 
 const recordType = 'trivet/acme-order';
@@ -49,6 +51,17 @@ const schema = z.object({
 export type OrderRecord = Readonly<z.infer<typeof schema>>;
 export type Issued = NonNullable<OrderRecord['issued']>;
 
+export const ordersRecord = defineRecord({
+  title: 'the orders of a certificate',
+  place: { secret: 'trivet-acme-order-HASH/record' },
+  version: 1,
+  schema: schema,
+  empty: schema.parse({}),
+  whenDamaged: {
+    advice: `Nothing is ordered for its names. Deleting it forgets how near the ACME server’s rate limits are: kubectl delete secret -n kube-system trivet-acme-order-HASH`,
+  },
+});
+
 export interface RecordId {
   readonly server: string;
   readonly hosts: readonly string[];
@@ -57,6 +70,7 @@ export interface RecordId {
 }
 
 export interface OpenRecord {
+  /** @throws RecordError */
   readonly now: () => OrderRecord;
   /** Rejects if another leader has written the record meanwhile. */
   readonly change: (fields: Partial<OrderRecord>) => Promise<void>;
@@ -67,26 +81,22 @@ export function recordName({ server, hosts, namespace = '' }: RecordId) {
   return { namespace: 'kube-system', name: `trivet-acme-order-${digest.slice(0, 32)}` };
 }
 
-/** A missing or damaged record is empty. */
-export function readRecord(secret: ApiObject | null): OrderRecord {
-  try {
-    return schema.parse(JSON.parse(Buffer.from(stringAt(secret, 'data', 'record'), 'base64').toString()));
-  } catch {
-    return schema.parse({});
-  }
+/** Returns null if the record cannot be read. `openRecord` then says why. */
+export function readRecord(secret: ApiObject | null): OrderRecord | null {
+  return decodeFromOrNull(secret, ordersRecord);
 }
 
 export async function openRecord(client: ApiClient, id: RecordId, time: () => number): Promise<OpenRecord> {
   let stored: ApiObject | null = await client.find(refIn(resources.secrets, recordName(id)));
-  const now = () => ({ ...readRecord(stored), server: id.server, hosts: id.hosts });
+  const now = () => ({ ...decodeFrom(stored, ordersRecord), server: id.server, hosts: id.hosts });
   const change: OpenRecord['change'] = async (fields) => {
-    const record = Buffer.from(JSON.stringify({ ...now(), ...fields, changedAt: time() })).toString('base64');
+    const data = entryFor(ordersRecord, { ...now(), ...fields, changedAt: time() });
     const metadata = stored?.metadata ?? {
       ...recordName(id),
       labels: { 'app.kubernetes.io/managed-by': 'trivet' },
       annotations: { 'trivet/hosts': id.hosts.join() },
     };
-    const secret = { apiVersion: 'v1', kind: 'Secret', type: recordType, metadata, data: { record } };
+    const secret = { apiVersion: 'v1', kind: 'Secret', type: recordType, metadata, data };
     stored = await (stored === null ? client.create : client.update)(resources.secrets, secret);
   };
   return { now, change };

@@ -1,11 +1,23 @@
 /** Keeps this machine's recent requests on its own disk, so that requests also work without a quorum. */
+
 import * as z from 'zod';
 import { RecordFile } from '../../../base/files/record-file.ts';
+import { defineRecord } from '../../../base/records/record.ts';
 import { type Outcome, outcomeSchema } from '../format/report.ts';
 import { recentRequests } from './recent-requests.ts';
 
 /** The last request is at the top level. */
 const fileSchema = outcomeSchema.extend({ bootId: z.string(), earlier: z.array(outcomeSchema).default([]) });
+
+export const requestLogRecord = defineRecord({
+  title: 'the recent requests of the fleet',
+  place: { file: 'fleet-request.json' },
+  version: 1,
+  schema: fileSchema,
+  empty: null,
+  // A request may then run once more. A refusal would also stop the requests that repair a remote machine.
+  whenDamaged: 'useEmpty',
+});
 
 export class RequestLog {
   /** The highest number comes first. */
@@ -14,7 +26,7 @@ export class RequestLog {
   readonly #bootId: string;
 
   constructor(file: string, bootId: string) {
-    this.#file = new RecordFile(file, fileSchema);
+    this.#file = new RecordFile(file, requestLogRecord);
     this.#bootId = bootId;
     if (this.#file.value === null) return;
     const { bootId: before, earlier, ...last } = this.#file.value;

@@ -1,7 +1,9 @@
 /** Follows the records of the site's images. A file has the loaded ones for a start without a quorum. */
+
 import * as z from 'zod';
 import { RecordFile } from '../../../base/files/record-file.ts';
 import { randomFraction } from '../../../base/host/random.ts';
+import { defineRecord } from '../../../base/records/record.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import {
   type Informer,
@@ -19,6 +21,15 @@ import {
   type SiteImage,
 } from './record.ts';
 
+export const loadedImagesRecord = defineRecord({
+  title: 'this machine’s list of loaded images',
+  place: { file: 'site-images.json' },
+  version: 1,
+  schema: z.array(recordSchema),
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
+
 export class Catalog {
   readonly informer: Informer;
   readonly #client: ApiClient;
@@ -28,7 +39,7 @@ export class Catalog {
 
   constructor(file: string, options: Omit<InformerOptions, 'of' | 'random'>) {
     this.#client = options.client;
-    this.#file = new RecordFile(file, z.array(recordSchema));
+    this.#file = new RecordFile(file, loadedImagesRecord);
     this.informer = openInformer({ ...options, of: allRecords, random: randomFraction });
     this.informer.listen(({ old, next }) => {
       if (next === null) this.#records.delete(old?.metadata.name ?? '');

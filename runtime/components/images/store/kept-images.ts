@@ -2,15 +2,25 @@
 
 import * as z from 'zod';
 import { RecordFile } from '../../../base/files/record-file.ts';
+import { defineRecord } from '../../../base/records/record.ts';
 import { recordSchema, type SiteImage } from './record.ts';
 
 const fileSchema = z.object({ images: z.array(recordSchema), wanted: z.array(z.string()).nullable() });
+
+export const keptImagesRecord = defineRecord({
+  title: 'the copies of system images',
+  place: { file: 'system-images.json' },
+  version: 1,
+  schema: fileSchema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
 
 export class KeptImages {
   readonly #file: RecordFile<z.infer<typeof fileSchema>>;
 
   constructor(file: string) {
-    this.#file = new RecordFile(file, fileSchema);
+    this.#file = new RecordFile(file, keptImagesRecord);
   }
 
   images(): readonly SiteImage[] {

@@ -1,8 +1,10 @@
 /** The record of an image, which is a ConfigMap in `kube-system`. Pure. */
+
 import { hash } from 'node:crypto';
 import * as z from 'zod';
+import { defineRecord } from '../../../base/records/record.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { decodeFromOrNull, entryFor } from '../../../kubernetes/client/object-records.ts';
 import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
 import {
   completeName,
@@ -10,7 +12,7 @@ import {
   nameWithDigest,
   parseReference,
 } from '../../../kubernetes/node/registries/reference.ts';
-import { blobSchema, digestSchema, parseJson } from '../manifest.ts';
+import { blobSchema, digestSchema } from '../manifest.ts';
 
 export const recordSchema = z.object({
   /** The result of `canonicalName`. */
@@ -47,6 +49,15 @@ export const recordSchema = z.object({
 export type SiteImage = z.infer<typeof recordSchema>;
 export type ImageParts = Pick<SiteImage, 'manifests' | 'blobs' | 'platforms'>;
 
+export const siteImageRecord = defineRecord({
+  title: 'the record of a site’s image',
+  place: { configMap: 'trivet-KIND-HASH/image' },
+  version: 1,
+  schema: recordSchema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
+
 interface RecordKey extends Partial<Pick<SiteImage, 'system' | 'platforms'>> {
   readonly name: string;
   readonly pulled?: { readonly namespace: string; readonly architecture: string } | undefined;
@@ -79,12 +90,12 @@ export function recordRef({ name, pulled, system, platforms }: RecordKey) {
 export function recordObject(image: SiteImage): ApiObject {
   const labels = { [label]: image.pulled ? 'pulled' : image.system ? 'system' : 'loaded' };
   const metadata = { namespace, name: recordRef(image).name, labels };
-  return { kind: 'ConfigMap', apiVersion: 'v1', metadata, data: { image: JSON.stringify(image) } };
+  return { kind: 'ConfigMap', apiVersion: 'v1', metadata, data: entryFor(siteImageRecord, image) };
 }
 
 /** Returns null if the object is damaged. */
 export function recordIn(object: ApiObject | null): SiteImage | null {
-  return parseJson(stringAt(object, 'data', 'image'), recordSchema);
+  return decodeFromOrNull(object, siteImageRecord);
 }
 
 /** Whether a user has loaded or pushed the image. */

@@ -1,5 +1,7 @@
 /** The stored form of `TrialState`: a flat one, in which every phase has all fields. Pure. */
+
 import * as z from 'zod';
+import { decodeOrNull, defineRecord } from '../../../base/records/record.ts';
 import {
   historySchema,
   newWatch,
@@ -23,13 +25,35 @@ const storedSchema = historySchema.extend({
 });
 type Stored = z.infer<typeof storedSchema>;
 
+export const deletionWarning =
+  'Deleting it forgets the failed releases, and can apply the offered one without a trial';
+
 /** Refuses a state whose fields contradict each other. */
-export const stateSchema = storedSchema.refine(isConsistent).transform(
-  ({ unproven, trial, ...history }): TrialState => ({
-    ...history,
-    trial: trial && decodeTrial(trial, unproven),
-  }),
-);
+export const trialRecord = defineRecord({
+  title: 'the record of the releases',
+  place: { configMap: 'trial.INVENTORY/state' },
+  version: 1,
+  schema: storedSchema.refine(isConsistent),
+  empty: null,
+  whenDamaged: { advice: `${deletionWarning}.` },
+});
+
+/** Null if the text is damaged, or is of a later version. */
+export function decodeState(text: string): TrialState | null {
+  const stored = decodeOrNull(trialRecord, text);
+  if (stored === null) return null;
+  const { unproven, trial, ...history } = stored;
+  return { ...history, trial: trial && decodeTrial(trial, unproven) };
+}
+
+export function hasLaterFormat(text: string): boolean {
+  try {
+    const { format, recordVersion } = JSON.parse(text);
+    return format > 1 || recordVersion > trialRecord.version;
+  } catch {
+    return false;
+  }
+}
 
 function isConsistent({ trial, unproven }: Stored): boolean {
   if (trial?.phase === 'watch' || trial?.phase === 'stopped') return unproven?.id === trial.release.id;
@@ -59,5 +83,5 @@ export function encodeState(state: TrialState): string {
       reason: trial.phase === 'undo' ? '' : trial.reason,
     },
   };
-  return JSON.stringify(stored);
+  return trialRecord.encode(stored);
 }

@@ -6,10 +6,12 @@
 import { createHash } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
 import * as z from 'zod';
+import { defineRecord } from '../../../base/records/record.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { stringifyJson } from '../../../kubernetes/api/schemas/json-text.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
+import { writeIfUnchanged } from '../../../kubernetes/client/object-records.ts';
 import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform } from '../../../kubernetes/client/writes.ts';
 import { trialLabel } from '../../manifest-labels.ts';
@@ -22,8 +24,8 @@ import { holdsData } from '../plan-manifests.ts';
 import { openStoredList } from '../stored-list.ts';
 import { readRules } from './read-rules.ts';
 import { keptReleases, type ReleaseRecord, type TrialState, verdictsOf } from './state.ts';
-import { encodeState, stateSchema } from './state-format.ts';
-import { readKey, trialRef } from './verdicts.ts';
+import { decodeState, deletionWarning, encodeState, hasLaterFormat } from './state-format.ts';
+import { trialRef, verdictsRecord } from './verdicts.ts';
 
 /** Further images that a release only mentions are not kept, because a catalogue would not fit the state. */
 const maxMentionedImages = 200;
@@ -37,14 +39,23 @@ const aboutSchema = z.object({
   parts: z.int(),
 });
 
+export const releasePartRecord = defineRecord({
+  title: 'the facts about a stored release',
+  place: { annotation: 'Secret trial.INVENTORY.ID.PART trivet/manifests' },
+  version: 1,
+  schema: aboutSchema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
+
 /** Null if there is no state, or one that this version cannot read. */
 export function trialStateIn(object: ApiObject | null): TrialState | null {
-  return readKey(object, 'state', stateSchema);
+  return decodeState(stringAt(object, 'data', 'state'));
 }
 
 /** Whether a later version of Trivet has written the state. This version must then leave the list alone. */
 export function isOfLaterVersion(object: ApiObject | null): boolean {
-  return readKey(object, 'state', z.object({ format: z.int().min(2) })) !== null;
+  return hasLaterFormat(stringAt(object, 'data', 'state'));
 }
 
 /** Returns a clause with the remedy if there is a state that this version cannot read; otherwise null. */
@@ -52,7 +63,7 @@ export function explainUnreadable(object: ApiObject | null): string | null {
   if (object === null || trialStateIn(object) !== null) return null;
   if (isOfLaterVersion(object))
     return 'a newer version of Trivet manages the releases: ask a machine that runs it';
-  return `the record of the releases is damaged. Deleting it forgets the failed releases, and can apply the offered one without a trial: kubectl delete configmap -n ${namespace} ${object.metadata.name}`;
+  return `the record of the releases is damaged. ${deletionWarning}: kubectl delete configmap -n ${namespace} ${object.metadata.name}`;
 }
 
 export function recordOf({ origin, version, objects, settings }: ManifestList): ReleaseRecord {
@@ -99,17 +110,14 @@ export async function writeTrial(
   const data = {
     ...objectAt(before, 'data'),
     state: encodeState(state),
-    verdicts: JSON.stringify(verdictsOf(state)),
+    verdicts: verdictsRecord.encode(verdictsOf(state)),
     images: [...new Set(keptReleases(state).flatMap(({ images }) => images))].join('\n'),
   };
-  const ref = trialRef(inventory);
-  if (before !== null) return await client.update(ref, { ...before, data });
-  const metadata = { name: ref.name, namespace, labels: { [trialLabel]: 'true' } };
-  return await client.create(ref, { apiVersion: 'v1', kind: 'ConfigMap', metadata, data });
+  return await writeIfUnchanged(client, trialRef(inventory), before, data, { [trialLabel]: 'true' });
 }
 
 function openPart(client: ApiClient, inventory: string, id: string, index: number) {
-  return openStoredList(client, `${trialRef(inventory).name}.${id}.${index}`, aboutSchema);
+  return openStoredList(client, `${trialRef(inventory).name}.${id}.${index}`, releasePartRecord);
 }
 
 export async function storeRelease(

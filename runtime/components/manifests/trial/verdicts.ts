@@ -2,10 +2,12 @@
  * The trial of a list of manifests, as other components see it. They read and write these keys of the
  * trial's ConfigMap, and never its `state`.
  */
+
 import * as z from 'zod';
+import { defineRecord } from '../../../base/records/record.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
+import { decodeFromOrNull, entryFor } from '../../../kubernetes/client/object-records.ts';
 import type { ObjectRef } from '../../../kubernetes/client/object-ref.ts';
 import { inventoryRef } from '../inventory.ts';
 
@@ -38,17 +40,35 @@ const requestSchema = z.object({
 });
 export type TrialRequest = z.infer<typeof requestSchema>;
 
+export const verdictsRecord = defineRecord({
+  title: 'the verdicts on releases',
+  place: { configMap: 'trial.INVENTORY/verdicts' },
+  version: 1,
+  schema: z.array(verdictSchema).readonly(),
+  empty: [],
+  whenDamaged: 'useEmpty',
+});
+
+export const trialRequestRecord = defineRecord({
+  title: 'the last request to a trial',
+  place: { configMap: 'trial.INVENTORY/request' },
+  version: 1,
+  schema: requestSchema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
+
 export function trialRef(inventory: string): ObjectRef {
   return inventoryRef(`trial.${inventory}`);
 }
 
 /** Returns the verdicts on the current version, on the one on trial, and on the last ones that failed. */
 export function verdictsIn(trial: ApiObject | null): readonly Verdict[] {
-  return readKey(trial, 'verdicts', z.array(verdictSchema)) ?? [];
+  return decodeFromOrNull(trial, verdictsRecord) ?? [];
 }
 
 export function requestIn(trial: ApiObject | null): TrialRequest | null {
-  return readKey(trial, 'request', requestSchema);
+  return decodeFromOrNull(trial, trialRequestRecord);
 }
 
 /** Rejects with `ApiError`. Its reason is `NotFound` if the list has never had manifests. */
@@ -57,14 +77,6 @@ export async function sendRequest(
   inventory: string,
   request: TrialRequest,
 ): Promise<void> {
-  const body = { data: { request: JSON.stringify(request) } };
+  const body = { data: entryFor(trialRequestRecord, request) };
   await client.patch(trialRef(inventory), { kind: 'merge', body });
-}
-
-export function readKey<Value>(trial: ApiObject | null, key: string, schema: z.ZodType<Value>): Value | null {
-  try {
-    return schema.parse(JSON.parse(stringAt(trial, 'data', key)));
-  } catch {
-    return null;
-  }
 }

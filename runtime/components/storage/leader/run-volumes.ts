@@ -14,6 +14,7 @@ import {
   recordOf,
   replicatedProvisioner,
   type VolumeRecord,
+  volumeHealthRecord,
 } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import { ownClass } from '../own-class.ts';
 import { repeatTask } from '../repeat-task.ts';
@@ -121,7 +122,7 @@ export class VolumeKeeper {
     );
     const seen = this.#observe(volume, record, site, stalled.milliseconds);
     const next = planVolume(seen);
-    const health = JSON.stringify(healthOf({ ...seen, record: next ?? record }, titleOf(volume)));
+    const health = volumeHealthRecord.encode(healthOf({ ...seen, record: next ?? record }, titleOf(volume)));
     const notes = { [healthAnnotation]: health, [stalledAnnotation]: stalled.annotation };
     const isNoted = Object.entries(notes).every(
       ([name, text]) => stringAt(volume.metadata, 'annotations', name) === text,

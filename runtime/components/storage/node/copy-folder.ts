@@ -1,8 +1,11 @@
 /** The files of one copy: `data`, DRBD's `metadata`, and `copy.json`, which is written last. */
+
 import path from 'node:path';
+import * as z from 'zod';
 import type { Decision } from '../../../base/erase-decision.ts';
 import { readTextIfPresent, syncDirectory, writeFileDurablySoon } from '../../../base/files/durable.ts';
 import { mkdirSync, statSync, writeFileSync } from '../../../base/host/files.ts';
+import { defineRecord } from '../../../base/records/record.ts';
 import type { Copy, VolumeRecord } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import { eraseItem, moveToTrash, type TrashContext } from '../../../kubernetes/node/volumes/trash.ts';
 import {
@@ -25,14 +28,24 @@ export interface SavedCopy {
   readonly successors?: VolumeRecord | undefined;
 }
 
+/** Only its outline is checked, because a copy without this file counts as incomplete. */
+export const savedCopyRecord = defineRecord({
+  title: 'the description of a replicated copy',
+  place: { file: 'pods/replicas/VOLUME/copy.json' },
+  version: 1,
+  schema: z.custom<SavedCopy>((saved) => typeof saved === 'object'),
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
+
 /** Begins the origin of a copy that has no volume. */
 export const keptOrigin = 'kept/';
 
 /** Returns null if the files are missing, incomplete or unreadable. */
 export function readCopy(directory: string): (SavedCopy & { readonly bytes: number }) | null {
   try {
-    const saved = JSON.parse(readTextIfPresent(path.join(directory, 'copy.json')) ?? '') as SavedCopy;
-    return { ...saved, bytes: statSync(path.join(directory, 'data')).size };
+    const saved = savedCopyRecord.decode(readTextIfPresent(path.join(directory, 'copy.json')));
+    return saved && { ...saved, bytes: statSync(path.join(directory, 'data')).size };
   } catch {
     return null;
   }
@@ -42,7 +55,7 @@ export function writeCopy(directory: string, copy: SavedCopy): Promise<void> {
   const { id, origin, title, record, successors } = copy;
   return writeFileDurablySoon(
     path.join(directory, 'copy.json'),
-    JSON.stringify({ id, origin, title, record, successors }),
+    savedCopyRecord.encode({ id, origin, title, record, successors }),
   );
 }
 

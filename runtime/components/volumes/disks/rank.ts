@@ -1,6 +1,9 @@
 /** Decides which of two disks has the newer volume for a claim of a new cluster. Pure. */
+
 import { isDeepStrictEqual } from 'node:util';
+import { defineRecord } from '../../../base/records/record.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { decodeFromOrNull, entryFor } from '../../../kubernetes/client/object-records.ts';
 import { claimOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
 import { annotationOf, withAnnotations } from '../../../kubernetes/controllers/volumes/local-state.ts';
 import { rankSchema, type VolumeLabel } from '../../../kubernetes/node/volumes/volume-labels.ts';
@@ -9,7 +12,14 @@ import { offeredAnnotation } from './volume-objects.ts';
 type Rank = Pick<VolumeLabel, 'lineage' | 'generation' | 'revision'>;
 
 /** Has the rank of the label from which the volume was offered. */
-const rankAnnotation = 'trivet.local/rank';
+export const rankRecord = defineRecord({
+  title: 'the rank of an offered volume',
+  place: { annotation: 'PersistentVolume trivet.local/rank' },
+  version: 1,
+  schema: rankSchema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
 
 export function isNewer(one: Rank, other: Rank): boolean {
   const field = one.lineage === other.lineage ? 'revision' : 'generation';
@@ -17,15 +27,11 @@ export function isNewer(one: Rank, other: Rank): boolean {
 }
 
 export function withRank(volume: ApiObject, rank: Rank): ApiObject {
-  return withAnnotations(volume, { [rankAnnotation]: JSON.stringify(rankSchema.parse(rank)) });
+  return withAnnotations(volume, entryFor(rankRecord, rankSchema.parse(rank)));
 }
 
 export function rankOf(volume: ApiObject): Rank | null {
-  try {
-    return rankSchema.parse(JSON.parse(annotationOf(volume, rankAnnotation)));
-  } catch {
-    return null;
-  }
+  return decodeFromOrNull(volume, rankRecord);
 }
 
 /** Whether a node has reserved the volume, and no claim has taken it yet. */

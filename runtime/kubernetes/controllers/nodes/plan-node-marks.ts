@@ -2,9 +2,12 @@
  * Applies the labels and taints of a machine's configuration to its Node. Only changes of the configuration
  * are applied, so that a person or a controller can remove a taint for good. Pure.
  */
+
 import * as z from 'zod';
+import { defineRecord } from '../../../base/records/record.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { listAt, stringAt } from '../../api/objects/read-path.ts';
+import { listAt } from '../../api/objects/read-path.ts';
+import { decodeFromOrNull, entryFor } from '../../client/object-records.ts';
 import { refIn, resources } from '../../client/object-ref.ts';
 import type { Write } from '../../client/writes.ts';
 
@@ -15,12 +18,19 @@ const marksSchema = z.object({
 export type NodeMarks = z.infer<typeof marksSchema>;
 type Taint = NodeMarks['taints'][number];
 
-/** The annotation with the labels and taints that were applied last. */
-const appliedAnnotation = 'trivet-applied-settings';
 const none: NodeMarks = { labels: {}, taints: [] };
 
+export const appliedMarksRecord = defineRecord({
+  title: 'the labels and taints that were applied last',
+  place: { annotation: 'Node trivet-applied-settings' },
+  version: 1,
+  schema: marksSchema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
+
 export function planNodeMarks(node: ApiObject, wanted: NodeMarks = none): readonly Write[] {
-  const applied = readApplied(node);
+  const applied = decodeFromOrNull(node, appliedMarksRecord) ?? none;
   const labels = Object.keys({ ...applied.labels, ...wanted.labels })
     .filter((key) => applied.labels[key] !== wanted.labels[key])
     .map((key) => [key, wanted.labels[key] ?? null]);
@@ -32,18 +42,10 @@ export function planNodeMarks(node: ApiObject, wanted: NodeMarks = none): readon
   const metadata = {
     resourceVersion: node.metadata.resourceVersion,
     labels: Object.fromEntries(labels),
-    annotations: { [appliedAnnotation]: JSON.stringify(wanted) },
+    annotations: entryFor(appliedMarksRecord, wanted),
   };
   const body = { metadata, spec: { taints: [...kept, ...added] } };
   return [{ kind: 'patch', ref: refIn(resources.nodes, node.metadata), patch: { kind: 'merge', body } }];
-}
-
-function readApplied({ metadata }: ApiObject): NodeMarks {
-  try {
-    return marksSchema.parse(JSON.parse(stringAt(metadata, 'annotations', appliedAnnotation)));
-  } catch {
-    return none;
-  }
 }
 
 function without(taints: readonly Taint[], others: readonly Taint[]): readonly Taint[] {

@@ -2,9 +2,11 @@
  * The StorageClass `replicated` of the addon `storage`, and the record that each of its PersistentVolumes
  * carries. `components/storage/arbiter.ts` has the rules by which a record changes.
  */
+import * as z from 'zod';
+import { defineRecord } from '../../../base/records/record.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { stringAt } from '../../api/objects/read-path.ts';
 import { replicationAnnotation } from '../../api/objects/replication-annotation.ts';
+import { decodeFromOrNull } from '../../client/object-records.ts';
 
 export const replicatedProvisioner = 'trivet.local/replicated';
 
@@ -107,24 +109,40 @@ export interface Comparison {
   readonly progress: { readonly next: number; readonly differing: number } | null;
 }
 
-/**
- * `degraded`: it works, but has no second usable copy. `unavailable`: no pod can start with it.
- */
-export type ReplicationState = 'healthy' | 'syncing' | 'degraded' | 'unavailable';
+/** Only its outline is checked, because a volume without this record does not count as replicated. */
+export const replicationRecord = defineRecord({
+  title: 'the copies of a replicated volume',
+  place: { annotation: `PersistentVolume ${replicationAnnotation}` },
+  version: 1,
+  schema: z.custom<VolumeRecord>((record) => Array.isArray((record as VolumeRecord | null)?.copies)),
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
 
 /** The addon's judgement of a volume, as JSON. Unlike the record, it decides nothing. */
 export const healthAnnotation = 'trivet.local/health';
 
-export interface VolumeHealth {
-  readonly state: ReplicationState;
+const healthSchema = z.object({
+  /** `degraded`: it works, but has no second usable copy. `unavailable`: no pod can start with it. */
+  state: z.enum(['healthy', 'syncing', 'degraded', 'unavailable']),
   /** The problem and its remedy, in full sentences; '' for a healthy volume. */
-  readonly sentence: string;
-}
+  sentence: z.string(),
+});
+export type VolumeHealth = Readonly<z.infer<typeof healthSchema>>;
+export type ReplicationState = VolumeHealth['state'];
+
+export const volumeHealthRecord = defineRecord({
+  title: 'the health of a replicated volume',
+  place: { annotation: `PersistentVolume ${healthAnnotation}` },
+  version: 1,
+  schema: healthSchema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
 
 /** Returns null if the volume is not replicated. */
 export function recordOf(volume: ApiObject | null): VolumeRecord | null {
-  const record = readAnnotation(volume, replicationAnnotation) as VolumeRecord | null;
-  return Array.isArray(record?.copies) ? record : null;
+  return decodeFromOrNull(volume, replicationRecord);
 }
 
 /** Returns null if the volume is not replicated. */
@@ -133,15 +151,7 @@ export function replicationOf(
 ): (VolumeHealth & Pick<VolumeRecord, 'writer' | 'copies'>) | null {
   const record = recordOf(volume);
   if (record === null) return null;
-  const health = readAnnotation(volume, healthAnnotation) as VolumeHealth | null;
+  const health = decodeFromOrNull(volume, volumeHealthRecord);
   const { writer, copies } = record;
   return { state: health?.state ?? 'syncing', sentence: health?.sentence ?? '', writer, copies };
-}
-
-function readAnnotation(volume: ApiObject | null, name: string): unknown {
-  try {
-    return JSON.parse(stringAt(volume, 'metadata', 'annotations', name) || 'null');
-  } catch {
-    return null;
-  }
 }

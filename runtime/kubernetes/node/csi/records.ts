@@ -13,6 +13,7 @@ import {
   writeFileDurablySoon,
 } from '../../../base/files/durable.ts';
 import { messageOf } from '../../../base/message-of.ts';
+import { defineRecord } from '../../../base/records/record.ts';
 import { volumeNameOf } from '../../controllers/csi/demands.ts';
 import { namesIn } from '../logs/log-files.ts';
 import type { CsiOptions } from './options.ts';
@@ -34,6 +35,17 @@ const schema = z.object({
 
 export type MountRecord = Readonly<z.infer<typeof schema>>;
 
+export const csiMountRecord = defineRecord({
+  title: 'the record of a CSI volume',
+  place: { file: 'csi/NAME' },
+  version: 1,
+  schema: schema,
+  empty: null,
+  whenDamaged: {
+    advice: 'Its driver is not told when the pod ends. Restart the machine, and delete the file.',
+  },
+});
+
 export class MountRecords {
   readonly #options: CsiOptions;
   readonly #byPath = new Map<string, MountRecord>();
@@ -45,7 +57,7 @@ export class MountRecords {
       const file = path.join(options.recordDirectory, name);
       try {
         if (name.endsWith('.new')) rmSync(file);
-        else this.#remember(schema.parse(JSON.parse(readFileSync(file, 'utf8'))));
+        else this.#remember(csiMountRecord.decode(readFileSync(file, 'utf8'))!);
       } catch (error) {
         options.log.warn({ file, error: messageOf(error) }, 'the record of a CSI volume cannot be read');
       }
@@ -67,7 +79,7 @@ export class MountRecords {
   async put(record: MountRecord): Promise<void> {
     if (record.isCalled && this.#refused.delete(record.path)) return this.#remember(record);
     if (this.#byPath.size === 0) makeDirectoryDurably(this.#options.recordDirectory);
-    await writeFileDurablySoon(this.#fileOf(record), JSON.stringify(record));
+    await writeFileDurablySoon(this.#fileOf(record), csiMountRecord.encode(record));
     this.#remember(record);
   }
 

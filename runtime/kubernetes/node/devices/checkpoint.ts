@@ -1,7 +1,9 @@
 /** The file that records which container has which devices, for restarts of the agent and the machine. */
+
 import * as z from 'zod';
 import { readTextIfPresent } from '../../../base/files/durable.ts';
 import type { Log } from '../../../base/logging/log.ts';
+import { defineRecord } from '../../../base/records/record.ts';
 
 const texts = z.record(z.string(), z.string());
 const paths = z.object({ containerPath: z.string(), hostPath: z.string() });
@@ -32,12 +34,23 @@ const checkpointSchema = z.object({
 export type Assignment = z.infer<typeof assignmentSchema>;
 export type Checkpoint = z.infer<typeof checkpointSchema>;
 
+const advice = 'Two pods may get the same device: delete the pods that use devices.';
+
+export const checkpointRecord = defineRecord({
+  title: 'the devices of containers',
+  place: { file: 'devices.json' },
+  version: 1,
+  schema: checkpointSchema,
+  empty: null,
+  whenDamaged: { advice },
+});
+
 export function readCheckpoint(file: string, log: Log): Checkpoint {
   try {
-    const text = readTextIfPresent(file);
-    if (text !== null) return checkpointSchema.parse(JSON.parse(text));
+    const stored = checkpointRecord.decode(readTextIfPresent(file));
+    if (stored !== null) return stored;
   } catch {
-    log.error(`${file} is damaged, so two pods may get the same device: delete the pods that use devices`);
+    log.error(`${file} is damaged. ${advice}`);
   }
   return { resources: [], assignments: [] };
 }

@@ -2,6 +2,7 @@
  * Keeps the device plugins of this node, and assigns their devices to containers. A container that cannot get
  * its devices waits. A kubelet fails the pod instead, which often happens after a restart of the machine.
  */
+
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { writeFileDurably } from '../../../base/files/durable.ts';
@@ -15,7 +16,7 @@ import { milliOf } from '../container/resources.ts';
 import { isFinal } from '../plan/phase.ts';
 import { Semaphore } from '../pods/semaphore.ts';
 import { StartError } from '../pods/start-error.ts';
-import { type Assignment, type Checkpoint, readCheckpoint } from './checkpoint.ts';
+import { type Assignment, type Checkpoint, checkpointRecord, readCheckpoint } from './checkpoint.ts';
 import type { DeviceGrant, GrantDevices } from './device-grant.ts';
 import { connectPlugin, type DevicePlugin } from './device-plugin.ts';
 import type { NamedDevices } from './named/named-devices.ts';
@@ -155,7 +156,7 @@ export class NodeDevices {
 
   #save(change: Partial<Checkpoint>): void {
     const next = { ...this.#checkpoint, ...change };
-    writeFileDurably(this.#options.checkpointFile, JSON.stringify(next));
+    writeFileDurably(this.#options.checkpointFile, checkpointRecord.encode(next));
     this.#checkpoint = next;
   }
 }

@@ -3,9 +3,11 @@
  * from the engine. Without the record, a finished container would run again, and a restarting one would lose
  * its image and its count of restarts.
  */
+
 import path from 'node:path';
 import * as z from 'zod';
 import { RecordFile } from '../../../base/files/record-file.ts';
+import { defineRecord } from '../../../base/records/record.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { allContainersOf, lastRun, type ObservedContainer } from '../plan/observed.ts';
 import { isFinal } from '../plan/phase.ts';
@@ -29,6 +31,15 @@ const schema = z.array(
 );
 type Runs = z.infer<typeof schema>;
 
+export const runsRecord = defineRecord({
+  title: 'the last runs of a pod’s containers',
+  place: { file: 'pods/UID/runs.json' },
+  version: 1,
+  schema: schema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
+
 const lostEnd = { state: 'exited', exitCode: 137, reason: 'ContainerStatusUnknown' } as const;
 
 export class RunRecords {
@@ -45,7 +56,7 @@ export class RunRecords {
     const { uid = '', deletionTimestamp } = pod.metadata ?? {};
     const file =
       this.#files.get(uid) ??
-      new RecordFile(path.join(podPathsOf(this.#directories, pod).directory, 'runs.json'), schema);
+      new RecordFile(path.join(podPathsOf(this.#directories, pod).directory, 'runs.json'), runsRecord);
     this.#files.set(uid, file);
     const recorded = file.value ?? [];
     const known = found.map((run) => withRecordedEnd(run, recorded));

@@ -4,7 +4,16 @@ import { diskMark } from '../../../base/files/disk-records.ts';
 import { catalogDirectory } from './image-catalog.ts';
 
 t.test("the catalog is on the disk that has containerd's data", async (t) => {
-  const data = t.testdir({ pods: { disks: { ssd: {}, 'disks.json': '[{"name":"ssd"}]' } } });
+  const data = t.testdir({
+    pods: {
+      disks: {
+        ssd: {},
+        'disks.json': JSON.stringify([
+          { name: 'ssd', use: ['images'], uuid: '1', isFormatted: true, problem: '' },
+        ]),
+      },
+    },
+  });
   const disk = `${data}/pods/disks/ssd`;
   t.equal(catalogDirectory(data, data), `${data}/image-catalog`, 'the disk is missing');
   writeFileSync(`${disk}/${diskMark}`, '');

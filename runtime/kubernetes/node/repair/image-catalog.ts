@@ -9,7 +9,7 @@ import type { ContainerdApi } from '../engine/containerd-api.ts';
 import { rootImageLabel } from '../engine/register-images.ts';
 import { namesIn } from '../logs/log-files.ts';
 import type { OwnEngine } from './engine-files.ts';
-import { type ImageRecord, imageRecordSchema, readImageParts } from './image-record.ts';
+import { type ImageRecord, pulledImageRecord, readImageParts } from './image-record.ts';
 
 /** This lease protects nothing. If it is missing, containerd has replaced an empty database by a new one. */
 export const catalogLease = 'trivet-catalog';
@@ -93,7 +93,7 @@ export class ImageCatalog {
   }
 
   #open(name: string): RecordFile<ImageRecord> {
-    const file = this.#files.get(name) ?? new RecordFile(path.join(this.#directory, name), imageRecordSchema);
+    const file = this.#files.get(name) ?? new RecordFile(path.join(this.#directory, name), pulledImageRecord);
     this.#files.set(name, file);
     return file;
   }

@@ -1,7 +1,9 @@
 /** Describes a pulled image with everything that a new import needs, except the blobs of its layers. */
+
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { open, readFile } from '../../../base/host/async-files.ts';
+import { defineRecord } from '../../../base/records/record.ts';
 import { blobFile, type OwnEngine } from './engine-files.ts';
 import { nullIfDamaged } from './layer-checksums.ts';
 
@@ -9,7 +11,7 @@ const digestSchema = z.string().regex(/^sha(256|384|512):[0-9a-f]+$/);
 const descriptorSchema = z.object({ mediaType: z.string(), digest: digestSchema, size: z.number() });
 export type Descriptor = z.infer<typeof descriptorSchema>;
 
-export const imageRecordSchema = z.object({
+const imageRecordSchema = z.object({
   target: descriptorSchema,
   /** containerd's names of the image: tags, digests and the ID. */
   names: z.array(z.object({ name: z.string(), labels: z.record(z.string(), z.string()) })),
@@ -23,6 +25,15 @@ export const imageRecordSchema = z.object({
   awaitsImport: z.boolean(),
 });
 export type ImageRecord = z.infer<typeof imageRecordSchema>;
+
+export const pulledImageRecord = defineRecord({
+  title: 'the record of a pulled image',
+  place: { file: 'image-catalog/NAME' },
+  version: 1,
+  schema: imageRecordSchema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
 
 const platformSchema = z.object({ architecture: z.string() });
 const manifestSchema = z.union([

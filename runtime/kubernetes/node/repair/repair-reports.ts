@@ -1,12 +1,23 @@
 /** Reports repairs of the engine in the log, in `trivet status`, and as events of the Node. */
+
 import * as z from 'zod';
 import { type Clock, timeOf } from '../../../base/clock.ts';
 import { RecordFile } from '../../../base/files/record-file.ts';
 import type { Log } from '../../../base/logging/log.ts';
+import { defineRecord } from '../../../base/records/record.ts';
 import { type EventsOptions, eventRecorder } from '../../client/machinery/record-events.ts';
 
 const schema = z.array(z.object({ atMs: z.number(), message: z.string(), hasEvent: z.boolean() }));
 type Report = z.infer<typeof schema>[number];
+
+export const repairsRecord = defineRecord({
+  title: 'the recent repairs of the engine',
+  place: { file: 'engine-repairs.json' },
+  version: 1,
+  schema: schema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
 
 const shownMilliseconds = 24 * 3_600_000;
 /** Above this number, the oldest reports are forgotten. */
@@ -19,7 +30,7 @@ export class RepairReports {
   #publish: ((report: Report) => Promise<void>) | null = null;
 
   constructor(file: string, clock: Clock, log: Log) {
-    this.#file = new RecordFile(file, schema);
+    this.#file = new RecordFile(file, repairsRecord);
     this.#clock = clock;
     this.#log = log;
   }

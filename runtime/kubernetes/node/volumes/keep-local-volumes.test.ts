@@ -106,7 +106,10 @@ t.test('quotas that come later limit a volume only if its owner asks', async (t)
 t.test('a volume waits for its disk until the disk is given up, and is deleted from it', async (t) => {
   const { pods, volume, keep, provide } = stage(t, 'pending');
   const setUse = (...use: string[]) =>
-    writeFileSync(diskRecordsFile(pods), JSON.stringify([{ name: 'ssd', use }]));
+    writeFileSync(
+      diskRecordsFile(pods),
+      JSON.stringify([{ name: 'ssd', use, uuid: '1', isFormatted: true, problem: '' }]),
+    );
   const [disk, away] = [`${pods}/disks/ssd`, `${pods}/away`];
   setUse('volumes');
   renameSync(disk, away);

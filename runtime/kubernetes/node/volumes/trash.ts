@@ -3,6 +3,7 @@
  * folder with `item.json`, which records the decision, and the files in `data`. `empty-trash.ts` decides when
  * items are erased.
  */
+
 import path from 'node:path';
 import * as z from 'zod';
 import { eraseFiles } from '../../../base/erase.ts';
@@ -14,6 +15,7 @@ import { existsSync, renameSync, rmdirSync, rmSync } from '../../../base/host/fi
 import { randomBytes } from '../../../base/host/random.ts';
 import { dateNow } from '../../../base/host/time.ts';
 import type { Log } from '../../../base/logging/log.ts';
+import { defineRecord } from '../../../base/records/record.ts';
 import { namesIn } from '../logs/log-files.ts';
 import { diskTopOf, forgetVolumeData } from './volume-data.ts';
 import { factsSchema } from './volume-labels.ts';
@@ -34,6 +36,24 @@ const itemSchema = z.object({
   minutes: z.number(),
   /** Only for people, because it may be wrong. */
   date: z.string(),
+});
+
+export const trashItemRecord = defineRecord({
+  title: 'the description of an item in the trash',
+  place: { file: 'pods/trash/ITEM/item.json' },
+  version: 1,
+  schema: itemSchema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
+
+export const trashClockRecord = defineRecord({
+  title: 'the clock of the trash',
+  place: { file: 'pods/trash/minutes' },
+  version: 1,
+  schema: z.number(),
+  empty: null,
+  whenDamaged: 'useEmpty',
 });
 
 export interface TrashItem extends z.infer<typeof itemSchema> {
@@ -80,7 +100,7 @@ async function addItem({ ask, log }: TrashContext, top: string, discarded: Disca
   busy.add(folder);
   try {
     makeDirectoryDurably(folder);
-    writeFileDurably(path.join(folder, 'item.json'), JSON.stringify(item));
+    writeFileDurably(path.join(folder, 'item.json'), trashItemRecord.encode(item));
     await ask({ operation: 'move', source, target });
   } finally {
     busy.delete(folder);
@@ -148,11 +168,11 @@ async function finishItem(context: TrashContext, folder: string, decision?: Deci
 
 /** The minutes for which an agent has run while this trash had items. */
 export function readTrashClock(top: string): number {
-  return readCheckedJson(path.join(top, 'trash/minutes'), z.number()) ?? 0;
+  return readCheckedJson(path.join(top, 'trash/minutes'), trashClockRecord) ?? 0;
 }
 
 export function advanceTrashClock(top: string, minutes: number): void {
-  writeFileDurably(path.join(top, 'trash/minutes'), String(readTrashClock(top) + minutes));
+  writeFileDurably(path.join(top, 'trash/minutes'), trashClockRecord.encode(readTrashClock(top) + minutes));
 }
 
 export function itemFolders(top: string): readonly string[] {
@@ -161,5 +181,5 @@ export function itemFolders(top: string): readonly string[] {
 }
 
 function readItem(folder: string) {
-  return readCheckedJson(path.join(folder, 'item.json'), itemSchema);
+  return readCheckedJson(path.join(folder, 'item.json'), trashItemRecord);
 }

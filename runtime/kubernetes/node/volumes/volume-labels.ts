@@ -2,11 +2,13 @@
  * A label says whose data a volume has, so that the volume outlives its node and its cluster. The label of
  * `claims/NAME` is the file `labels/claims/NAME` on the same disk, where no pod can change it.
  */
+
 import path from 'node:path';
 import * as z from 'zod';
 import { readCheckedJson } from '../../../base/files/checked-json.ts';
 import { makeDirectoryDurably, readTextIfPresent, writeFileDurably } from '../../../base/files/durable.ts';
 import { rmSync } from '../../../base/host/files.ts';
+import { defineRecord } from '../../../base/records/record.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { claimOf, volumeSpecOf } from '../../controllers/volumes/find-volume.ts';
 import { annotationOf, limitAnnotation } from '../../controllers/volumes/local-state.ts';
@@ -49,6 +51,15 @@ const labelSchema = rankSchema.extend({
 export type VolumeFacts = z.infer<typeof factsSchema>;
 export type VolumeLabel = z.infer<typeof labelSchema>;
 
+export const labelRecord = defineRecord({
+  title: 'the label of a volume',
+  place: { file: 'pods/labels/FOLDER/VOLUME' },
+  version: 1,
+  schema: labelSchema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
+
 export function factsOf(volume: ApiObject): VolumeFacts {
   const spec = volumeSpecOf(volume);
   const { namespace, name } = claimOf(volume) ?? {};
@@ -67,12 +78,12 @@ export function factsOf(volume: ApiObject): VolumeFacts {
 
 /** Returns null for a volume without a label. */
 export function readLabel(dataPath: string): VolumeLabel | null {
-  return readCheckedJson(labelFile(dataPath), labelSchema);
+  return readCheckedJson(labelFile(dataPath), labelRecord);
 }
 
 /** Writes nothing if the label is right already. */
 export function writeLabel(dataPath: string, label: VolumeLabel): void {
-  const [file, text] = [labelFile(dataPath), JSON.stringify(labelSchema.parse(label))];
+  const [file, text] = [labelFile(dataPath), labelRecord.encode(labelSchema.parse(label))];
   if (readTextIfPresent(file) === text) return;
   makeDirectoryDurably(path.dirname(file));
   writeFileDurably(file, text);

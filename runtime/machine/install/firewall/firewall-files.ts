@@ -1,8 +1,10 @@
 /**
  * The files through which the agent directs `trivet-firewall.service`. It has no right to change a firewall.
  */
+import { readRecordFileOrNull } from '../../../base/files/checked-json.ts';
 import { readTextIfPresent, writeFileDurably } from '../../../base/files/durable.ts';
 import { existsSync, mkdirSync, writeFileSync } from '../../../base/host/files.ts';
+import { defineRecord } from '../../../base/records/record.ts';
 import { installPaths } from '../paths.ts';
 import { type FirewallNeeds, needsSchema } from './entries.ts';
 
@@ -15,18 +17,23 @@ export const firewallFiles = {
   failure: `${installPaths.runtime}/firewall-failure`,
 } as const;
 
+export const firewallNeedsRecord = defineRecord({
+  title: 'the ports that the agent needs',
+  place: { file: 'firewall.json' },
+  version: 1,
+  schema: needsSchema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
+
 /** Returns null if the file is missing or damaged. */
 export function readNeeds(file: string): FirewallNeeds | null {
-  try {
-    return needsSchema.parse(JSON.parse(readTextIfPresent(file) ?? ''));
-  } catch {
-    return null;
-  }
+  return readRecordFileOrNull(file, firewallNeedsRecord);
 }
 
 /** Returns whether the needs have changed. */
 export function saveNeeds(needs: FirewallNeeds, at = (file: string) => file): boolean {
-  const text = `${JSON.stringify(needs)}\n`;
+  const text = `${firewallNeedsRecord.encode(needs)}\n`;
   if (text === readTextIfPresent(at(firewallFiles.needs))) return false;
   mkdirSync(at(installPaths.data), { recursive: true, mode: 0o700 });
   writeFileDurably(at(firewallFiles.needs), text, 0o600);
