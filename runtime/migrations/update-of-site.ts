@@ -11,7 +11,7 @@ import { memberFile } from '../config/member-file.ts';
 import type { Config } from '../config/schema.ts';
 import { readSystemStatus } from '../machine/updates/status.ts';
 
-const openedRecord = defineRecord({
+export const openedRecord = defineRecord({
   title: 'the protocol that has last opened the data',
   place: { file: 'protocol.json' },
   version: 1,
