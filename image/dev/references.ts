@@ -1,7 +1,7 @@
 /**
  * Writes the pages of `docs/` that list all fields of recipes and of a machine's configuration. The tables
  * come from the descriptions in the schemas. Editors show the same descriptions. Also writes the list of
- * locked npm packages.
+ * locked npm packages, and the lists of stored records.
  *
  *   node image/dev/references.ts
  */
@@ -17,6 +17,7 @@ import { recipeFields } from '../builder/recipe/schema.ts';
 import { formatLockedPackages } from './locked-packages.ts';
 import { formatPortTable } from './port-table.ts';
 import { withProblemCodes } from './problem-codes.ts';
+import { findRecords, formatRecordsPage, formatSchemas, schemasFile } from './stored-records.ts';
 import { formatTable } from './tables.ts';
 
 const checkout = path.resolve(import.meta.dirname, '../..');
@@ -51,6 +52,8 @@ const sharedSections = ['cluster', 'operators', 'node', 'agent', 'addons'];
 /** Sections that only the image and `trivet install` set. */
 const internalSections = ['containers'];
 
+const records = await findRecords();
+
 /** The content of each generated page, by its path in the checkout. */
 export const referencePages: Readonly<Record<string, () => string>> = {
   [lockFile]: () => formatLockedPackages(readFileSync(path.join(checkout, 'package-lock.json'), 'utf8')),
@@ -76,6 +79,8 @@ ${generated}
 
 ${formatSections({ ...fields, ...shared }, ['name', 'architecture', 'target'])}`;
   },
+  'docs/stored-data.md': () => formatRecordsPage(records),
+  [schemasFile]: () => formatSchemas(records),
   'docs/troubleshooting.md': () =>
     withProblemCodes(readFileSync(path.join(checkout, 'docs/troubleshooting.md'), 'utf8')),
   'docs/settings.md': () => `# All settings of a machine
