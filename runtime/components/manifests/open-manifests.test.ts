@@ -30,16 +30,16 @@ t.test('the manifests and sources of the highest version apply, whichever machin
   term.abort();
   const linux = await openMachine('n3', null);
   linux.lead();
-  // The updated machine falls back to the old version.
-  await updated.publish('1', old.hash);
+  // A later version has the first manifests again. A mere fallback would keep the release that has passed.
+  await updated.publish('3', old.hash);
   await has('shop=old v1');
   set(...sourcesOf('set'));
   await has('shop=set v1');
   await old.isQuiet();
   // The API refuses a name with a capital letter.
-  await openMachine('n4', { version: '3', maps: ['v3X'] });
+  await openMachine('n4', { version: '4', maps: ['v3X'] });
   await old.warns(
-    /^The release of kitchen 3 was rolled back.* ConfigMap default\/v3X is not applied.*lowercase/,
+    /^The release of kitchen 4 was rolled back.* ConfigMap default\/v3X is not applied.*lowercase/,
   );
 });
 

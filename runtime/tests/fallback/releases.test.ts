@@ -35,7 +35,11 @@ t.test('each version reads the other’s states, and decides the same', withComm
   for (let step = 0; step < 2_000; step += 1) {
     if (random() < 0.12) version += pick(random, [1, 1, 1, -1]);
     const look = randomLook(random, releaseOf(version));
-    const ofOld = old.encodeState(planOld(old.stateSchema.parse(JSON.parse(stored)), look));
+    // The previous release keeps a passed release only while a machine has its version in the other slot.
+    const otherSlots = [appliedRelease(decodeState(stored)!).version];
+    const ofOld = old.encodeState(
+      planOld(old.stateSchema.parse(JSON.parse(stored)), { ...look, otherSlots }),
+    );
     const next = planTrial(decodeState(stored)!, look);
     const asRead = old.stateSchema.parse(JSON.parse(encodeState(next)));
     assert.deepEqual(summarize(asRead), summarize(decodeState(ofOld)!));
