@@ -2,29 +2,28 @@
  * Keeps the cluster's ranges of addresses on one member, as the leader last reported them. They are saved on
  * disk, because a member must be able to run its pods and Services without the others.
  */
+
 import path from 'node:path';
-import { usualRanges } from '../../base/cluster-network.ts';
 import type { BackgroundFiles } from '../../base/files/background-files.ts';
 import { readTextIfPresent } from '../../base/files/durable.ts';
 import type { Log } from '../../base/logging/log.ts';
-import { parseJson } from '../members/roster.ts';
+import { defineRecord } from '../../base/records/record.ts';
 import { type ClusterRanges, clusterRangesSchema } from './ranges-record.ts';
+
+export const savedRangesRecord = defineRecord({
+  title: 'the saved ranges of addresses',
+  place: { file: 'ranges.json' },
+  version: 1,
+  schema: clusterRangesSchema,
+  empty: null,
+  whenDamaged: 'useEmpty',
+});
 
 export interface RangesKeeper {
   /** Null until the leader has chosen the range for Services, or has reported why it cannot choose one. */
   readonly latest: ClusterRanges | null;
-  /** @param ranges undefined if the leader runs an earlier version that does not send ranges */
-  readonly hear: (ranges: ClusterRanges | undefined) => void;
+  readonly hear: (ranges: ClusterRanges) => void;
 }
-
-/** The ranges in a cluster whose leader has an earlier version. */
-const underEarlierVersion: ClusterRanges = {
-  pods: null,
-  services: usualRanges.services,
-  isShared: false,
-  problem:
-    'The cluster has no addresses for pods yet, because its leader runs an earlier version: update all machines.',
-};
 
 /** @param onChange called at once if the ranges are known from disk, and after each change */
 export function openRangesKeeper(
@@ -34,21 +33,17 @@ export function openRangesKeeper(
   onChange: (ranges: ClusterRanges) => void,
 ): RangesKeeper {
   const file = path.join(dataDirectory, 'ranges.json');
-  let latest = readSaved(file);
+  let latest = savedRangesRecord.decode(readTextIfPresent(file));
   if (latest !== null) onChange(latest);
   return {
     get latest() {
       return latest;
     },
-    hear: (told) => {
-      // During an update, a node with an earlier version can become leader again for a while. The ranges stay
-      // the same.
-      if (told === undefined && latest !== null) return;
-      const ranges = told ?? underEarlierVersion;
+    hear: (ranges) => {
       // Without ranges and without a problem, the leader has not decided yet.
       if (ranges.services === null && ranges.problem === '') return;
-      const text = JSON.stringify(ranges);
-      if (text === JSON.stringify(latest)) return;
+      const text = savedRangesRecord.encode(ranges);
+      if (latest !== null && text === savedRangesRecord.encode(latest)) return;
       latest = ranges;
       onChange(ranges);
       files.write(file, text).catch((error: unknown) => {
@@ -57,11 +52,4 @@ export function openRangesKeeper(
       });
     },
   };
-}
-
-/** Returns null if the file is missing or damaged. */
-function readSaved(file: string): ClusterRanges | null {
-  const text = readTextIfPresent(file);
-  const parsed = clusterRangesSchema.safeParse(text === null ? null : parseJson(Buffer.from(text)));
-  return parsed.success ? parsed.data : null;
 }

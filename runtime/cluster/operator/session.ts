@@ -5,6 +5,7 @@
 
 import type { TLSSocket } from 'node:tls';
 import * as z from 'zod';
+import { updateStep } from '../../admin/client.ts';
 import type { OperatorHello } from '../../admin/protocol.ts';
 import { alpn } from '../../peers/alpn.ts';
 import type { DialError } from '../../peers/dial.ts';
@@ -171,7 +172,7 @@ export async function openRelay(
       );
       if (!isRefused && code !== 'protocol') throw error;
       throw new UntrustedServerError(
-        `${formatEndpoint(server)} (${answerer.name}) runs an older version of Trivet, which answers only status and kubeconfig from other machines. Update it first.`,
+        `${formatEndpoint(server)} (${answerer.name}) does not accept this command. ${updateStep}`,
       );
     },
   );

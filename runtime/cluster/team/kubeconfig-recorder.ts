@@ -2,20 +2,32 @@
  * Gets the kubeconfigs that this node signs into the team's record. Without a quorum, their rows wait on the
  * node's disk, and are sent again until a leader has decided.
  */
+
 import path from 'node:path';
 import * as z from 'zod';
 import { readTextIfPresent, writeFileDurablySoon } from '../../base/files/durable.ts';
 import { clearTimeout, setTimeout } from '../../base/host/time.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { recordingForPreviousRelease } from '../../base/previous-release.ts';
+import { defineRecord } from '../../base/records/record.ts';
 import { within } from '../../base/within.ts';
 import type { KubeconfigRow } from '../../config/team.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import type { MemberContext } from '../member-context.ts';
 import { maxKubeconfigs } from './plan-kubeconfigs.ts';
 import { type RecordAnswer, type RecordParams, recordAnswer, recordParams } from './protocol.ts';
-import { ownKeysMarker, readTeam } from './stored-team.ts';
+import { readTeam } from './stored-team.ts';
 
 const retryMilliseconds = 2_000;
+
+export const pendingKubeconfigsRecord = defineRecord({
+  title: 'the kubeconfigs that wait for a quorum',
+  place: { file: 'pending-kubeconfigs.json' },
+  version: 1,
+  schema: z.array(recordParams.shape.row).readonly(),
+  empty: [],
+  whenDamaged: { advice: 'Create the kubeconfigs again that were made without a quorum.' },
+});
 
 export class KubeconfigRecorder {
   readonly #context: MemberContext;
@@ -38,29 +50,23 @@ export class KubeconfigRecorder {
     this.#askLeader = askLeader;
     this.#file = path.join(context.settings.now.dataDirectory, 'pending-kubeconfigs.json');
     try {
-      this.#pending = z
-        .array(recordParams.shape.row)
-        .parse(JSON.parse(readTextIfPresent(this.#file) ?? '[]'));
-    } catch {
-      context.log.warn(
-        `${this.#file} is damaged: create the kubeconfigs again that were made without a quorum.`,
-      );
+      this.#pending = pendingKubeconfigsRecord.decode(readTextIfPresent(this.#file));
+    } catch (error) {
+      context.log.warn(messageOf(error));
     }
     this.#schedule();
   }
 
-  /** Returns null if the cluster has members that would refuse the kubeconfig. Throws `RpcError`. */
-  async record(row: KubeconfigRow): Promise<(NonNullable<RecordAnswer> & { isListed: boolean }) | null> {
+  /** Throws `RpcError`. */
+  async record(row: KubeconfigRow): Promise<RecordAnswer & { isListed: boolean }> {
     try {
-      const asking = this.#askLeader({ row, isSigned: false }).then((result) => ({ result }));
+      const asking = this.#askLeader({ row, ...recordingForPreviousRelease }).then((result) => ({ result }));
       const reply = await within(this.#patienceMilliseconds, asking);
       if (reply === null) throw new RpcError('unavailable', 'The leader does not answer.');
-      const answer = recordAnswer.parse(reply.result);
-      return answer && { ...answer, isListed: true };
+      return { ...recordAnswer.parse(reply.result), isListed: true };
     } catch (error) {
       if (hasCode(error, 'refused')) throw error;
       const { view } = this.#context.replica.machine;
-      if (hasCode(error, 'unknownMethod') || view.get(ownKeysMarker) === null) return null;
       if (this.#pending.filter(({ owner }) => owner === row.owner).length >= maxKubeconfigs)
         throw new RpcError(
           'refused',
@@ -84,7 +90,7 @@ export class KubeconfigRecorder {
 
   async #sendPending(): Promise<void> {
     for (const row of this.#pending) {
-      const isDecided = await this.#askLeader({ row, isSigned: true }).then(
+      const isDecided = await this.#askLeader({ row, ...recordingForPreviousRelease }).then(
         () => true,
         (error: unknown) => hasCode(error, 'refused'),
       );
@@ -99,7 +105,7 @@ export class KubeconfigRecorder {
   #keep(rows: readonly KubeconfigRow[]): Promise<void> {
     this.#pending = rows;
     this.#saved = this.#saved
-      .then(() => writeFileDurablySoon(this.#file, JSON.stringify(rows)))
+      .then(() => writeFileDurablySoon(this.#file, pendingKubeconfigsRecord.encode(rows)))
       .catch((error: unknown) =>
         this.#context.log.warn(`${this.#file} cannot be written: ${messageOf(error)}`),
       );
