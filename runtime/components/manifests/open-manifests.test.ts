@@ -2,11 +2,11 @@ import { hash } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
 import t from 'tap';
 import { parse } from 'yaml';
-import * as z from 'zod';
 import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { until } from '../../testing/until.ts';
 import { mapOf, openSourceServer } from './fetch/testing/source-server.ts';
+import { sourceListRecord } from './follow-source.ts';
 import { imageInventory, inventoryOf, inventoryRef } from './inventory.ts';
 import { openStoredList } from './stored-list.ts';
 import { openSite } from './testing/open-site.ts';
@@ -30,16 +30,16 @@ t.test('the manifests and sources of the highest version apply, whichever machin
   term.abort();
   const linux = await openMachine('n3', null);
   linux.lead();
-  // The updated machine falls back to the old version.
-  await updated.publish('1', old.hash);
+  // A later version has the first manifests again. A mere fallback would keep the release that has passed.
+  await updated.publish('3', old.hash);
   await has('shop=old v1');
   set(...sourcesOf('set'));
   await has('shop=set v1');
   await old.isQuiet();
   // The API refuses a name with a capital letter.
-  await openMachine('n4', { version: '3', maps: ['v3X'] });
+  await openMachine('n4', { version: '4', maps: ['v3X'] });
   await old.warns(
-    /^The release of kitchen 3 was rolled back.* ConfigMap default\/v3X is not applied.*lowercase/,
+    /^The release of kitchen 4 was rolled back.* ConfigMap default\/v3X is not applied.*lowercase/,
   );
 });
 
@@ -141,9 +141,13 @@ t.test('a stored list keeps its objects until the next release, whichever machin
   const signers = [key.line, makeKey('bob').line];
   // This is how a leader without the present defaults has stored the list.
   const settings = hash('sha256', JSON.stringify({ name: 'plain', archive, signers }));
-  const revision = { kind: 'archive', sha256, signed: { serial: 1, signatureHash: 'another signature' } };
+  const revision = {
+    kind: 'archive' as const,
+    sha256,
+    signed: { serial: 1, signatureHash: 'another signature' },
+  };
   const items = [parse(mapOf('a')), workload];
-  const store = openStoredList(client, inventoryOf('plain'), z.unknown());
+  const store = openStoredList(client, inventoryOf('plain'), sourceListRecord);
   await store.write({ settings, revision }, gzipSync(JSON.stringify({ items })));
   const checksum = async () => {
     const live = await client.find({ ...resources.deployments, namespace: 'default', name: 'web' });
