@@ -17,13 +17,14 @@ import {
   serveAdminSocket,
 } from '../admin/server.ts';
 import { makeDirectoryDurably, readTextIfPresent, writeFileDurably } from '../base/files/durable.ts';
-import { rmSync } from '../base/host/files.ts';
+import { existsSync, rmSync } from '../base/host/files.ts';
 import { createLog, isWarning, type Log } from '../base/logging/log.ts';
 import { messageOf } from '../base/message-of.ts';
 import { problemOf, sentencesOf, thisNode } from '../base/problems/problem.ts';
 import { listedProblems } from '../base/problems/sentences.ts';
 import { isComplete } from '../config/layers.ts';
 import { type ConfigPaths, type LoadedConfig, loadConfig } from '../config/load.ts';
+import { memberFile } from '../config/member-file.ts';
 import { explainOtherSystems } from '../machine/disks/other-systems.ts';
 import type { Saving } from '../machine/journal/save-regularly.ts';
 import { isUpdateOfSite } from '../migrations/update-of-site.ts';
@@ -203,8 +204,8 @@ export class Running {
     return this.#work.close().finally(() => this.#syslog.close());
   }
 
-  /** @param isUnchecked whether the node must still ask the other members for obstacles to the update */
-  async #begin(isUnchecked = false): Promise<void> {
+  /** @param lacksReplica whether a member must ask the others for obstacles, as a blank node always does */
+  async #begin(lacksReplica = false): Promise<void> {
     const loaded = this.#loaded;
     const { config, base } = await this.#inForce(loaded);
     const { log } = this.#logging;
@@ -217,7 +218,7 @@ export class Running {
           askStatus: () => this.answer(localCall('status', { withLogs: true })),
           onSettings: (live) => this.#syslog.use(live),
           fail: this.#ended.reject,
-          isUnchecked,
+          isUnchecked: lacksReplica || !existsSync(memberFile(config.dataDirectory)),
           onEnrolled: () => forgetSecrets(loaded, this.#paths.bootPartition, log),
         })
       : startWaiting(loaded, this.#systemd, log, () => this.#lookAgain());

@@ -7,7 +7,6 @@ import type { ClusterStatus, SettingsAnswer } from '../admin/protocol.ts';
 import { type AdminCall, AdminRefusal, dispatch } from '../admin/server.ts';
 import { clearInterval, setInterval } from '../base/host/time.ts';
 import type { Log } from '../base/logging/log.ts';
-import { messageOf } from '../base/message-of.ts';
 import { withoutLogs } from '../base/problems/sentences.ts';
 import type { ConfigInForce } from '../config/cluster-settings.ts';
 import type { LoadedConfig } from '../config/load.ts';
@@ -15,11 +14,10 @@ import { realClock } from '../datastore/clock.ts';
 import { startEtcdServer } from '../datastore/etcd/server.ts';
 import { askStore, ServingCondition } from '../datastore/etcd/serving-condition.ts';
 import { type SigningOrder, SigningRefused } from '../kubernetes/controllers/certificates/signer.ts';
-import { noteOpened } from '../migrations/update-of-site.ts';
 import { ApiPort } from './api/port.ts';
 import { CoreClient } from './core/core-client.ts';
 import { openExternalStore } from './core/data-store.ts';
-import { askRefusal } from './refusing.ts';
+import { SiteCheck } from './site-check.ts';
 import type { ServiceManager } from './systemd.ts';
 import { answerWaiting, explainWaiting, waitingStatus } from './waiting.ts';
 import { makeWaitingKey, openWaitingPort } from './waiting-port.ts';
@@ -61,7 +59,7 @@ export async function startNode(
 ): Promise<Work> {
   const store = await openExternalStore(config);
   const core: CoreClient = new CoreClient(config, store, {
-    onCredentials: (credentials) => void checked.then(() => refusal === '' && api.use(credentials)),
+    onCredentials: (credentials) => void check.passed().then(() => api.use(credentials)),
     onApiKeys: (keys) => api.takeKeys(keys),
     onSettings: (live) => {
       api.takeConfig(live);
@@ -75,12 +73,8 @@ export async function startNode(
     onAskStatus: askStatus,
     onFatal: (message) => fail(new Error(message)),
   });
-  let refusal = '';
-  const checked = (async () => {
-    if (isUnchecked) refusal = await askRefusal(config, core.store);
-    if (refusal === '') noteOpened(config);
-    else log.error(refusal);
-  })().catch((error: unknown) => log.warn(`The version could not be noted: ${messageOf(error)}`));
+  const check = new SiteCheck(config, core.store, log);
+  if (!isUnchecked) check.pass();
   const serving = new ServingCondition({
     clock: realClock,
     electionMilliseconds: config.datastore.electionMilliseconds,
@@ -112,15 +106,23 @@ export async function startNode(
         if (ofMachine !== null) return await ofMachine;
       }
       const answer = await core.request(method, params, { emit, signal });
-      if (method === 'status' && refusal !== '') return { ...(answer as ClusterStatus), refusal };
+      if (method === 'status' && check.refusal !== '')
+        return {
+          ...(answer as ClusterStatus),
+          reason: check.refusal,
+          highAvailability: false,
+          refusal: check.refusal,
+        };
       return method === 'status' ? await withProblems(answer as ClusterStatus, api) : answer;
     },
     stop: async () => {
+      check.close();
       // Close the API first, so that its controllers can still release their lease.
       await api.close();
       await core.stop();
     },
     close: async () => {
+      check.close();
       serving.close();
       etcd?.close();
       await api.close();

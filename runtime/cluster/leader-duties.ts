@@ -54,7 +54,7 @@ import { clusterProgress, foundingProgress } from './migration-records.ts';
 import { RangesDuty } from './network/ranges-duty.ts';
 import { overdueEventsDuty } from './overdue-events.ts';
 import { readRecord } from './own-records.ts';
-import { foundingEdition, keepMark, readEdition } from './previous-records.ts';
+import { foundingEdition, keepMark, putMark, readEdition } from './previous-records.ts';
 import { ReleaseDuty } from './release/release-duty.ts';
 import { hearOwnSettings, partsFor, readSettings } from './settings.ts';
 import { TeamDuty } from './team/team-duty.ts';
@@ -338,7 +338,7 @@ export class LeaderDuties {
       },
       { name: 'make the keys of the Kubernetes API', run: () => this.#makeApiKeys() },
       { name: 'switch features on', run: () => switchFeaturesOn(context, this.#book, ownReport()) },
-      { name: 'store the mark of the previous release', run: () => keepMark(context) },
+      { name: 'store the mark of the previous release', run: () => keepMark(context, () => this.#reports()) },
       { name: 'delete overdue events', run: overdueEventsDuty(context.store, context.clock) },
       // These duties are the last, because they use the users' data, which can be in an external etcd that
       // does not answer.
@@ -386,6 +386,7 @@ export class LeaderDuties {
           value: sealText(privateKey, sealingKey),
         },
         ...foundingEdition(this.#context.replica.machine.view),
+        putMark,
         ...foundingProgress(this.#context.replica.machine.view),
         ...foundingRecords(this.#options.charter, this.#context.identity.id, sealingKey),
       ],

@@ -69,9 +69,10 @@ export function planFeatures(
 export function isOutdated(
   enabled: readonly string[],
   report: Pick<Report, 'features' | 'protocol' | 'knowsKubeconfigs'> | null,
+  required = oldestProtocol,
 ): boolean {
   if (report === null) return false;
-  return protocolOfReport(report) < oldestProtocol || enabled.some((name) => !report.features.includes(name));
+  return protocolOfReport(report) < required || enabled.some((name) => !report.features.includes(name));
 }
 
 /** Runs on the leader, in every round of its duties. Throws `StoreError`. */

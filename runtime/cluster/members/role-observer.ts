@@ -8,6 +8,7 @@ import { loadCost } from '../../datastore/roles/placement.ts';
 import { type ObservedNode, planRoles, type RolePlan } from '../../datastore/roles/plan-roles.ts';
 import type { NodeId, RaftStatus } from '../../raft/types.ts';
 import type { MemberContext } from '../member-context.ts';
+import { requiredProtocol } from '../previous-records.ts';
 import { isOutdated, readFeatures } from './features.ts';
 import type { Liveness } from './liveness.ts';
 import type { Report, ReportBook } from './reports.ts';
@@ -50,7 +51,9 @@ export class RoleObserver {
     const { view } = this.#context.replica.machine;
     const features = readFeatures(view);
     return readRoster(view).filter(
-      (member) => !member.spareOnly && !isOutdated(features, this.reportOf(member.id)),
+      (member) =>
+        !member.spareOnly &&
+        !isOutdated(features, this.reportOf(member.id), requiredProtocol(this.#context.replica.machine.view)),
     );
   }
 

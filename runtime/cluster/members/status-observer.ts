@@ -13,6 +13,7 @@ import { agreedTime, clockWarning } from '../agreed-time.ts';
 import { authorityWarning, endOf } from '../certificates/authority-end.ts';
 import { readApplicants } from '../enrolment/records.ts';
 import type { MemberContext } from '../member-context.ts';
+import { requiredProtocol } from '../previous-records.ts';
 import { isOutdated, readFeatures } from './features.ts';
 import type { Liveness } from './liveness.ts';
 import { type ReportBook, roleIn } from './reports.ts';
@@ -111,7 +112,11 @@ export class StatusObserver {
       const outdated = `${name} runs a version of Trivet that is too old for this cluster: it holds no data and gets no pods until it is updated. Update it to Trivet ${step}.`;
       return [
         ...problemIf('MemberUnfit', `Node ${name}`, report.problem && `${name}: ${report.problem}`),
-        ...problemIf('MemberOutdated', `Node ${name}`, isOutdated(features, report) && outdated),
+        ...problemIf(
+          'MemberOutdated',
+          `Node ${name}`,
+          isOutdated(features, report, requiredProtocol(this.#context.replica.machine.view)) && outdated,
+        ),
       ];
     });
   }

@@ -4,7 +4,6 @@
 
 import { explainEndedRelease, servedRelease } from '../../base/kubernetes-release.ts';
 import { electionFeature, protocolOfReport } from '../../base/previous-release.ts';
-import { oldestProtocol } from '../../base/protocol.ts';
 import type { Store } from '../../datastore/store.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import type { NodeId } from '../../raft/types.ts';
@@ -13,6 +12,7 @@ import { addFeatures, readFeatures } from '../members/features.ts';
 import { type ReportBook, roleIn } from '../members/reports.ts';
 import { readRoster } from '../members/roster.ts';
 import { readRanges } from '../network/ranges-record.ts';
+import { requiredProtocol } from '../previous-records.ts';
 import { mayOutdatedWrite } from './outdated-writes.ts';
 import { releaseKey, storeRelease } from './release-record.ts';
 
@@ -55,7 +55,8 @@ export class ReleaseDuty {
   checkWrite(from: NodeId, command: Uint8Array): void {
     const { context, book } = this.#options;
     const report = book.get(from)?.report;
-    if (report !== undefined && protocolOfReport(report) >= oldestProtocol) return;
+    if (report !== undefined && protocolOfReport(report) >= requiredProtocol(context.replica.machine.view))
+      return;
     // A new leader has no reports yet, but an outdated member gets no seat.
     if (report === undefined && roleIn(context.replica.status().configuration, from) !== 'spare') return;
     const name = readRoster(context.replica.machine.view).find(({ id }) => id === from)?.name ?? from;

@@ -124,10 +124,10 @@ function nodeOptionsOf(context: ComponentContext): NodeOptions {
   };
 }
 
-function blockedOf({ blockedForPods, peers, cluster, addons }: LiveConfig): readonly Destination[] | null {
+function blockedOf({ blockedForPods, peers, cluster, addons }: LiveConfig): readonly Destination[] {
   const floating = floatingAddresses({ cluster, addons }).pool.concat(cluster.address ?? []);
-  const all = blockedForPods?.flatMap((entry) => readDestinations(entry, peers.port) ?? []);
-  return all?.map((one) => (one.hosts === 'nodes' ? { ...one, floating } : one)) ?? null;
+  const all = blockedForPods.flatMap((entry) => readDestinations(entry, peers.port) ?? []);
+  return all.map((one) => (one.hosts === 'nodes' ? { ...one, floating } : one));
 }
 
 function copyFilesOf({ config, credentials }: ComponentContext): CopyFiles {

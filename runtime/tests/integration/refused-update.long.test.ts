@@ -101,3 +101,37 @@ t.test(
     t.equal(await first.get('door'), 'sesame');
   },
 );
+
+t.test('a new machine in a site of 0.4.0 names the step, and takes nobody’s seat', { timeout }, async (t) => {
+  const fourth = unpackReleasedProgram(t, releasedCommits['0.4.0'], t.testdir({}));
+  if (!fourth) return;
+  const options = { size: 3, expect: 2, api: true, more: { node: { containers: 'off' } } } as const;
+  const nodes = await makeNodes(t, { ...options, programOf: (index) => (index < 2 ? fourth : undefined) });
+  const [first, second, added] = nodes as [TestNode, TestNode, TestNode];
+  for (const node of [first, second]) node.start();
+  await until('the site takes a write', () => first.put('door', 'sesame'), 120);
+  added.start();
+  await untilHighlyAvailable([first], 120);
+  await until(
+    'it names the step',
+    async () => /to Trivet 0\.5\.0/.test(await trivetAt(added).output(['status'])),
+    120,
+  );
+  const { id } = await added.info();
+  for (let leader = (await first.status()).leader; leader !== id; leader = (await added.status()).leader) {
+    const old = (await first.info()).id === leader ? first : second;
+    await old.stop('SIGKILL');
+    await until(
+      'another node leads',
+      async () => ![null, leader].includes((await added.status()).leader),
+      60,
+    );
+    old.start();
+    await until('it is back', () => old.put('door', 'sesame'), 120);
+  }
+  await untilHighlyAvailable([first], 60);
+  await added.stop('SIGKILL');
+  await until('the old machines have a quorum', () => first.put('window', 'open'), 60);
+  t.equal(await second.get('door'), 'sesame');
+  t.notMatch(first.output + second.output, /deletes its data/);
+});

@@ -7,7 +7,7 @@ import { whyNoMachines } from '../testing/machines.ts';
 t.setTimeout(600_000);
 
 t.test('pods cannot reach the listed destinations', { skip: whyNoMachines() }, async (t) => {
-  let blocked: readonly string[] | null = null;
+  let blocked: readonly string[] = [];
   const { machines, outside, networks } = await startLab(t, { blocked: () => blocked, routesToPods: true });
   const [node, other] = machines;
   const [pod] = await node.startPod('a');
@@ -24,7 +24,6 @@ t.test('pods cannot reach the listed destinations', { skip: whyNoMachines() }, a
   const peers = ['192.168.77.1', '10.42.1.1', '192.168.77.2', '10.42.2.1', '[fd77::2]'];
   const listed = [`${mock}:80`, '192.168.77.9:81', ...peers.map((address) => `${address}:7443`)];
   for (const address of listed) await expect(address, /^open/);
-  t.match(networks[0]?.blocking.warnings(), [/trivet config set cluster\.blockedForPods/]);
 
   blocked = [mock, '192.168.77.9/29:81', 'peers', '2001:DB8::/32'];
   for (const address of listed) await expect(address, /refused/);

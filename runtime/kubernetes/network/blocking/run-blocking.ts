@@ -11,8 +11,8 @@ import { rangesOfNode } from '../node-network.ts';
 import { blockingRules, table } from './blocking-rules.ts';
 
 export interface BlockingOptions extends NetworkContext {
-  /** The setting in force. Null if the cluster has none. */
-  readonly blocked: () => readonly Destination[] | null;
+  /** The setting in force. */
+  readonly blocked: () => readonly Destination[];
 }
 
 export interface Blocking {
@@ -23,7 +23,6 @@ export interface Blocking {
 }
 
 const everyMilliseconds = 2_000;
-const advice = `Pods can reach the peer port and a cloud's metadata service, which may hold the enrolment secret. To block both: trivet config set cluster.blockedForPods "[metadata, peers]". To keep them open, set "[]".`;
 
 export function runBlocking({ blocked, informers, tables, clock, log, signal }: BlockingOptions): Blocking {
   const nodes = informers.of(resources.nodes);
@@ -38,7 +37,7 @@ export function runBlocking({ blocked, informers, tables, clock, log, signal }: 
     addresses = null;
   });
   const write = async (): Promise<void> => {
-    const destinations = blocked() ?? [];
+    const destinations = blocked();
     addresses ??= nodes.lister.all().flatMap(addressesOf).sort();
     const key = JSON.stringify([destinations, addresses]);
     if (key !== written) {
@@ -61,7 +60,7 @@ export function runBlocking({ blocked, informers, tables, clock, log, signal }: 
   })();
   return {
     written: first.promise,
-    warnings: () => (blocked() === null ? [advice] : [problem].filter(Boolean)),
+    warnings: () => [problem].filter(Boolean),
   };
 }
 

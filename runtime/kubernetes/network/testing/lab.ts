@@ -38,7 +38,7 @@ export interface LabOptions extends Pick<NetworkOptions, 'floating'> {
   /** The machine's addresses on the switch. Default: one of each family. */
   readonly addressesOf?: (number: number) => readonly string[];
   /** The setting `cluster.blockedForPods`. Default: none. */
-  readonly blocked?: () => readonly string[] | null;
+  readonly blocked?: () => readonly string[];
   /** Whether `node.forwarding` lets the switch's network reach the pods. Default: false. */
   readonly routesToPods?: boolean;
   /** Tells a node whether the other one's DNS server can be its backup. */
@@ -130,7 +130,7 @@ export async function startLab(t: Test, options: LabOptions = {}): Promise<Lab> 
       managementPorts: [6443, 7443],
       sharesServiceRange: () => isShared,
       api: isReadOnly ? { ...client, patch: () => new Promise(() => {}) } : client,
-      blocked: () => blocked?.()?.flatMap((entry) => readDestinations(entry, 7443) ?? []) ?? null,
+      blocked: () => blocked?.()?.flatMap((entry) => readDestinations(entry, 7443) ?? []) ?? [],
       informers,
       pods: informers.of(resources.pods, { fieldSelector: `spec.nodeName=${name}` }),
       members: {
