@@ -1,4 +1,4 @@
-/** Keeps the names of released versions in the two places that may have them, and ends one of these in time. */
+/** Keeps the names of released versions in the two places that may have them, and ends one in time. */
 import { removedIn } from '../../runtime/base/previous-release.ts';
 import { compareVersions } from '../../runtime/base/version-order.ts';
 import { releasedCommits } from './released-versions.ts';

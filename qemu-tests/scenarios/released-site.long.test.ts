@@ -1,7 +1,7 @@
 /**
  * A site of three machines with Trivet 0.5.0 updates itself to the current version. It has an ingress,
- * backups in a bucket, and an SQLite database on a replicated volume. One machine falls back once, while a visitor reads and
- * writes.
+ * backups in a bucket, and an SQLite database on a replicated volume. One machine falls back once, while a
+ * visitor reads and writes.
  */
 import t, { type Test } from 'tap';
 import { releasedCommits } from '../../image/dev/released-versions.ts';

@@ -378,7 +378,7 @@ export interface NodeStatus {
   readonly lag: number;
   /** The version of the node's system, which is that of its recipe. */
   readonly version: string;
-  /** The version of Trivet, and its protocol (`base/protocol.ts`). Missing until the node has reported them. */
+  /** The version of Trivet, and its protocol (`base/protocol.ts`). Missing until they are reported. */
   readonly trivet?: string;
   readonly protocol?: number;
   /** The failure domain that the node belongs to; null if its configuration names none. */

@@ -1,4 +1,4 @@
-/** The component that migrates objects of the API, after the leader has migrated the cluster's own records. */
+/** The component that migrates objects of the API, after the cluster's own records. */
 import { messageOf } from '../base/message-of.ts';
 import { problemOf } from '../base/problems/problem.ts';
 import { protocol } from '../base/protocol.ts';

@@ -98,36 +98,40 @@ t.test('mountTmpfs sets size and mode, and unmount removes the tmpfs', { skip: c
   t.equal(await shell('ls a/volumes/cache'), '');
 });
 
-t.test('bindHostPath mounts files and directories, read-write or read-only', { skip: cannotCreate }, async (t) => {
-  const { pods, ask, shell } = await startHelper(t);
-  await shell('mkdir -p a/data/sub a/mounts && echo content > a/data/sub/file');
-  const directory = {
-    operation: 'bindHostPath',
-    source: `${pods}/a/data/sub`,
-    target: `${pods}/a/mounts/0`,
-    options: '',
-  } as const;
-  await ask(directory);
-  await ask(directory);
-  await ask({
-    operation: 'bindHostPath',
-    source: `${pods}/a/data/sub/file`,
-    target: `${pods}/a/mounts/1`,
-    options: 'ro',
-  });
-  t.equal(await shell('cat a/mounts/0/file a/mounts/1'), 'content\ncontent');
-  t.match(await shell('echo more >> a/mounts/1'), /Read-only file system/);
-  t.equal(await shell('echo more >> a/mounts/0/file; cat a/mounts/1'), 'content\nmore');
-  await t.rejects(ask({ ...directory, source: `${pods}/a/data` }), {
-    code: 'EBUSY',
-    message: /Something else/,
-  });
-  await t.rejects(
-    ask({ ...directory, options: 'ro' }),
-    { code: 'EBUSY' },
-    'an existing writable mount does not fulfil a request for a read-only one',
-  );
-});
+t.test(
+  'bindHostPath mounts files and directories, read-write or read-only',
+  { skip: cannotCreate },
+  async (t) => {
+    const { pods, ask, shell } = await startHelper(t);
+    await shell('mkdir -p a/data/sub a/mounts && echo content > a/data/sub/file');
+    const directory = {
+      operation: 'bindHostPath',
+      source: `${pods}/a/data/sub`,
+      target: `${pods}/a/mounts/0`,
+      options: '',
+    } as const;
+    await ask(directory);
+    await ask(directory);
+    await ask({
+      operation: 'bindHostPath',
+      source: `${pods}/a/data/sub/file`,
+      target: `${pods}/a/mounts/1`,
+      options: 'ro',
+    });
+    t.equal(await shell('cat a/mounts/0/file a/mounts/1'), 'content\ncontent');
+    t.match(await shell('echo more >> a/mounts/1'), /Read-only file system/);
+    t.equal(await shell('echo more >> a/mounts/0/file; cat a/mounts/1'), 'content\nmore');
+    await t.rejects(ask({ ...directory, source: `${pods}/a/data` }), {
+      code: 'EBUSY',
+      message: /Something else/,
+    });
+    await t.rejects(
+      ask({ ...directory, options: 'ro' }),
+      { code: 'EBUSY' },
+      'an existing writable mount does not fulfil a request for a read-only one',
+    );
+  },
+);
 
 t.test(
   'operations refuse paths that leave the directory through a link or ..',

@@ -81,8 +81,7 @@ async function readConfig(file: string | undefined): Promise<CheckedFile | null>
   const text = await readInput(file, { what: 'The configuration', code: 'recipe', from: '.' });
   const ignored = explained(() => checkPartialConfig(text, file, 'ignored'));
   const warnings = ignored.map(
-    (field) =>
-      `${field}${field.endsWith('?') ? '' : '.'} A device ignores this field.`,
+    (field) => `${field}${field.endsWith('?') ? '' : '.'} A device ignores this field.`,
   );
   return { file: { name: configName, text, source: file }, warnings };
 }

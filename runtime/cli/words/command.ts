@@ -52,8 +52,8 @@ export type Option = readonly [
 
 /**
  * The conditions under which an option has an effect. A term is an option (`--user`), an argument from
- * `takes` (`FILE`), or the first arguments (`image add`). One term of a list is enough. A violation is a usage
- * error.
+ * `takes` (`FILE`), or the first arguments (`image add`). One term of a list is enough. A violation is a
+ * usage error.
  */
 export interface OptionRule {
   readonly needs?: readonly string[];

@@ -5,6 +5,8 @@ import path from 'node:path';
 import t, { type Test } from 'tap';
 import { releasedCommits } from '../../../image/dev/released-versions.ts';
 import { protocol } from '../../base/protocol.ts';
+import { requireNoObstacle } from '../../cli/install-obstacles.ts';
+import { installPaths } from '../../machine/install/paths.ts';
 import { Command } from '../../testing/command.ts';
 import { trivetAt } from '../../testing/commands.ts';
 import { until } from '../../testing/until.ts';
@@ -134,4 +136,25 @@ t.test('a new machine in a site of 0.4.0 names the step, and takes nobody’s se
   await until('the old machines have a quorum', () => first.put('window', 'open'), 60);
   t.equal(await second.get('door'), 'sesame');
   t.notMatch(first.output + second.output, /deletes its data/);
+});
+
+t.test('trivet install sees what the running agent has just stored', { timeout }, async (t) => {
+  const directory = t.testdir({});
+  const [fourth, fifth] = (['0.4.0', '0.5.0'] as const).map((one) =>
+    unpackReleasedProgram(t, releasedCommits[one], directory),
+  );
+  if (!fourth || !fifth) return;
+  const [node] = (await makeNodes(t, { size: 1, expect: 1, programOf: () => fourth })) as [TestNode];
+  const files = { [installPaths.data]: 'data', [installPaths.ownConfig]: 'config.json' } as Record<
+    string,
+    string
+  >;
+  const machine = { at: (file: string) => path.join(node.directory, files[file] ?? file) };
+  node.start();
+  await until('the node takes a write', () => node.put('door', 'sesame'), 120);
+  await t.rejects(requireNoObstacle(machine), /First update every machine/);
+  await node.stop('SIGTERM');
+  node.runBy(fifth);
+  node.start();
+  await t.resolves(until('the obstacle is gone', () => requireNoObstacle(machine).then(() => true), 60));
 });

@@ -1,19 +1,18 @@
 /** Starts the cluster of `trivet up` in a test's own process, without a way out. */
 
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { Test } from 'tap';
 import { canStartPrivateHosts } from '../../../../runtime/base/private-host/private-host.ts';
-import { formatKubeconfig } from '../../../../runtime/cluster/operator/kubeconfig.ts';
 import { requireCleanLogs } from '../../../../runtime/testing/agent-logs.ts';
 import { kubectlCommand } from '../../../../runtime/testing/commands.ts';
-import { type ClusterPlan, contextName, pathsOf } from '../cluster-plan.ts';
+import { type ClusterPlan, pathsOf } from '../cluster-plan.ts';
 import { type LocalCluster, startCluster } from '../local-cluster.ts';
 import { applyLive } from '../next-version.ts';
 import { prepareCluster } from '../prepare-cluster.ts';
 import { endCluster } from '../remove-cluster.ts';
-import { openApi, untilReady } from '../until-ready.ts';
+import { untilReady } from '../until-ready.ts';
 
 /** Runs kubectl, and returns its trimmed output. Rejects if it fails. */
 export type Kubectl = (words: readonly string[], input?: string) => Promise<string>;
@@ -88,15 +87,6 @@ async function releaseLive(plan: ClusterPlan, cluster: LocalCluster, recipeFile:
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }
-}
-
-/** Members before 0.5.0 accept only a kubeconfig with the operator's own key. */
-export async function writeOlderKubeconfig(
-  cluster: Pick<UpCluster, 'plan' | 'endpoints' | 'paths'>,
-): Promise<void> {
-  const own = await openApi(cluster.plan, cluster.endpoints[0]!);
-  const text = formatKubeconfig({ ...own, cluster: contextName('test'), nodes: [own.node], floating: null });
-  writeFileSync(cluster.paths.kubeconfig, text);
 }
 
 /** @param prefix a command that runs kubectl, for example in another namespace */
