@@ -53,8 +53,13 @@ async function settleIssued(
   if (revokesIssued && !areRevoked)
     return {
       answer,
-      failure: `${name} is removed, but nothing else is revoked, because a machine runs Trivet ${previousRelease}. Update it, and repeat the command.`,
+      failure: `${name} is removed, but nothing else is revoked, because a machine runs Trivet ${previousRelease}. That version records no issuers, so look through trivet operators, trivet kubeconfig --list and trivet token list, and end what ${name} has issued.`,
     };
+  const unknown = answer.colleagues.filter(({ user, issuedBy }) => user !== null && issuedBy === undefined);
+  if (unknown.length > 0)
+    process.stderr.write(
+      `trivet: these users have no recorded issuer, and stay valid: ${unknown.map((one) => one.name).join(', ')}. End one with: trivet kubeconfig --revoke NAME\n`,
+    );
   if (credentials.length === 0) return { answer };
   const rows = credentials.map((one) => [`  ${one.kind}`, one.name, `issued by ${one.issuedBy ?? name}`]);
   process.stderr.write(

@@ -1,16 +1,9 @@
-/**
- * Looks for obstacles in a member's data, and changes nothing. A refusal is never a `DamagedError`, because
- * the agent would then set the data aside.
- */
-import { existsSync } from '../base/host/files.ts';
 import { version } from '../base/version.ts';
 import { readRoster } from '../cluster/members/roster.ts';
 import { ownPrefix } from '../cluster/own-records.ts';
 import type { Config } from '../config/schema.ts';
-import { storagePaths } from '../datastore/state-files.ts';
+import { readStoppedState } from '../datastore/read-stopped.ts';
 import { prefixEnd, type RangeQuery } from '../datastore/state-machine/model.ts';
-import { StateView } from '../datastore/state-machine/reading.ts';
-import { openForReading } from '../datastore/state-machine/tables.ts';
 import type { Store } from '../datastore/store.ts';
 import { obstacles } from './list.ts';
 import type { StoredSite } from './migration.ts';
@@ -26,17 +19,10 @@ const maxFindings = 5;
  * @param external the etcd with the objects, if the configuration names one
  */
 export async function findObstaclesOnDisk(config: Config, external: Store | null): Promise<string | null> {
-  const file = storagePaths(config.dataDirectory).state;
-  if (!existsSync(file)) return null;
-  const connection = openForReading(file);
-  try {
-    const view = new StateView(connection);
-    if (readRoster(view).length === 0) return null;
-    const own: Read = async (range) => view.items(range);
-    return await findObstacles(siteOf(config, own, external === null ? own : readerOf(external)));
-  } finally {
-    connection.close();
-  }
+  using state = await readStoppedState(config.dataDirectory);
+  if (state === null || readRoster(state.view).length === 0) return null;
+  const own: Read = async (range) => state.view.items(range);
+  return await findObstacles(siteOf(config, own, external === null ? own : readerOf(external)));
 }
 
 /** The same for a spare, which must ask the other members. Rejects without a quorum. */

@@ -10,7 +10,7 @@ import type { CommandResult } from './commands.ts';
 import { Hashing } from './hashing.ts';
 import { StateView } from './reading.ts';
 import { Sweeper } from './sweeping.ts';
-import { asStateError, openForWriting, type Writer } from './tables.ts';
+import { asStateError, openForWriting, serializeState, type Writer } from './tables.ts';
 
 export type { Applied } from './applying.ts';
 
@@ -150,10 +150,7 @@ export class StateMachine {
   /** Commits, and returns the whole database as bytes. */
   serialize(): Buffer {
     this.commit();
-    const bytes = this.#writer.serialize();
-    // Bytes 18 and 19 of the header say that the database has a write-ahead log. Change them, because a copy
-    // has none.
-    return bytes.fill(1, 18, 20);
+    return serializeState(this.#writer);
   }
 
   /**

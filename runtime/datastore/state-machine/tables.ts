@@ -139,3 +139,9 @@ export function asStateError(error: unknown, file: string): Error {
   }
   return new StateError('io', `${file} cannot be used: ${error.message} (${error.code})`, error);
 }
+
+/** Returns the whole database, in a form that opens in memory. */
+export function serializeState(connection: Reader): Buffer {
+  // Bytes 18 and 19 of the header say that the database has a write-ahead log, but a copy has none.
+  return connection.serialize().fill(1, 18, 20);
+}

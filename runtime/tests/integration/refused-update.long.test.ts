@@ -43,7 +43,8 @@ async function openSite(t: Test, program: string, size = 3) {
     await untilHighlyAvailable([node]);
   };
   const expectRefusal = async (node: TestNode, advice: RegExp, back: string): Promise<void> => {
-    await node.stop('SIGTERM');
+    // After a power cut, the newest facts are only in the log.
+    await node.stop('SIGKILL');
     const before = digestsOf(node);
     node.runBy(undefined);
     node.start();
@@ -70,6 +71,7 @@ t.test(
     await expectRefusal(nodes[0], /First update every machine to Trivet 0\.5\.0/, fifth);
     await expectRefusal(nodes[0], /First update every machine to Trivet 0\.5\.0/, fifth);
     for (const node of [...nodes.slice(1), nodes[0]]) await restart(node, fifth);
+    await nodes[0].stop('SIGKILL');
     await restart(nodes[0], undefined);
     t.equal(await nodes[0].get('door'), 'sesame');
   },
