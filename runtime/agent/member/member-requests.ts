@@ -118,6 +118,7 @@ export class MemberRequests {
   async serve(method: string, params: Params, from: NodeId, remoteHost: string): Promise<unknown> {
     const { core, duties, apiKeys } = this.#options;
     const { replica, sealing } = this.#context;
+    if (method !== 'cluster.report') duties.team.requireFollower(from);
     switch (method) {
       case 'cluster.report': {
         const report = reportSchema.parse(params);

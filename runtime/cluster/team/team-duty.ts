@@ -4,7 +4,7 @@
  */
 
 import { dateNow, monotonicNow, sleep } from '../../base/host/time.ts';
-import { teamForPreviousRelease } from '../../base/previous-release.ts';
+import { protocolOfReport, teamForPreviousRelease } from '../../base/previous-release.ts';
 import type { Operator } from '../../config/operators-schema.ts';
 import { maxTeamCharacters, type TeamRecord, teamOf, teamRecord } from '../../config/team.ts';
 import { RpcError } from '../../peers/rpc.ts';
@@ -15,6 +15,7 @@ import type { Report, ReportBook } from '../members/reports.ts';
 import { readRoster } from '../members/roster.ts';
 import { operatorFingerprint } from '../operator/operator-key.ts';
 import { bytesOf } from '../own-records.ts';
+import { requiredProtocol } from '../previous-records.ts';
 import { hearOwnSettings, settingsKeyOf } from '../settings.ts';
 import { keyId } from './kubeconfig-key.ts';
 import { hasOwner, kubeconfigsUnder, withKubeconfig } from './plan-kubeconfigs.ts';
@@ -199,6 +200,20 @@ export class TeamDuty {
     const reported = this.#others().flatMap(({ report }) => report?.operators ?? []);
     const all = [...reported, ...this.#context.settings.now.base.operators];
     return [...new Map(all.map((operator) => [operator.key, operator])).values()];
+  }
+
+  /**
+   * Refuses a member whose reports show that it ignores the record, because a removed operator would keep all
+   * rights through it. Throws `RpcError`.
+   */
+  requireFollower(id: NodeId): void {
+    const report = this.#book.get(id)?.report;
+    if (report === undefined || report.team !== undefined) return;
+    if (protocolOfReport(report) >= requiredProtocol(this.#context.replica.machine.view)) return;
+    throw new RpcError(
+      'invalid',
+      `${report.name} is too old to follow the list of operators, so the cluster does not answer it. Write a new image to it.`,
+    );
   }
 
   #behind() {

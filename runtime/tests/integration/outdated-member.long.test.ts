@@ -44,3 +44,25 @@ t.test('a member of 0.4.0 is named with its step, and has no seat until its upda
   await untilHighlyAvailable(nodes);
   t.equal(await findProblem(), undefined);
 });
+
+t.test('a machine of 0.3.0, which would obey a removed operator, can neither read nor write', async (t) => {
+  const program = unpackReleasedProgram(t, releasedCommits['0.3.0'], t.testdir({}));
+  if (!program) return;
+  const nodes = await makeNodes(t, {
+    size: 2,
+    expect: 1,
+    programOf: (index) => (index ? program : undefined),
+  });
+  const [first, old] = nodes as [TestNode, TestNode];
+  first.start();
+  await until('the site takes a write', () => first.put('door', 'sesame'), 120);
+  old.start();
+  await until(
+    'it is named',
+    async () => (await first.status()).problems?.some(({ code }) => code === 'MemberOutdated'),
+    120,
+  );
+  await t.rejects(old.get('door'));
+  await t.rejects(old.put('door', 'open'));
+  t.equal(await first.get('door'), 'sesame');
+});

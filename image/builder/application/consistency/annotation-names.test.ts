@@ -13,7 +13,10 @@ const namesIn = (patterns: readonly string[], name: RegExp): readonly string[] =
   );
 
 t.test('knownNames has each name of the code and the manual, and no other', async (t) => {
-  const ofCode = namesIn(['runtime/**/*.ts', 'image/**/*.ts'], /'(trivet\/[a-z][a-z0-9-]*[a-z0-9])'/g);
+  const ofCode = namesIn(
+    ['runtime/**/*.ts', 'image/**/*.ts'],
+    /(?:'|annotation: '.* )(trivet\/[a-z][a-z0-9-]*[a-z0-9])'/g,
+  );
   // The code puts the names of backup hooks together from parts.
   const ofManual = namesIn(['docs/*.md'], /(?<![\w/.-])(trivet\/backup-[a-z-]*[a-z])/g);
   t.strictSame([...knownNames].sort(), [...new Set([...ofCode, ...ofManual])].sort());
