@@ -43,7 +43,8 @@ export const accessRecord = defineRecord({
   title: 'the access to the repository of a restore',
   place: { secret: 'trivet-restore-ID/repository' },
   version: 1,
-  schema: repositorySchema,
+  // The order has the address, and each node its own folder.
+  schema: repositorySchema.partial({ address: true, folder: true }),
   empty: null,
   whenDamaged: { advice: 'Cancel the restore, and start it again.' },
 });
