@@ -52,6 +52,7 @@ const rotatingFiles = {
   // The gate boots the same part of a machine in the check that each comment names.
   furtherCases: [
     'scenarios/update', // released-site
+    'released-cluster', // released-site
     'one-machine/update', // test:rollback
     'small-witness', // test:rollback
     'one-machine/fleet', // released-site
