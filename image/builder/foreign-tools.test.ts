@@ -99,7 +99,7 @@ t.test(
     };
     t.match(
       (await runTool(tools, 'fsck.fat', ['-n', await cut('esp')])).stdout,
-      /: 19 files,/,
+      /: 21 files,/,
       'fsck.fat finds no fault',
     );
     const data = await cut('root-a');

@@ -10,7 +10,8 @@ import { openForReading, serializeState } from './state-machine/tables.ts';
 
 /**
  * Returns null if the node has no state. After a power cut, and beside a running agent, `state.db` lacks up
- * to an hour of the log. Those entries are applied to a copy in memory, committed or not. Throws `StateError`.
+ * to an hour of the log. Those entries are applied to a copy in memory, committed or not.
+ * @throws StateError
  */
 export async function readStoppedState(
   dataDirectory: string,

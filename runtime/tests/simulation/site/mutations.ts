@@ -74,10 +74,7 @@ const siteFaults: readonly SiteFault[] = [
   {
     name: 'a voter renews its expired certificate by its own clock',
     needs: (plan) => losesMembers(plan) && plan.certificateHours < 1,
-    changes: [
-      ['cluster/certificates/renewer.ts', 'this.#maySign() && refusing === null', 'this.#maySign()'],
-      ['agent/member/member-listener.ts', 'if (told !== null) return told;', ''],
-    ],
+    changes: [['cluster/certificates/renewer.ts', 'this.#maySign() && refusing === null', 'this.#maySign()']],
   },
   {
     name: 'a leader that has restarted sets the clock back',
