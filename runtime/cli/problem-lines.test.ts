@@ -11,5 +11,6 @@ t.test('formatProblems adds code, time, command and log, without control charact
     '           | one\\u001b[2J',
     '           | two',
     'warning:   Old.',
+    '           MetricsPortClosed',
   ]);
 });

@@ -3,6 +3,7 @@ import { protocol } from '../../base/protocol.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { MemberContext } from '../member-context.ts';
 import { keyOf } from '../own-records.ts';
+import { putMark } from '../previous-records.ts';
 import type { Liveness } from './liveness.ts';
 import { ReportBook, reportSchema } from './reports.ts';
 import { RoleObserver } from './role-observer.ts';
@@ -20,17 +21,21 @@ t.test('a member whose protocol is too old is named with its step, and may not h
   const identity = members[0]!;
   const items = ({ key }: { readonly key: Uint8Array }) =>
     Buffer.from(key).equals(keyOf(memberRecord)) ? members.map((one) => ({ value: encodeMember(one) })) : [];
+  let hasMark = false;
+  const get = (key: Uint8Array) => (hasMark && Buffer.from(key).equals(putMark.key) ? putMark : null);
   const configuration = { voters: [identity.id], outgoing: [], learners: [] };
   const context = {
     identity,
     settings: { now: { roles: { voters: 3, standbys: 0 } } },
     replica: {
-      machine: { view: { get: () => null, number: () => 1, items } },
+      machine: { view: { get, number: () => 1, items } },
       status: () => ({ role: 'leader', leader: identity.id, commit: 0, configuration }),
     },
   } as unknown as MemberContext;
   const liveness = { isOnline: () => true, isAwaited: () => false } as unknown as Liveness;
   const observer = new RoleObserver(context, () => book.get(identity.id)!.report, book, liveness);
+  t.equal(observer.candidates().length, 3, 'in a site that was never updated, all keep their seats');
+  hasMark = true;
   t.strictSame(
     observer.candidates().map(({ name }) => name),
     ['own', 'previous'],
