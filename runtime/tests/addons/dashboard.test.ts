@@ -124,7 +124,7 @@ t.test('other origins and writes are refused', async (t) => {
 t.test('an operator sees problems, events and volumes, but no environment', async (t) => {
   const session = await signIn(await links());
   const { text } = await ask('GET /api/site', session);
-  t.match(text, /kubectl -n office describe pod payroll.*Pod office\/payroll is starting.*salaries/);
+  t.match(text, /salaries.*kubectl -n office describe pod payroll.*Pod office\/payroll is starting/);
   t.match(JSON.parse(text), {
     machines: [{ role: 'leader', load: { cores: Number } }],
     volumes: [{ sizeBytes: 2 ** 30 }],

@@ -8,6 +8,7 @@ import type { DashboardLinks } from '../../../admin/dashboard.ts';
 import { dispatch, localCall } from '../../../admin/server.ts';
 import { startWorker } from '../../../agent/core/start-worker.ts';
 import { realClock } from '../../../base/clock.ts';
+import { problemOf } from '../../../base/problems/problem.ts';
 import type { ComponentContext } from '../../../components/component.ts';
 import { start } from '../../../components/dashboard/start.ts';
 import { teamOf } from '../../../config/team.ts';
@@ -48,6 +49,7 @@ export async function openDashboardNode(t: Test) {
       leader: state.obstacle ? null : '1',
       reason: null,
       warnings: ['The volume office/salaries is full.'],
+      problems: [problemOf('SettingNotInForce', 'Cluster', 'The volume office/salaries is full.')],
     }),
     addons: async () => ({ addons: [], warnings: [] }),
     nodeName: () => 'one',
