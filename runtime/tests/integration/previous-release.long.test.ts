@@ -5,7 +5,7 @@ import t from 'tap';
 import { releasedCommits } from '../../../image/dev/released-versions.ts';
 import { until } from '../../testing/until.ts';
 import { makePerson, trivet } from './testing/person.ts';
-import { unpackReleasedProgram } from './testing/released.ts';
+import { unpackReleasedProgram, untilUpdatable } from './testing/released.ts';
 import { makeNodes, type TestNode, untilHighlyAvailable } from './testing/test-cluster.ts';
 
 t.setTimeout(600_000);
@@ -36,6 +36,7 @@ t.test('members of 0.5.0 work beside the new version, and read what it has store
   };
   for (const node of nodes) node.start();
   await untilHighlyAvailable(nodes);
+  await untilUpdatable(nodes);
 
   await restart(a, undefined);
   await add(ada, a, 'eve', eve);

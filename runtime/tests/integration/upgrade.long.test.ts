@@ -8,7 +8,7 @@ import { EtcdStore } from '../../datastore/etcd/etcd-store.ts';
 import type { Store } from '../../datastore/store.ts';
 import { etcdctl } from '../../datastore/testing/etcdctl.ts';
 import { until } from '../../testing/until.ts';
-import { previousCommit, unpackReleasedProgram } from './testing/released.ts';
+import { previousCommit, unpackReleasedProgram, untilUpdatable } from './testing/released.ts';
 import { makeNodes, type TestNode, untilHighlyAvailable } from './testing/test-cluster.ts';
 
 t.setTimeout(600_000);
@@ -98,6 +98,7 @@ t.test('members of the previous release can be upgraded and downgraded while cli
   const nodes = await makeNodes(t, { size: 3, api: true, programOf: () => program });
   for (const node of nodes) node.start();
   await untilHighlyAvailable(nodes);
+  await untilUpdatable(nodes);
   const store = new EtcdStore({
     endpoints: nodes.map((node) => `unix:${node.etcdSocket}`),
     dependencies: { clock: realClock, random: Math.random },

@@ -9,6 +9,9 @@ import { zstdDecompressSync } from 'node:zlib';
 import type { Test } from 'tap';
 import { releasedCommits, releasedExecutable, whyMissing } from '../../../../image/dev/released-versions.ts';
 import { previousRelease } from '../../../base/previous-release.ts';
+import { putMark } from '../../../cluster/previous-records.ts';
+import { readStoppedState } from '../../../datastore/read-stopped.ts';
+import { until } from '../../../testing/until.ts';
 import { unpackFixture } from '../../fixtures/testing/archives.ts';
 
 export const previousCommit = releasedCommits[previousRelease];
@@ -33,4 +36,13 @@ export function unpackReleasedProgram(t: Test, commit: string, directory: string
 /** Unpacks the data directory of a cluster member that ran the released version. */
 export function unpackReleasedMember(commit: string, directory: string): void {
   unpackFixture(`members/${commit}`, directory);
+}
+
+/** A cluster of the previous release needs some seconds after its founding until it can be updated. */
+export async function untilUpdatable(nodes: readonly { readonly dataDirectory: string }[]): Promise<void> {
+  for (const { dataDirectory } of nodes)
+    await until('the member has the mark of the previous release', async () => {
+      using state = await readStoppedState(dataDirectory);
+      return Boolean(state?.view.get(putMark.key));
+    });
 }
