@@ -10,6 +10,21 @@ export interface SnapshotSet {
 export interface ReleaseSnapshots {
   /** Resolves with the time of the first copy, when all are complete. Rejects with full sentences. */
   readonly takeSnapshots: (set: SnapshotSet, inventory: string, signal: AbortSignal) => Promise<string>;
+  /**
+   * Makes the snapshots of a handover, and copies the files once while their pods run. No pod is frozen. The
+   * snapshots are of no use before `finishSnapshots`. Rejects with full sentences, at once if room is short.
+   */
+  readonly beginSnapshots: (set: SnapshotSet, inventory: string, signal: AbortSignal) => Promise<void>;
+  /**
+   * Copies what has changed since `beginSnapshots`, for some claims of that set. The caller keeps writers away
+   * meanwhile. Resolves when the copies survive a power cut.
+   */
+  readonly finishSnapshots: (set: SnapshotSet, signal: AbortSignal) => Promise<void>;
+  /**
+   * Returns a text that differs whenever a file of the claim may have been written. It needs no room, and pods
+   * may run. Null if Trivet cannot look into the claim.
+   */
+  readonly fingerprint: (claim: string, signal: AbortSignal) => Promise<string | null>;
   /** Returns a clause if the claims cannot go back to their snapshots; otherwise null. */
   readonly findObstacle: (set: SnapshotSet) => Promise<string | null>;
   /**
