@@ -127,6 +127,11 @@ export const volumeMarks = {
   ping: { replacesVolumes: true, copiesClaims: true },
 } as const;
 
+/** While a member has the previous release, a trial rolls back without a look at the claims, as it does. */
+export function handsClaimsOver(status: { readonly protocol?: number | undefined }): boolean {
+  return protocolOf(status) >= 2;
+}
+
 /** Such a node names no keys for a backup file, and restores a namespace with its withdrawn rights. */
 export function hasPreviousBackups(answer: { readonly protocol?: number | undefined }): boolean {
   return protocolOf(answer) < 2;

@@ -14,6 +14,7 @@ interface ReleaseOptions {
   readonly json: boolean;
   readonly force: boolean;
   readonly withData: boolean;
+  readonly confirm: string | undefined;
 }
 
 const limitSeconds = 240;
@@ -26,10 +27,11 @@ export function isReleaseOperation(operation: string): operation is ReleaseOpera
 export async function releaseCommand(
   action: ReleaseOperation,
   list: string | undefined,
-  { agent, json, force, withData }: ReleaseOptions,
+  { agent, json, force, withData, confirm }: ReleaseOptions,
 ): Promise<void> {
   const { lists, origin } = await askAgent(agent, 'update.release', {
-    action: withData ? 'rollback --with-data' : action,
+    action: withData ? (confirm ? 'rollback --with-data' : 'plan --with-data') : action,
+    confirm,
     list,
     force,
   });
@@ -52,7 +54,7 @@ export async function releaseCommand(
   const text =
     action === 'retry'
       ? retried
-      : `The site runs the application of ${done.applied}.${withData ? ` ${verdict?.reason}` : ''}${restarts}`;
+      : `The site runs the application of ${done.applied}.${/released volumes/.test(verdict?.reason ?? '') ? ` ${verdict?.reason}` : ''}${restarts}`;
   process.stdout.write(`${json ? JSON.stringify(done, null, 2) : text}\n`);
 }
 

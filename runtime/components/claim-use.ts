@@ -14,6 +14,15 @@ const podSpecPaths = new Map([
   ['CronJob', ['spec', 'jobTemplate', ...templatePath]],
 ]);
 
+export function podSpecPathOf(object: unknown): readonly string[] {
+  return podSpecPaths.get(stringAt(object, 'kind')) ?? templatePath;
+}
+
+/** Empty if the object has no pods. */
+export function podSpecOf(object: unknown): Readonly<Record<string, unknown>> {
+  return objectAt(object, ...podSpecPathOf(object));
+}
+
 /** Returns `NAMESPACE/NAME` of each claim. The claim of a StatefulSet's first pod stands for its template. */
 export function usedClaims(object: unknown): readonly string[] {
   return usesOf(object).map(({ claim }) => claim);
@@ -46,7 +55,7 @@ export function replicasOf(object: unknown): number {
 }
 
 function usesOf(object: unknown): readonly { readonly claim: string; readonly writes: boolean }[] {
-  const spec = objectAt(object, ...(podSpecPaths.get(stringAt(object, 'kind')) ?? templatePath));
+  const spec = podSpecOf(object);
   const mounts = [...listAt(spec, 'initContainers'), ...listAt(spec, 'containers')].flatMap((one) => [
     ...listAt(one, 'volumeMounts'),
     ...listAt(one, 'volumeDevices'),

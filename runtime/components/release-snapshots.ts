@@ -33,7 +33,7 @@ export interface ReleaseSnapshots {
    */
   readonly holdClaims: (set: SnapshotSet, inventory: string) => Promise<boolean>;
   /** Gives all claims the volumes of their snapshots in one write. Returns false if it must be repeated. */
-  readonly switchClaims: (set: SnapshotSet) => Promise<boolean>;
+  readonly switchClaims: (set: SnapshotSet, how?: { readonly isDisposable: boolean }) => Promise<boolean>;
 }
 
 declare module './component.ts' {

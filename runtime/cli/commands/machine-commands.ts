@@ -183,10 +183,16 @@ export const machineCommands: readonly Command[] = [
       ),
       ...onlyFor(
         ['rollback'],
-        ['--force', 'Roll back although a Job of the release has run'],
+        ['--force', 'Roll back although the release may have changed data'],
         withRule(['--with-data', 'Also roll the PVCs back to their snapshots from before the release'], {
           excludes: ['--force'],
         }),
+        withRule(
+          ['--confirm <name>', 'The cluster’s name, to confirm --with-data; without it nothing is done'],
+          {
+            needs: ['--with-data'],
+          },
+        ),
       ),
       ...onlyFor(
         ['install'],
@@ -225,6 +231,7 @@ export const machineCommands: readonly Command[] = [
           agent: agentOf(input),
           json: input.flag('json'),
           withData: input.flag('withData'),
+          confirm: input.text('confirm'),
           ...how,
         });
       const { isRolloutOperation, rolloutCommand } = await import('../rollout.ts');

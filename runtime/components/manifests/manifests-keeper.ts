@@ -30,7 +30,7 @@ import type { ManifestList } from './manifest-list.ts';
 import { ObjectApplier, reasonOf } from './object-applier.ts';
 import { observe } from './observe.ts';
 import { OrphanedWebhooks } from './orphaned-webhooks.ts';
-import type { Removal } from './plan-manifests.ts';
+import { type Removal, steersTraffic } from './plan-manifests.ts';
 import { planRound } from './plan-round.ts';
 import type { KeepMode } from './round.ts';
 import { spareData } from './spare-data.ts';
@@ -189,9 +189,14 @@ export class ManifestsKeeper {
     // Until the new objects are applied, the old ones may still be needed. But the objects of an undone
     // release may be what breaks the site, so only their Ingresses wait, which can protect paths.
     const lacksIngress = problems.some(({ what }) => what.startsWith('Ingress.'));
-    const removals = plan.removals.filter(({ place }) =>
-      mode === 'restored' ? !(lacksIngress && place.resource === 'ingresses') : problems.length === 0,
+    // A trial removes only policies and routes, which wait just for their successors.
+    const lacksSuccessor = plan.applies.some(
+      ({ key, manifest }) => steersTraffic(manifest.kind) && problems.some(({ what }) => what === key),
     );
+    const removals = plan.removals.filter(({ place }) => {
+      if (mode === 'restored') return !(lacksIngress && place.resource === 'ingresses');
+      return mode === 'trial' ? !lacksSuccessor : problems.length === 0;
+    });
     problems.push(...(await this.#remove(removals, mode)));
     await this.#write(listed, { ...content, problems });
     return {

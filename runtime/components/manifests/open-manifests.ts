@@ -40,6 +40,7 @@ export interface OpenManifestsOptions extends Pick<OwnManifests, 'isImage' | 'so
   readonly fetchSource: FetchSource;
   readonly siteOf: TrialSites['of'];
   readonly snapshots: TrialSites['snapshots'];
+  readonly clusterName: () => string;
   /** The file with the image's manifests. Default: `manifestsFile`. */
   readonly file?: string;
 }
@@ -70,7 +71,10 @@ export function openManifests(options: OpenManifestsOptions): Manifests {
       const all = [...(await readProblems(client)), ...ownWarnings.values()];
       return [...new Map(all.map((one) => [one.key, one])).values()];
     },
-    methods: { 'update.release': (params) => answerAboutReleases(client, params, options.snapshots) },
+    methods: {
+      'update.release': (params) =>
+        answerAboutReleases(client, params, { ...options, signal: stopping.signal }),
+    },
     stop: () => stopping.abort(),
   };
 }

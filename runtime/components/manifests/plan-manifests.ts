@@ -174,6 +174,11 @@ export function holdsData({ kind }: ApiObject): boolean {
   return protectedKinds.includes(kind) || kind === 'CustomResourceDefinition';
 }
 
+/** Whether objects of this kind restrict or route requests, so that a release behaves otherwise beside them. */
+export function steersTraffic(kind: string): boolean {
+  return /(Policy|PolicyBinding|Route|Ingress|VirtualService|DestinationRule|PeerAuthentication)$/.test(kind);
+}
+
 export function isKept(object: ApiObject): boolean {
   return stringAt(object, 'metadata', 'annotations', 'helm.sh/resource-policy') === 'keep';
 }

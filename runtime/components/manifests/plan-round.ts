@@ -1,5 +1,6 @@
 /** Plans one pass over a list: its charts and objects, and how a trial changes that plan. Pure. */
 
+import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { isSet, objectAt } from '../../kubernetes/api/objects/read-path.ts';
 import { planHandovers } from './claims/plan-handovers.ts';
 import { deletesClaims, retainingClaims } from './claims/retaining-claims.ts';
@@ -8,15 +9,20 @@ import { planReleases } from './hooks/plan-releases.ts';
 import { releasesIn, runsIn } from './inventory.ts';
 import { isJob } from './job-runs.ts';
 import type { ManifestList } from './manifest-list.ts';
-import { holdsData, isPartOf, planManifests, type WantedObject } from './plan-manifests.ts';
-import { planUndo } from './plan-undo.ts';
+import { parseKey } from './object-key.ts';
+import { holdsData, isPartOf, planManifests, steersTraffic, type WantedObject } from './plan-manifests.ts';
+import { planUndo, standsForData } from './plan-undo.ts';
 import type { KeepMode, RoundFacts, RoundPlan } from './round.ts';
 
 export function planRound(list: ManifestList, mode: KeepMode, facts: RoundFacts): RoundPlan {
   const plan = mode === 'restored' ? planUndo(list, facts) : planRelease(list, mode, facts);
   const { waits, stops } = planHandovers(plan, facts, facts.pods);
-  const deferred = facts.left.filter(
-    ({ live }) => mode === 'trial' || (mode === 'pruning' && live && holdsData(live)),
+  const held = plan.releases.flatMap((release) => release.held).map((key) => parseKey(key).kind);
+  // Its successor may still wait for a hook.
+  const goesAtOnce = (live: ApiObject | null): boolean =>
+    live !== null && steersTraffic(live.kind) && !standsForData(live) && !held.includes(live.kind);
+  const deferred = facts.left.filter(({ live }) =>
+    mode === 'trial' ? !goesAtOnce(live) : mode === 'pruning' && live && holdsData(live),
   );
   const unpruned = new Set([...deferred, ...stops].map(({ key }) => key));
   return {

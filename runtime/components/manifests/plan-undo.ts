@@ -90,7 +90,7 @@ function finishReleases(
  * Whether a custom object probably stands for data: by its kind, or because its operator has something to
  * delete with it. Others, such as routes and policies, must go, or the undo would repair nothing.
  */
-function standsForData(live: ApiObject | null): boolean {
+export function standsForData(live: ApiObject | null): boolean {
   if (!live?.apiVersion.includes('.') || annotationOf(live, pruneAnnotation) === 'true') return false;
   const hasFinalizer =
     !live.apiVersion.includes('.k8s.io/') && listAt(live, 'metadata', 'finalizers').length > 0;

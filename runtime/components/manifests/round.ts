@@ -7,7 +7,7 @@ import type { Observation } from './observe.ts';
 import type { ManifestsPlan, Removal } from './plan-manifests.ts';
 
 /**
- * `trial`: nothing is pruned. `pruning`: the release can still be undone, so its data stays. `restored`: the
+ * `trial`: only policies and routes are pruned. `pruning`: the release can still be undone, so its data stays. `restored`: the
  * list is back after an undo, so its Jobs and hooks have run already, and nothing that holds data is deleted
  * or turned back.
  */

@@ -17,12 +17,22 @@ import type { KeeperOptions } from './manifests-keeper.ts';
 import { reasonOf } from './object-applier.ts';
 import { AppliedList } from './trial/applied-list.ts';
 import type { Assessment } from './trial/assess-release.ts';
+import { DataGuard } from './trial/data/guard.ts';
+import { isHarmless } from './trial/data/judge-tasks.ts';
+import { type DataOutcome, planKept, unseenOutcome } from './trial/data/kept-objects.ts';
+import { waitingServices } from './trial/data/waiting-services.ts';
 import { countedFindings, findStarting, objectIn, type TrialObservation } from './trial/observation.ts';
-import { endDataReturn } from './trial/outcomes.ts';
+import { endDataReturn, withData } from './trial/outcomes.ts';
 import { imageToAwait, planTrial } from './trial/plan-trial.ts';
 import { Preparation, unprepared } from './trial/preparation.ts';
-import { returnData, settleSnapshots } from './trial/return-data.ts';
-import { appliedRelease, type ReleaseRecord, type TrialState, unprovenOf } from './trial/state.ts';
+import { returnData, returnHandovers, settleSnapshots } from './trial/return-data.ts';
+import {
+  appliedRelease,
+  type ReleaseRecord,
+  type TrialState,
+  unprovenOf,
+  unprovenRelease,
+} from './trial/state.ts';
 import { recordOf } from './trial/stored-trial.ts';
 import { startedRuns } from './trial/tasks.ts';
 import { type Differences, trackBaseline } from './trial/track-baseline.ts';
@@ -62,7 +72,7 @@ export async function runManifests(context: ControllerContext, options: Manifest
   const follower = new ReleaseFollower(context, options);
   for (let failures = 0; !signal.aborted; ) {
     let problems: readonly Problem[] = [];
-    const wake = options.nextChange?.() ?? signal;
+    const wake = AbortSignal.any([options.nextChange?.() ?? signal, follower.nextChange()]);
     const wanted = await follower.step().catch((error: unknown) => {
       if (failures >= maxSilentFailures) problems = follower.explain(error);
       log[failures === maxSilentFailures ? 'warn' : 'debug'](
@@ -83,6 +93,8 @@ class ReleaseFollower {
   readonly #context: ControllerContext;
   readonly #options: ManifestsOptions;
   readonly #store: TrialStore;
+  readonly #guard: DataGuard;
+  #change = new AbortController();
   #offer: Offer | null = null;
   #applied: AppliedList | null = null;
   #preparation: Preparation | null = null;
@@ -98,6 +110,13 @@ class ReleaseFollower {
     this.#context = context;
     this.#options = options;
     this.#store = new TrialStore(options, context.log);
+    this.#guard = new DataGuard(context, options, () => this.#change.abort());
+  }
+
+  /** Returns a signal that aborts when a pod may wait for the next step. */
+  nextChange(): AbortSignal {
+    this.#change = new AbortController();
+    return this.#change.signal;
   }
 
   /** Returns the pause before the next step; null if there was nothing to work on. */
@@ -108,18 +127,24 @@ class ReleaseFollower {
     if (list.objects !== this.#offer?.list.objects || list.origin !== this.#offer.list.origin)
       this.#offer = { list, release: recordOf(list) };
     const offer = this.#offer;
-    const state = await this.#store.read(offer);
-    if (state === null) return null;
-    const applied = await this.#switchTo(appliedRelease(state), offer);
+    const stored = await this.#store.read(offer);
+    if (stored === null) return null;
+    const applied = await this.#switchTo(appliedRelease(stored), offer);
+    const state = await this.#guard.step(stored, applied.objects);
+    if (state === null) return busyMilliseconds / 4;
+    if (state !== stored) await this.#store.write(state, offer, 0);
+    await this.#guard.settleGates(state, applied.objects);
     if (state.dataReturn !== undefined) return await this.#returnData(state, offer, applied);
     const assessment = await applied.step(state);
     if (assessment === null || signal.aborted) return busyMilliseconds;
     await settleSnapshots(this.#context, this.#options, this.#keptSnapshots(state));
-    const look = await this.#observe(state, offer, applied.list, assessment);
-    const next = await this.#withLog(state, planTrial(this.#track(state, look), look), assessment);
+    const { changingTask, judged } = await this.#judgeTasks(state, applied, assessment);
+    const look = await this.#observe(state, offer, applied.list, { ...assessment, changingTask });
+    const planned = await this.#withLog(state, planTrial(this.#track(judged, look), look), assessment);
+    const next = await this.#withKept(judged, planned, applied, offer);
     await this.#labelDropped(applied, appliedRelease(next), offer);
     await this.#store.write(next, offer, checkpointSeconds[next.trial ? 'trial' : 'rest']);
-    if (next.trial?.phase !== state.trial?.phase || appliedRelease(next).id !== applied.id) return 0;
+    if (next.trial?.phase !== state.trial?.phase || !applied.isOf(appliedRelease(next))) return 0;
     if (next.dataReturn !== undefined) return 0;
     const isBusy = next.trial
       ? next.trial.phase !== 'stopped'
@@ -129,17 +154,62 @@ class ReleaseFollower {
 
   /** A release that has passed gives its snapshots up if those for the next one may need their room. */
   #keptSnapshots(state: TrialState): readonly (string | undefined)[] {
-    const { snapshotSet, snapshotFailure } = this.#preparation ?? {};
+    const { snapshotSet, snapshotFailure, handoverSets = [] } = this.#preparation ?? {};
+    const { snapshots, data } = appliedRelease(state);
     const isGivenUp = snapshotFailure && unprovenOf(state) === null;
-    return [snapshotSet, isGivenUp ? undefined : appliedRelease(state).snapshots?.id];
+    const copies = data?.handovers.flatMap(({ copy }) => copy ?? []) ?? [];
+    return [snapshotSet, isGivenUp ? undefined : snapshots?.id, ...handoverSets, ...copies];
+  }
+
+  async #judgeTasks(state: TrialState, { objects }: AppliedList, assessment: Assessment) {
+    const { release, watch } = unprovenOf(state) ?? {};
+    const { data, barrier, rules } = appliedRelease(state);
+    if (data === undefined || barrier !== null || rules.undo === 'always')
+      return { changingTask: assessment.changingTask, judged: state };
+    // While the old programs run beside a failed hook, an undo shows them nothing new.
+    const isUntouched =
+      assessment.isHeldByHooks && waitingServices(objects, watch?.changed ?? []).length === 0;
+    const harmless = [...data.harmless];
+    for (const { subject, hasSucceeded, hasEnded } of assessment.ranTasks) {
+      if (harmless.includes(subject) || (!hasSucceeded && (isUntouched || !release))) continue;
+      if (!(await isHarmless(this.#context, this.#options.site, subject, data, this.#guard.pods.all())))
+        return { changingTask: subject, judged: state };
+      if (hasEnded) harmless.push(subject);
+    }
+    return { changingTask: null, judged: withData(state, { ...data, harmless }) };
+  }
+
+  /** Adds the keys and rights that do not go back to a state that begins an undo. */
+  async #withKept(
+    before: TrialState,
+    next: TrialState,
+    applied: AppliedList,
+    offer: Offer,
+    outcome?: DataOutcome,
+  ): Promise<TrialState> {
+    if (next.trial?.phase !== 'undo' || next.good.id === applied.id) return next;
+    const release = appliedRelease(before);
+    const data = release.data && (await this.#guard.pods.review(release.data, applied.objects, true));
+    const failed = { ...release, ...(data && { data }) };
+    const { objects: earlier } = await this.#store.loadApplied(next.good, offer);
+    const objects = planKept({ earlier, failed: applied.objects }, failed, outcome ?? unseenOutcome(failed));
+    return { ...next, good: await this.#store.keep(next.good, objects) };
   }
 
   async #returnData(state: TrialState, offer: Offer, applied: AppliedList): Promise<number> {
     const back = unprovenOf(state) ? state.good : (state.previous ?? state.good);
     const lists = { failed: applied.list, earlier: await this.#store.load(back.id, offer) };
-    const result = await returnData(this.#options, appliedRelease(state), lists);
+    const release = appliedRelease(state);
+    const { handovers } = state.dataReturn ?? {};
+    const result =
+      handovers && release.data
+        ? await returnHandovers(this.#context, this.#options, release.data, {
+            lists,
+            hasConsent: handovers === 'asked',
+          })
+        : await returnData(this.#options, release, lists);
     if (result.kind === 'pending') return busyMilliseconds / 2;
-    const next = endDataReturn(state, result.kind === 'blocked' ? result.obstacle : null);
+    const next = await this.#withKept(state, endDataReturn(state, result), applied, offer, result.outcome);
     await this.#labelDropped(applied, appliedRelease(next), offer);
     await this.#store.write(next, offer, 0);
     // The deleted workloads must be applied at once, whichever release goes on.
@@ -164,11 +234,11 @@ class ReleaseFollower {
     return [problemOf('ReleaseWaiting', `Release ${origin}`, { title, advice })];
   }
 
-  async #switchTo({ id }: ReleaseRecord, offer: Offer): Promise<AppliedList> {
-    if (this.#applied?.id === id) return this.#applied;
-    const list = await this.#store.load(id, offer);
+  async #switchTo(release: ReleaseRecord, offer: Offer): Promise<AppliedList> {
+    if (this.#applied?.isOf(release)) return this.#applied;
+    const list = await this.#store.loadApplied(release, offer);
     await this.#options.onApplied?.(list);
-    this.#applied = new AppliedList(this.#context, this.#options, id, list);
+    this.#applied = new AppliedList(this.#context, this.#options, release, list);
     return this.#applied;
   }
 
@@ -183,13 +253,14 @@ class ReleaseFollower {
 
   async #observe(
     state: TrialState,
-    { release, list }: Offer,
+    offer: Offer,
     applied: ManifestList,
     assessment: Assessment,
   ): Promise<TrialObservation> {
     const { client, inventory, site, restarts } = this.#options;
     const { clock } = this.#context;
     const { trial } = state;
+    const { release, list } = offer;
     // A longer gap is time without a quorum, which says nothing about a release.
     const elapsedSeconds = Math.min(clock.now() - (this.#lookedAt ?? Infinity), 2 * restMilliseconds) / 1000;
     const times = {
@@ -208,10 +279,12 @@ class ReleaseFollower {
     const mayBegin = (prepared: Pick<TrialObservation, 'refusals' | 'awaitedImage'>): boolean =>
       imageToAwait(state, prepared) === null &&
       countedFindings(state, release, prepared.refusals ?? []).length === 0;
+    const readGood = async () => (await this.#store.loadApplied(state.good, offer)).objects;
+    const moment = { isCalm, mayBegin, readGood, unproven: unprovenRelease(state) };
     return {
       ...assessment,
       ...times,
-      ...((await this.#preparation?.look(release, list, { isCalm, mayBegin })) ?? unprepared),
+      ...((await this.#preparation?.look(release, list, moment)) ?? unprepared),
       offered: release,
       request: this.#store.request,
       ledSeconds: this.#ledSeconds,

@@ -15,6 +15,7 @@ export function start(context: ComponentContext): RunningComponent {
   const { lead, problems, methods, stop } = openManifests({
     siteOf: sites.of,
     snapshots: sites.snapshots,
+    clusterName: () => config().cluster.name,
     server,
     clock,
     log,

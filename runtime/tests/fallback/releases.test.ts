@@ -80,7 +80,7 @@ function randomLook(random: () => number, offered: ReleaseRecord): TrialObservat
     progress: pick(random, [0, 1, 2]),
     templates: offered.id,
     succeededTasks: 0,
-    succeededTask: random() < 0.1 ? 'Job d/migrate' : null,
+    changingTask: random() < 0.1 ? 'Job d/migrate' : null,
     runningTask: null,
     dropsObjects: random() < 0.5,
     isWorking: false,

@@ -29,3 +29,6 @@ export function deletePoliciesOf(hook: unknown): readonly string[] {
 function wordsIn(text: string): readonly string[] {
   return text.toLowerCase().match(/[^\s,]+/g) ?? [];
 }
+
+/** The name of the release, after its namespace, that orders the one-time services of a Compose project. */
+export const composeRelease = 'compose';

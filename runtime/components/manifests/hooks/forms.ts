@@ -37,6 +37,11 @@ export function formOf<Value extends object>(object: Value, action: Action): Val
   return known[action].get(object) as Value;
 }
 
+/** Only an upgrade meets objects that exist. */
+export function asUpgrade<Value extends object>(objects: readonly Value[]): readonly Value[] {
+  return objects.flatMap((object) => formOf(object, 'upgrade') ?? []);
+}
+
 export function formsOf<Value extends object>(object: Value): readonly Value[] {
   return [...new Set([formOf(object, 'install'), formOf(object, 'upgrade')])].filter((form) => form !== null);
 }

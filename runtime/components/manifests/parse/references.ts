@@ -3,8 +3,8 @@
 import { secretNameIn } from '../../../config/addons/alerts.ts';
 import { listAt, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { podReferences } from '../../../kubernetes/apiserver/authorization/pod-references.ts';
+import type { AnyObject } from '../edit-object.ts';
 import { annotationOf } from '../hooks/annotations.ts';
-import type { Manifest } from './parse-manifests.ts';
 
 export interface Reference {
   /** As `titleOf` names the object. */
@@ -52,12 +52,12 @@ const hasNoNamespace = /^(Cluster.+|.+Class|PersistentVolume|Namespace)$/;
 export function titleOf({
   kind,
   metadata: { namespace, name },
-}: Pick<Manifest, 'kind' | 'metadata'>): string {
+}: Pick<AnyObject, 'kind' | 'metadata'>): string {
   return `${kind} ${!namespace || namespace === 'default' || hasNoNamespace.test(kind) ? '' : `${namespace}/`}${name}`;
 }
 
 /** Searches all fields, so that it also finds the pods and references in custom resources. */
-export function referencesOf(object: Manifest): readonly Reference[] {
+export function referencesOf(object: AnyObject): readonly Reference[] {
   const found: Reference[] = [];
   const add = (kind: string, name: string, namespace = '', key = ''): void => {
     const metadata = { name, namespace: namespace || object.metadata.namespace || '' };

@@ -54,6 +54,7 @@ export async function openSite(t: Test, directory: string) {
       clock,
       log,
       file,
+      clusterName: () => 'shop',
       siteOf: (term) => testSite(term),
       snapshots: noSnapshots,
       isImage: image !== null,

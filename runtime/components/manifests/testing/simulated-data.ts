@@ -13,6 +13,7 @@ import type { BackupContext } from '../../backup/site.ts';
 import { releaseSnapshotsOf } from '../../backup/snapshots/release-snapshots.ts';
 import { hasEnded } from '../../problems/application-problems.ts';
 import type { ReleaseSnapshots } from '../../release-snapshots.ts';
+import type { TrialSite } from '../trial/trial-site.ts';
 import { jobOf, objectOf, workloadOf, writerOf } from './releases.ts';
 import { simulateSite } from './simulated-site.ts';
 
@@ -31,7 +32,7 @@ export function releaseOf(version: number, web: string, migration?: string): rea
   ];
 }
 
-export async function simulateData(t: Test) {
+export async function simulateData(t: Test, first = releaseOf(1, 'web'), changes: Partial<TrialSite> = {}) {
   const room = { isFull: false, copies: 0 };
   const createVolume = (name: string, claim: string) =>
     site.client.create(resources.persistentVolumes, {
@@ -43,9 +44,15 @@ export async function simulateData(t: Test) {
         claimRef: { namespace: 'default', name: claim },
       },
     });
+  /** The content of each volume. */
+  const files = new Map([['first', 'euros']]);
+  const copies = new Map<string, string>();
+  const volume = async () => String((await readClaim()).spec?.volumeName);
   const takeSnapshots: ReleaseSnapshots['takeSnapshots'] = async ({ id }, owner) => {
     if (room.isFull) throw new Error('node-1 has no room.');
     const name = `copy-${++room.copies}`;
+    copies.set(id, name);
+    files.set(name, files.get(await volume()) ?? '');
     await createVolume(name, name);
     const annotations = { [marks.snapshotOwnerAnnotation]: owner, [marks.snapshotTimeAnnotation]: 'noon' };
     await site.client.create(claims, {
@@ -59,8 +66,11 @@ export async function simulateData(t: Test) {
   const snapshots = async (): Promise<ReleaseSnapshots> => ({
     ...releaseSnapshotsOf({ client: site.client, store: site.store, members } as unknown as BackupContext),
     takeSnapshots,
+    beginSnapshots: async (set, owner, signal) => void (await takeSnapshots(set, owner, signal)),
+    finishSnapshots: async ({ id }) => void files.set(copies.get(id)!, files.get(await volume()) ?? ''),
+    fingerprint: async () => `${await volume()} ${files.get(await volume())}`,
   });
-  const site = await simulateSite(t, releaseOf(1, 'web'), { snapshots });
+  const site = await simulateSite(t, first, { snapshots, ...changes });
   await createVolume('first', 'data');
   const readClaim = () => site.client.get({ ...claims, name: 'data' });
   await until('the claim is bound', async () => (await readClaim()).status?.phase === 'Bound');
@@ -71,7 +81,9 @@ export async function simulateData(t: Test) {
       await createVolume(name, name);
       return objectOf('PersistentVolumeClaim', name, { spec: { ...claimSpec, ...more } });
     },
-    volume: async () => (await readClaim()).spec?.volumeName,
+    volume,
+    read: async () => files.get(await volume()),
+    write: async (more: string) => void files.set(await volume(), `${files.get(await volume())} ${more}`),
     claimNames: async () => (await site.client.list(claims)).items.map(({ metadata }) => metadata.name),
     /** Returns the images of the pods that could reach the data now. */
     readers: async (): Promise<readonly string[]> => {

@@ -6,8 +6,11 @@
 
 import type { ContainerStatus, Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
-import { resources } from '../../../kubernetes/client/object-ref.ts';
+import { resources, splitKey } from '../../../kubernetes/client/object-ref.ts';
+import { perform } from '../../../kubernetes/client/writes.ts';
 import { clock } from '../../../kubernetes/controllers/testing/virtual-time.ts';
+import { explainGate, revisionIn } from '../../../kubernetes/controllers/volumes/handover-gate.ts';
+import { isSwitching } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
 import { writtenClaims } from '../../claim-use.ts';
 import { hasEnded } from '../../problems/application-problems.ts';
 
@@ -19,6 +22,8 @@ export class SimulatedPods {
   readonly contested = new Set<string>();
   /** The images of the Jobs' pods that have ended, in their order. */
   readonly runs: string[] = [];
+  /** Called when the program of a pod starts, and may write. */
+  onStart = async (_image: string): Promise<void> => {};
   readonly #client: ApiClient;
   readonly #startedAt = new Map<string | undefined, number>();
   readonly #written = new Map<string | undefined, string>();
@@ -33,11 +38,21 @@ export class SimulatedPods {
   }
 
   async step(pods: readonly Pod[]): Promise<void> {
-    const claims = pods.flatMap((pod) => writtenClaims({ ...pod, kind: 'Pod' }));
+    const claims = pods
+      .filter((pod) => pod.spec?.nodeName && !hasEnded(pod))
+      .flatMap((pod) => writtenClaims({ ...pod, kind: 'Pod' }));
     for (const claim of claims.filter((one, index) => claims.indexOf(one) < index)) this.contested.add(claim);
-    for (const pod of pods.filter((one) => !hasEnded(one))) {
+    for (const { metadata = {} } of pods.filter((one) => one.metadata?.deletionTimestamp))
+      await perform(this.#client, {
+        kind: 'remove',
+        ref: { ...resources.pods, namespace: 'default', name: metadata.name ?? '' },
+        options: { graceSeconds: 0 },
+      });
+    for (const pod of pods.filter((one) => !hasEnded(one) && !one.metadata?.deletionTimestamp)) {
       const { uid, name = '' } = pod.metadata ?? {};
       const image = pod.spec?.containers?.[0]?.image ?? '';
+      if (!pod.spec?.nodeName && !(await this.#schedule(pod))) continue;
+      if (!this.#startedAt.has(uid)) await this.onStart(image);
       this.#startedAt.set(uid, this.#startedAt.get(uid) ?? clock.now());
       const seconds = (clock.now() - (this.#startedAt.get(uid) ?? 0)) / 1000;
       const {
@@ -54,6 +69,29 @@ export class SimulatedPods {
       this.#written.set(uid, JSON.stringify(status));
       if (phase === 'Succeeded' || phase === 'Failed') this.runs.push(image);
     }
+  }
+
+  /** Heeds the marks of claims, as the scheduler does. */
+  async #schedule(pod: Pod): Promise<boolean> {
+    const keys = writtenClaims({ ...pod, kind: 'Pod' });
+    for (const key of keys) {
+      const claim = await this.#client.find({ ...resources.persistentVolumeClaims, ...splitKey(key) });
+      if (isSwitching(claim) || explainGate(claim, revisionIn(pod.metadata?.labels))) return false;
+    }
+    const ref = {
+      ...resources.pods,
+      namespace: 'default',
+      name: pod.metadata?.name ?? '',
+      subresource: 'binding',
+    };
+    const binding = {
+      apiVersion: 'v1',
+      kind: 'Binding',
+      metadata: { name: ref.name },
+      target: { name: 'node-1' },
+    };
+    await this.#client.create(ref, binding);
+    return true;
   }
 
   #stateOf(image: string, seconds: number, isTask: boolean): Partial<ContainerStatus> & { phase?: string } {

@@ -134,7 +134,16 @@ export async function simulateSite(t: Test, first: readonly ApiObject[], changes
     has: async (of: ResourceName, name: string) =>
       (await client.find({ ...of, namespace: 'default', name })) !== null,
     problems: () => readProblems(client),
-    ask: (action: string, force = false) =>
-      answerAboutReleases(client, { action, force }, changes.snapshots ?? noSnapshots),
+    ask: (action: string, force = false, confirm = 'shop') =>
+      answerAboutReleases(
+        client,
+        { action, force, confirm },
+        {
+          clock,
+          signal: ending.signal,
+          clusterName: () => 'shop',
+          snapshots: changes.snapshots ?? noSnapshots,
+        },
+      ),
   });
 }

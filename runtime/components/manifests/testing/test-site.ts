@@ -20,6 +20,10 @@ export function testSite(term: ControllerContext, changes: Partial<TrialSite> = 
     awaitedImages: async () => [],
     backUp: () => Promise.reject(new Error('"backup" is not enabled.')),
     snapshots: noSnapshots,
+    guardsData: async () => true,
+    // Only the simulated program that crashes is known to talk to nobody.
+    contactsOf: async ({ spec }) =>
+      spec?.containers[0]?.image?.startsWith('crash:') ? { wasCalled: false, called: [] } : null,
     isOnline: () => true,
     check: async () => [],
     show: () => {},

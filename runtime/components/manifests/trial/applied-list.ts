@@ -2,19 +2,21 @@
 
 import { backoff } from '../../../base/backoff.ts';
 import type { HttpCheck } from '../../../config/release-schema.ts';
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform } from '../../../kubernetes/client/writes.ts';
 import type { Workloads } from '../../problems/application-problems.ts';
 import { followWorkloads } from '../../problems/follow-workloads.ts';
+import { asUpgrade } from '../hooks/forms.ts';
 import type { ManifestList } from '../manifest-list.ts';
 import { type KeeperOptions, ManifestsKeeper, type Round } from '../manifests-keeper.ts';
 import { reasonOf } from '../object-applier.ts';
 import type { KeepMode } from '../round.ts';
 import { type Assessment, assessRelease } from './assess-release.ts';
 import { readRules } from './read-rules.ts';
-import { appliedRelease, type TrialState, unprovenOf, watchOf } from './state.ts';
+import { appliedRelease, type ReleaseRecord, type TrialState, unprovenOf, watchOf } from './state.ts';
 import type { TrialSite } from './trial-site.ts';
 import { containersOf, isStarting } from './workloads.ts';
 
@@ -28,6 +30,9 @@ const stuckMilliseconds = { failing: 10_000, starting: 90_000 };
 export class AppliedList {
   readonly id: string;
   readonly list: ManifestList;
+  /** The list's objects in their forms for an upgrade. */
+  readonly objects: readonly ApiObject[];
+  readonly #keptId: string | undefined;
   readonly #context: ControllerContext;
   readonly #options: KeeperOptions & { readonly site: TrialSite };
   readonly #keeper: ManifestsKeeper;
@@ -43,16 +48,22 @@ export class AppliedList {
   constructor(
     context: ControllerContext,
     options: KeeperOptions & { readonly site: TrialSite },
-    id: string,
+    { id, kept }: ReleaseRecord,
     list: ManifestList,
   ) {
     this.id = id;
+    this.#keptId = kept?.id;
     this.list = list;
+    this.objects = asUpgrade(list.objects);
     this.#context = context;
     this.#options = options;
     this.#keeper = new ManifestsKeeper(context, options, options.site.sign);
     this.#checks = readRules(list.objects).rules.checks;
     this.#workloads = followWorkloads(context);
+  }
+
+  isOf({ id, kept }: ReleaseRecord): boolean {
+    return id === this.id && kept?.id === this.#keptId;
   }
 
   /** Runs a round if one is due. Returns null while the health of the site is not known. */

@@ -19,6 +19,7 @@ import { aspectOf, type Finding, type ReleaseLook } from './observation.ts';
 import type { Watch } from './state.ts';
 import { type ListedTask, type TaskState, taskState } from './tasks.ts';
 import {
+  containersOf,
   isPulling,
   isStarting,
   isUnproven,
@@ -47,6 +48,10 @@ export interface ReleaseFacts {
 
 export interface Assessment extends ReleaseLook {
   readonly foreign: Watch['foreign'];
+  /** The tasks that have finished at least one attempt. */
+  readonly ranTasks: readonly Readonly<{ subject: string; hasSucceeded: boolean; hasEnded: boolean }>[];
+  /** Whether the objects of a chart still wait for its hooks. */
+  readonly isHeldByHooks: boolean;
   readonly podsOf: ReadonlyMap<string, readonly Pod[]>;
   readonly stuck: readonly Pod[];
   readonly stuckJobs: readonly Job[];
@@ -111,7 +116,14 @@ export function assessRelease(facts: ReleaseFacts): Assessment {
         .filter(({ subject }) => awaited.has(subject))
         .map(({ manifest }) => Math.min(numberAt(manifest, 'spec', 'progressDeadlineSeconds'), 86_400)),
     ),
-    succeededTask: succeeded[0]?.subject ?? null,
+    changingTask: succeeded[0]?.subject ?? null,
+    ranTasks: tasks.flatMap((task) => {
+      const { subject, state, pods } = task;
+      const hasSucceeded = succeeded.includes(task);
+      const hasRun = hasSucceeded || state === 'failed' || (state === 'active' && pods.some(hasFailedOnce));
+      return hasRun ? { subject, hasSucceeded, hasEnded: state !== 'active' } : [];
+    }),
+    isHeldByHooks: round.heldCharts.length > 0,
     runningTask: running?.subject ?? (isUnknown ? 'perhaps one of its Jobs' : null),
     foreign,
     podsOf,
@@ -127,6 +139,12 @@ function hasRun({ status }: Pod): boolean {
   return (
     status?.containerStatuses?.some(({ state }) => state?.running || state?.terminated?.exitCode === 0) ===
     true
+  );
+}
+
+function hasFailedOnce(pod: Pod): boolean {
+  return containersOf(pod).some(
+    ({ state, lastState }) => (state?.terminated ?? lastState?.terminated)?.exitCode,
   );
 }
 

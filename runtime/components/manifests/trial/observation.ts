@@ -2,6 +2,7 @@
 
 import type { Problem } from '../../../base/problems/problem.ts';
 import { findRegressions } from '../../problems/regressions.ts';
+import type { Handover } from './data/record.ts';
 import type { ReleaseRecord, Snapshots, TrialState, Watch } from './state.ts';
 import type { TrialRequest } from './verdicts.ts';
 
@@ -30,7 +31,7 @@ export interface ReleaseLook {
   /** The longest `progressDeadlineSeconds` that a waiting workload's manifest names. */
   readonly deadlineSeconds: number;
   /** A Job or hook that may have changed data, such as `Job shop/migrate`; null if there is none. */
-  readonly succeededTask: string | null;
+  readonly changingTask: string | null;
   readonly runningTask: string | null;
 }
 
@@ -61,6 +62,8 @@ export interface TrialObservation extends ReleaseLook {
   readonly awaitedBackup: string | null;
   /** In the phase `prepare`: the release's snapshots, when they are complete. */
   readonly snapshots?: Omit<Snapshots, 'returnsBy'> | undefined;
+  /** In the phase `prepare`: the claims that get new programs. Missing if the site cannot hand them over. */
+  readonly handovers?: readonly Handover[] | undefined;
 }
 
 /** A subject is an object, such as `Job shop/x`, or one aspect of it, such as `Job shop/x (manifest)`. */

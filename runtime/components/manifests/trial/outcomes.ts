@@ -2,6 +2,7 @@
  * The changes of the state by which a release begins its trial, passes, fails, or obeys an operator. Pure.
  */
 
+import { dataOf, passedData, type ReleaseData, setsOf } from './data/record.ts';
 import type { ReleaseLook, TrialObservation } from './observation.ts';
 import { countedFindings, objectIn } from './observation.ts';
 import {
@@ -14,6 +15,7 @@ import {
   type TrialState,
   unprovenOf,
   unprovenRelease,
+  watchOf,
 } from './state.ts';
 import type { TrialRequest } from './verdicts.ts';
 
@@ -70,6 +72,25 @@ export function usableSnapshots(state: TrialState): Snapshots | null {
     : null;
 }
 
+/** Returns the copies from the handovers of the applied release, if nothing else forbids its undo. */
+function usableCopies(state: TrialState): ReturnType<typeof setsOf> {
+  const { data, barrier } = appliedRelease(state);
+  const isFree =
+    data && (barrier === null || barrier === data.obstacle) && findObstacle(state, true) === null;
+  const isComplete = data?.handovers.every(({ copy, hasRun, cause }) => copy || !hasRun || cause === 'key');
+  return isFree && isComplete ? setsOf(data.handovers) : [];
+}
+
+/** Returns the snapshots to which `--with-data` goes back. */
+export function returnableSets(state: TrialState): ReturnType<typeof setsOf> {
+  const snapshots = usableSnapshots(state);
+  return snapshots ? [snapshots] : usableCopies(state);
+}
+
+export function withData(state: TrialState, data: ReleaseData): TrialState {
+  return withApplied(state, { ...appliedRelease(state), data });
+}
+
 function withApplied(state: TrialState, release: ReleaseRecord): TrialState {
   const { trial } = state;
   const unproven = unprovenOf(state);
@@ -98,7 +119,14 @@ export function successorOf(
     (rules.undo === 'never' && `${origin} has the rule "undo: never"`) ||
     (rules.undoData && look.snapshots && `${origin} may have changed its data`);
   const barrier = before?.barrier ?? (own || null);
-  return { ...release, barrier, earlierRuns: [...look.runs], ...(snapshots && { snapshots }) };
+  const data = (look.handovers || before?.data) && dataOf(look.handovers ?? [], before?.data);
+  return {
+    ...release,
+    barrier,
+    earlierRuns: [...look.runs],
+    ...(snapshots && { snapshots }),
+    ...(data && { data }),
+  };
 }
 
 function snapshotsOf(
@@ -126,7 +154,9 @@ export function pass(state: TrialState, release: ReleaseRecord): TrialState {
   return {
     ...enter(state, null),
     ...(barrier && { lastBarrier: { version, barrier } }),
-    good: release,
+    good: release.data
+      ? { ...release, data: passedData(release.data, watchOf(state)?.changed ?? []) }
+      : release,
     isRestored: false,
     previous,
     failures,
@@ -144,25 +174,51 @@ export function fail(
   ];
   if (release.id !== appliedRelease(before).id) return resume(record(before, release, 'undone', reason));
   const state = withRunningTask(before, look);
+  const dataReturn = { outcome: outcome ?? 'undone', reason, log: '', subjects } as const;
   if ((withData || (!force && returnsByRule(state))) && usableSnapshots(state) !== null)
-    return { ...state, dataReturn: { outcome: outcome ?? 'undone', reason, log: '' } };
+    return { ...state, dataReturn };
+  if (withData && usableCopies(state).length > 0)
+    return { ...state, dataReturn: { ...dataReturn, handovers: 'asked' } };
   const obstacle = withData ? 'it has no snapshots' : findObstacle(state, force);
+  if (obstacle === null && !force && appliedRelease(state).data?.handovers.some(({ done }) => done))
+    return { ...state, dataReturn: { ...dataReturn, handovers: 'safely' } };
   return obstacle === null
     ? undo(state, release, outcome ?? 'undone', reason)
     : stop(state, release, `${reason} It is not rolled back, because ${obstacle}.`, subjects);
 }
 
-/** @param obstacle a clause if the claims could not go back to their snapshots */
-export function endDataReturn({ dataReturn, ...state }: TrialState, obstacle: string | null): TrialState {
+export type DataEnd =
+  /** `obstacle` is a clause. */
+  | { readonly kind: 'blocked'; readonly obstacle: string }
+  /** The claims that have gone back, if any, have their data of `madeAt`. */
+  | { readonly kind: 'done'; readonly claims: readonly string[]; readonly madeAt: string };
+
+export function endDataReturn({ dataReturn, ...state }: TrialState, end: DataEnd): TrialState {
   if (dataReturn === undefined) return state;
   const { outcome, reason, log } = dataReturn;
   const release = appliedRelease(state);
-  const returned = `The PVCs have their data of ${release.snapshots?.madeAt} again. The newer data stays as released volumes: see "trivet volumes".`;
   const next =
-    obstacle === null
-      ? undo(state, release, outcome, `${reason} ${returned}`)
-      : stop(state, release, `${reason} It is not rolled back, because ${obstacle}.`);
+    end.kind === 'done'
+      ? undo(state, release, outcome, reason + describeReturn(end.claims, end.madeAt))
+      : stop(
+          withObstacle(state, end.obstacle),
+          release,
+          `${reason} It is not rolled back, because ${end.obstacle}.`,
+          dataReturn.subjects,
+        );
   return { ...next, failures: next.failures.map((one) => (one.id === release.id ? { ...one, log } : one)) };
+}
+
+function describeReturn(claims: readonly string[], madeAt: string): string {
+  if (claims.length === 0) return '';
+  const some = claims.length > 1 ? `PVCs ${claims.join(', ')} have their` : `PVC ${claims[0]} has its`;
+  return ` The ${some} data of ${madeAt} again. The newer data stays as released volumes: see "trivet volumes".`;
+}
+
+/** The barrier keeps machines and sources from bringing the earlier program back. */
+function withObstacle(state: TrialState, obstacle: string): TrialState {
+  const { data, barrier } = appliedRelease(state);
+  return data && barrier === null ? withBarrier(withData(state, { ...data, obstacle }), obstacle) : state;
 }
 
 function undo(state: TrialState, release: ReleaseRecord, outcome: Failure['outcome'], reason: string) {
@@ -211,6 +267,20 @@ export function obey(before: TrialState, look: TrialObservation, request: TrialR
   const isMeant = (one: { readonly origin: string } | undefined): boolean => one?.origin === request.origin;
   switch (request.action) {
     case 'undo': {
+      const undone = state.failures.findLast(isMeant);
+      if (
+        request.force &&
+        state.good.kept &&
+        state.trial === null &&
+        undone?.outcome !== 'stopped' &&
+        undone
+      ) {
+        const { kept: _, ...good } = state.good;
+        return enter(
+          { ...state, good },
+          { phase: 'undo', release: { ...good, id: undone.id, origin: undone.origin } },
+        );
+      }
       const release = [state.trial?.release, appliedRelease(state), look.offered].find(isMeant);
       return release ? fail(state, release, look, request) : state;
     }

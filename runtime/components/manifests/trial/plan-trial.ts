@@ -57,7 +57,7 @@ const maxBystanderExcuses = 2;
 export const retrySeconds = [600, 3_600, 14_400, 43_200, 86_400, 259_200] as const;
 
 export function planTrial(before: TrialState, look: TrialObservation): TrialState {
-  const marked = withBarrier(before, look.succeededTask && `${look.succeededTask} has run`);
+  const marked = withBarrier(before, look.changingTask && `${look.changingTask} may have changed data`);
   const state = {
     ...forgetRepaired(marked, look),
     barredOffer: isBarredFallback(marked, look) ? look.offered.origin : null,
@@ -101,7 +101,8 @@ function isBarredFallback(state: TrialState, { offered }: TrialObservation): boo
   const { version } = appliedRelease(state);
   if (!version || !offered.version || compareVersions(offered.version, version) >= 0) return false;
   // A damaged slot or a removed machine is no reason to give months of data to an older program.
-  return barrierSince(state, offered.version) !== null || unprovenOf(state) === null;
+  const isBeforeGood = compareVersions(offered.version, state.good.version ?? offered.version) < 0;
+  return barrierSince(state, offered.version) !== null || unprovenOf(state) === null || isBeforeGood;
 }
 
 /** A source that offers the good release again has withdrawn the bad one. Machines only fall back. */

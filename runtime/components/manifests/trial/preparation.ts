@@ -12,7 +12,7 @@ import { claimsAtRisk, claimsToCopy } from '../claims/listed-claims.ts';
 import { beforeRecreate, fitManifest } from '../fit-manifest.ts';
 import { describeInvalidRules, hasGeneratedValues } from '../generated/declarations.ts';
 import { annotationOf, eventsOf, releaseAnnotation } from '../hooks/annotations.ts';
-import { formOf } from '../hooks/forms.ts';
+import { asUpgrade } from '../hooks/forms.ts';
 import { isTask } from '../hooks/plan-hook.ts';
 import { isJob } from '../job-runs.ts';
 import { isCreatedOnce } from '../kept-fields.ts';
@@ -23,6 +23,9 @@ import { isAboutSecret } from '../object-key.ts';
 import { observe } from '../observe.ts';
 import { holdsData, isTerminating } from '../plan-manifests.ts';
 import { refusalFinding } from './assess-release.ts';
+import { withinSeconds } from './data/fingerprints.ts';
+import { planHandovers } from './data/plan-handovers.ts';
+import type { Handover } from './data/record.ts';
 import type { Finding, TrialObservation } from './observation.ts';
 import { readRules } from './read-rules.ts';
 import type { ReleaseRecord } from './state.ts';
@@ -31,7 +34,7 @@ import { changedWorkloads } from './workloads.ts';
 
 type Prepared = Pick<
   TrialObservation,
-  'refusals' | 'awaitedImage' | 'awaitedBackup' | 'changed' | 'snapshots'
+  'refusals' | 'awaitedImage' | 'awaitedBackup' | 'changed' | 'snapshots' | 'handovers'
 >;
 
 export const unprepared: Prepared = { refusals: null, awaitedImage: null, awaitedBackup: null, changed: [] };
@@ -39,6 +42,15 @@ export const unprepared: Prepared = { refusals: null, awaitedImage: null, awaite
 const backupRetryMilliseconds = 600_000;
 const backingUp = 'A backup is being made first.';
 const snapshotRetryMilliseconds = { first: 10_000, max: 600_000 };
+
+interface Moment {
+  /** Whether the running release has had its time to start, which the hooks of a backup need. */
+  readonly isCalm: boolean;
+  readonly mayBegin: (prepared: Prepared) => boolean;
+  /** Returns the objects of the release that an undo would bring back. */
+  readonly readGood: () => Promise<readonly ApiObject[]>;
+  readonly unproven: ReleaseRecord | null;
+}
 
 /** One leader's work for one release. The next leader begins again, so no backup or snapshot is old. */
 export class Preparation {
@@ -54,22 +66,21 @@ export class Preparation {
   snapshotFailure: string | null = null;
   #snapshots: Prepared['snapshots'] | 'due' = 'due';
   #attempts = { count: 0, dueAt: -Infinity };
+  /** The IDs of the copies for the handovers. */
+  readonly handoverSets = new Set<string>();
+  #handovers: Prepared['handovers'] | 'due' | 'copying' = 'due';
 
   constructor(keeper: KeeperOptions, site: TrialSite, context: ControllerContext, applied: ManifestList) {
-    this.#applied = asUpgrade(applied);
+    this.#applied = asUpgrade(applied.objects);
     this.#keeper = keeper;
     this.#site = site;
     this.#context = context;
   }
 
-  /** @param isCalm whether the running release has had its time to start, which the hooks of a backup need */
-  async look(
-    { images, rules }: ReleaseRecord,
-    list: ManifestList,
-    { isCalm, mayBegin }: { readonly isCalm: boolean; readonly mayBegin: (prepared: Prepared) => boolean },
-  ): Promise<Prepared> {
+  async look({ images, rules }: ReleaseRecord, list: ManifestList, moment: Moment): Promise<Prepared> {
     const { clock } = this.#context;
-    const objects = asUpgrade(list);
+    const { isCalm, mayBegin } = moment;
+    const objects = asUpgrade(list.objects);
     this.#refusals ??= [
       ...(await findRefusals(this.#keeper, objects)),
       ...(await this.#findAbandoned(objects)),
@@ -82,12 +93,60 @@ export class Preparation {
       changed: changedWorkloads(this.#applied, objects),
       awaitedBackup: rules.backupFirst ? this.#backup.wait : null,
     };
-    if (!(rules.snapshotFirst || rules.undoData) || prepared.awaitedBackup !== null) return prepared;
-    if (this.#snapshots !== 'due') return { ...prepared, snapshots: this.#snapshots };
+    if (prepared.awaitedBackup !== null) return prepared;
+    if (this.#handovers === 'due' && isCalm && mayBegin(prepared))
+      await this.#planHandovers(rules, objects, moment);
+    if (this.#handovers === 'due') return { ...prepared, awaitedBackup: 'Its PVCs are examined first.' };
+    if (this.#handovers === 'copying') return { ...prepared, awaitedBackup: 'Its PVCs are copied first.' };
+    const planned = { ...prepared, handovers: this.#handovers };
+    if (!(rules.snapshotFirst || rules.undoData)) return planned;
+    if (this.#snapshots !== 'due') return { ...planned, snapshots: this.#snapshots };
     // The snapshots come last, because going back to them discards all later writes.
     if (isCalm && mayBegin(prepared) && clock.now() >= this.#attempts.dueAt)
       void this.#takeSnapshots(objects);
     return { ...prepared, awaitedBackup: this.snapshotFailure ?? 'Its PVCs get snapshots first.' };
+  }
+
+  async #planHandovers(
+    { undo, undoData, trialSeconds }: ReleaseRecord['rules'],
+    objects: readonly ApiObject[],
+    { readGood, unproven }: Moment,
+  ): Promise<void> {
+    const { client } = this.#keeper;
+    const canGuard = await this.#site.guardsData();
+    const { items } = await client.list({ ...resources.persistentVolumeClaims, namespace: '' });
+    // These rules have decided already what becomes of the data.
+    const isGuarded = canGuard && undo !== 'always' && !undoData;
+    const isDone = (claim: string) =>
+      unproven?.data?.handovers.some((one) => one.claim === claim && one.done);
+    const planned = (isGuarded ? planHandovers(asUpgrade(await readGood()), objects, items) : []).map(
+      (one) => (isDone(one.claim) ? { ...one, lack: 'An earlier release has it.' } : one),
+    );
+    const hasCopies = planned.some(({ lack }) => lack === '');
+    this.#handovers = hasCopies ? 'copying' : canGuard ? planned : undefined;
+    if (hasCopies) void this.#beginCopies(planned, trialSeconds);
+  }
+
+  /** A claim without room or time for its copy is handed over without one, and spoils no other claim's. */
+  async #beginCopies(planned: readonly Handover[], limitSeconds: number): Promise<void> {
+    const { clock } = this.#context;
+    const end = clock.now() + limitSeconds * 1_000;
+    const handovers: Handover[] = [];
+    for (const one of planned) {
+      const id = randomBytes(5).toString('hex');
+      this.handoverSets.add(id);
+      const begin = async (signal: AbortSignal) =>
+        (await this.#site.snapshots()).beginSnapshots(
+          { id, claims: [one.claim] },
+          this.#keeper.inventory,
+          signal,
+        );
+      const seconds = Math.max(1, Math.round((end - clock.now()) / 1_000));
+      const lack = one.lack || (await withinSeconds(this.#context, seconds, begin).then(() => '', reasonOf));
+      if (lack) this.handoverSets.delete(id);
+      handovers.push({ ...one, copy: lack ? null : id, lack });
+    }
+    this.#handovers = handovers;
   }
 
   async #takeSnapshots(objects: readonly ApiObject[]): Promise<void> {
@@ -135,11 +194,6 @@ export class Preparation {
       }),
     );
   }
-}
-
-/** Only an upgrade meets objects that exist. */
-function asUpgrade({ objects }: ManifestList): readonly ApiObject[] {
-  return objects.flatMap((object) => formOf(object, 'upgrade') ?? []);
 }
 
 /** Returns the objects that the API would refuse, whatever else the release applies before them. */

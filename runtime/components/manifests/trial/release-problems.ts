@@ -2,10 +2,10 @@
 
 import { type Problem, problemOf } from '../../../base/problems/problem.ts';
 import { describeVerdict } from './describe-verdict.ts';
-import { usableSnapshots } from './outcomes.ts';
+import { returnableSets } from './outcomes.ts';
 import { retrySeconds } from './plan-trial.ts';
 import { restoredClause } from './restored-data.ts';
-import { appliedRelease, barrierSince, type TrialState } from './state.ts';
+import { appliedRelease, barrierSince, type ReleaseRecord, type TrialState } from './state.ts';
 
 const codes = { undone: 'ReleaseUndone', postponed: 'ReleasePostponed', stopped: 'ReleaseStopped' } as const;
 
@@ -15,8 +15,12 @@ export function releaseProblems(state: TrialState, name: string): readonly Probl
   const current = state.failures.filter(({ isOutdated }) => !isOutdated);
   const shown = current.filter((one) => one === current.at(-1) || one.id === appliedRelease(state).id);
   const problems = shown.map(({ origin, outcome, reason, log, attempts, unrepaired = [], spared = [] }) => {
-    const kept =
-      spared.length > 0 ? ` These objects stay, because they may hold data: ${spared.join(', ')}.` : '';
+    const kept = [
+      spared.length > 0 ? ` These objects stay, because they may hold data: ${spared.join(', ')}.` : '',
+      state.good.kept && outcome !== 'stopped'
+        ? ` ${adviseKept(state.good.kept, `run "${command('rollback')} --force"`)}`
+        : '',
+    ].join('');
     if (unrepaired.length > 0)
       return problemOf('RollbackIncomplete', `Release ${origin}`, {
         title: `The rollback of ${origin} has not repaired the site yet.`,
@@ -26,7 +30,7 @@ export function releaseProblems(state: TrialState, name: string): readonly Probl
     const remedy = {
       undone: `The site runs ${appliedRelease(state).origin}. Publish a repaired release.`,
       postponed: isRetried ? 'The site tries it again later.' : `To try it again: ${command('retry')}`,
-      stopped: `Publish a repaired release.${adviseDataReturn(state, `run "${command('rollback')} --with-data"`)} If the previous release can use the data as it is now: ${command('rollback')} --force`,
+      stopped: `Publish a repaired release, which loses no data. ${adviseChoices(state, (option) => `run "${command('rollback')} ${option}"`)}`,
     }[outcome];
     const title = describeVerdict({ origin, outcome, reason: '' });
     return problemOf(codes[outcome], `Release ${origin}`, {
@@ -38,10 +42,17 @@ export function releaseProblems(state: TrialState, name: string): readonly Probl
   return [...problems, ...lateness(state), ...barredOffer(state)];
 }
 
-/** Returns a further sentence if the release has snapshots; otherwise ''. */
-export function adviseDataReturn(state: TrialState, words: string): string {
-  const madeAt = usableSnapshots(state)?.madeAt;
-  return madeAt ? ` To go back together with the data of ${madeAt}, ${words}.` : '';
+/** Says what each way back from a stopped release costs. */
+export function adviseChoices(state: TrialState, wordsFor: (option: string) => string): string {
+  const madeAt = returnableSets(state)[0]?.madeAt;
+  const withData = madeAt
+    ? `To go back to the data of ${madeAt}, and lose all writes since, ${wordsFor('--with-data')}. `
+    : '';
+  return `${withData}To give the present data to the previous release, which may misread or damage it, ${wordsFor('--force')}.`;
+}
+
+export function adviseKept({ titles }: NonNullable<ReleaseRecord['kept']>, words: string): string {
+  return `New keys and withdrawn rights stay in ${titles.join(', ')}. To turn them back too, which can make data unreadable, ${words}.`;
 }
 
 function barredOffer(state: TrialState): readonly Problem[] {

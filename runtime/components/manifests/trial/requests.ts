@@ -3,23 +3,29 @@
 import * as z from 'zod';
 import { checkParams } from '../../../admin/check-params.ts';
 import { AdminRefusal } from '../../../admin/server.ts';
+import type { Clock } from '../../../base/clock.ts';
 import { randomUUID } from '../../../base/host/random.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
+import { resources } from '../../../kubernetes/client/object-ref.ts';
+import { isConfirmed } from '../../volumes/disks/requests.ts';
 import { fleetInventory, imageInventory, inventoryOf } from '../inventory.ts';
 import { listNameOf, reportedSources } from '../source-status.ts';
-import { findObstacle, usableSnapshots } from './outcomes.ts';
-import { adviseDataReturn } from './release-problems.ts';
+import { examineHandovers } from './data/examine.ts';
+import { findObstacle, returnableSets, usableSnapshots } from './outcomes.ts';
+import { adviseChoices, adviseKept } from './release-problems.ts';
 import { appliedRelease, type TrialState, unprovenOf, verdictsOf } from './state.ts';
 import { explainUnreadable, trialStateIn } from './stored-trial.ts';
 import type { TrialSite } from './trial-site.ts';
 import { requestIn, sendRequest, type TrialRequest, trialRef, type Verdict } from './verdicts.ts';
 
 const paramsSchema = z.object({
-  action: z.enum(['status', 'rollback', 'rollback --with-data', 'accept', 'retry']),
+  action: z.enum(['status', 'rollback', 'plan --with-data', 'rollback --with-data', 'accept', 'retry']),
   /** `image`, `fleet`, or the name of a source. Default: the only list that the site has. */
   list: z.string().max(100).optional(),
   force: z.boolean().optional(),
+  /** The cluster's name, for `--with-data`. */
+  confirm: z.string().max(300).optional(),
 });
 
 export interface ListReleases {
@@ -50,26 +56,64 @@ interface NamedList {
   readonly request: TrialRequest | null;
 }
 
+export interface RequestSite extends Pick<TrialSite, 'snapshots'> {
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+  readonly clusterName: () => string;
+}
+
 /** Rejects with `AdminRefusal`. */
 export async function answerAboutReleases(
   client: ApiClient,
   params: unknown,
-  snapshots: TrialSite['snapshots'],
+  site: RequestSite,
 ): Promise<ReleaseAnswer> {
-  const { action, list, force = false } = checkParams(paramsSchema, params);
+  const { action: asked, list, force = false, confirm } = checkParams(paramsSchema, params);
+  const action = asked === 'plan --with-data' ? 'rollback --with-data' : asked;
   const all = await readLists(client, list).catch(unavailable);
   if (action === 'status') return { lists: all.map(describe) };
   const chosen = choose(all, list, action);
   const request = { id: randomUUID(), ...planRequest(chosen.state, action, force) };
-  const set = request.withData ? usableSnapshots(chosen.state) : null;
-  const obstacle = set && (await (await snapshots()).findObstacle(set));
-  if (obstacle)
+  const isRollback = request.action === 'undo' && !request.force && chosen.state.trial?.phase !== 'prepare';
+  const obstacle = isRollback
+    ? await findDataObstacle(client, site, chosen.state, request.withData === true)
+    : null;
+  if (obstacle !== null) {
+    const choices = request.withData ? '' : ` ${adviseChoices(chosen.state, (option) => `add ${option}`)}`;
     throw new AdminRefusal(
       'invalid',
-      `The release of ${request.origin} is not rolled back, because ${obstacle}.`,
+      `The release of ${request.origin} is not rolled back, because ${obstacle}.${choices}`,
+    );
+  }
+  if (request.withData && !isConfirmed(site.clusterName(), (asked === action && confirm) || null))
+    throw new AdminRefusal(
+      'refused',
+      `${describeDataPlan(chosen.state)} To go on: --confirm ${site.clusterName()}`,
     );
   await sendRequest(client, chosen.inventory, request).catch(unavailable);
   return { lists: [describe({ ...chosen, request })], origin: request.origin };
+}
+
+async function findDataObstacle(
+  client: ApiClient,
+  site: RequestSite,
+  state: TrialState,
+  hasConsent: boolean,
+) {
+  const set = hasConsent ? usableSnapshots(state) : null;
+  if (set !== null) return await (await site.snapshots()).findObstacle(set);
+  const handovers = appliedRelease(state).data?.handovers ?? [];
+  if (handovers.length === 0) return null;
+  const { items: pods } = await client.list({ ...resources.pods, namespace: '' });
+  return (await examineHandovers(site, site, handovers, { pods, hasConsent })).obstacle;
+}
+
+function describeDataPlan(state: TrialState): string {
+  const back = unprovenOf(state) ? state.good : state.previous;
+  const copies = returnableSets(state).map(
+    ({ claims, madeAt }) => `${claims.join(', ')} with the files of ${madeAt}`,
+  );
+  return `This would run ${back?.origin} on ${copies.join(', and ')}. The application would lose every write since then, even those that it has confirmed. The present files would stay as released volumes.`;
 }
 
 function unavailable(error: unknown): never {
@@ -107,7 +151,7 @@ function choose(all: readonly NamedList[], name: string | undefined, action: str
 
 function planRequest(
   state: TrialState,
-  action: Exclude<z.infer<typeof paramsSchema>['action'], 'status'>,
+  action: Exclude<z.infer<typeof paramsSchema>['action'], 'status' | 'plan --with-data'>,
   force: boolean,
 ): Omit<TrialRequest, 'id'> {
   const refuse = (text: string) => new AdminRefusal('invalid', text);
@@ -124,6 +168,13 @@ function planRequest(
       throw refuse(`There is no release to ${action}: the site runs ${applied.origin}.`);
     return { action, origin, reason: '' };
   }
+  const { kept } = state.good;
+  if (trial === null && failed && failed.outcome !== 'stopped' && kept && action === 'rollback') {
+    if (force) return { action: 'undo', origin: failed.origin, reason: '', force };
+    throw refuse(
+      `The release of ${failed.origin} is rolled back already. ${adviseKept(kept, 'add --force')}`,
+    );
+  }
   // An operator may not have seen that the site was faster, and would go back two releases.
   if (trial === null && failed && failed.outcome !== 'stopped' && state.previous && !force)
     throw refuse(
@@ -138,7 +189,7 @@ function planRequest(
   if (obstacle !== null) {
     const advice = findObstacle(state, true)
       ? 'Publish the older application as a new release.'
-      : `If the previous release can use the data as it is now, add --force.${adviseDataReturn(state, 'add --with-data')}`;
+      : adviseChoices(state, (option) => `add ${option}`);
     throw refuse(`The release of ${applied.origin} is not rolled back, because ${obstacle}. ${advice}`);
   }
   return {
@@ -156,10 +207,10 @@ function planDataReturn(state: TrialState): Omit<TrialRequest, 'id'> {
       'invalid',
       `The release of ${state.trial.release.origin} has not changed any data yet: roll it back without --with-data.`,
     );
-  if (usableSnapshots(state) === null)
+  if (returnableSets(state).length === 0)
     throw new AdminRefusal(
       'invalid',
-      `The site has no snapshots from before the release of ${origin}. Only the rules snapshotFirst and undoData make them. Restore its PVCs from a backup.`,
+      `The site has no snapshots from before the release of ${origin}. Only the rules snapshotFirst and undoData copy all PVCs, and keep the copies after a trial. Restore its PVCs from a backup.`,
     );
   return { action: 'undo', origin, reason: 'An operator has asked for a rollback.', withData: true };
 }

@@ -96,3 +96,12 @@ t.test('a backup names the applied release, and a rollback makes the site older 
   t.equal(compareReleases(present!, saved!), 'older');
   t.equal(compareReleases({ ...present!, version: null }, { ...saved!, version: null }), 'older');
 });
+
+t.test('a restore does not apply a release that was rolled back', async (t) => {
+  const { site, restoreOn, isUntouched } = await siteOfVersion2(t);
+  site.offer(3, [db('crash:3')]);
+  await site.reaches(3, 'undone');
+  await restoreOn(site.offered);
+  t.ok(await isUntouched());
+  t.equal(site.outcome(3), 'undone');
+});

@@ -8,13 +8,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
-import {
-  keyOf,
-  type ResourceName,
-  refIn,
-  resources,
-  splitKey,
-} from '../../../kubernetes/client/object-ref.ts';
+import { keyOf, refIn, resources, splitKey } from '../../../kubernetes/client/object-ref.ts';
 import { perform, removalOf } from '../../../kubernetes/client/writes.ts';
 import {
   snapshotOwnerAnnotation,
@@ -27,34 +21,25 @@ import {
   restoreAnnotation,
   restoreIdOf,
 } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
-import { hasEnded, idOf, ownerOf } from '../../problems/application-problems.ts';
 import { claimsToCopy } from '../claims/listed-claims.ts';
 import { formsOf } from '../hooks/forms.ts';
-import { inventoryRef, keysIn, setIdOf } from '../inventory.ts';
+import { inventoryRef, keysIn } from '../inventory.ts';
 import type { ManifestList } from '../manifest-list.ts';
 import type { KeeperOptions } from '../manifests-keeper.ts';
 import { parseKey } from '../object-key.ts';
-import { isPartOf, isTerminating } from '../plan-manifests.ts';
-import { spareData } from '../spare-data.ts';
+import { isTerminating } from '../plan-manifests.ts';
+import { examineHandovers, findStillOld } from './data/examine.ts';
+import type { DataOutcome } from './data/kept-objects.ts';
+import { type Handover, type ReleaseData, setsOf } from './data/record.ts';
+import { endWorkloads, workloadKinds } from './end-workloads.ts';
+import type { DataEnd } from './outcomes.ts';
 import type { ReleaseRecord, Snapshots } from './state.ts';
 import type { TrialSite } from './trial-site.ts';
 import { subjectOf, subjectOfKey } from './workloads.ts';
 
 type Options = KeeperOptions & { readonly site: TrialSite };
 type Lists = Readonly<Record<'failed' | 'earlier', ManifestList>>;
-export type ReturnResult =
-  | { readonly kind: 'pending' | 'done' }
-  | { readonly kind: 'blocked'; readonly obstacle: string };
-
-const workloadKinds: Readonly<Record<string, ResourceName>> = {
-  Deployment: resources.deployments,
-  StatefulSet: resources.statefulSets,
-  DaemonSet: resources.daemonSets,
-  ReplicaSet: resources.replicaSets,
-  CronJob: resources.cronJobs,
-  Job: resources.jobs,
-  Pod: resources.pods,
-};
+export type ReturnResult = { readonly kind: 'pending' } | (DataEnd & { readonly outcome?: DataOutcome });
 
 /** Takes one step. Every step can be repeated, also by another leader. */
 export async function returnData(
@@ -62,17 +47,65 @@ export async function returnData(
   { snapshots: set }: ReleaseRecord,
   lists: Lists,
 ): Promise<ReturnResult> {
-  const { client, inventory, site } = options;
+  const { inventory, site } = options;
   if (set === undefined) return { kind: 'blocked', obstacle: 'it has no snapshots' };
   const snapshots = await site.snapshots();
   const obstacle = await snapshots.findObstacle(set);
   if (obstacle !== null) return { kind: 'blocked', obstacle };
-  const namespaces = new Set(set.claims.map((key) => splitKey(key).namespace));
-  const newer = findNewerWorkloads(lists, keysIn(await client.find(inventoryRef(inventory))), namespaces);
+  const newer = await listNewerWorkloads(options, lists, set.claims);
   const steps = [await snapshots.holdClaims(set, inventory), await endWorkloads(options, newer)];
   if (!steps.every(Boolean) || !(await snapshots.switchClaims(set))) return { kind: 'pending' };
   await releaseAddedClaims(options, set, lists.failed);
-  return { kind: 'done' };
+  return { ...set, kind: 'done', outcome: { returned: 'all', kept: [] } };
+}
+
+/**
+ * Like `returnData`, for the claims that were handed over. They are examined before their pods end, so that a
+ * release that must stay is not disturbed, and again afterwards.
+ */
+export async function returnHandovers(
+  context: ControllerContext,
+  options: Options,
+  { handovers }: ReleaseData,
+  { lists, hasConsent }: { readonly lists: Lists; readonly hasConsent: boolean },
+): Promise<ReturnResult> {
+  const { inventory, site } = options;
+  const pods = context.informers.of(resources.pods).lister.all();
+  const examine = () => examineHandovers(context, site, handovers, { pods, hasConsent });
+  const first = await examine();
+  if (first.obstacle !== null) return { kind: 'blocked', obstacle: first.obstacle };
+  const stillOld = findStillOld(handovers, pods);
+  const due = handovers.filter((one) => one.done && !stillOld.has(one.claim) && !first.keeps.includes(one));
+  const claims = due.filter(({ done }) => !done?.isShared).map(({ claim }) => claim);
+  const newer = await listNewerWorkloads(
+    options,
+    lists,
+    due.map(({ claim }) => claim),
+  );
+  const ending = hasConsent ? newer : newer.filter((one) => due.some(({ writers }) => writers.includes(one)));
+  const steps = [
+    claims.length === 0 || (await (await site.snapshots()).holdClaims({ id: '', claims }, inventory)),
+    await endWorkloads(options, ending),
+  ];
+  if (!steps.every(Boolean)) return { kind: 'pending' };
+  const { returns, keeps, obstacle } = await examine();
+  if (obstacle !== null) return { kind: 'blocked', obstacle };
+  const sets = setsOf(returns);
+  for (const set of sets)
+    if (!(await (await site.snapshots()).switchClaims(set, { isDisposable: !hasConsent })))
+      return { kind: 'pending' };
+  const writersOf = (some: readonly Handover[]) => some.flatMap(({ writers }) => writers);
+  return {
+    kind: 'done',
+    claims: returns.map(({ claim }) => claim),
+    madeAt: sets[0]?.madeAt ?? '',
+    outcome: { returned: writersOf(returns), kept: writersOf(keeps) },
+  };
+}
+
+async function listNewerWorkloads({ client, inventory }: Options, lists: Lists, claims: readonly string[]) {
+  const namespaces = new Set(claims.map((key) => splitKey(key).namespace));
+  return findNewerWorkloads(lists, keysIn(await client.find(inventoryRef(inventory))), namespaces);
 }
 
 /**
@@ -123,42 +156,6 @@ function findNewerWorkloads(
       isDeepStrictEqual(before.get(subject), after.get(subject) ?? before.get(subject));
     return kind === 'Job' || (Object.hasOwn(workloadKinds, kind) && namespaces.has(namespace) && !isOld);
   });
-}
-
-/**
- * Deletes the workloads, because a rolling update would keep pods of the failed release. Returns whether
- * their pods have ended, except on offline nodes.
- */
-async function endWorkloads(
-  { client, inventory, site }: Options,
-  subjects: readonly string[],
-): Promise<boolean> {
-  const ending = new Set(subjects);
-  let wereGone = true;
-  for (const subject of subjects) {
-    const { kind, namespace, name } = parseKey(subject);
-    const ref = { ...workloadKinds[kind]!, namespace, name };
-    const live = await client.find(ref);
-    if (live !== null && !isPartOf(live, setIdOf(inventory))) ending.delete(subject);
-    else if (live !== null && !isTerminating(live)) {
-      const { uid = '' } = live.metadata;
-      await spareData(client, new Set([uid]), true);
-      await perform(client, { kind: 'remove', ref, options: { uid, propagation: 'Background' } });
-      wereGone = false;
-    }
-  }
-  const namespaces = new Set([...ending].map((subject) => parseKey(subject).namespace));
-  const pods = await Promise.all(
-    [...namespaces].map((namespace) => client.list({ ...resources.pods, namespace })),
-  );
-  const runs = pods
-    .flatMap(({ items }) => items)
-    .some((pod) => {
-      const owner = idOf(ownerOf(pod));
-      const isEnding = ending.has(owner) || ending.has(owner.replace(/^Job (.+)-\d+$/, 'CronJob $1'));
-      return isEnding && !hasEnded(pod) && site.isOnline(stringAt(pod, 'spec', 'nodeName'));
-    });
-  return wereGone && !runs;
 }
 
 /**

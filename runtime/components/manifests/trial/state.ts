@@ -3,6 +3,7 @@
 import * as z from 'zod';
 import { compareVersions } from '../../../base/version-order.ts';
 import { releaseSchema } from '../../../config/release-schema.ts';
+import { dataSchema } from './data/record.ts';
 import type { Verdict } from './verdicts.ts';
 
 /** The snapshots from before a release. */
@@ -28,6 +29,10 @@ export const recordSchema = z.object({
   /** The runs of Jobs that earlier releases had started (`../job-runs.ts`). */
   earlierRuns: z.array(z.string()),
   snapshots: snapshotsSchema.optional(),
+  /** Missing if the release had no trial, or began it while a member could not hand claims over. */
+  data: dataSchema.optional(),
+  /** After an undo: the stored objects with the keys and rights that did not go back, and their titles. */
+  kept: z.object({ id: z.string(), titles: z.array(z.string()) }).optional(),
 });
 export type ReleaseRecord = z.infer<typeof recordSchema>;
 
@@ -124,8 +129,15 @@ export const historySchema = z.object({
    * machines have offered first (`restored-data.ts`).
    */
   restoredData: z.object({ release: z.string(), offer: z.string() }).optional(),
-  /** Set while the claims go back to their snapshots, before the undo. No manifests are applied meanwhile. */
-  dataReturn: failureSchema.pick({ outcome: true, reason: true, log: true }).optional(),
+  /** Set while the claims are examined or go back, before the undo. No manifests are applied meanwhile. */
+  dataReturn: failureSchema
+    .pick({ outcome: true, reason: true, log: true })
+    .extend({
+      subjects: failureSchema.shape.subjects.default([]),
+      /** Without it, all claims go back to the release's snapshots. `asked`: an operator gives writes up. */
+      handovers: z.enum(['safely', 'asked']).optional(),
+    })
+    .optional(),
   /** Null while it is not known what works. */
   baseline: z.record(z.string(), z.enum(['critical', 'warning'])).nullable(),
   /** The newest comes last. */
@@ -202,7 +214,9 @@ export function verdictsOf({ good, trial, failures, dataReturn }: TrialState): r
     verdicts.push({
       origin: trial.release.origin,
       outcome: 'trial',
-      reason: dataReturn ? `${dataReturn.reason} Its PVCs are going back to their snapshots.` : trial.reason,
+      reason: dataReturn
+        ? `${dataReturn.reason} Its PVCs are being prepared for the rollback.`
+        : trial.reason,
     });
   return [...new Map(verdicts.map((one) => [one.origin, one])).values()];
 }

@@ -1,6 +1,7 @@
 /** The parts of the agent that trials need besides the API's objects. */
 
 import { asOperator } from '../../../admin/as-operator.ts';
+import { handsClaimsOver } from '../../../base/previous-release.ts';
 import type { Problem } from '../../../base/problems/problem.ts';
 import { JobThread } from '../../../base/threads/job-thread.ts';
 import { faultsOfClaims } from '../../../cluster/backup/manifest.ts';
@@ -10,6 +11,7 @@ import type { ControllerContext } from '../../../kubernetes/client/controller-co
 import type { SignLasting } from '../../certificates/lasting-certificate.ts';
 import type { ComponentContext, NodeServices } from '../../component.ts';
 import { awaitedImages } from '../../images/system/awaited-images.ts';
+import type { Contacts } from '../../pod-contacts.ts';
 import { followHealth, type ReadHealth } from '../../problems/follow-health.ts';
 import type { ReleaseSnapshots } from '../../release-snapshots.ts';
 import { runChecks } from './http-checks.ts';
@@ -25,6 +27,10 @@ export interface TrialSite {
   /** Rejects unless a backup was made that has all needed claims. */
   readonly backUp: (isNeeded: (claim: string) => boolean) => Promise<void>;
   readonly snapshots: () => Promise<ReleaseSnapshots>;
+  /** Whether all members can hand a claim over, and tell of a pod's contacts. */
+  readonly guardsData: () => Promise<boolean>;
+  /** Null if the pod's node does not know them. */
+  readonly contactsOf: (pod: Pod) => Promise<Contacts | null>;
   readonly isOnline: (node: string) => boolean;
   /** Runs the HTTP checks of a list, and shows their problems in this node's status. */
   readonly check: (inventory: string, checks: readonly HttpCheck[]) => Promise<readonly Problem[]>;
@@ -72,6 +78,8 @@ export function openTrialSites(services: ComponentContext): TrialSites {
       awaitedImages: (images) => awaitedImages(services, images),
       backUp: (isNeeded) => backUp(services, isNeeded),
       snapshots,
+      guardsData: async () => handsClaimsOver(await services.status()),
+      contactsOf: async () => null,
       isOnline: services.members.isOnline,
       check: async (inventory, checks) => {
         const problems = await runChecks(server, checks);

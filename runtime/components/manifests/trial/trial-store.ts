@@ -1,6 +1,7 @@
 /** One leader's copy of the state of a list. It writes each decision at once, and the timers now and then. */
 
 import { isDeepStrictEqual } from 'node:util';
+import { randomBytes } from '../../../base/host/random.ts';
 import type { Log } from '../../../base/logging/log.ts';
 import { compareImages } from '../../../cluster/backup/saved-release.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
@@ -8,10 +9,13 @@ import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { inventoryRef } from '../inventory.ts';
 import type { ManifestList } from '../manifest-list.ts';
 import type { KeeperOptions } from '../manifests-keeper.ts';
+import { titleOf } from '../parse/references.ts';
+import { withKept } from './data/kept-objects.ts';
 import { describeVerdict } from './describe-verdict.ts';
 import { fitsData, isHeldBack, withRestoredData } from './restored-data.ts';
 import {
   appliedRelease,
+  type Failure,
   firstTrialState,
   keptReleases,
   type ReleaseRecord,
@@ -40,6 +44,8 @@ interface StoreOptions extends KeeperOptions {
   readonly site: Pick<TrialSite, 'clusterId'>;
   readonly restarts?: { readonly earlier: () => Promise<ManifestList | null> };
 }
+
+const maxKeptTitles = 10;
 
 export class TrialStore {
   readonly #options: StoreOptions;
@@ -89,19 +95,54 @@ export class TrialStore {
     return this.#state;
   }
 
-  /** The state of another cluster is forgotten, unless its data may be newer than the offered release. */
+  /**
+   * Of another cluster's state, only the failures stay, unless the offered release is one of them, or the data
+   * may be newer than that release.
+   */
   async #takeOver(stored: TrialState, offer: Offer): Promise<void> {
-    if (fitsData(offer.release, appliedRelease(stored))) return await this.#begin(offer, offer.release);
+    const hasFailed = stored.failures.some(
+      ({ id, outcome }) => id === offer.release.id && outcome !== 'postponed',
+    );
+    const failures = stored.failures
+      .filter(({ id }) => id !== offer.release.id)
+      .map((one) => ({ ...one, isOutdated: true }));
+    if (fitsData(offer.release, appliedRelease(stored)) && !hasFailed)
+      return await this.#begin(offer, offer.release, failures);
     this.#stored = stored;
     const state = { ...stored, clusterId: this.#options.site.clusterId() };
     await this.write(withRestoredData(state, offer.release), offer, 0);
   }
 
   /** @param afterRestore the offered release, if the site's data comes from a restore or recovery */
-  async #begin(first: Offer, afterRestore: ReleaseRecord | null = null): Promise<void> {
+  async #begin(
+    first: Offer,
+    afterRestore: ReleaseRecord | null = null,
+    failures: Failure[] = [],
+  ): Promise<void> {
     this.#stored = null;
-    const state = firstTrialState(this.#options.site.clusterId(), first.release, this.request?.id);
+    const state = {
+      ...firstTrialState(this.#options.site.clusterId(), first.release, this.request?.id),
+      failures,
+    };
     await this.write(afterRestore ? withRestoredData(state, afterRestore) : state, first, 0);
+  }
+
+  /** Returns the objects as they are applied: after an undo, with the keys and rights that did not go back. */
+  async loadApplied({ id, kept }: ReleaseRecord, offer: Offer): Promise<ManifestList> {
+    const list = await this.load(id, offer);
+    const newer = kept && (await loadRelease(this.#options.client, this.#options.inventory, kept.id));
+    return newer ? { ...list, objects: withKept(list.objects, newer.objects) } : list;
+  }
+
+  /** Stores objects for `loadApplied`, beside those that the release keeps already. */
+  async keep(release: ReleaseRecord, objects: readonly ApiObject[]): Promise<ReleaseRecord> {
+    const { client, inventory } = this.#options;
+    if (objects.length === 0) return release;
+    const earlier = (release.kept && (await loadRelease(client, inventory, release.kept.id))?.objects) ?? [];
+    const all = new Map([...earlier, ...objects].map((one) => [titleOf(one), one]));
+    const id = randomBytes(8).toString('hex');
+    await storeRelease(client, inventory, id, { origin: release.origin, objects: [...all.values()] });
+    return { ...release, kept: { id, titles: [...all.keys()].slice(0, maxKeptTitles) } };
   }
 
   /** If somebody has deleted the objects of the release, the list begins anew, and this rejects. */
@@ -147,7 +188,9 @@ export class TrialStore {
 }
 
 function idsOf(state: TrialState | null): readonly string[] {
-  return [...new Set(state && keptReleases(state).map(({ id }) => id))].sort();
+  return [
+    ...new Set(state && keptReleases(state).flatMap(({ id, kept }) => (kept ? [id, kept.id] : id))),
+  ].sort();
 }
 
 /** A timer that was reset is stored at once, or the next leader would decide too early. */

@@ -4,16 +4,19 @@
  * (pkg/scheduler/framework/plugins/volumebinding) Pure.
  */
 
+import { writtenClaims } from '../../../components/claim-use.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { isSet, stringAt } from '../../api/objects/read-path.ts';
 import type { StorageClass } from '../../api/schemas/generated/types/api-storage-v1.ts';
 import { keyOf, splitKey } from '../../client/object-ref.ts';
 import { isExclusiveDisk, isExternal, selectedNodeOf } from '../../controllers/volumes/external-volumes.ts';
 import { noProvisioner, reaches, volumesFor, waitsForPod } from '../../controllers/volumes/find-volume.ts';
+import { explainGate, revisionIn } from '../../controllers/volumes/handover-gate.ts';
 import { localProvisioner } from '../../controllers/volumes/local-class.ts';
 import { isLost } from '../../controllers/volumes/local-state.ts';
 import { recordOf } from '../../controllers/volumes/replicated-class.ts';
 import { awaitedNodesOf, isSwitching } from '../../controllers/volumes/restore-marks.ts';
+import type { PodFacts } from '../cluster/pod-facts.ts';
 import type { Snapshot } from '../cluster/snapshot.ts';
 import { labelAt } from '../rules/label-rules.ts';
 import { type Filter, fits, type NodeTest } from './filter.ts';
@@ -26,13 +29,25 @@ const hasNoVolume = ["node(s) didn't find available persistent volumes to bind"]
 
 export const volumes: Filter = {
   helpedBy: ['claim', 'podRemoved'],
-  prepare: ({ namespace, claims }, cluster) => {
+  prepare: (pod, cluster) => {
+    const { namespace, claims } = pod;
     if (claims.length === 0) return null;
     const keys = claims.map((name) => keyOf({ metadata: { namespace, name } }));
-    const tests = [...claims.map((name) => testClaim(cluster, namespace, name)), testSupply(cluster, keys)];
+    const tests = [
+      ...claims.flatMap((name) => [testClaim(cluster, namespace, name), testGate(cluster, pod, name)]),
+      testSupply(cluster, keys),
+    ];
     return (node) => tests.map((test) => test(node)).find((reasons) => reasons.length > 0) ?? fits;
   },
 };
+
+function testGate(cluster: Snapshot, { namespace, labels, spec }: PodFacts, name: string): NodeTest {
+  const clause = explainGate(cluster.claim(namespace, name), revisionIn(labels));
+  const writes =
+    clause !== null &&
+    writtenClaims({ kind: 'Pod', metadata: { namespace }, spec }).includes(`${namespace}/${name}`);
+  return () => (writes ? [`persistentvolumeclaim "${name}" ${clause}`] : fits);
+}
 
 function testClaim(cluster: Snapshot, namespace: string, name: string): NodeTest {
   const claim = cluster.claim(namespace, name);

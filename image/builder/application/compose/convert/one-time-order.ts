@@ -3,6 +3,7 @@
  * charts already, so they become the hooks of one release. Pure.
  */
 import {
+  composeRelease,
   hookAnnotation,
   releaseAnnotation,
 } from '../../../../../runtime/components/manifests/hooks/annotations.ts';
@@ -41,7 +42,7 @@ export function orderOneTime(
     positions.set(group, position);
     return position;
   };
-  const release = { [releaseAnnotation]: `${conversion.site.namespace}/compose` };
+  const release = { [releaseAnnotation]: `${conversion.site.namespace}/${composeRelease}` };
   return (group) => {
     const { depth, stage } = positionOf(group);
     if (!group.runsOnce) return stage === 1 ? release : {};

@@ -1,0 +1,40 @@
+/** Looks at the claims that a failed release has got, and at their copies. */
+import type { Pod } from '../../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import type { ControllerContext } from '../../../../kubernetes/client/controller-context.ts';
+import { hasEnded } from '../../../problems/application-problems.ts';
+import type { TrialSite } from '../trial-site.ts';
+import { readFingerprints } from './fingerprints.ts';
+import { type DataVerdict, judgeData } from './judge-data.ts';
+import { claimsOfPod, isOld, isPlaced } from './plan-gate.ts';
+import { type Handover, setsOf } from './record.ts';
+
+export async function examineHandovers(
+  context: Pick<ControllerContext, 'clock' | 'signal'>,
+  site: Pick<TrialSite, 'snapshots'>,
+  handovers: readonly Handover[],
+  { pods, hasConsent }: { readonly pods: readonly Pod[]; readonly hasConsent: boolean },
+): Promise<DataVerdict> {
+  const claims = handovers
+    .filter(({ done, hasRun }) => done?.fingerprint && hasRun)
+    .map(({ claim }) => claim);
+  const fingerprints = await readFingerprints(context, site, claims);
+  const verdict = judgeData(handovers, { fingerprints, stillOld: findStillOld(handovers, pods) }, hasConsent);
+  if (verdict.obstacle !== null) return verdict;
+  for (const set of setsOf(verdict.returns)) {
+    const obstacle = await (await site.snapshots()).findObstacle(set);
+    if (obstacle !== null) return { ...verdict, obstacle };
+  }
+  return verdict;
+}
+
+/** Returns the claims on which a replaced program has never stopped, as in a rolling update that is stuck. */
+export function findStillOld(handovers: readonly Handover[], pods: readonly Pod[]): ReadonlySet<string> {
+  const running = pods.filter((pod) => isPlaced(pod) && !hasEnded(pod) && !pod.metadata?.deletionTimestamp);
+  return new Set(
+    handovers.flatMap(({ claim, done }) =>
+      done?.isShared && running.some((pod) => isOld(pod, done.retired) && claimsOfPod(pod).includes(claim))
+        ? claim
+        : [],
+    ),
+  );
+}

@@ -1,0 +1,46 @@
+/** Keys and rights only move forward. These objects take the place of their namesakes after an undo. Pure. */
+import type { ApiObject } from '../../../../kubernetes/api/objects/object-bytes.ts';
+import { asUpgrade } from '../../hooks/forms.ts';
+import { isTask } from '../../hooks/plan-hook.ts';
+import { titleOf } from '../../parse/references.ts';
+import type { ReleaseRecord } from '../state.ts';
+import { subjectOf } from '../workloads.ts';
+import { changedKeys, withNewKeys } from './changed-keys.ts';
+import { withoutWithdrawnRights } from './withdrawn-rights.ts';
+
+/** The workloads whose data is what it was before the release, and those that have kept new data. */
+export interface DataOutcome {
+  readonly returned: readonly string[] | 'all';
+  readonly kept: readonly string[];
+}
+
+/** Without a look at the claims, each one on which a new pod has run may have new data. */
+export function unseenOutcome({ data }: ReleaseRecord): DataOutcome {
+  return {
+    returned: [],
+    kept: (data?.handovers ?? []).flatMap(({ hasRun, writers }) => (hasRun ? writers : [])),
+  };
+}
+
+export function planKept(
+  lists: Readonly<Record<'earlier' | 'failed', readonly ApiObject[]>>,
+  { data, barrier }: ReleaseRecord,
+  { returned, kept }: DataOutcome,
+): readonly ApiObject[] {
+  const [earlier, failed] = [asUpgrade(lists.earlier), asUpgrade(lists.failed)];
+  const tasks = barrier === null ? [] : failed.filter(isTask).map(subjectOf);
+  const mayHaveUsed = (user: string): boolean => {
+    if (returned === 'all' || (returned.includes(user) && !kept.includes(user))) return false;
+    const hasRun = tasks.includes(user) && !data?.harmless.includes(user);
+    return hasRun || kept.includes(user) || data === undefined || data.served.includes(user);
+  };
+  const keys = changedKeys(earlier, failed).filter(
+    ({ users }) => users.length === 0 || users.some(mayHaveUsed),
+  );
+  return [...withNewKeys(keys), ...withoutWithdrawnRights(earlier, failed)];
+}
+
+export function withKept(objects: readonly ApiObject[], kept: readonly ApiObject[]): readonly ApiObject[] {
+  const byTitle = new Map(kept.map((one) => [titleOf(one), one]));
+  return objects.map((one) => byTitle.get(titleOf(one)) ?? one);
+}

@@ -1,0 +1,90 @@
+/** Finds the claims that a release gives to a new program, or to a program with a new key. Pure. */
+import type { ApiObject } from '../../../../kubernetes/api/objects/object-bytes.ts';
+import { isSet, listAt, objectAt, textEntriesAt } from '../../../../kubernetes/api/objects/read-path.ts';
+import { keyOf } from '../../../../kubernetes/client/object-ref.ts';
+import { optOutAdvice, wantsSnapshots } from '../../../../kubernetes/controllers/volumes/copy-marks.ts';
+import { podSpecOf, writtenClaims } from '../../../claim-use.ts';
+import { claimsIn } from '../../claims/listed-claims.ts';
+import { isTask } from '../../hooks/plan-hook.ts';
+import { hashOf } from '../../job-runs.ts';
+import { referencesOf, titleOf } from '../../parse/references.ts';
+import { subjectOf } from '../workloads.ts';
+import { changedKeys } from './changed-keys.ts';
+import type { Handover } from './record.ts';
+
+const scriptName = /\.(sh|bash|py|[cm]?js|ts|php|rb|pl|lua|sql|jar)$/;
+
+/**
+ * A handover with an empty `lack` is worth a copy.
+ * @param claims all claims of the site
+ */
+export function planHandovers(
+  before: readonly ApiObject[],
+  after: readonly ApiObject[],
+  claims: readonly ApiObject[],
+): readonly Handover[] {
+  const [earlier, later] = [writersIn(before), writersIn(after)];
+  const rekeyed = new Set(changedKeys(before, after).flatMap(({ users }) => users));
+  return claims.flatMap((object): Handover[] => {
+    const claim = keyOf(object);
+    const programs = earlier.filter(({ writes }) => writes(claim)).map(({ program }) => program);
+    if (programs.length === 0 || !isSet(object, 'spec', 'volumeName')) return [];
+    const writers = later.filter(({ writes }) => writes(claim));
+    const isNew = ({ program }: Writer): boolean => !programs.includes(program);
+    const changed = writers.filter((one) => isNew(one) || rekeyed.has(one.subject));
+    if (changed.length === 0) return [];
+    return [
+      {
+        claim,
+        cause: changed.some(isNew) ? 'program' : 'key',
+        writers: changed.map(({ subject }) => subject),
+        copy: null,
+        lack: wantsSnapshots(object)
+          ? explainUseless(writers, changed)
+          : `Somebody chose to ${optOutAdvice}.`,
+        done: null,
+        hasRun: false,
+        servedBy: null,
+      },
+    ];
+  });
+}
+
+type Writer = ReturnType<typeof writersIn>[number];
+
+function writersIn(objects: readonly ApiObject[]) {
+  const byTitle = new Map(objects.map((one) => [titleOf(one), one]));
+  return objects
+    .filter((one) => writtenClaims(one).length > 0)
+    .map((object) => ({
+      object,
+      subject: subjectOf(object),
+      writes: claimsIn([object], writtenClaims),
+      program: programOf(object, byTitle),
+    }));
+}
+
+/** A copy can come back only if nobody else writes meanwhile. The cluster stops the others only for a task. */
+function explainUseless(writers: readonly Writer[], changed: readonly Writer[]): string {
+  if (changed.some(({ object }) => isTask(object))) return '';
+  if (changed.every(({ object }) => object.kind === 'CronJob')) return 'Only a CronJob gets a new program.';
+  const other = writers.find(
+    (one) => !changed.includes(one) && !isTask(one.object) && one.object.kind !== 'CronJob',
+  );
+  return other ? `${other.subject} goes on writing to it.` : '';
+}
+
+/** Images and commands make a program, and so do the scripts among its files. Its settings do not. */
+function programOf(workload: ApiObject, byTitle: ReadonlyMap<string, ApiObject>): string {
+  const spec = podSpecOf(workload);
+  const containers = [...listAt(spec, 'initContainers'), ...listAt(spec, 'containers')].map((one) => {
+    const { image, command, args } = objectAt(one);
+    return [image, command, args];
+  });
+  const images = listAt(spec, 'volumes').flatMap((one) => objectAt(one, 'image').reference ?? []);
+  const scripts = [...new Set(referencesOf(workload).map(({ title }) => title))]
+    .flatMap((title) => textEntriesAt(byTitle.get(title), 'data'))
+    .filter(([name, text]) => scriptName.test(name) || text.startsWith('#!'))
+    .map(([, text]) => text);
+  return hashOf(JSON.stringify([containers, images, scripts.sort()]));
+}

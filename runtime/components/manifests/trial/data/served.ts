@@ -1,0 +1,54 @@
+/** Judges whether a pod may have told a client that something is stored. In doubt, it has. Pure. */
+import type {
+  ContainerStateTerminated,
+  ContainerStatus,
+  Pod,
+} from '../../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import type { Contacts } from '../../../pod-contacts.ts';
+import { isReady } from '../../../problems/application-problems.ts';
+import { containersOf } from '../workloads.ts';
+
+/** A program that ends sooner has crashed at its start. */
+const startSeconds = 30;
+
+export function hasRun(pod: Pod): boolean {
+  return containersOf(pod).some((one) => runsOf(one).length > 0);
+}
+
+/** Whether the pod's own status shows it. Without a probe, even a program that crashes is ready for a moment. */
+export function hasShownService(pod: Pod, now: number): boolean {
+  return hasProbe(pod) ? wasReady(pod) : hasLongRun(pod, now);
+}
+
+/**
+ * @param contacts null if they are not known
+ * @param isOpen whether clients can reach the pod while it is not ready
+ */
+export function mayHaveServed(pod: Pod, contacts: Contacts | null, isOpen: boolean, now: number): boolean {
+  if (!pod.status?.containerStatuses?.some((one) => runsOf(one).length > 0)) return false;
+  if (hasShownService(pod, now) || contacts?.wasCalled) return true;
+  if (contacts === null && isOpen) return true;
+  // A worker fetches its work, and confirms it through its own connections.
+  const mayHaveCalled = contacts === null || contacts.called.length > 0;
+  return mayHaveCalled && (!hasProbe(pod) || hasLongRun(pod, now));
+}
+
+function hasProbe({ spec }: Pod): boolean {
+  return spec?.containers.some((one) => one.readinessProbe || one.startupProbe) === true;
+}
+
+/** The condition keeps the time of its last change, so it also tells of a moment that nobody has seen. */
+function wasReady(pod: Pod): boolean {
+  const changed = pod.status?.conditions?.find(({ type }) => type === 'Ready')?.lastTransitionTime ?? '';
+  return isReady(pod) || Date.parse(changed) > Date.parse(pod.status?.startTime ?? '') + 1_000;
+}
+
+function hasLongRun({ status }: Pod, now: number): boolean {
+  return (status?.containerStatuses ?? []).flatMap(runsOf).some(({ startedAt = '', finishedAt }) => {
+    return (finishedAt ? Date.parse(finishedAt) : now) - Date.parse(startedAt) >= startSeconds * 1_000;
+  });
+}
+
+function runsOf({ state, lastState }: ContainerStatus): Partial<ContainerStateTerminated>[] {
+  return [state?.running, state?.terminated, lastState?.terminated].flatMap((one) => one ?? []);
+}
