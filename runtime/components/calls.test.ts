@@ -3,6 +3,7 @@ import t from 'tap';
 import * as z from 'zod';
 import { leaderCalls } from './backup/addon/calls.ts';
 import { backupCalls } from './backup/calls.ts';
+import { contactCalls } from './contacts/calls.ts';
 import { deletedPodCalls } from './deleted-pods/calls.ts';
 import { deviceCalls } from './devices/calls.ts';
 import { pollCalls } from './fleet/requests/calls.ts';
@@ -19,6 +20,7 @@ import { diskCalls, offerCalls } from './volumes/disks/calls.ts';
 type Exchange = readonly [name: string, params: object, result: unknown];
 
 const tables = [
+  contactCalls,
   deletedPodCalls,
   deviceCalls,
   leaderCalls,
@@ -177,6 +179,12 @@ const since040: readonly Exchange[] = [
   ['volumes.mayOffer', {}, true],
 ];
 const ofDeletedPods: readonly Exchange[] = [
+  ['contacts.record', {}, null],
+  [
+    'contacts.read',
+    { uid: 'a', startTime: '', addresses: ['10.42.1.2'], isProbed: true },
+    { wasCalled: false, called: [] },
+  ],
   ['devices.list', {}, [{ title: '', files: [], selector: {}, names: [] }]],
   ['deletedPods.list', {}, [{ number: 1, ...names, deletedAt: 0, containers: ['main'] }]],
   [

@@ -26,6 +26,7 @@ export const components: readonly Component[] = [
     earlyMethods: ['images.list', 'images.keepBefore'],
     load: () => import('./images/start.ts'),
   },
+  { name: 'contacts', runsOnWitness: false, load: () => import('./contacts/start.ts') },
   { name: 'scheduler', runsOnWitness: false, lease: 'workloads', load: () => import('./scheduler/start.ts') },
   {
     name: 'rollout',

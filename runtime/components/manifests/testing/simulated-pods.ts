@@ -88,9 +88,9 @@ export class SimulatedPods {
       apiVersion: 'v1',
       kind: 'Binding',
       metadata: { name: ref.name },
-      target: { name: 'node-1' },
+      target: { kind: 'Node', name: 'node-1' },
     };
-    await this.#client.create(ref, binding);
+    await this.#client.post(ref, binding);
     return true;
   }
 

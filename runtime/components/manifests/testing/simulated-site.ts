@@ -13,6 +13,7 @@ import { openInformers } from '../../../kubernetes/client/machinery/informers.ts
 import type { ResourceName } from '../../../kubernetes/client/object-ref.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { clientAs, masterUser, openContext } from '../../../kubernetes/client/open-context.ts';
+import { memberAnnotation } from '../../../kubernetes/controllers/nodes/node-object.ts';
 import { runControllers, runWorkloads } from '../../../kubernetes/controllers/testing/open-cluster.ts';
 import { clock, openVirtualCluster, until } from '../../../kubernetes/controllers/testing/virtual-time.ts';
 import type { Server } from '../../component.ts';
@@ -38,12 +39,18 @@ export type Fault = 'leader' | 'power' | null;
 export async function simulateSite(t: Test, first: readonly ApiObject[], changes: Partial<TrialSite> = {}) {
   const cluster = await openVirtualCluster(t);
   const { client, server } = cluster;
-  runControllers(t, cluster);
-  runWorkloads(t, cluster);
+  const members = () => [{ id: 'one', name: 'node-1', isOnline: true }];
+  runControllers(t, cluster, { members });
+  runWorkloads(t, cluster, { members });
   const ending = new AbortController();
   t.teardown(() => ending.abort());
   const dependencies = { clock, random: Math.random, log: createLog(() => {}) };
   const informers = openInformers({ client, ...dependencies, signal: ending.signal });
+  await client.create(resources.nodes, {
+    apiVersion: 'v1',
+    kind: 'Node',
+    metadata: { name: 'node-1', annotations: { [memberAnnotation]: 'one' } },
+  });
   const pods = new SimulatedPods(client);
   const site = {
     client,

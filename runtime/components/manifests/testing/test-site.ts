@@ -20,6 +20,7 @@ export function testSite(term: ControllerContext, changes: Partial<TrialSite> = 
     awaitedImages: async () => [],
     backUp: () => Promise.reject(new Error('"backup" is not enabled.')),
     snapshots: noSnapshots,
+    recordContacts: async () => {},
     guardsData: async () => true,
     // Only the simulated program that crashes is known to talk to nobody.
     contactsOf: async ({ spec }) =>

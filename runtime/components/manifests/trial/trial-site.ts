@@ -10,8 +10,9 @@ import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-co
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import type { SignLasting } from '../../certificates/lasting-certificate.ts';
 import type { ComponentContext, NodeServices } from '../../component.ts';
+import { askContacts, recordContacts } from '../../contacts/ask-nodes.ts';
+import type { Contacts } from '../../contacts/calls.ts';
 import { awaitedImages } from '../../images/system/awaited-images.ts';
-import type { Contacts } from '../../pod-contacts.ts';
 import { followHealth, type ReadHealth } from '../../problems/follow-health.ts';
 import type { ReleaseSnapshots } from '../../release-snapshots.ts';
 import { runChecks } from './http-checks.ts';
@@ -29,6 +30,8 @@ export interface TrialSite {
   readonly snapshots: () => Promise<ReleaseSnapshots>;
   /** Whether all members can hand a claim over, and tell of a pod's contacts. */
   readonly guardsData: () => Promise<boolean>;
+  /** Makes the nodes record the contacts of new pods, for `recordingMilliseconds`. */
+  readonly recordContacts: () => Promise<void>;
   /** Null if the pod's node does not know them. */
   readonly contactsOf: (pod: Pod) => Promise<Contacts | null>;
   readonly isOnline: (node: string) => boolean;
@@ -79,7 +82,8 @@ export function openTrialSites(services: ComponentContext): TrialSites {
       backUp: (isNeeded) => backUp(services, isNeeded),
       snapshots,
       guardsData: async () => handsClaimsOver(await services.status()),
-      contactsOf: async () => null,
+      recordContacts: () => recordContacts(services),
+      contactsOf: (pod) => askContacts(services, pod),
       isOnline: services.members.isOnline,
       check: async (inventory, checks) => {
         const problems = await runChecks(server, checks);

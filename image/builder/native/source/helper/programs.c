@@ -142,7 +142,8 @@ static bool check_nft_text(const char *text, struct problem *problem) {
 bool run_nft(json_t *request, struct problem *problem) {
   static char *const arguments[] = {"nft", "-f", "-", NULL};
   /* The host's own `nft` comes first: versions before 1.1.2 crash on the sets that later ones create. */
-  static const struct program nft = {"nft", {"/usr/sbin/nft", "/usr/bin/nft", INSTALLED "nft"}, arguments};
+  static const struct program nft = {"nft", {"/usr/sbin/nft", "/usr/bin/nft", INSTALLED "nft"}, arguments,
+                                     .answers_with_output = true};
   const char *text = string_field(request, "input");
   return check_nft_text(text, problem) && run_program(&nft, text, problem);
 }

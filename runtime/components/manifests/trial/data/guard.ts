@@ -15,6 +15,7 @@ import {
 } from '../../../../kubernetes/controllers/volumes/handover-gate.ts';
 import { annotationOf } from '../../../../kubernetes/controllers/volumes/local-state.ts';
 import { writtenClaims } from '../../../claim-use.ts';
+import { recordingMilliseconds } from '../../../contacts/calls.ts';
 import { hasEnded } from '../../../problems/application-problems.ts';
 import { isTask } from '../../hooks/plan-hook.ts';
 import type { KeeperOptions } from '../../manifests-keeper.ts';
@@ -48,6 +49,7 @@ export class DataGuard {
   readonly #wake: () => void;
   readonly #contestedSince = new Map<string, number>();
   #stoppingSince: number | null = null;
+  #recordedAt = -Infinity;
 
   /** @param wake is called when a pod of a guarded claim changes */
   constructor(context: ControllerContext, options: Options, wake: () => void) {
@@ -64,10 +66,12 @@ export class DataGuard {
       this.pods.forget();
       this.#contestedSince.clear();
       this.#stoppingSince = null;
+      this.#recordedAt = -Infinity;
       return state;
     }
     const claims = release.data.handovers.map(({ claim }) => claim);
     await this.pods.watch((pod) => claimsOfPod(pod).some((one) => claims.includes(one)) && this.#wake());
+    if (state.trial?.phase !== 'stopped') await this.#recordContacts();
     const stops = release.rules.undo === 'always' ? [] : waitingServices(objects, watch.changed);
     const start = release.data.start ?? (await this.#start(objects, stops));
     if (start === null) return null;
@@ -77,6 +81,14 @@ export class DataGuard {
     // The copy has taken time that the release could not use.
     const timers = handovers === data.handovers ? state.timers : noTime;
     return { ...withData(state, { ...data, handovers }), timers };
+  }
+
+  /** It repeats the request often, because a machine that has restarted records nothing. */
+  async #recordContacts(): Promise<void> {
+    const { clock } = this.#context;
+    if (clock.now() - this.#recordedAt < recordingMilliseconds / 20) return;
+    await this.#options.site.recordContacts();
+    this.#recordedAt = clock.now();
   }
 
   async #start(objects: readonly ApiObject[], stops: readonly string[]): Promise<Start | null> {

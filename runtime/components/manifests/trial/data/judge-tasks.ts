@@ -24,7 +24,9 @@ export async function isHarmless(
   for (const pod of own.filter(hasRun)) {
     const contacts = await site.contactsOf(pod);
     if (contacts === null) return false;
-    for (const claim of claimsOfPod(pod))
+    // A claim can also hold the socket of a database, whose files are on another claim.
+    const sharers = pods.filter((other) => claimsOfPod(other).some((one) => claimsOfPod(pod).includes(one)));
+    for (const claim of sharers.flatMap(claimsOfPod))
       if (!handovers.some((one) => one.claim === claim && one.done)) reached.add(claim);
     for (const address of contacts.called) {
       const peers = pods.filter(

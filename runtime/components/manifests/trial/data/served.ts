@@ -4,7 +4,7 @@ import type {
   ContainerStatus,
   Pod,
 } from '../../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
-import type { Contacts } from '../../../pod-contacts.ts';
+import type { Contacts } from '../../../contacts/calls.ts';
 import { isReady } from '../../../problems/application-problems.ts';
 import { containersOf } from '../workloads.ts';
 
@@ -27,7 +27,8 @@ export function hasShownService(pod: Pod, now: number): boolean {
 export function mayHaveServed(pod: Pod, contacts: Contacts | null, isOpen: boolean, now: number): boolean {
   if (!pod.status?.containerStatuses?.some((one) => runsOf(one).length > 0)) return false;
   if (hasShownService(pod, now) || contacts?.wasCalled) return true;
-  if (contacts === null && isOpen) return true;
+  // The ingress cannot be told from a probe.
+  if (isOpen && (contacts === null || hasLongRun(pod, now))) return true;
   // A worker fetches its work, and confirms it through its own connections.
   const mayHaveCalled = contacts === null || contacts.called.length > 0;
   return mayHaveCalled && (!hasProbe(pod) || hasLongRun(pod, now));
