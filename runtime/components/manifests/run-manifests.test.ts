@@ -216,7 +216,7 @@ t.test('an undo that lowers the replicas keeps their claims', async (t) => {
 });
 
 t.test(
-  'the first update from a version without trials has one, and a restored backup has none',
+  'the first update from a version without trials has one, and a restored backup remembers its failure',
   async (t) => {
     let clusterId = 'one';
     const site = await simulateSite(t, [web('web:1'), db('crash:1')], { clusterId: () => clusterId });
@@ -227,7 +227,8 @@ t.test(
     t.notMatch((await site.problems())[0]?.advice, /default\/db/);
     clusterId = 'two';
     site.term.abort();
-    await site.reaches(2, 'passed', 5);
+    await site.wait(30);
+    t.strictSame([site.outcome(2), site.serving()], ['undone', 'web:1']);
   },
 );
 

@@ -17,8 +17,8 @@ const ofUsers = wordsOf(`
 /** Trivet writes these itself, so objects that were exported from a cluster have them. */
 const ofTrivet = wordsOf(`
   acme-order addon at-upgrade certificate-digest checksum compose copies-claims cordoned-for-update dropped
-  expires exposed-ca-key filled fixed-amounts gateway generated grace-seconds held-by-restore hosts image ingress
-  ingress-boot issued-by leaving link load-balancer manifests manifests-source monitoring monitoring-port
+  expires exposed-ca-key filled fixed-amounts gateway generated grace-seconds handover held-by-restore hosts image
+  ingress ingress-boot issued-by leaving link load-balancer manifests manifests-source monitoring monitoring-port
   namespace-restore only-at privileged-files rebound release released-objects replacement replaces
   replaces-volumes restore restore-awaits-nodes retained-by-restore retention revision root-image run
   served-before served-by-host shared short-runs snapshot-owner snapshot-set snapshot-time spare-copy
