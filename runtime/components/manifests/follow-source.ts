@@ -15,7 +15,13 @@ import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
-import { type Credentials, type FetchSource, type Revision, revisionSchema } from './fetch/fetched.ts';
+import {
+  type Credentials,
+  type FetchRequest,
+  type FetchSource,
+  type Revision,
+  revisionSchema,
+} from './fetch/fetched.ts';
 import { SourceError } from './fetch/source-error.ts';
 import { inventoryOf, namespace } from './inventory.ts';
 import { type ManifestsOptions, runManifests } from './run-manifests.ts';
@@ -92,6 +98,7 @@ class SourceFollower {
   readonly #options: FollowOptions;
   readonly #store: StoredList<About>;
   readonly #settings: string;
+  #refused: FetchRequest['refused'];
   #kept: { readonly stored: Stored<About>; readonly task: Task } | null = null;
 
   constructor(context: ControllerContext, options: FollowOptions) {
@@ -111,12 +118,16 @@ class SourceFollower {
     const hasList = stored?.about.settings === this.#settings;
     await this.keep(hasList ? stored : null);
     if (hasList && source.signers === undefined) return;
+    const refused = this.#refused;
+    // A pinned source cannot change.
+    if (refused && source.signers === undefined) throw new SourceError(refused.problem);
     const credentials = await readCredentials(client, source);
     const accepted = stored?.about.revision ?? null;
-    const outcome = await fetchSource({ source, credentials, accepted, hasList }, signal);
+    const outcome = await fetchSource({ source, credentials, accepted, hasList, refused }, signal);
     if (outcome.kind === 'unchanged' || signal.aborted) return;
     if (outcome.kind === 'failed') {
       this.requestedMilliseconds = outcome.retryMilliseconds ?? 0;
+      if (outcome.revision) this.#refused = { revision: outcome.revision, problem: outcome.problem };
       throw new SourceError(outcome.problem);
     }
     const about = { settings: this.#settings, revision: outcome.revision };

@@ -2,6 +2,7 @@
  * Fetches a source, checks it, and parses its manifests. The agent runs this on a thread that ends
  * afterwards, because parsing takes seconds and needs a lot of memory. Nothing is written to the disk.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import { requireText } from '../../../config/checked-yaml.ts';
 import { YamlFaultsError } from '../../../config/yaml-faults.ts';
@@ -9,22 +10,31 @@ import { requestedPause } from '../../downloads/download-error.ts';
 import { formatList, isManifestFile, listManifests } from '../parse/list-manifests.ts';
 import { splitDocuments } from '../parse/split-documents.ts';
 import { fetchArchive } from './archive-source.ts';
-import type { FetchOutcome, FetchRequest, SourceFile } from './fetched.ts';
+import type { FetchOutcome, FetchRequest, Revision, SourceFile } from './fetched.ts';
 import { fetchRepository } from './git-source.ts';
-import { requireWithin } from './limits.ts';
+import { maxTokens, requireWithin } from './limits.ts';
 import { SourceError } from './source-error.ts';
 
 export async function fetchSource(request: FetchRequest): Promise<FetchOutcome> {
   const { git, archive = '' } = request.source;
+  let revision: Revision | undefined;
   try {
     const fetched = await (git === undefined
       ? fetchArchive(archive, request)
       : fetchRepository(git, request));
     if (fetched === null) return { kind: 'unchanged' };
-    return { kind: 'fetched', revision: fetched.revision, packed: packManifests(fetched.files) };
+    revision = fetched.revision;
+    if (request.refused && isDeepStrictEqual(request.refused.revision, revision))
+      throw new SourceError(request.refused.problem);
+    return { kind: 'fetched', revision, packed: packManifests(fetched.files) };
   } catch (error) {
     if (!(error instanceof SourceError || error instanceof YamlFaultsError)) throw error;
-    return { kind: 'failed', problem: error.message, retryMilliseconds: requestedPause(error) };
+    return {
+      kind: 'failed',
+      problem: error.message,
+      retryMilliseconds: requestedPause(error),
+      ...(revision && { revision }),
+    };
   }
 }
 
@@ -39,7 +49,7 @@ function packManifests(all: readonly SourceFile[]): Uint8Array {
     // Refuse a link instead of skipping it, because skipping would delete the file's objects from the
     // cluster.
     if (bytes === null) throw new SourceError(`${path} is a link: replace it by the file itself.`);
-    return { name: path, text: requireText(bytes, path) };
+    return { name: path, text: requireText(bytes, path), maxTokens };
   });
   // Count the YAML documents first, because parsing is slow. The objects are counted again after parsing,
   // because one document of the kind `List` can contain many.

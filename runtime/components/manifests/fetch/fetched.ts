@@ -35,14 +35,21 @@ export interface FetchRequest {
    * changed since.
    */
   readonly hasList: boolean;
+  /** This revision is not parsed again. */
+  readonly refused?: { readonly revision: Revision; readonly problem: string } | undefined;
 }
 
 export type FetchOutcome =
   | { readonly kind: 'unchanged' }
   /** `packed` is a `List` as JSON, compressed by gzip. */
   | { readonly kind: 'fetched'; readonly revision: Revision; readonly packed: Uint8Array }
-  /** `retryMilliseconds` is the pause that the server has asked for. */
-  | { readonly kind: 'failed'; readonly problem: string; readonly retryMilliseconds?: number };
+  /** `retryMilliseconds` is the pause that the server has asked for. `revision` has faulty files. */
+  | {
+      readonly kind: 'failed';
+      readonly problem: string;
+      readonly retryMilliseconds?: number;
+      readonly revision?: Revision;
+    };
 
 /** The outcome has no meaning if `signal` has aborted. */
 export type FetchSource = (request: FetchRequest, signal: AbortSignal) => Promise<FetchOutcome>;

@@ -14,6 +14,9 @@ export const limits = {
   packedBytes: { max: 1_000_000, excess: 'The manifests are larger than 1 MB when compressed' },
 } as const;
 
+/** For one YAML document. A definition with 30,000 lines has about half as many. */
+export const maxTokens = 300_000;
+
 type Limit = keyof typeof limits;
 
 /** @throws SourceError */

@@ -9,6 +9,8 @@ export interface ManifestText {
   /** The file's name in messages. */
   readonly name: string;
   readonly text: string;
+  /** See `ReadOptions`. */
+  readonly maxTokens?: number;
 }
 
 /** The search for faults ends after this many faulty documents. */
@@ -45,7 +47,7 @@ export function parseTexts(
   warn?: (text: string) => void,
 ): readonly (readonly ParsedManifest[])[] {
   const faults: string[] = [];
-  const parsed = texts.map(({ name, text }) =>
+  const parsed = texts.map(({ name, text, maxTokens }) =>
     splitDocuments(text).flatMap((document) => {
       const tool = /(^|\/)Chart\.yaml$/.test(name)
         ? 'helm'
@@ -53,7 +55,9 @@ export function parseTexts(
           ? 'kustomize'
           : null;
       try {
-        return faults.length < maxFaults || tool !== null ? parseManifests(document, { name, warn }) : [];
+        return faults.length < maxFaults || tool !== null
+          ? parseManifests(document, { name, warn, maxTokens })
+          : [];
       } catch (error) {
         if (!(error instanceof YamlFaultsError)) throw error;
         // The faults of templates and patches follow from this one.

@@ -4,6 +4,7 @@ import {
   isMap,
   isPair,
   isScalar,
+  Lexer,
   LineCounter,
   parseDocument,
   type Scalar,
@@ -30,7 +31,7 @@ import {
   trapInPair,
 } from '../../../config/yaml-traps.ts';
 import { indentFlowValues } from './indent-flow.ts';
-import type { ManifestDocument } from './split-documents.ts';
+import { isJson, type ManifestDocument } from './split-documents.ts';
 
 export interface ReadOptions {
   /** The file's name in messages. */
@@ -39,6 +40,8 @@ export interface ReadOptions {
    * Whether a program has written the text. Then `yes` and `no` are booleans, because nobody can edit them.
    */
   readonly isRendered?: boolean;
+  /** The parser needs about 250 bytes for each word, mark and gap. Default: what a workstation can hold. */
+  readonly maxTokens?: number | undefined;
   /** Takes a sentence about something that kubectl accepts, but that may be a mistake. */
   readonly warn?: ((text: string) => void) | undefined;
 }
@@ -54,6 +57,10 @@ interface Findings {
   readonly blocks: TextRange[];
 }
 
+const largeCharacters = 65_536;
+/** The parser searches the whole document for each alias. */
+const maxAliases = 2_000;
+
 /** Counts the lines of the file, not those of the document. The end of the text is in its last line. */
 function countLines(text: string, linesBefore: number): LineCounter {
   const lines = new LineCounter();
@@ -68,12 +75,39 @@ function countLines(text: string, linesBefore: number): LineCounter {
 /** @throws YamlFaultsError */
 export function readDocument(part: ManifestDocument, options: ReadOptions): ReadDocument {
   try {
-    return read(part, options);
+    return readLargeJson(part) ?? read(requireSmall(part, options), options);
   } catch (error) {
     if (error instanceof YamlFaultsError) throw error;
     const reason = error instanceof RangeError ? 'it is nested too deeply' : messageOf(error);
     throw refuseText(options.name, `this cannot be read: ${reason}`, part.linesBefore + 1);
   }
+}
+
+/** Its messages name only the first line, because the parser of YAML needs 100 times the memory. */
+function readLargeJson({ text, linesBefore }: ManifestDocument): ReadDocument | null {
+  if (text.length < largeCharacters || !isJson(text)) return null;
+  const line = linesBefore + text.slice(0, text.search(/\S/)).split('\n').length;
+  return { value: JSON.parse(text), lineOf: () => line };
+}
+
+function requireSmall(
+  part: ManifestDocument,
+  { name, maxTokens = 2_000_000 }: ReadOptions,
+): ManifestDocument {
+  if (part.text.length < maxAliases) return part;
+  const refuse = (excess: string) =>
+    refuseText(
+      name,
+      `the document that begins here has ${excess}: split it with "---", or write it as JSON`,
+      part.linesBefore + 1,
+    );
+  let [tokens, aliases] = [0, 0];
+  for (const token of new Lexer().lex(part.text)) {
+    if (++tokens > maxTokens) throw refuse(`more than ${maxTokens.toLocaleString('en')} words and marks`);
+    if (/^\*\S+$/.test(token) && ++aliases > maxAliases)
+      throw refuse(`more than ${maxAliases.toLocaleString('en')} aliases`);
+  }
+  return part;
 }
 
 function read(

@@ -41,7 +41,7 @@ function splitJson(text: string): readonly ManifestDocument[] | null {
   return text.slice(start).trim() === '' ? parts : null;
 }
 
-function isJson(text: string): boolean {
+export function isJson(text: string): boolean {
   try {
     JSON.parse(text);
     return true;

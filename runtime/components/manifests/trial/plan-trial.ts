@@ -57,7 +57,10 @@ const maxBystanderExcuses = 2;
 export const retrySeconds = [600, 3_600, 14_400, 43_200, 86_400, 259_200] as const;
 
 export function planTrial(before: TrialState, look: TrialObservation): TrialState {
-  const marked = withBarrier(before, look.changingTask && `${look.changingTask} has run, and may have changed data`);
+  const marked = withBarrier(
+    before,
+    look.changingTask && `${look.changingTask} has run, and may have changed data`,
+  );
   const state = {
     ...forgetRepaired(marked, look),
     barredOffer: isBarredFallback(marked, look) ? look.offered.origin : null,
