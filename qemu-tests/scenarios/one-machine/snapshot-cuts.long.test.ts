@@ -136,7 +136,7 @@ await t.test('an operator turns a good migration back', { timeout }, async (t) =
   await wait('the release has passed', async () => ((await readState())?.trial === null ? true : null));
   const returning = interruptReturn(t, 'added_3');
   // The command may lose its connection.
-  void trivet(['update', 'rollback', 'shop', '--with-data', ...server]).catch(() => {});
+  void trivet(['update', 'rollback', 'shop', '--with-data', '--confirm', clusterName, ...server]).catch(() => {});
   await returning;
 });
 

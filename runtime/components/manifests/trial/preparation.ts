@@ -108,7 +108,7 @@ export class Preparation {
   }
 
   async #planHandovers(
-    { undo, undoData, trialSeconds }: ReleaseRecord['rules'],
+    { undo, undoData, snapshotFirst, trialSeconds }: ReleaseRecord['rules'],
     objects: readonly ApiObject[],
     { readGood, unproven }: Moment,
   ): Promise<void> {
@@ -119,8 +119,13 @@ export class Preparation {
     const isGuarded = canGuard && undo !== 'always' && !undoData;
     const isDone = (claim: string) =>
       unproven?.data?.handovers.some((one) => one.claim === claim && one.done);
+    // A second copy could take the room that the demanded snapshots wait for.
+    const ofRule = snapshotFirst ? 'The snapshots of snapshotFirst go back only on a command.' : '';
     const planned = (isGuarded ? planHandovers(asUpgrade(await readGood()), objects, items) : []).map(
-      (one) => (isDone(one.claim) ? { ...one, lack: 'An earlier release has it.' } : one),
+      (one) => ({
+        ...one,
+        lack: isDone(one.claim) ? 'An earlier release has it.' : ofRule || one.lack,
+      }),
     );
     const hasCopies = planned.some(({ lack }) => lack === '');
     this.#handovers = hasCopies ? 'copying' : canGuard ? planned : undefined;

@@ -35,7 +35,11 @@ for (const period of isLongRun ? [Infinity, 2, 3, 4, 5] : [3])
         status: { phase: 'Released' },
       });
       t.match(await site.problems(), [
-        { code: 'ReleaseUndone', advice: /their data of \d\S+ again. The newer data stays/, log: /crash:2/ },
+        {
+          code: 'ReleaseUndone',
+          advice: /has its data of \d\S+ again. The newer data stays/,
+          log: /crash:2/,
+        },
       ]);
     },
   );
@@ -46,7 +50,7 @@ t.test('with snapshotFirst, only a command turns the data back, also behind a re
   site.offer(2, releaseOf(2, 'crash', 'migrate'), { snapshotFirst: true });
   await site.reaches(2, 'stopped');
   t.match(await site.problems(), [
-    { advice: /data of \d\S+, run "trivet update rollback image --with-data"/ },
+    { advice: /data of \d\S+, and lose all writes since, run "trivet update rollback image --with-data"/ },
   ]);
   site.offer(3, releaseOf(3, 'crash'), undoData);
   await site.reaches(3, 'stopped');
