@@ -94,6 +94,12 @@ export const electionFeature = 'leader-leases';
 // Components and fleets
 
 /**
+ * A leader with the previous release can apply new manifests, and ends a single writer first only with this
+ * strategy. So the manifests name what this version's controllers do anyway.
+ */
+export const strategyForPreviousRelease = { type: 'Recreate' } as const;
+
+/**
  * Stands for a generated value in a list. It is part of the hashes of Jobs and of checksums, so another text
  * restarts pods and repeats Jobs that must run once, whenever the two versions render the same files.
  */

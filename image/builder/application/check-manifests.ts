@@ -3,7 +3,6 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { messageOf } from '../../../runtime/base/message-of.ts';
-import { overlapAdvice, overlappingClaim } from '../../../runtime/components/claim-use.ts';
 import { notRendered } from '../../../runtime/components/manifests/parse/list-manifests.ts';
 import type {
   Manifest,
@@ -51,11 +50,6 @@ export async function checkManifests(
     for (const refusal of refusals ?? []) context.fault(describeRefusal(manifest, refusal));
     for (const message of await warningsOf(sent))
       context.warn(describeRefusal(manifest, { field: '', message }));
-    const claim = overlappingClaim(sent);
-    if (claim !== undefined) {
-      const message = `at each change, its old and its new pod both write to the PVC ${claim}. ${overlapAdvice}`;
-      context.warn(describeRefusal(manifest, { field: 'spec.strategy', message }));
-    }
     // If the kind's definition was refused, that is reported already.
     if (refusals !== null || findKind(kinds, manifest.object) !== undefined) continue;
     const { isCertain, message } = explainUnknown(manifest.object, kinds);

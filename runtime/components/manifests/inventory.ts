@@ -7,6 +7,7 @@ import { createHash } from 'node:crypto';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import { type ObjectRef, resources } from '../../kubernetes/client/object-ref.ts';
+import { stoppedAnnotation } from '../../kubernetes/controllers/writers/pending-upgrades.ts';
 import { parseKey } from './object-key.ts';
 
 const prefix = 'applyset.kubernetes.io';
@@ -60,6 +61,8 @@ export interface InventoryContent {
   /** The last run that was started of each Job, by its key. */
   readonly runs: ReadonlyMap<string, string>;
   readonly releases: ReadonlyMap<string, ReleaseProgress>;
+  /** The workloads that get no pod until their new template is applied (`claims/stopped-writers.ts`). */
+  readonly stopped?: ReadonlySet<string>;
   /** The number of objects in the manifests. */
   readonly count: number;
   /** Null while the objects are being applied. */
@@ -87,6 +90,7 @@ export function makeInventory(name: string, content: InventoryContent): ApiObjec
         [`${prefix}/tooling`]: 'trivet/v1',
         [`${prefix}/contains-group-kinds`]: listOf(kinds),
         [`${prefix}/additional-namespaces`]: listOf(others),
+        ...(content.stopped?.size && { [stoppedAnnotation]: [...content.stopped].sort().join('\n') }),
       },
     },
     data: {

@@ -10,9 +10,11 @@ import { ApiError } from '../../kubernetes/api/status.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
+import { stoppedIn } from '../../kubernetes/controllers/writers/pending-upgrades.ts';
 import type { SignLasting } from '../certificates/lasting-certificate.ts';
 import { chooseObjects } from './choose-objects.ts';
 import { gainedClaims } from './claims/plan-handovers.ts';
+import { StoppedWriters } from './claims/stopped-writers.ts';
 import { provideValues } from './generated/site-values.ts';
 import { holdsObjects } from './hooks/plan-releases.ts';
 import { runRelease } from './hooks/run-release.ts';
@@ -127,6 +129,7 @@ export class ManifestsKeeper {
       keys: keysIn(before),
       runs: runsIn(before),
       releases: releasesIn(before),
+      stopped: new Set(stoppedIn(before)),
       count: objects.length,
       problems,
     });
@@ -151,10 +154,21 @@ export class ManifestsKeeper {
     for (const key of plan.spared) this.#spared.add(key);
     const runs = new Map(plan.runs);
     const reached = new Map(releases.map(({ name, progress }) => [name, progress]));
-    const content = { origin, runOrigin, keys: plan.keys, runs, releases: reached, count: objects.length };
+    const writers = await StoppedWriters.observe(observed, before, this.#applier.checksums);
+    for (const release of releases) writers.stopFor(release, release.progress.done);
+    const { stopped } = writers;
+    const content = {
+      origin,
+      runOrigin,
+      keys: plan.keys,
+      runs,
+      releases: reached,
+      stopped,
+      count: objects.length,
+    };
     // Record new objects in the inventory before creating them. Otherwise, a node that fails between the two
     // steps would leave objects that nobody deletes later.
-    const isListed = plan.keys.every((key) => knownKeys.includes(key));
+    const isListed = plan.keys.every((key) => knownKeys.includes(key)) && isListedIn(before, stopped);
     const problems = [...plan.problems, ...(await this.#remove(plan.urgentRemovals, mode))];
     for (const { place, body } of plan.expiries) await client.patch(place, { kind: 'merge', body });
     let hasAdvanced = false;
@@ -169,6 +183,7 @@ export class ManifestsKeeper {
       runs.set(apply.key, apply.job.run);
       listed = await this.#write(listed, { ...content, problems: null });
     }
+    writers.forgetApplied(releases, problems);
     for (const release of releases) {
       const awaited = await runRelease(release, {
         client,
@@ -179,6 +194,7 @@ export class ManifestsKeeper {
         apply: (apply) => this.#applier.apply(apply, listed, values.get(apply.key)),
         record: async (progress) => {
           reached.set(release.name, progress);
+          writers.stopFor(release, progress.done);
           listed = await this.#write(listed, { ...content, problems: null });
           hasAdvanced = true;
         },
@@ -275,9 +291,13 @@ export class ManifestsKeeper {
   async #write(before: ApiObject | null, content: InventoryContent): Promise<ApiObject> {
     const { client, inventory } = this.#options;
     const body = makeInventory(inventory, content);
-    if (before !== null && hasSameTexts(before, body)) return before;
+    if (before !== null && hasSameTexts(before, body) && isListedIn(before, content.stopped)) return before;
     return client.patch(inventoryRef(inventory), { kind: 'apply', body, force: true });
   }
+}
+
+function isListedIn(inventory: ApiObject | null, stopped: InventoryContent['stopped'] = new Set()): boolean {
+  return stoppedIn(inventory).join() === [...stopped].sort().join();
 }
 
 function hasSameTexts(live: ApiObject, body: ApiObject): boolean {

@@ -9,6 +9,7 @@ import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import { eventRecorder, type RecordEvent } from '../../kubernetes/client/machinery/record-events.ts';
 import { partOfLabel } from '../manifest-labels.ts';
+import { KeyedChecksums } from './defaults/keyed-checksums.ts';
 import { isSecret, withField } from './edit-object.ts';
 import { beforeRecreate } from './fit-manifest.ts';
 import { lacksValues, type ObjectValues, withValues } from './generated/site-values.ts';
@@ -29,6 +30,7 @@ const contested = 'Another source has this object with other values: keep it in 
 const overtaken = 'Somebody else has just changed it, so it is applied in the next round.';
 
 export class ObjectApplier {
+  readonly checksums: KeyedChecksums;
   readonly #log: Log;
   readonly #options: ApplierOptions;
   readonly #record: RecordEvent;
@@ -41,6 +43,7 @@ export class ObjectApplier {
   readonly #reported = new Map<string, string>();
 
   constructor({ clock, log }: ControllerContext, options: ApplierOptions) {
+    this.checksums = new KeyedChecksums(options.client);
     this.#log = log;
     this.#options = options;
     this.#record = eventRecorder({ client: options.client, component: options.inventory, clock, log });
@@ -80,7 +83,8 @@ export class ObjectApplier {
    */
   async #withSiteFields(apply: Apply, values: ObjectValues | undefined): Promise<Apply | null> {
     if (values?.fault) throw new Error(values.fault);
-    const filled = withoutQueries(values ? withValues(apply.body, values) : apply.body);
+    const keyed = await this.checksums.of(apply.body, apply.live);
+    const filled = withoutQueries(values ? withValues(keyed, values) : keyed);
     const adopts = values !== undefined && isSecret(filled);
     if (apply.job || !(adopts || keptFieldsOf(filled).length > 0)) return { ...apply, body: filled };
     const live = await this.#options.client.find(apply.place);

@@ -2,7 +2,6 @@
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { listAt } from '../../kubernetes/api/objects/read-path.ts';
 import { retainingClaims } from './claims/retaining-claims.ts';
-import { withoutOverlap } from './claims/without-overlap.ts';
 import { annotationOf, eventsOf } from './hooks/annotations.ts';
 import { contentOf, isTask } from './hooks/plan-hook.ts';
 import { isTemporary, planReleases } from './hooks/plan-releases.ts';
@@ -47,7 +46,7 @@ export function planUndo({ origin, mayBeEmpty }: ManifestList, facts: RoundFacts
   );
   const applies = plan.applies.map((apply) => ({
     ...apply,
-    body: withoutOverlap(retainingClaims(apply.body)),
+    body: retainingClaims(apply.body),
   }));
   return {
     ...plan,

@@ -11,6 +11,7 @@ import type { CronJob, Job } from '../../kubernetes/api/schemas/generated/types/
 import type { Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { partOfLabel } from '../manifest-labels.ts';
 import { type Cause, cannotStart, explainPods } from './explain-pod.ts';
+import { explainMissingPods } from './missing-pods.ts';
 import {
   type RolloutState,
   rolloutOfDaemonSet,
@@ -40,6 +41,7 @@ interface Counted extends Application {
   readonly wanted: number;
   readonly ready: number;
   readonly rollout?: RolloutState;
+  readonly workload?: object;
 }
 
 /** The pods of other kinds, such as those of operators, are counted here. */
@@ -67,6 +69,7 @@ export function applicationProblems(all: Workloads): readonly Problem[] {
   const scaled = (kind: string, set: Deployment | StatefulSet, rollout: RolloutState) => ({
     ...counted(kind, set, set.spec?.replicas ?? 1, set.status?.readyReplicas),
     rollout,
+    workload: { ...set, kind },
   });
   const causeOf = (one: Application) =>
     explainPods(podsOf.get(idOf(one))?.filter((pod) => !isReady(pod)) ?? []);
@@ -76,6 +79,7 @@ export function applicationProblems(all: Workloads): readonly Problem[] {
     ...all.daemonSets.filter(isWatched).map((set) => ({
       ...counted('DaemonSet', set, set.status?.desiredNumberScheduled, set.status?.numberReady),
       rollout: rolloutOfDaemonSet(set),
+      workload: { ...set, kind: 'DaemonSet' },
     })),
     ...[...podsOf.values()]
       .map((pods) => ({ ...ownerOf(pods[0] ?? {}), wanted: pods.length, ready: pods.filter(isReady).length }))
@@ -84,7 +88,7 @@ export function applicationProblems(all: Workloads): readonly Problem[] {
   return [
     ...applications
       .filter(({ ready, wanted, rollout = 'done' }) => ready < wanted || rollout !== 'done')
-      .map((one) => shortage(one, causeOf(one))),
+      .map((one) => shortage(one, causeOf(one), explainMissingPods(one.workload, all.jobs ?? []))),
     ...(all.jobs ?? [])
       .filter((job) => isWatched(job) && job.metadata?.labels?.[partOfLabel] !== undefined)
       .flatMap((job) => failedJob(job, causeOf(counted('Job', job)))),
@@ -135,11 +139,11 @@ export function idOf({ kind, namespace, name }: Application): string {
   return `${kind} ${namespace}/${name}`;
 }
 
-function shortage(application: Counted, cause: Cause | undefined): Problem {
+function shortage(application: Counted, cause: Cause | undefined, wait: string | undefined): Problem {
   const { kind, namespace, name, ready, wanted, rollout } = application;
   const id = idOf(application);
   const missing = {
-    advice: 'Its pods are missing.',
+    advice: wait ?? 'Its pods are missing.',
     words: `describe ${kind.toLowerCase()} ${name}`,
     hasFailed: false,
   };

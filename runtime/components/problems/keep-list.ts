@@ -14,7 +14,6 @@ import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import type { NodeServices } from '../component.ts';
 import type { Workloads } from './application-problems.ts';
 import { Delays } from './delays.ts';
-import { overlappingWriters } from './overlapping-writers.ts';
 import { isShownEverywhere } from './show-problems.ts';
 import { formatSightings, parseSightings, type Sightings } from './sightings.ts';
 import { withApplications } from './site-problems.ts';
@@ -67,10 +66,7 @@ export class SiteList {
     const ofComponents = await componentProblems(this.#isHealthy ? restMilliseconds : 2 * roundMilliseconds);
     const all = workloads();
     if (ofComponents === null || all === null) return;
-    const present = withApplications(
-      [...ofComponents, ...(await this.#readStatus()), ...overlappingWriters(all)],
-      all,
-    );
+    const present = withApplications([...ofComponents, ...(await this.#readStatus())], all);
     this.#isHealthy = !present.some(({ isHealth }) => isHealth);
     this.problems = this.#delays.look(present).map(withoutLog);
     await this.#store(present, this.#delays.sightings);

@@ -9,7 +9,7 @@ import { membershipProblems } from './status-problems.ts';
 
 /** Whether every node shows it, and not only the one that has found it. */
 export function isShownEverywhere({ isHealth, code }: Problem): boolean {
-  return isHealth || ['CronJobFailed', 'WritersOverlap', 'RestoreIncomplete', 'HostPortTaken'].includes(code);
+  return isHealth || ['CronJobFailed', 'RestoreIncomplete', 'HostPortTaken'].includes(code);
 }
 
 /**
@@ -30,7 +30,7 @@ export function showProblems(
   const keys = new Set(own.map(({ key }) => key));
   // This node knows better whether the others have ended.
   const isFoundElsewhere = (one: Problem) =>
-    isOfWorkload(one) || one.code === 'WritersOverlap' || (one.nodes.length > 0 && !one.nodes.includes(name));
+    isOfWorkload(one) || (one.nodes.length > 0 && !one.nodes.includes(name));
   const foreign = due.filter((one) => isShownEverywhere(one) && isFoundElsewhere(one) && !keys.has(one.key));
   const { warnings, problems } = warnedOf([...foreign, ...own].map(dated).sort(bySeverity));
   return { warnings, problems: [...membershipProblems(status).map(dated), ...problems] };

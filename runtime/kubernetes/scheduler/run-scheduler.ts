@@ -13,6 +13,8 @@ import { type ApiClient, apiClient } from '../client/api-client.ts';
 import type { ControllerContext } from '../client/controller-context.ts';
 import { type EventText, eventRecorder, type RecordEvent } from '../client/machinery/record-events.ts';
 import { keyOf, refIn, resources } from '../client/object-ref.ts';
+import { isMigration } from '../controllers/writers/one-writer.ts';
+import { writerGateOf } from '../controllers/writers/writer-gate.ts';
 import { chooseNode, fitsOn } from './choose-node.ts';
 import { clusterState } from './cluster/cluster-state.ts';
 import { podFacts } from './cluster/pod-facts.ts';
@@ -84,6 +86,8 @@ export function runScheduler(
   const profiles = followProfiles({ settings, clock, signal, onChange: () => retryWaiting(followed) });
   /** UIDs of pods whose binding the informer has not shown yet. */
   const assumed = new Set<string>();
+  /** UIDs of hooks whose claims have no other writer. Helm creates such pods without a controller. */
+  const cleared = new Set<string>();
   let hasSynced = false;
 
   const queue = schedulingQueue({ clock, signal, onReady: () => loop.run() });
@@ -113,6 +117,7 @@ export function runScheduler(
       queue.remove(key);
       return;
     }
+    if (isMigration(pod) && !cleared.has(pod.metadata.uid ?? '')) return void clearClaims(key, pod);
     const [began, history] = [clock.now(), queue.historyOf(key)];
     const end = (result: AttemptResult): void => {
       meter.attempted(stringAt(pod, 'spec', 'schedulerName'), result, secondsSince(began));
@@ -169,6 +174,14 @@ export function runScheduler(
       giveUp(pod);
     });
   };
+  const clearClaims = (key: string, pod: ApiObject): void => {
+    queue.retry(key, null);
+    loop.write(key, async () => {
+      const wait = await writerGateOf(context).makeWay(pod);
+      if (wait === null) cleared.add(pod.metadata.uid ?? '');
+      else await reports.report(pod, wait, []);
+    });
+  };
   const giveUp = (pod: ApiObject): void => {
     const { uid = '' } = pod.metadata;
     // If the pod is no longer assumed, the informer has shown its node or its deletion meanwhile.
@@ -212,6 +225,7 @@ export function runScheduler(
     },
     onGone: (uid) => {
       reports.forget(uid);
+      cleared.delete(uid);
       nominations.remove(uid);
     },
   };

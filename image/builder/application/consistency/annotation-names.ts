@@ -23,6 +23,7 @@ const ofTrivet = wordsOf(`
   replaces-volumes restore restore-awaits-nodes retained-by-restore retention revision root-image run
   served-before served-by-host shared short-runs snapshot-owner snapshot-set snapshot-time spare-copy
   stalled-seconds storage switched-off system system-copy trial v1 wanted-image wireguard-key witness
+  stopped-writers
 `);
 /** Users write these after `trivet.local/`. */
 const withOldPrefix = ['enforce-size'];

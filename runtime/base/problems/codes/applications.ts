@@ -32,10 +32,6 @@ export const applicationCodes = {
     kind: 'CronJobFailed',
     help: 'The last run of a CronJob has failed. Read the log of its Job.',
   },
-  WritersOverlap: {
-    delaySeconds: 300,
-    help: 'A Deployment starts its next pod while the old one still writes to a PVC. Give the PVC [one writer](releases.md#one-writer).',
-  },
   RouteBroken: {
     severity: 'critical',
     isHealth: true,

@@ -2,7 +2,6 @@ import t from 'tap';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { Deployment } from '../../../kubernetes/api/schemas/generated/types/api-apps-v1.ts';
 import { asksForFastFailover } from '../../fast-failover.ts';
-import { overlappingWriters } from '../../problems/overlapping-writers.ts';
 import { withAnnotation, withField } from '../edit-object.ts';
 import { listManifests } from '../parse/list-manifests.ts';
 import { objectOf, rulesOf, workloadOf, writerOf } from '../testing/releases.ts';
@@ -26,31 +25,30 @@ function fetched(...objects: readonly object[]) {
     strategy: stringAt(deployments[0], 'spec', 'strategy', 'type'),
     checksum: stringAt(deployments[0], 'spec', 'template', 'metadata', 'annotations', 'trivet/checksum'),
     isFast: asksForFastFailover(deployments[0]?.spec?.template),
-    warnings: overlappingWriters({ deployments }).length,
   };
 }
 
 t.test('the edition in the rules changes nothing', async (t) => {
   const objects = [database(), settings('1')];
   t.strictSame(fetched(edition, ...objects), fetched(rulesOf({ undo: 'never' }), ...objects));
-  t.has(fetched(...objects), { strategy: 'Recreate', isFast: true, warnings: 0 });
+  t.has(fetched(...objects), { strategy: 'Recreate', isFast: true });
 });
 
-t.test('only a single writer without a strategy gets Recreate', async (t) => {
+t.test('a single writer gets Recreate, for a leader with the previous release', async (t) => {
   t.has(fetched(edition, database()), {
     strategy: 'Recreate',
-    warnings: 0,
     fault: null,
     rules: { undo: 'never' },
   });
   for (const other of [
     database({ replicas: 2 }),
-    database({ strategy: { rollingUpdate: { maxSurge: 0 } } }),
     withField(database(), [...container, 'volumeMounts', '0', 'readOnly'], true),
     withAnnotation(database(), 'trivet/shares-claims', 'true'),
   ])
-    t.has(fetched(other), { strategy: '', warnings: 0 });
-  t.has(fetched(edition, database({ strategy: { type: 'RollingUpdate' } })), { warnings: 1 });
+    t.has(fetched(other), { strategy: '' });
+  t.has(fetched(database({ strategy: { type: 'RollingUpdate', rollingUpdate: {} } })), {
+    strategy: 'Recreate',
+  });
   t.throws(() => fetched(rulesOf({ edition: 2031 })), /a.json, line 1: edition must be 2027/);
 });
 

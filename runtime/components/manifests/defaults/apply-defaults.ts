@@ -3,11 +3,13 @@
  * fetched. The stored list is then plain, so a change of these defaults reaches only new releases. Pure.
  */
 import { parse, stringify } from 'yaml';
+import { strategyForPreviousRelease } from '../../../base/previous-release.ts';
 import { edition, editionRule } from '../../../config/release-schema.ts';
 import { isSet, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { titleOf } from '../../../kubernetes/controllers/writers/claim-use.ts';
+import { type FindClaim, isSingleWriter } from '../../../kubernetes/controllers/writers/one-writer.ts';
 import { usedClaims } from '../../claim-use.ts';
 import { fastFailoverAnnotation, tolerationsOfLoss } from '../../fast-failover.ts';
-import { withoutOverlap } from '../claims/without-overlap.ts';
 import { withField } from '../edit-object.ts';
 import { inAllForms } from '../hooks/forms.ts';
 import type { Manifest, ParsedManifest } from '../parse/parse-manifests.ts';
@@ -15,11 +17,13 @@ import { isRules, maxRulesCharacters } from '../trial/read-rules.ts';
 import { type Reports, withChecksums } from './restart-on-change.ts';
 
 export function applyDefaults(all: readonly ParsedManifest[], reports: Reports): readonly ParsedManifest[] {
+  const byTitle = new Map(all.map(({ object }) => [titleOf(object), object]));
+  const findClaim = (key: string) => byTitle.get(`PersistentVolumeClaim ${key}`);
   const changed = all.map((one) => ({
     ...one,
     object: isRules(one.object)
       ? withoutEdition(one, reports)
-      : inAllForms(one.object, (form) => withFastFailover(withDefaultStrategy(form))),
+      : inAllForms(one.object, (form) => withFastFailover(withStrategy(form, findClaim))),
   }));
   return withChecksums(changed, reports);
 }
@@ -32,8 +36,10 @@ function withoutEdition({ object, placeOf }: ParsedManifest, { fault }: Reports)
   return withField(object, ['data', 'rules'], stringify(others));
 }
 
-function withDefaultStrategy(object: Manifest): Manifest {
-  return stringAt(object, 'spec', 'strategy', 'type') === '' ? withoutOverlap(object) : object;
+function withStrategy(object: Manifest, findClaim: FindClaim): Manifest {
+  return isSingleWriter(object, findClaim)
+    ? withField(object, ['spec', 'strategy'], strategyForPreviousRelease)
+    : object;
 }
 
 /** A pod's own toleration or annotation says what its author wants. */

@@ -1,10 +1,9 @@
 /**
  * Puts a checksum of Secrets and ConfigMaps into the templates of their pods, so that a change replaces the
- * pods. Pure.
+ * pods. `keyed-checksums.ts` hides it at the site. Pure.
  */
 import { hash } from 'node:crypto';
 import { objectAt } from '../../../kubernetes/api/objects/read-path.ts';
-import { withoutOverlap } from '../claims/without-overlap.ts';
 import { withField, withoutStringData } from '../edit-object.ts';
 import { generateAnnotation } from '../generated/declarations.ts';
 import { annotationOf } from '../hooks/annotations.ts';
@@ -18,7 +17,7 @@ export interface Reports {
 }
 
 const annotation = 'trivet/restart-on-change';
-const checksumField = ['spec', 'template', 'metadata', 'annotations', 'trivet/checksum'];
+export const checksumField = ['spec', 'template', 'metadata', 'annotations', 'trivet/checksum'];
 const [sourceKinds, workloadKinds] = [
   ['Secret', 'ConfigMap'],
   ['Deployment', 'StatefulSet', 'DaemonSet'],
@@ -48,7 +47,7 @@ export function withChecksums(
     if (watched.length === 0) return workload;
     for (const one of [workload, ...watched]) unused.delete(one);
     const checksum = hash('sha256', JSON.stringify(watched.map(contentOf))).slice(0, 16);
-    const change = (form: Manifest) => withoutOverlap(withField(form, checksumField, checksum));
+    const change = (form: Manifest) => withField(form, checksumField, checksum);
     return { ...workload, object: inAllForms(object, change) };
   });
   for (const { object, placeOf } of unused) {

@@ -18,6 +18,7 @@ import { type EventText, eventRecorder } from '../../client/machinery/record-eve
 import { keyOf, refIn, resources } from '../../client/object-ref.ts';
 import { type PodAction, podMaker } from '../workloads/make-pods.ts';
 import { isRevisionOf } from '../workloads/revisions.ts';
+import { askAgainMilliseconds, writerGateOf } from '../writers/writer-gate.ts';
 import { nodeOf } from './daemon-pod.ts';
 import { openFailedPods } from './failed-pods.ts';
 import { type ObservedDaemonSet, planDaemonSet } from './plan-daemon-set.ts';
@@ -31,7 +32,8 @@ export function runDaemonSets(context: ControllerContext): void {
   const nodes = informers.of(resources.nodes);
   const writes = openOwnWrites({ client, informers, clock });
   const record = eventRecorder({ client, component: 'daemonset-controller', clock, log });
-  const maker = podMaker({ writes, record, signal });
+  const askAgain = (key: string): void => queue.addAfter(key, askAgainMilliseconds);
+  const maker = podMaker({ writes, record, signal, gate: writerGateOf(context), askAgain });
   const failed = openFailedPods(clock);
   const keysOfOwned = (object: ApiObject): readonly string[] => {
     const { namespace = '' } = object.metadata;

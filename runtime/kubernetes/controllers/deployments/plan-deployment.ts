@@ -36,6 +36,8 @@ export interface ObservedDeployment {
   readonly deployment: ApiObject | null;
   /** The ReplicaSets that the Deployment owns or may adopt. */
   readonly sets: readonly ApiObject[];
+  /** Whether it counts as having the strategy Recreate, whatever its spec says (`../writers/`). */
+  readonly isSingleWriter?: boolean;
   /** UIDs of the ReplicaSets with pods that have not ended. Only the strategy Recreate needs this set. */
   readonly running: ReadonlySet<string>;
   /** Why the last ReplicaSet could not be created; null if there was no error. */
@@ -91,7 +93,10 @@ interface Step {
 }
 
 function planStep(observed: ObservedDeployment, object: ApiObject, sets: readonly ReplicaSet[]): Step {
-  const deployment = object as unknown as Deployment;
+  const stored = object as unknown as Deployment;
+  const deployment = observed.isSingleWriter
+    ? ({ ...stored, spec: { ...stored.spec, strategy: { type: 'Recreate' } } } as Deployment)
+    : stored;
   const limits = limitsOfDeployment(deployment);
   const revisions = findRevisions(deployment, sets);
   const isStopped = isSet(object.metadata, 'deletionTimestamp') || deployment.spec?.paused === true;

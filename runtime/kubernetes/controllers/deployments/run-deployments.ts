@@ -14,6 +14,7 @@ import { hasEnded } from '../../client/machinery/pod-state.ts';
 import { eventRecorder } from '../../client/machinery/record-events.ts';
 import { keyOf, refIn, resources } from '../../client/object-ref.ts';
 import { isSameTemplate } from '../workloads/pod-template.ts';
+import { isSingleWriter } from '../writers/one-writer.ts';
 import { lateInMilliseconds } from './deployment-status.ts';
 import { type DeploymentAction, type ObservedDeployment, planDeployment } from './plan-deployment.ts';
 import { hashLabel } from './revisions.ts';
@@ -24,6 +25,11 @@ export function runDeployments(context: ControllerContext): void {
   const deployments = informers.of(resources.deployments);
   const sets = informers.of(resources.replicaSets);
   const pods = informers.of(resources.pods);
+  const claims = informers.of(resources.persistentVolumeClaims);
+  const writesAlone = (deployment: ApiObject | null) =>
+    isSingleWriter(deployment, (key) => claims.lister.byKey(key));
+  const isRecreated = (deployment: ObjectLike<Deployment> | null): boolean =>
+    deployment?.spec?.strategy?.type === 'Recreate' || writesAlone(deployment);
   const writes = openOwnWrites({ client, informers, clock });
   const record = eventRecorder({ client, component: 'deployment-controller', clock, log });
   /** Why the ReplicaSet of a Deployment could not be created, by the Deployment's key. */
@@ -63,7 +69,14 @@ export function runDeployments(context: ControllerContext): void {
           .filter((pod) => !hasEnded(pod))
       : [];
     const running = new Set(living.map((pod) => controllerOf(pod)?.uid ?? ''));
-    return { deployment, sets: candidates, running, creationError, nowMilliseconds };
+    return {
+      deployment,
+      isSingleWriter: writesAlone(known),
+      sets: candidates,
+      running,
+      creationError,
+      nowMilliseconds,
+    };
   };
   const createSet = async ({ deployment, write }: DeploymentAction): Promise<void> => {
     const key = keyOf(deployment);
@@ -111,6 +124,7 @@ export function runDeployments(context: ControllerContext): void {
         { informer: sets, keysOf: keysOfSet },
         { informer: pods, keysOf: keysOfPod },
       ],
+      reads: [claims],
       isCurrent: writes.areShown,
       observe,
       plan: planDeployment,
@@ -126,10 +140,6 @@ export function runDeployments(context: ControllerContext): void {
     },
     context,
   );
-}
-
-function isRecreated(deployment: ObjectLike<Deployment> | null): boolean {
-  return deployment?.spec?.strategy?.type === 'Recreate';
 }
 
 function nameOf(write: DeploymentAction['write']): string {

@@ -13,6 +13,7 @@ import { eventRecorder } from '../../client/machinery/record-events.ts';
 import { keyOf, refIn, resources } from '../../client/object-ref.ts';
 import { perform, type Write } from '../../client/writes.ts';
 import { podMaker } from '../workloads/make-pods.ts';
+import { askAgainMilliseconds, writerGateOf } from '../writers/writer-gate.ts';
 import { isTracked } from './job-pod.ts';
 import { type JobAction, nextCheckInMilliseconds, type ObservedJob, planJob, releaseOf } from './plan-job.ts';
 
@@ -23,7 +24,8 @@ export function runJobs(context: ControllerContext): void {
   const pods = informers.of(resources.pods);
   const writes = openOwnWrites({ client, informers, clock });
   const record = eventRecorder({ client, component: 'job-controller', clock, log });
-  const maker = podMaker({ writes, record, signal });
+  const askAgain = (key: string): void => queue.addAfter(key, askAgainMilliseconds);
+  const maker = podMaker({ writes, record, signal, gate: writerGateOf(context), askAgain });
   const ownerOf = (pod: ApiObject): ApiObject | null => {
     const owner = controllerOf(pod);
     if (owner?.kind !== 'Job') return null;
@@ -36,7 +38,7 @@ export function runJobs(context: ControllerContext): void {
     const job = ownerOf(pod);
     return job === null ? [] : [keyOf(job)];
   };
-  runController<ObservedJob, JobAction>(
+  const queue = runController<ObservedJob, JobAction>(
     {
       name: 'jobs',
       workers: 5,

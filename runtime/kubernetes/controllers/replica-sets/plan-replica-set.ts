@@ -18,6 +18,7 @@ import { resources } from '../../client/object-ref.ts';
 import type { Write } from '../../client/writes.ts';
 import { type PodAction, type PodFailure, podOf } from '../workloads/make-pods.ts';
 import { maxPodsAtOnce, roomForPods } from '../workloads/pending-limit.ts';
+import { waitReason } from '../writers/plan-turns.ts';
 import { surplusPods } from './rank-pods.ts';
 
 export interface ObservedReplicaSet {
@@ -130,7 +131,8 @@ function conditionsOf(
   const others = before.filter(({ type }) => type !== 'ReplicaFailure');
   if (failure === null) return others;
   const known = before.find(({ type }) => type === 'ReplicaFailure');
-  if (known?.reason === failure.reason) return before;
+  const isSameCause = failure.reason !== waitReason || known?.message === failure.message;
+  if (known?.reason === failure.reason && isSameCause) return before;
   const condition = {
     type: 'ReplicaFailure',
     status: 'True',

@@ -14,6 +14,7 @@ import { isActive, nextAvailableInMilliseconds } from '../../client/machinery/po
 import { eventRecorder } from '../../client/machinery/record-events.ts';
 import { keyOf, type ResourceName, refIn, resources } from '../../client/object-ref.ts';
 import { type PodAction, podMaker } from '../workloads/make-pods.ts';
+import { askAgainMilliseconds, writerGateOf } from '../writers/writer-gate.ts';
 import { type ObservedReplicaSet, planReplicaSet } from './plan-replica-set.ts';
 
 interface Variant {
@@ -50,7 +51,8 @@ function run(context: ControllerContext, { kind, resource, name, component }: Va
   const pods = informers.of(resources.pods);
   const writes = openOwnWrites({ client, informers, clock });
   const record = eventRecorder({ client, component, clock, log });
-  const maker = podMaker({ writes, record, signal });
+  const askAgain = (key: string): void => queue.addAfter(key, askAgainMilliseconds);
+  const maker = podMaker({ writes, record, signal, gate: writerGateOf(context), askAgain });
   const keysOfPod = (pod: ApiObject): readonly string[] => {
     const { namespace = '' } = pod.metadata;
     const owner = controllerOf(pod);
@@ -76,7 +78,7 @@ function run(context: ControllerContext, { kind, resource, name, component }: Va
       : known;
     return { set, pods: candidates, related, failure: maker.failureOf(key), nowMilliseconds };
   };
-  runController<ObservedReplicaSet, PodAction>(
+  const queue = runController<ObservedReplicaSet, PodAction>(
     {
       name,
       workers: 5,

@@ -14,6 +14,7 @@ import { controllerOf, hasOrphans, ownersFor } from '../../client/machinery/owne
 import { nextAvailableInMilliseconds } from '../../client/machinery/pod-state.ts';
 import { eventRecorder } from '../../client/machinery/record-events.ts';
 import { keyOf, refIn, resources } from '../../client/object-ref.ts';
+import { askAgainMilliseconds, writerGateOf } from '../writers/writer-gate.ts';
 import { podNameOf } from './plan-claims.ts';
 import { type ObservedStatefulSet, planStatefulSet, type SetAction } from './plan-stateful-set.ts';
 
@@ -26,6 +27,7 @@ export function runStatefulSets(context: ControllerContext): void {
   const claims = informers.of(resources.persistentVolumeClaims);
   const writes = openOwnWrites({ client, informers, clock });
   const record = eventRecorder({ client, component: 'statefulset-controller', clock, log });
+  const gate = writerGateOf(context);
   const keysOfOwned = (object: ApiObject): readonly string[] => {
     const { namespace = '' } = object.metadata;
     const owner = controllerOf(object);
@@ -53,7 +55,7 @@ export function runStatefulSets(context: ControllerContext): void {
     const set = isAdopting ? await client.get(refIn(resources.statefulSets, known.metadata)) : known;
     return { ...found, set, nowMilliseconds };
   };
-  runController<ObservedStatefulSet, SetAction>(
+  const queue = runController<ObservedStatefulSet, SetAction>(
     {
       name: 'stateful sets',
       sources: [
@@ -65,9 +67,12 @@ export function runStatefulSets(context: ControllerContext): void {
       isCurrent: writes.areShown,
       observe,
       plan: planStatefulSet,
-      act: async ({ owner, write, event }) => {
+      act: async ({ owner, write, event }): Promise<void> => {
+        const send = () => writes.send(keyOf(owner), write);
         try {
-          await writes.send(keyOf(owner), write);
+          if (write.kind !== 'create' || write.object.kind !== 'Pod') await send();
+          else if ((await gate.admit(owner, write.object, send)) !== null)
+            return queue.addAfter(keyOf(owner), askAgainMilliseconds);
         } catch (error) {
           if (write.kind === 'create' && event !== undefined && error instanceof ApiError) {
             const { kind, metadata } = write.object;

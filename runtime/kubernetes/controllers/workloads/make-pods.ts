@@ -11,10 +11,12 @@ import { referenceTo } from '../../client/machinery/ownership.ts';
 import type { EventText, RecordEvent } from '../../client/machinery/record-events.ts';
 import { keyOf, resources } from '../../client/object-ref.ts';
 import { removalOf, type Write } from '../../client/writes.ts';
+import { waitReason } from '../writers/plan-turns.ts';
+import type { WriterGate } from '../writers/writer-gate.ts';
 
 /** The reason why pods could not be created or deleted, for the status of their owner. */
 export interface PodFailure {
-  readonly reason: 'FailedCreate' | 'FailedDelete';
+  readonly reason: 'FailedCreate' | 'FailedDelete' | typeof waitReason;
   readonly message: string;
 }
 
@@ -49,17 +51,22 @@ export interface PodMakerOptions {
   readonly record: RecordEvent;
   /** No further batch starts after this signal aborts, because another node may lead then. */
   readonly signal: AbortSignal;
+  readonly gate: Pick<WriterGate, 'admit'>;
+  /** Gets the key of an owner whose pod has to wait for a claim. */
+  readonly askAgain: (key: string) => void;
 }
 
-export function podMaker({ writes, record, signal }: PodMakerOptions): PodMaker {
+export function podMaker({ writes, record, signal, gate, askAgain }: PodMakerOptions): PodMaker {
   const failures = new Map<string, PodFailure>();
-  const create = async (owner: ApiObject, pod: ApiObject): Promise<void> => {
-    const made = await writes.send(keyOf(owner), { kind: 'create', of: resources.pods, object: pod });
-    record(owner, normal('SuccessfulCreate', `Created pod: ${made?.metadata.name}`));
-  };
-  const remove = async (owner: ApiObject, pod: ApiObject): Promise<void> => {
+  const create = (owner: ApiObject, pod: ApiObject): Promise<string | null> =>
+    gate.admit(owner, pod, async () => {
+      const made = await writes.send(keyOf(owner), { kind: 'create', of: resources.pods, object: pod });
+      record(owner, normal('SuccessfulCreate', `Created pod: ${made?.metadata.name}`));
+    });
+  const remove = async (owner: ApiObject, pod: ApiObject): Promise<null> => {
     await writes.send(keyOf(owner), removalOf(resources.pods, pod));
     record(owner, normal('SuccessfulDelete', `Deleted pod: ${pod.metadata.name}`));
+    return null;
   };
   const inBatches = async (
     owner: ApiObject,
@@ -74,6 +81,11 @@ export function podMaker({ writes, record, signal }: PodMakerOptions): PodMaker 
       done += batch.length;
       const results = await Promise.allSettled(batch.map((pod) => work(owner, pod)));
       const refused = results.find((result) => result.status === 'rejected');
+      const [wait] = results.flatMap((result) => (result.status === 'fulfilled' && result.value) || []);
+      if (wait !== undefined) {
+        failures.set(key, { reason: waitReason, message: wait });
+        return askAgain(key);
+      }
       if (refused === undefined) continue;
       const error: unknown = refused.reason;
       // Report no failure: no pod can be created in a terminating namespace, and the owner will be deleted

@@ -12,6 +12,7 @@ import type { Informer } from '../../client/machinery/informer.ts';
 import { controllerOf } from '../../client/machinery/ownership.ts';
 import { openWorkQueue } from '../../client/machinery/work-queue.ts';
 import { resources } from '../../client/object-ref.ts';
+import { isSingleWriter } from '../../controllers/writers/one-writer.ts';
 import type { LocalCopy } from './local-copy.ts';
 import { runtimeClassKey, strategyKey } from './records.ts';
 
@@ -39,7 +40,7 @@ export function completeCopy({ copy, pods, api, clock, log, signal }: CompleteCo
     work: async (key) => {
       if (!pods.lister.all().some((pod) => keysOf(pod).includes(key))) return void followed.delete(key);
       const [resource, namespace = '', name = ''] = key.split('/');
-      if (resource === 'strategies') copy.put(key, await readStrategy(api, namespace, name));
+      if (resource === 'strategies') copy.put(key, await readStrategy({ api, copy }, namespace, name));
       else await copy.recording(api).find({ ...resources.runtimeClasses, namespace, name });
       queue.addAfter(key, everyMilliseconds);
     },
@@ -55,7 +56,11 @@ export function completeCopy({ copy, pods, api, clock, log, signal }: CompleteCo
 }
 
 /** Returns '' if another kind of controller owns the ReplicaSet. */
-async function readStrategy(api: ApiClient, namespace: string, name: string): Promise<string> {
+async function readStrategy(
+  { api, copy }: Pick<CompleteCopyOptions, 'api' | 'copy'>,
+  namespace: string,
+  name: string,
+): Promise<string> {
   const set = await api.find({ ...resources.replicaSets, namespace, name });
   if (set === null) return '';
   const owner = controllerOf(set);
@@ -63,5 +68,8 @@ async function readStrategy(api: ApiClient, namespace: string, name: string): Pr
   if (owner === null) return 'RollingUpdate';
   if (owner.kind !== 'Deployment') return '';
   const deployment = await api.find({ ...resources.deployments, namespace, name: owner.name });
-  return stringAt(deployment, 'spec', 'strategy', 'type');
+  const findClaim = (key: string) => copy.records.get(`persistentvolumeclaims/${key}`);
+  return isSingleWriter(deployment, findClaim)
+    ? 'Recreate'
+    : stringAt(deployment, 'spec', 'strategy', 'type');
 }

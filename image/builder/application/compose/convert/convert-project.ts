@@ -2,7 +2,7 @@
 import { addClaim, claimsIn, classOf, tiedGroups } from './claims.ts';
 import { unlessEmpty } from './conversion.ts';
 import { nameLabel } from './names.ts';
-import { orderOneTime } from './one-time-order.ts';
+import { orderOneTime, sharingOf } from './one-time-order.ts';
 import { reportOtherKeys } from './other-keys.ts';
 import { podOf, replicasOf } from './pod.ts';
 import { groupServices, type PodGroup } from './pod-groups.ts';
@@ -29,7 +29,11 @@ export function convertProject(inputs: PodInputs): void {
     const isPinned = claims.get(group)!.every((claim) => classOf(claim, conversion) === 'local');
     const template = { ...pod, spec: { ...pod.spec, affinity: affinityTo(tied.get(group)!, isPinned) } };
     const { name, leader, runsOnce } = group;
-    const metadata = { name, labels: { [nameLabel]: name }, annotations: unlessEmpty(annotationsOf(group)) };
+    const annotations = {
+      ...annotationsOf(group),
+      ...(claims.get(group)!.length > 0 && sharingOf(group, byService)),
+    };
+    const metadata = { name, labels: { [nameLabel]: name }, annotations: unlessEmpty(annotations) };
     if (runsOnce) {
       const spec = {
         backoffLimit: maxJobRetries,

@@ -17,6 +17,7 @@ const serviceSchema = z.strictObject({
     )
     .optional(),
   once: z.boolean().optional(),
+  sharesVolumes: z.boolean().optional(),
 });
 
 const volumeSchema = z.strictObject({
@@ -35,7 +36,7 @@ export type VolumeExtension = z.infer<typeof volumeSchema>;
 
 export function serviceExtension(conversion: Conversion, name: string): ServiceExtension {
   const value = conversion.project.services[name]?.['x-trivet'];
-  return read(conversion, ['services', name], serviceSchema, value, 'https and once') ?? {};
+  return read(conversion, ['services', name], serviceSchema, value, 'https, once and sharesVolumes') ?? {};
 }
 
 /** Returns the settings of claims, by the name of a volume or the path of a bind mount. */

@@ -6,6 +6,7 @@ import {
   hookAnnotation,
   releaseAnnotation,
 } from '../../../../../runtime/components/manifests/hooks/annotations.ts';
+import { sharingAnnotation } from '../../../../../runtime/kubernetes/controllers/writers/one-writer.ts';
 import type { Conversion } from './conversion.ts';
 import { dependenciesOf, type PodGroup } from './pod-groups.ts';
 
@@ -48,4 +49,18 @@ export function orderOneTime(
     const events = stage === 2 ? 'post-install,post-upgrade' : 'pre-install,pre-upgrade';
     return { ...release, [hookAnnotation]: events, 'helm.sh/hook-weight': String(depth) };
   };
+}
+
+/**
+ * Returns the annotation that says which services may write to a volume beside this one. A one-time service
+ * stops the others, except those that it depends on, directly or not.
+ */
+export function sharingOf(group: PodGroup, groups: ReadonlyMap<string, PodGroup>): object {
+  if (group.members.some(({ extension }) => extension.sharesVolumes)) return { [sharingAnnotation]: 'true' };
+  const reached = new Set(group.runsOnce ? [group] : []);
+  for (const { members } of reached)
+    for (const key of members.flatMap(({ service }) => dependenciesOf(service)))
+      reached.add(groups.get(key) ?? group);
+  const names = [...reached].flatMap(({ name, runsOnce }) => (runsOnce ? [] : name));
+  return names.length === 0 ? {} : { [sharingAnnotation]: names.sort().join(',') };
 }
