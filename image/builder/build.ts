@@ -22,7 +22,7 @@ import { checkFormats } from './disk/plan-formats.ts';
 import { buildPackage, type PackageReport } from './linux-package/build-package.ts';
 import { makeParts } from './make-parts.ts';
 import { exportInputs, importInputs } from './packages/export.ts';
-import { devicePackages, provideInputs } from './packages/inputs.ts';
+import { devicePackages, openImagePackages, provideInputs } from './packages/inputs.ts';
 import { readLock } from './packages/lock.ts';
 import { warnAboutPackages } from './packages/package-warnings.ts';
 import { imageNameOf, planImage } from './plan/plan.ts';
@@ -90,7 +90,10 @@ export async function buildImage(options: BuildOptions): Promise<BuildReport | P
     ? findPrevious(options.outputDirectory, imageNameOf(located.recipe, builderVersion, architecture), access)
     : readPrevious(options.previousFile, access));
   const keyDirectory = typeof options.keys === 'object' ? options.keys?.directory : null;
-  const application = { ...access, architecture, lock, previous, keyDirectory };
+  const packagesOf = openImagePackages({ cache, offline, lock }, (recipe) =>
+    planImage({ ...located, recipe: { ...recipe, manifests: [] } }, builderVersion, options.architecture),
+  );
+  const application = { ...access, architecture, lock, previous, keyDirectory, packagesOf };
   const resolve = () => resolveApplication(located, recipeFile, application);
   const { pins, removals, ...parsed } = await (fetchesApplication(located.recipe)
     ? progress.stage('application', resolve)

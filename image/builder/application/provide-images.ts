@@ -12,7 +12,7 @@ import { BuildError } from '../../base/build-error.ts';
 import { openLayout } from '../containers/oci-layout.ts';
 import { openPulledImage } from '../containers/pulled-image.ts';
 import type { ApplicationLock } from '../packages/lock.ts';
-import { imageSchema, type RecipeImage } from '../recipe/images-schema.ts';
+import { contentNamesOf, imageSchema, type RecipeImage } from '../recipe/images-schema.ts';
 import type { LocatedRecipe } from '../recipe/parse.ts';
 import type { OwnerSecrets } from '../secrets/owner-secrets.ts';
 import { Project } from '../secrets/project.ts';
@@ -45,7 +45,7 @@ export async function provideImages(
   const add = async (image: RecipeImage, place: string): Promise<void> => {
     const { pull } = image;
     if (pull === undefined) {
-      covered.add(image.reference);
+      for (const name of [image.reference, ...contentNamesOf(image)]) covered.add(name);
       return accept(await atPlace(place, context, (own) => provideOwnImage(image, targets, own)), place);
     }
     const digests =

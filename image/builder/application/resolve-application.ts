@@ -30,6 +30,7 @@ import type { Composed } from './compose/with-compose.ts';
 import { checkApplication } from './consistency/check-application.ts';
 import { siteOfRecipe } from './consistency/site-of-recipe.ts';
 import type { ApplicationContext } from './context.ts';
+import { type PinOptions, pinRecipeImages } from './pin-recipe-images.ts';
 import type { PreviousVersion } from './previous/compare-versions.ts';
 import type { Removals } from './previous/removals.ts';
 import { pinsOf, provideImages } from './provide-images.ts';
@@ -41,7 +42,8 @@ import { renderAll } from './render/render.ts';
 import { chooseShipped } from './shipped-folders.ts';
 
 export interface ApplicationOptions
-  extends Pick<ApplicationContext, 'cache' | 'offline' | 'lock' | 'warn' | 'environment' | 'onStep'> {
+  extends Pick<ApplicationContext, 'cache' | 'offline' | 'lock' | 'warn' | 'environment' | 'onStep'>,
+    Pick<PinOptions, 'packagesOf'> {
   /** Null: pull no images. */
   readonly architecture: Architecture | null;
   /** Identifies the code of the API. With it, objects that this code has accepted are not checked again. */
@@ -124,9 +126,11 @@ export async function resolveApplication(
     context,
   );
   requireNone(faults, file);
-  const tagged = located.recipe.compose
-    ? (await import('./compose/tag-own-images.ts')).tagOwnImages(resolved.recipe, images, manifests)
-    : { images, manifests };
+  // Without an architecture, nothing was pulled or built, so the content is unknown.
+  const tagged =
+    options.architecture === null
+      ? { images, manifests }
+      : await pinRecipeImages(resolved.recipe, images, manifests, options);
   return {
     ...withManifests(withImages(resolved, tagged.images), tagged.manifests),
     removals,

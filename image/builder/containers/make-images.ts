@@ -11,7 +11,7 @@ import { type Cache, cached, cacheKey } from '../../base/cache/cache.ts';
 import { run } from '../../base/process/run.ts';
 import { sha256OfFile } from '../disk/write-disk.ts';
 import type { ImagePackages } from '../packages/lock.ts';
-import { localReference, pauseName, type RecipeImage } from '../recipe/images-schema.ts';
+import { contentNamesOf, localReference, pauseName, type RecipeImage } from '../recipe/images-schema.ts';
 import type { AddedArchive } from '../root/erofs.ts';
 import { placeCopy, placeDirectory } from '../root/place.ts';
 import { mergeLayers, readArchiveImage } from './archive-image.ts';
@@ -70,7 +70,10 @@ export async function makeImages(options: MakeImagesOptions): Promise<readonly M
     const pinned = { ...image, archive: null, build: undefined, node: image.node?.digest };
     const inputs = [pinned, packages.map(({ sha256 }) => sha256)];
     const files = packages.map(options.packageFile);
-    const read = (workDirectory: string) => readContent(image, files, { ...options, workDirectory });
+    const read = async (workDirectory: string) => ({
+      ...(await readContent(image, files, { ...options, workDirectory })),
+      ...(image.contentTag !== undefined && { aliases: contentNamesOf(image) }),
+    });
     const result = await makeImage(options, image.name, image.reference, inputs, read);
     const findings = await checkMadeImage(image, { ...options, directory: result.directory, packages });
     reportFindings(image, findings, options.warn ?? (() => {}));

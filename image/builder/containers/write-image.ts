@@ -25,7 +25,7 @@ export interface ImageContent {
   readonly settings: RunSettings;
   /** The variant of the processor, such as `v8`. */
   readonly variant?: string;
-  /** Further names for pods, with the digests that the image had in its registry. */
+  /** Further names for pods, with a tag from its content, or with the digests that it had in its registry. */
   readonly aliases?: readonly string[];
 }
 

@@ -20,7 +20,8 @@ import { installerNeeds } from '../installer/needs.ts';
 import { overlayTools } from '../plan/board-parts.ts';
 import type { ImagePlan } from '../plan/plan.ts';
 import { guestPackages } from '../recipe/guest-agents.ts';
-import { debianPackagesOf } from '../recipe/images-schema.ts';
+import { debianPackagesOf, type RecipeImage } from '../recipe/images-schema.ts';
+import type { Recipe } from '../recipe/schema.ts';
 import { hostArchitecture, toolPackages } from '../tools/tools.ts';
 import { openApt, updateLists } from './apt.ts';
 import { barePackages, loaderPackages } from './base-packages.ts';
@@ -103,6 +104,26 @@ function hasSecurityUpdates({ dates, base }: InputLock): boolean {
 export function devicePackages({ base, extra, images }: InputLock): readonly Package[] {
   const all = [...base, ...extra, ...images.flatMap(({ packages }) => packages)];
   return [...new Map(all.map((item) => [item.sha256, item])).values()];
+}
+
+/** Returns a function that gives the checksums of the Debian packages of a container image. */
+export function openImagePackages(
+  { cache, offline, lock }: Pick<InputOptions, 'cache' | 'offline'> & { readonly lock: InputLock | null },
+  planOf: (recipe: Recipe) => ImagePlan,
+): (image: RecipeImage, recipe: Recipe) => Promise<readonly string[]> {
+  const open = async ({ architecture, components, target }: ImagePlan) => {
+    const apt = await openApt(cache, architecture.debian, components, target.needsBackports);
+    await updateLists(apt, offline);
+    return apt;
+  };
+  let apt: ReturnType<typeof open> | undefined;
+  return async (image, recipe) => {
+    if (lock === null) apt ??= open(planOf(recipe));
+    const packages = apt
+      ? await resolvePackages(await apt, cache, debianPackagesOf(image) ?? [])
+      : (lock?.images.find(({ name }) => name === image.name)?.packages ?? []);
+    return packages.map(({ sha256 }) => sha256).sort();
+  };
 }
 
 async function resolveAll(options: InputOptions): Promise<InputLock> {

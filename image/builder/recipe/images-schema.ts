@@ -182,6 +182,13 @@ export const imageSchema = z
       .describe(
         'The digest that the archive must have, or that is pulled for `pull` or `from`. The build writes it into the recipe beside the finished image.',
       ),
+    contentTag: z
+      .string()
+      .regex(/^\w[\w.-]*-[0-9a-f]{12}$/, 'is written by the build: remove it')
+      .optional()
+      .describe(
+        'A second tag, by which the manifests name this content. The build writes it into the recipe beside the finished image.',
+      ),
   })
   .superRefine((image, context) => {
     const refuse = (field: string | null, message: string): void => {
@@ -193,6 +200,8 @@ export const imageSchema = z
       refuse('digest', `differs from the digest in "${image.pull ? 'pull' : 'from'}": remove one`);
     if (![null, image.pull ? named : null].includes(parseReference(image.reference ?? '').digest))
       refuse('reference', 'must have a tag, not a digest');
+    if (image.pull !== undefined && image.contentTag !== undefined)
+      refuse('contentTag', 'is not for pulled images, which have a digest: remove it');
     const isComposed = composedSources.some((field) => image[field] !== undefined);
     if (completeSources.filter((field) => image[field] !== undefined).length !== (isComposed ? 0 : 1))
       return refuse(null, 'needs exactly one of "pull", "from", "node", "debian", "build" and "archive"');
@@ -226,6 +235,11 @@ function nameFor(reference: string): string {
 }
 
 export type RecipeImage = z.infer<typeof imageSchema>;
+
+/** Returns the image's name with its `contentTag`, if it has one. */
+export function contentNamesOf({ reference, contentTag }: RecipeImage): readonly string[] {
+  return contentTag === undefined ? [] : [reference.replace(/[^:]*$/, contentTag)];
+}
 
 /** The launchers of npm packages need `env` from coreutils, and start scripts need a shell. */
 const nodeBase = ['nodejs', 'ca-certificates', 'coreutils', 'dash'];

@@ -45,7 +45,10 @@ root.test('new images and manifests reach running nodes', { ...withNodes, timeou
     return err;
   };
   await apply(1, 'leek');
-  t.match(await apply(1, 'pea'), 'Pods replaced for a changed image: 1.');
+  await kubectl(['create', 'deployment', 'by-hand', '--image=trivet.local/web:1']);
+  await untilPage('deployment/by-hand', 'leek');
+  t.match(await apply(1, 'pea'), 'Pods replaced for a changed image: 1.', 'the release replaces the other');
+  await t.resolves(untilPage('deployment/by-hand', 'pea'));
   t.notMatch(await apply(1, 'leek'), 'Restarting', 'an earlier content returns');
   t.notMatch(await apply(2, 'bean'), 'Restarting', 'a new tag');
   await kubectl(['run', 'bare', '--image=trivet.local/web:1']);

@@ -27,7 +27,23 @@ t.test('planLiveChange needs no restart for images and manifests', async (t) => 
   const system = await systemOf(1);
   t.match(planLiveChange(system, await systemOf(1, { digest: 'new' })), { replaced: [{ name: named(1) }] });
   t.equal(planLiveChange(system, await systemOf(1, {}, 'other')), null, 'another program');
-  t.equal(planLiveChange(await systemOf(1, { aliases: ['a'] }), system), null, 'a digest would be lost');
+});
+
+t.test('a changed image takes over the plain tag, and its predecessor keeps its content tag', async (t) => {
+  const version = (content: string) => systemOf(1, { aliases: [`${named(1)}-${content}`] });
+  const system = await version('a');
+  const change = async (content: string) => {
+    const next = await version(content);
+    const plan = planLiveChange(system, next)!;
+    exchangeFiles({ system, next }, plan, [named(1)]);
+    const folders = listImageFolders(system).map(
+      ({ names, isEarlier }) => `${names[1]?.at(-1)} ${isEarlier}`,
+    );
+    return [plan.changedNames, folders.sort()];
+  };
+  t.strictSame(await change('b'), [[named(1)], ['a true', 'b false']]);
+  t.strictSame(await change('a'), [[named(1)], ['a false', 'b true']]);
+  t.strictSame(await change('a'), [[], ['a false']]);
 });
 
 t.test('explainRestart names what has changed', async (t) => {

@@ -6,7 +6,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { canonicalName } from '../../../runtime/components/images/store/record.ts';
 import { manifestsFile } from '../../../runtime/components/manifests/manifest-list.ts';
-import { earlierImagesOf } from '../../../runtime/kubernetes/node/engine/root-images.ts';
+import { earlierImagesOf, earlierMark } from '../../../runtime/kubernetes/node/engine/root-images.ts';
 import { cacheKey } from '../../base/cache/cache.ts';
 import { imagesDirectory } from '../../builder/containers/make-images.ts';
 import { imageFiles } from '../../builder/containers/write-image.ts';
@@ -16,20 +16,22 @@ interface ImageFolder {
   /** The result of `canonicalName`. */
   readonly name: string;
   readonly description: string;
-  readonly hasAliases: boolean;
+  /** The name and the aliases. */
+  readonly names: readonly string[];
+  /** Whether the running version's recipe does not have this image. */
+  readonly isEarlier: boolean;
 }
 
 export interface LiveChange {
   readonly added: readonly ImageFolder[];
   readonly kept: readonly ImageFolder[];
-  /** The running images whose names get another content. */
+  /** The names that get another content. */
+  readonly changedNames: readonly string[];
+  /** The running images whose names all get another content. */
   readonly replaced: readonly ImageFolder[];
-  /** The running images whose names the next version lacks. */
+  /** The running images with names that the next version lacks. `names` has only those. */
   readonly earlier: readonly ImageFolder[];
 }
-
-/** Marks the folder of an image that the running version's recipe does not have. */
-const earlierMark = 'earlier';
 
 export function listImageFolders(system: string): readonly ImageFolder[] {
   const directory = path.join(system, imagesDirectory);
@@ -37,7 +39,9 @@ export function listImageFolders(system: string): readonly ImageFolder[] {
     const folder = path.join(directory, entry);
     const description = fs.readFileSync(path.join(folder, imageFiles.description), 'utf8');
     const { reference, aliases = [] } = JSON.parse(description) as { reference: string; aliases?: string[] };
-    return { folder, name: canonicalName(reference), description, hasAliases: aliases.length > 0 };
+    const names = [reference, ...aliases].map(canonicalName);
+    const isEarlier = fs.existsSync(path.join(folder, earlierMark));
+    return { folder, name: names[0]!, names, description, isEarlier };
   });
 }
 
@@ -45,17 +49,22 @@ export function listImageFolders(system: string): readonly ImageFolder[] {
 export function planLiveChange(system: string, next: string): LiveChange | null {
   if (changedFiles(system, next).length > 0) return null;
   const [running, offered] = [listImageFolders(system), listImageFolders(next)];
-  const isIn = (list: readonly ImageFolder[], field: 'name' | 'description') => (one: ImageFolder) =>
-    list.some((other) => other[field] === one[field]);
-  const kept = running.filter(isIn(offered, 'description'));
-  const replaced = running.filter(isIn(offered, 'name')).filter((one) => !kept.includes(one));
-  // Pods may name such an image by its digest, and only `carryImages` keeps that name without the tag.
-  if (replaced.some(({ hasAliases }) => hasAliases)) return null;
+  const isIn = (list: readonly ImageFolder[]) => (one: ImageFolder) =>
+    list.some(({ description }) => description === one.description);
+  const kept = running.filter(isIn(offered));
+  const others = running.filter((one) => !kept.includes(one));
+  const isOffered = (name: string): boolean => offered.some(({ names }) => names.includes(name));
+  const staying = kept.flatMap(({ names, isEarlier }) => (isEarlier ? [] : names));
   return {
     kept,
-    replaced,
-    added: offered.filter((one) => !isIn(running, 'description')(one)),
-    earlier: running.filter((one) => !isIn(offered, 'name')(one)),
+    added: offered.filter((one) => !isIn(running)(one)),
+    changedNames: others.flatMap(({ names }) =>
+      names.filter((one) => isOffered(one) && !staying.includes(one)),
+    ),
+    replaced: others.filter(({ names }) => names.every(isOffered)),
+    earlier: others
+      .map((one) => ({ ...one, names: one.names.filter((name) => !isOffered(name)) }))
+      .filter(({ names }) => names.length > 0),
   };
 }
 
@@ -70,7 +79,7 @@ export function exchangeFiles(
 ): string {
   const markOf = ({ folder }: ImageFolder): string => path.join(folder, earlierMark);
   const unused = earlier.filter(
-    (one) => fs.existsSync(markOf(one)) && !one.hasAliases && !wanted.includes(one.name),
+    ({ isEarlier, names }) => isEarlier && !names.some((name) => wanted.includes(name)),
   );
   for (const one of earlier) fs.writeFileSync(markOf(one), '');
   for (const one of kept) fs.rmSync(markOf(one), { force: true });

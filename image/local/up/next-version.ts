@@ -53,7 +53,7 @@ export async function applyLive(
   const change = isDeepStrictEqual(plan.settings, next.settings) ? planLiveChange(system, next.system) : null;
   if (change === null) return null;
   const { read, deletePod } = await requireCluster(plan, cluster);
-  const names = change.replaced.map(({ name }) => name);
+  const names = change.changedNames;
   const off = cluster.endpoints.map(({ name }) => name).filter((name) => !cluster.isOn(name));
   const findStale = async () =>
     stalePodsIn(await read('/api/v1/pods'), names).filter(({ node }) => !off.includes(node));

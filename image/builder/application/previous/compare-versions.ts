@@ -30,6 +30,7 @@ import { readRules } from '../../../../runtime/components/manifests/trial/read-r
 import type { ApiObject } from '../../../../runtime/kubernetes/api/objects/object-bytes.ts';
 import { isSet, listAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { BuildError } from '../../../base/build-error.ts';
+import type { RecipeImage } from '../../recipe/images-schema.ts';
 import { isDefinition, kindsWith } from '../api-kinds.ts';
 import { describeRefusal, openApi } from '../check-manifests.ts';
 import type { ApplicationContext } from '../context.ts';
@@ -40,6 +41,8 @@ import { describeRemovals, type Removals } from './removals.ts';
 export interface PreviousVersion {
   readonly file: string;
   readonly objects: readonly ApiObject[];
+  /** Only the recipe of a build knows the content of its images. */
+  readonly images?: readonly RecipeImage[];
   /** Whether the user has named this version. Only then is a refused change an error. */
   readonly isNamed: boolean;
 }

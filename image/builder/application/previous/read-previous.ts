@@ -21,7 +21,8 @@ export async function readPrevious(name: string, options: ReadOptions): Promise<
     const located = await readRecipe(file);
     const { recipe } = file.endsWith(ending) ? located : await render(located, file, options);
     const manifests = await readManifests(recipe.manifests, { ...silent, directory: path.dirname(file) });
-    return { file, objects: manifests.map(({ object }) => ({ ...object })), isNamed: true };
+    const images = file.endsWith(ending) ? recipe.images : [];
+    return { file, images, objects: manifests.map(({ object }) => ({ ...object })), isNamed: true };
   } catch (error) {
     if (!(error instanceof BuildError)) throw error;
     throw new BuildError(

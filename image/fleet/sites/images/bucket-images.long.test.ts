@@ -36,13 +36,17 @@ const [layout, base, ofArm] = [`${directory}-layout`, randomBytes(2.5 * partByte
 const plain = { isDryRun: false, force: false, warn: () => {} };
 const menu = { ...resources.configMaps, namespace: 'shop', name: 'menu' };
 const applied = async () => (await site.client.find(menu))?.data?.image;
+const pinned = (name: string) =>
+  `${name}@${readImageList(directory).find((one) => one.name.endsWith(`/${name}`))?.digest}`;
 const eventually = (what: string, test: () => unknown) => until(what, () => site.tick(300).then(test));
 const untilProblem = (pattern: RegExp) =>
   eventually(`${pattern}`, () => pattern.test(JSON.stringify(site.machines.get('oslo-1')!.problems!())));
 const untilPassed = (name: string) =>
   eventually(name, async () => {
     const state = trialStateIn(await site.client.find(trialRef(fleetInventory)));
-    return state?.good.images.includes(name) && state.trial === null && (await applied()) === name;
+    return (
+      state?.good.images.includes(pinned(name)) && state.trial === null && (await applied()) === pinned(name)
+    );
   });
 const blobsOf = async (image: FleetImage) => (await readIndex(access.bucket, image))[0]!.blobs;
 const add = (name: string, { source = layout, force = false } = {}) =>
@@ -116,7 +120,7 @@ t.test('the old release stays in force while a layer is forged, or a disk is ful
   await add('till:2', { force: true });
   await untilProblem(/data partition of oslo-3 lacks/);
   await site.client.remove(menu);
-  t.equal(await eventually('a repair', applied), 'till:1');
+  t.equal(await eventually('a repair', applied), pinned('till:1'));
   site.stores[2]!.state.freeBytes = 9e9;
   await untilPassed('till:2');
 });
@@ -144,6 +148,12 @@ t.test('prune spares published images, and apply refuses what cannot arrive', as
   t.has(await pruneImages(current, plain), { deleted: 0, recent: 14 });
   t.has(await pruneImages(current, { ...plain, force: true }), { deleted: 14 });
   t.equal((await add('till:3')).uploadedBytes, 0);
+  writeImageList(directory, list);
+  writeImageList(
+    directory,
+    list.map((one) => ({ ...one, digest: list[0]!.digest })),
+  );
+  await t.rejects(release('till:3'), /till:3: Sites have other content under this name/);
   writeImageList(directory, list);
   bucket.files.set('reports/oslo.report', sealReport(healthyReport('oslo'), key.signer, key.readers));
   await t.rejects(release('till:1'), /till:1: The bucket lacks.*\n.*Update these sites first: oslo/);

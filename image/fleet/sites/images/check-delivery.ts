@@ -1,4 +1,4 @@
-/** Checks for `trivet fleet apply` that the bucket has all layers of new images. */
+/** Checks for `trivet fleet apply` that the bucket has new images completely, and that no image changes. */
 import { messageOf } from '../../../../runtime/base/message-of.ts';
 import type { Bucket } from '../../../../runtime/components/bucket/bucket.ts';
 import { type FleetImage, partsOf, pathOfPart } from '../../../../runtime/components/fleet/format/images.ts';
@@ -14,8 +14,16 @@ export async function explainUndeliverable(
   compared: readonly Comparison[],
 ): Promise<string> {
   const changed = new Set(compared.flatMap(({ changes }) => changes));
-  const isNew = ({ name }: FleetImage) => changed.has(`+ image ${name}`) || changed.has(`~ image ${name}`);
-  const lines = new Set<string>();
+  const isNew = ({ name }: FleetImage) => changed.has(`+ image ${name}`);
+  // A site has one image for each name, so the running release would lose its own.
+  const lines = new Set(
+    readImageList(directory)
+      .filter(({ name }) => changed.has(`~ image ${name}`))
+      .map(
+        ({ name }) =>
+          `${name}: Sites have other content under this name, so no rollback would work: add the image with a new tag.`,
+      ),
+  );
   for (const image of readImageList(directory).filter(isNew))
     for (const one of bucketsOf(bucket))
       await requireBlobs(one, image).catch((error: unknown) =>

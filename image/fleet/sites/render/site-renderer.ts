@@ -19,6 +19,7 @@ import { siteOf } from '../../../builder/application/compose/needed-addons.ts';
 import type { Site } from '../../../builder/application/consistency/application.ts';
 import { checkApplication } from '../../../builder/application/consistency/check-application.ts';
 import type { DryApi } from '../../../builder/application/dry-api.ts';
+import { type Pins, pinImages } from '../../../builder/application/pin-images.ts';
 import { withRecipeSecrets } from '../../../builder/application/recipe-secrets.ts';
 import { missingNamespaces } from '../../../builder/application/render/chart-objects.ts';
 import { type OwnerSecrets, readOwnerSecrets } from '../../../builder/secrets/owner-secrets.ts';
@@ -27,7 +28,7 @@ import {
   requireNoSecretsInValue,
 } from '../../../builder/secrets/require-no-secrets.ts';
 import type { Fleet, SiteEntry } from '../fleet-directory.ts';
-import { openImageChoice } from '../images/image-list.ts';
+import { openImageChoice, readImageList } from '../images/image-list.ts';
 import { type Content, foldersOf, mergeSettings, planConfiguration } from '../plan-configuration.ts';
 import { type Folder, readFolders } from '../read-folders.ts';
 import { choiceOf } from './annotations.ts';
@@ -64,6 +65,7 @@ export class SiteRenderer implements Disposable {
   readonly #renderings: Renderings;
   readonly #secrets: OwnerSecrets;
   readonly #imagesFor: ReturnType<typeof openImageChoice>;
+  readonly #pins: Pins;
   /** The served release of Kubernetes is global, so sites take turns. */
   readonly #inTurn = oneAtATime();
   /** By the release of Kubernetes. */
@@ -78,6 +80,7 @@ export class SiteRenderer implements Disposable {
     this.#context = context;
     this.#secrets = readOwnerSecrets(context);
     this.#imagesFor = openImageChoice(context.directory);
+    this.#pins = new Map(readImageList(context.directory).map(({ name, digest }) => [name, { digest }]));
     this.#renderings = new Renderings(context);
   }
 
@@ -108,10 +111,11 @@ export class SiteRenderer implements Disposable {
     const compose = applications.findLast((one) => one?.compose)?.compose;
     const composed = compose ? await this.#renderings.ofCompose(compose, composeSiteOf(settings)) : [];
     const written = await this.#objectsOf(folders, { applications, composed }, scope);
-    const objects = mergeManifests(
+    const merged = mergeManifests(
       applyDefaults(written, { warn: this.#context.warn, fault: refuse }),
       () => {},
     );
+    const objects = pinImages(merged, this.#pins).manifests;
     const content = planConfiguration(site, settings, objects, this.#fleet.readers);
     await this.#check(objects, site, settings);
     return { ...content, ...this.#imagesFor(objects.map(({ object }) => object)) };

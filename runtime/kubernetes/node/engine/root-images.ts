@@ -4,12 +4,19 @@
  * - `rootfs/` has the image's files.
  * - `config.json` and `manifest.json` are the documents of an OCI image with one layer.
  * - `image.json` has the image's name and all digests:
- *   `{ format: 1, reference, digest, configDigest, diffId }`. A pulled image also has `aliases`: its names
- *   with the digests that it had in its registry.
+ *   `{ format: 1, reference, digest, configDigest, diffId }`. The `aliases` are further names: with a tag
+ *   from the image's content, or with the digests that it had in its registry.
  */
 import { createHash } from 'node:crypto';
 import path from 'node:path';
-import { lstatSync, readdirSync, readFileSync, realpathSync, statSync } from '../../../base/host/files.ts';
+import {
+  existsSync,
+  lstatSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  statSync,
+} from '../../../base/host/files.ts';
 import { messageOf } from '../../../base/message-of.ts';
 
 export interface RootImage {
@@ -35,6 +42,10 @@ export interface RootImages {
   readonly problems: readonly string[];
 }
 
+/** `trivet up` puts this file into the directory of a replaced image. Other images take over its names. */
+export const earlierMark = 'earlier';
+const isEarlier = (place: string): boolean => existsSync(path.join(place, earlierMark));
+
 const supportedFormat = 1;
 /** A name with a registry and a tag. Without a registry, containerd would use Docker's. */
 const completeName = /^[^/\s]+\/\S+:[^/\s]+$/;
@@ -46,13 +57,14 @@ export function readRootImages(directory: string): RootImages {
   const aliases: RootImage[] = [];
   const problems: string[] = [];
   // The archive of `trivet install --engine` brings the images of addons.
-  for (const place of [directory, path.join(directory, '../engine/images')].flatMap(entriesOf)) {
+  const places = [directory, path.join(directory, '../engine/images')].flatMap(entriesOf);
+  for (const place of [...places.filter((one) => !isEarlier(one)), ...places.filter(isEarlier)]) {
     try {
       const { aliases: names, ...image } = readImage(place);
       const other = images.find(({ name }) => name === image.name);
-      if (other)
+      if (other && !isEarlier(place))
         throw new Error(`"reference" is already used by ${path.dirname(other.directory)}: choose another`);
-      images.push(image);
+      if (!other) images.push(image);
       aliases.push(...names.map((name) => ({ ...image, name })));
     } catch (error) {
       problems.push(`${path.join(place, 'image.json')}: ${messageOf(error)}`);
@@ -65,7 +77,9 @@ export function readRootImages(directory: string): RootImages {
 
 /** Changes when `trivet up` exchanges images on a running node, because each content gets a new folder. */
 export function listingOf(directory: string): string {
-  return entriesOf(directory).join();
+  return entriesOf(directory)
+    .map((place) => (isEarlier(place) ? `${place} ${earlierMark}` : place))
+    .join();
 }
 
 /** Local clusters have no slots. This directory has the images of the systems that they ran before. */
