@@ -3,6 +3,7 @@ import t from 'tap';
 import { devicesOfContainer } from '../../../../runtime/kubernetes/api/named-devices.ts';
 import { listAt, stringsAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import type { NetworkPolicy } from '../../../../runtime/kubernetes/api/schemas/generated/types/api-networking-v1.ts';
+import { contestedClaim } from '../../../../runtime/kubernetes/controllers/writers/one-writer.ts';
 import { expandAll } from '../../../../runtime/kubernetes/node/container/expansion.ts';
 import { openCompose } from './testing/open-compose.ts';
 
@@ -156,6 +157,20 @@ services:
   t.ok(titles.includes('Service db-ready'));
 });
 
+t.test('a one-time service shares volumes only with the services that it needs', async (t) => {
+  const { find } = await openCompose(t).render(`services:
+  db: { image: a:1, volumes: [data:/d] }
+  api: { image: a:1, depends_on: [db] }
+  migrate: { image: a:1, volumes: [data:/d], depends_on: [api] }
+  till: { image: a:1, volumes: [data:/d], depends_on: { migrate: { condition: service_completed_successfully } } }
+  files: { image: a:1, volumes: [data:/d], x-trivet: { sharesVolumes: true } }
+volumes: { data: {} }
+`);
+  const around = { findClaim: () => null, services: [] };
+  const isStopped = (name: string) => contestedClaim(find('Job migrate'), find(`Deployment ${name}`), around);
+  t.strictSame(['db', 'till', 'files'].filter(isStopped), ['till']);
+});
+
 t.test('each key that cannot work is named with its line, and each without effect too', async (t) => {
   const { render } = openCompose(t);
   const error = await render(`services:
@@ -171,7 +186,7 @@ t.test('each key that cannot work is named with its line, and each without effec
     /line 4: services.a_b.volumes\[0\]: the machines have no Docker engine/,
     /line 4: services.a_b.volumes\[1\]: .*missing.conf does not exist/,
     /line 5: services.a_b.devices\[0\]: .*privileged/,
-    /line 6: services.a_b.x-trivet: .*htps.*https and once/,
+    /line 6: services.a_b.x-trivet: .*htps.*https, once and sharesVolumes/,
     /line 7: services.a_b.runtime: /,
     /it becomes the Deployment a-b, and so does/,
   ])

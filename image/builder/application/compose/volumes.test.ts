@@ -6,6 +6,7 @@ import { symlinkSync } from 'node:fs';
 import t from 'tap';
 import { listAt, stringAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { addImage, tarOf } from '../../containers/testing/write-layout.ts';
+import { contentNamesOf } from '../../recipe/images-schema.ts';
 import { imageKeyFile, publicKeyFile } from '../../signing/key-files.ts';
 import { hostArchitecture } from '../../tools/tools.ts';
 import { openCompose } from './testing/open-compose.ts';
@@ -105,11 +106,11 @@ t.test('large content and own code are images whose tags follow their content', 
   write({ 'site/big': Buffer.alloc(2 ** 20), 'app/package.json': '{"main":"main.js"}', 'app/main.js': '1' });
   const file = 'services: { app: { build: app, volumes: [./site:/www:ro] } }';
   const imagesOf = async () => {
-    const { pod, recipe } = await render(file);
+    const { pod, recipe } = await render(file, '', { architecture: hostArchitecture });
     const named = [...listAt(pod('app'), 'initContainers'), ...listAt(pod('app'), 'containers')].map((one) =>
       stringAt(one, 'image'),
     );
-    t.strictSame(named.toSorted(), recipe.images.map(({ reference }) => reference).sort());
+    t.strictSame(named.toSorted(), recipe.images.flatMap(contentNamesOf).sort());
     return named;
   };
   const first = await imagesOf();
