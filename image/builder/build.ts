@@ -91,7 +91,7 @@ export async function buildImage(options: BuildOptions): Promise<BuildReport | P
     : readPrevious(options.previousFile, access));
   const keyDirectory = typeof options.keys === 'object' ? options.keys?.directory : null;
   const packagesOf = openImagePackages({ cache, offline, lock }, (recipe) =>
-    planImage({ ...located, recipe: { ...recipe, manifests: [] } }, builderVersion, options.architecture),
+    planImage({ ...located, recipe }, builderVersion, options.architecture),
   );
   const application = { ...access, architecture, lock, previous, keyDirectory, packagesOf };
   const resolve = () => resolveApplication(located, recipeFile, application);

@@ -9,7 +9,6 @@ import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { ApiError } from '../../../kubernetes/api/status.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
-import { hasProgramOf } from '../../../kubernetes/controllers/writers/one-writer.ts';
 import { withField } from '../edit-object.ts';
 import { namespace } from '../inventory.ts';
 import type { Manifest } from '../parse/parse-manifests.ts';
@@ -26,10 +25,10 @@ export class KeyedChecksums {
     this.#client = client;
   }
 
-  /** An applied plain checksum stays until the program changes, so that no pod restarts for it. */
+  /** An applied plain checksum stays until its content changes, so that no pod restarts for it. */
   async of(manifest: ApiObject, live: ApiObject | null): Promise<ApiObject> {
     const plain = stringAt(manifest, ...checksumField);
-    if (plain === '' || !usesSecret(manifest) || hasProgramOf(manifest, live)) return manifest;
+    if (plain === '' || !usesSecret(manifest) || stringAt(live, ...checksumField) === plain) return manifest;
     this.#key ||= await this.#provideKey();
     const keyed = createHmac('sha256', this.#key).update(plain).digest('hex').slice(0, plain.length);
     return withField(manifest, checksumField, keyed);
