@@ -1,5 +1,5 @@
 /** Compares the devices that containers ask for with those that have a name (docs/devices.md). Pure. */
-import { replicasOf } from '../../../../runtime/components/claim-use.ts';
+import { replicasOf } from '../../../../runtime/kubernetes/controllers/writers/claim-use.ts';
 import {
   deviceLabel,
   deviceNamespace,

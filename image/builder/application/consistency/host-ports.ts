@@ -1,5 +1,5 @@
 /** Finds the Deployments whose new pod waits forever for a port that the old pod holds. Pure. */
-import { replicasOf } from '../../../../runtime/components/claim-use.ts';
+import { replicasOf } from '../../../../runtime/kubernetes/controllers/writers/claim-use.ts';
 import {
   booleanAt,
   numberAt,

@@ -1,5 +1,5 @@
 /** Reads the pod of a workload, and keeps the path of each part for messages. Pure. */
-import { replicasOf } from '../../../../runtime/components/claim-use.ts';
+import { replicasOf } from '../../../../runtime/kubernetes/controllers/writers/claim-use.ts';
 import type { ParsedManifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
 import {
   booleanAt,

@@ -6,7 +6,7 @@ import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts'
 import { isSet, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { keyOf } from '../../../kubernetes/client/object-ref.ts';
 import { cloneSourceOf } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
-import { usedClaims, writtenClaims } from '../../claim-use.ts';
+import { usedClaims, writtenClaims } from '../../../kubernetes/controllers/writers/claim-use.ts';
 import { isKept, pruneAnnotation } from '../plan-manifests.ts';
 import { subjectOf } from '../trial/workloads.ts';
 import { claimsIn } from './listed-claims.ts';

@@ -3,7 +3,7 @@ import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts'
 import { isSet, listAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { keyOf } from '../../../kubernetes/client/object-ref.ts';
 import { wantsSnapshots } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
-import { usedClaims, writtenClaims } from '../../claim-use.ts';
+import { usedClaims, writtenClaims } from '../../../kubernetes/controllers/writers/claim-use.ts';
 
 /** Returns a function that tells whether the objects define or use the claim `NAMESPACE/NAME`. */
 export function claimsIn(objects: readonly ApiObject[], claimsOf = usedClaims): (key: string) => boolean {

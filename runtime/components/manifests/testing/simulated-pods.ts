@@ -11,7 +11,7 @@ import { perform } from '../../../kubernetes/client/writes.ts';
 import { clock } from '../../../kubernetes/controllers/testing/virtual-time.ts';
 import { explainGate, revisionIn } from '../../../kubernetes/controllers/volumes/handover-gate.ts';
 import { isSwitching } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
-import { writtenClaims } from '../../claim-use.ts';
+import { writtenClaims } from '../../../kubernetes/controllers/writers/claim-use.ts';
 import { hasEnded } from '../../problems/application-problems.ts';
 
 export class SimulatedPods {

@@ -4,7 +4,7 @@
  * (pkg/scheduler/framework/plugins/volumebinding) Pure.
  */
 
-import { writtenClaims } from '../../../components/claim-use.ts';
+import { writtenClaims } from '../../controllers/writers/claim-use.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { isSet, stringAt } from '../../api/objects/read-path.ts';
 import type { StorageClass } from '../../api/schemas/generated/types/api-storage-v1.ts';

@@ -4,7 +4,7 @@
  */
 import type { ApiObject } from '../../../../kubernetes/api/objects/object-bytes.ts';
 import { listAt, objectAt, stringAt, textEntriesAt } from '../../../../kubernetes/api/objects/read-path.ts';
-import { podSpecOf, podSpecPathOf } from '../../../claim-use.ts';
+import { podSpecOf, templatePathOf } from '../../../../kubernetes/controllers/writers/claim-use.ts';
 import { isSecret, type Path, withField, withoutStringData } from '../../edit-object.ts';
 import { titleOf } from '../../parse/references.ts';
 import { subjectOf } from '../workloads.ts';
@@ -131,7 +131,7 @@ function valuesIn(manifests: readonly ApiObject[]) {
               add(place, stringAt(from, 'prefix') + name, value);
         for (const [position, variable] of listAt(container, 'env').entries()) {
           const [name, stored] = [stringAt(variable, 'name'), stringAt(variable, 'value')];
-          const path = [...podSpecPathOf(object), field, String(index), 'env', String(position), 'value'];
+          const path = [...templatePathOf(object), 'spec', field, String(index), 'env', String(position), 'value'];
           if (stored !== '') add(place, name, { object, path, stored });
           for (const [kind, ref] of [
             ['Secret', 'secretKeyRef'],

@@ -14,7 +14,7 @@ import {
   gateOf,
 } from '../../../../kubernetes/controllers/volumes/handover-gate.ts';
 import { annotationOf } from '../../../../kubernetes/controllers/volumes/local-state.ts';
-import { writtenClaims } from '../../../claim-use.ts';
+import { writtenClaims } from '../../../../kubernetes/controllers/writers/claim-use.ts';
 import { recordingMilliseconds } from '../../../contacts/calls.ts';
 import { hasEnded } from '../../../problems/application-problems.ts';
 import { isTask } from '../../hooks/plan-hook.ts';

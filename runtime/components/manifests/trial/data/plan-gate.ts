@@ -1,7 +1,7 @@
 /** Decides when a claim is handed over, and which pods its gate admits. Pure. */
 import type { Pod } from '../../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { type Gate, revisionIn } from '../../../../kubernetes/controllers/volumes/handover-gate.ts';
-import { writtenClaims } from '../../../claim-use.ts';
+import { writtenClaims } from '../../../../kubernetes/controllers/writers/claim-use.ts';
 import { hasEnded, idOf, ownerOf } from '../../../problems/application-problems.ts';
 import type { Handover, Revisions } from './record.ts';
 

@@ -3,7 +3,7 @@ import type { ApiObject } from '../../../../kubernetes/api/objects/object-bytes.
 import { isSet, listAt, objectAt, textEntriesAt } from '../../../../kubernetes/api/objects/read-path.ts';
 import { keyOf } from '../../../../kubernetes/client/object-ref.ts';
 import { optOutAdvice, wantsSnapshots } from '../../../../kubernetes/controllers/volumes/copy-marks.ts';
-import { podSpecOf, writtenClaims } from '../../../claim-use.ts';
+import { podSpecOf, writtenClaims } from '../../../../kubernetes/controllers/writers/claim-use.ts';
 import { claimsIn } from '../../claims/listed-claims.ts';
 import { isTask } from '../../hooks/plan-hook.ts';
 import { hashOf } from '../../job-runs.ts';

@@ -6,7 +6,7 @@ import type { ApiObject } from '../../../../kubernetes/api/objects/object-bytes.
 import { isSet, listAt, stringAt } from '../../../../kubernetes/api/objects/read-path.ts';
 import { compactRules, missingRules } from '../../../../kubernetes/apiserver/authorization/covers.ts';
 import { rulesOf, writeRule } from '../../../../kubernetes/apiserver/authorization/policy-rule.ts';
-import { podSpecOf } from '../../../claim-use.ts';
+import { podSpecOf } from '../../../../kubernetes/controllers/writers/claim-use.ts';
 import { titleOf } from '../../parse/references.ts';
 
 /** Returns the earlier roles and bindings that must change. */
