@@ -86,6 +86,11 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
     job: 'build',
     executable: [],
   },
+  snapshots: {
+    measures: 'the pause of a changed database for its snapshot',
+    file: 'runtime/tests/benchmarks/snapshots.ts',
+    job: 'build',
+  },
   start: {
     measures: 'the start of a command and of an agent',
     file: 'runtime/tests/benchmarks/start.ts',

@@ -127,6 +127,11 @@ export const volumeMarks = {
   ping: { replacesVolumes: true, copiesClaims: true },
 } as const;
 
+/** A node with the previous release copies claims only through a repository, and has no fingerprints. */
+export function hasDirectCopies(node: { readonly protocol?: number | undefined }): boolean {
+  return protocolOf(node) >= 2;
+}
+
 /** Such a node names no keys for a backup file, and restores a namespace with its withdrawn rights. */
 export function hasPreviousBackups(answer: { readonly protocol?: number | undefined }): boolean {
   return protocolOf(answer) < 2;

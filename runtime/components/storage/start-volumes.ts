@@ -9,6 +9,7 @@ import { problemIf, problemOf } from '../../base/problems/problem.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
+import { leftoverOf } from '../../kubernetes/controllers/volumes/copy-marks.ts';
 import { recordOf, replicationOf } from '../../kubernetes/controllers/volumes/replicated-class.ts';
 import type { ComponentContext, RunningComponent, Server } from '../component.ts';
 import { componentClient } from '../runner/rights.ts';
@@ -81,6 +82,8 @@ const codeOfState = {
 export async function readVolumeProblems(client: ApiClient): Promise<readonly Problem[]> {
   const { items } = await client.list({ ...resources.persistentVolumes, namespace: '' });
   return items.flatMap((volume) => {
+    // The copy of a handover is no workload's data.
+    if (leftoverOf(volume) === 'copy') return [];
     const { state = 'healthy', sentence } = replicationOf(volume) ?? {};
     const [subject, record] = [`PersistentVolume ${volume.metadata.name}`, recordOf(volume)];
     return [

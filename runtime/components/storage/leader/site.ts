@@ -5,6 +5,7 @@ import type { PodSpec } from '../../../kubernetes/api/schemas/generated/types/ap
 import { hasEnded } from '../../../kubernetes/client/machinery/pod-state.ts';
 import { fitOf } from '../../../kubernetes/controllers/daemon-sets/node-fit.ts';
 import type { Member } from '../../../kubernetes/controllers/nodes/watch-nodes.ts';
+import { holderOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
 import { claimsOf } from '../../../kubernetes/controllers/volumes/plan-protection.ts';
 import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import { offerOf } from '../offer.ts';
@@ -96,5 +97,5 @@ export function claimKeys(pod: ApiObject): readonly string[] {
 }
 
 export function isReleased(volume: ApiObject): boolean {
-  return stringAt(volume, 'status', 'phase') === 'Released';
+  return holderOf(volume)?.state === 'released';
 }

@@ -17,13 +17,18 @@ export function roomIn(
   podsDirectory: string,
   freeable = trashBytes(podsDirectory, directory),
 ): number {
-  const { bavail, blocks, bsize } = statfsSync(directory);
+  const { bavail, bsize } = statfsSync(directory);
+  const bytes = Math.floor(bavail - spareBytesIn(directory, podsDirectory) / bsize) * bsize + freeable;
+  return Math.max(0, bytes - metadataBytes(bytes));
+}
+
+/** The space that new volumes and copies leave free on the disk of `directory`. */
+export function spareBytesIn(directory: string, podsDirectory: string): number {
+  const { blocks, bsize } = statfsSync(directory);
   const images = imagesDiskOf(podsDirectory);
   const watched = [podsDirectory, ...(images === null ? [] : [diskDirectory(podsDirectory, images)])];
   const isShared = watched.some((one) => statSync(one).dev === statSync(directory).dev);
-  const spareBlocks = isShared ? spareBytesOf(blocks * bsize) / bsize : blocks * otherDiskShare;
-  const bytes = Math.floor(bavail - spareBlocks) * bsize + freeable;
-  return Math.max(0, bytes - metadataBytes(bytes));
+  return isShared ? spareBytesOf(blocks * bsize) : blocks * bsize * otherDiskShare;
 }
 
 export async function requireRoom(trash: TrashContext, directory: string, bytes: number): Promise<void> {

@@ -67,7 +67,7 @@ export const volumeFields: SupportTable = {
       },
       {
         fields: 'dataSource dataSourceRef',
-        text: 'Trivet\'s provisioner copies only a PersistentVolumeClaim, so the new volume is empty; name a PVC, such as one from "trivet volumes snapshot"',
+        text: 'Trivet\'s provisioner copies only a PersistentVolumeClaim, so this claim and its pods wait; name a PVC, such as one from "trivet volumes snapshot"',
         when: (source, claim) => isLocal(claim) && stringAt(source, 'kind') !== 'PersistentVolumeClaim',
       },
       {

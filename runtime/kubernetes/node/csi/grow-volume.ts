@@ -2,9 +2,11 @@
  * Grows a mounted volume after the driver's resizer has grown its storage, and completes the claim's status.
  * (pkg/volume/util/operationexecutor: NodeExpander)
  */
+
 import { timeOf } from '../../../base/clock.ts';
 import type { PersistentVolumeClaim } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { resources } from '../../client/object-ref.ts';
+import { holderOf } from '../../controllers/volumes/find-volume.ts';
 import { bytesOf } from '../container/resources.ts';
 import { readSecret } from './credentials.ts';
 import { csiMethods } from './csi-api.ts';
@@ -26,7 +28,7 @@ const infeasibleCodes = ['invalidArgument', 'outOfRange', 'notFound'];
 /** @returns the new size; null if there was nothing to do */
 export async function growVolume({ api, clock }: CsiOptions, growth: Growth): Promise<string | null> {
   const { volume, driver, staging } = growth;
-  const { namespace = '', name = '' } = volume.persistent?.spec?.claimRef ?? {};
+  const { namespace = '', name = '' } = holderOf(volume.persistent) ?? {};
   const ref = { ...resources.persistentVolumeClaims, namespace, name };
   let claim = await api.get(ref);
   const reason = whyGrow(claim, growth.knownBytes);
