@@ -64,6 +64,23 @@ export type HelperRequest =
   | { readonly operation: 'move'; readonly source: string; readonly target: string }
   /** Returns the disk space of a file or directory tree. File systems that are mounted in it do not count. */
   | { readonly operation: 'measure'; readonly path: string }
+  /**
+   * Makes the directory `target` equal to `source`, and returns the bytes that it wrote. It fails with `ENOSPC`
+   * before the disk has less than `spareBytes`, and ends if the client leaves. The file `index` lets the next
+   * pass skip unchanged files. Only `isLast` runs at full priority, and needs `syncTree` afterwards.
+   */
+  | {
+      readonly operation: 'copyTree';
+      readonly source: string;
+      readonly target: string;
+      readonly index: string;
+      readonly spareBytes?: number;
+      readonly isLast?: boolean;
+    }
+  /** Writes the file system of a directory to its disk. */
+  | { readonly operation: 'syncTree'; readonly path: string }
+  /** The text changes whenever a file of the tree is written. Fails with `ETIMEDOUT` after `seconds`. */
+  | { readonly operation: 'fingerprint'; readonly path: string; readonly seconds: number }
   /** Checks the path of a `hostPath` volume, which may be anywhere. Creates it if the type allows that. */
   | { readonly operation: 'checkHostPath'; readonly path: string; readonly type: string }
   | {
@@ -180,7 +197,7 @@ export class HelperError extends Error {
 }
 
 export interface HelperAnswer {
-  /** Set only in the answer to `measure`. */
+  /** Set only in the answers to `measure` and `copyTree`. */
   readonly bytes?: number;
   readonly files?: number;
   /** Set only if the operation says so. */
@@ -200,8 +217,10 @@ type Answer =
 export async function askHelper(
   request: HelperRequest,
   socketPath = '/run/trivet/helper.sock',
+  signal?: AbortSignal,
 ): Promise<HelperAnswer> {
   const socket = connect(socketPath);
+  if (signal !== undefined) addAbortSignal(signal, socket);
   socket.end(`${JSON.stringify(request)}\n`);
   const answer = await text(socket).catch((cause: NodeJS.ErrnoException) => {
     const message = `The helper at ${socketPath} cannot be reached: ${cause.message}`;

@@ -32,8 +32,14 @@ export interface ReleaseSnapshots {
    * and returns whether those have ended.
    */
   readonly holdClaims: (set: SnapshotSet, inventory: string) => Promise<boolean>;
-  /** Gives all claims the volumes of their snapshots in one write. Returns false if it must be repeated. */
-  readonly switchClaims: (set: SnapshotSet) => Promise<boolean>;
+  /**
+   * Gives all claims the volumes of their snapshots in one write. Returns false if it must be repeated. The
+   * newer files are retained. With `isDisposable`, they go to the trash, unless their own policy is `Retain`.
+   */
+  readonly switchClaims: (
+    set: SnapshotSet,
+    options?: { readonly isDisposable?: boolean },
+  ) => Promise<boolean>;
 }
 
 declare module './component.ts' {

@@ -6,7 +6,6 @@ import {
   chmodSync,
   constants,
   existsSync,
-  mkdirSync,
   mkdtempSync,
   readFileSync,
   rmdirSync,
@@ -16,65 +15,16 @@ import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
-import t, { type Test } from 'tap';
-import {
-  type AskHelper,
-  askHelper,
-  type HelperRequest,
-  relayThroughHelper,
-} from '../../../runtime/base/helper.ts';
+import t from 'tap';
+import { askHelper, type HelperRequest, relayThroughHelper } from '../../../runtime/base/helper.ts';
 import { PodFreezer } from '../../../runtime/kubernetes/node/pods/pod-freezer.ts';
 import { until } from '../../../runtime/testing/until.ts';
 import { cannotChangeOwners, cannotCreate, Namespaces } from './testing/namespaces.ts';
 import { linkJobs } from './testing/programs.ts';
+import { startHelper } from './testing/start-helper.ts';
 
 const programs = t.testdir({});
 await linkJobs(programs);
-
-interface Helper {
-  /** The directory that the helper may change. */
-  readonly pods: string;
-  readonly socket: string;
-  readonly ask: AskHelper;
-  /** Runs a shell script in the helper's namespaces, in the directory `pods`. Returns its output. */
-  readonly shell: (script: string) => Promise<string>;
-}
-
-async function startHelper(t: Test, options: readonly string[] = []): Promise<Helper> {
-  const base = mkdtempSync(path.join(tmpdir(), 'helper-'));
-  const pods = path.join(base, 'pods');
-  const socket = path.join(base, 'socket');
-  mkdirSync(pods);
-  const machine = await Namespaces.create();
-  const program = path.join(programs, 'helper');
-  const helper = machine.start([
-    program,
-    '--directory',
-    pods,
-    '--kubelet',
-    `${base}/kubelet`,
-    '--listen',
-    socket,
-    ...options,
-  ]);
-  t.teardown(async () => {
-    const ended = once(helper, 'exit');
-    helper.kill();
-    await ended;
-    await machine[Symbol.asyncDispose]();
-    rmSync(base, { recursive: true });
-  });
-  await until(
-    'the helper listens',
-    () => askHelper({ operation: 'ip', input: '' }, socket).then(() => true),
-    10,
-  );
-  const shell = async (script: string): Promise<string> => {
-    const { stdout, stderr } = await machine.run(['sh', '-c', `cd ${pods} && ${script}`]);
-    return (stdout + stderr).trim();
-  };
-  return { pods, socket, shell, ask: (request) => askHelper(request, socket) };
-}
 
 t.test('mountTmpfs sets size and mode, and unmount removes the tmpfs', { skip: cannotCreate }, async (t) => {
   const { pods, ask, shell } = await startHelper(t);

@@ -41,11 +41,11 @@ t.test('claims get new volumes', { ...withNodes, timeout }, async (t) => {
       writeFileSync(file, bytes);
     }
   };
-  const checkDamagedRestore = async (t: Test, message: RegExp) => {
+  const checkDamagedRestore = async (t: Test, message: RegExp, words = restore) => {
     await inPod('echo newer >/a/newer');
     const pod = await get('pod/db-0', '.metadata.uid');
     flipBits();
-    await t.rejects(trivet(restore), message);
+    await t.rejects(trivet(words), message);
     flipBits();
     t.equal(await inPod('cat /a/newer'), 'newer');
     t.equal(await get('pod/db-0', '.metadata.uid'), pod, 'the pod has not even restarted');
@@ -120,8 +120,10 @@ t.test('claims get new volumes', { ...withNodes, timeout }, async (t) => {
     await checkRestored(t, 'both');
     t.match(await runScript(first.host, `ls ${disk}/claims/*`), /large/);
     await inPod('rm /a/link; mkdir /a/link; touch /a/link/file');
-    await checkDamagedRestore(t, /Nothing was changed, because the backup cannot be read/);
-    t.match(await trivet(restore), /is restored.*were erased/s);
+    await t.rejects(trivet(restore), /Nothing was changed, .* add --erase-first/);
+    const erasing = `${restore} --erase-first`;
+    await checkDamagedRestore(t, /Nothing was changed, because the backup cannot be read/, erasing);
+    t.match(await trivet(erasing), /is restored.*were erased/s);
     await checkRestored(t, 'a');
     t.match(await inPod('du -m /a/.sparse'), /^[01]\s/);
     await until(

@@ -67,6 +67,19 @@ t.test('claims get snapshots and clones', { ...withNodes, timeout }, async (t) =
     t.equal(await noteOf('newer'), 'second');
   });
 
+  await step('the snapshot of a sparse file is as small as its data', async (t) => {
+    await inPod(
+      'for at in $(seq 200); do echo x | dd of=/b/.sparse bs=256k seek=$at conv=notrunc 2>/dev/null; done',
+    );
+    await trivet('volumes snapshot default/b-db-0 --name holes');
+    const volume = await kubectl(['get', 'pvc', 'b-db-0-holes', '-o', 'jsonpath={.spec.volumeName}']);
+    const used = await runScript(
+      nodes[1]!.host,
+      `du -k /var/lib/trivet/pods/claims/${volume.trim()}/.sparse`,
+    );
+    t.ok(Number.parseInt(used, 10) < 1000, `it uses ${used}`);
+  });
+
   await step('a clone waits for its pod, and gets the files on that pod’s node', async (t) => {
     await inPod('echo third >/a/note');
     await trivet('volumes snapshot default/a-db-0 --name two');
@@ -96,11 +109,11 @@ t.test('claims get snapshots and clones', { ...withNodes, timeout }, async (t) =
         kubectl(['get', 'cm', '-A', '-l', 'trivet/replacement', '-o', 'yaml']),
       );
     const cancelled = t.rejects(trivet('volumes snapshot default/a-db-0 --name gone'), /It was cancelled/);
-    await untilStep('read');
+    await untilStep('(provision|read)');
     await kubectl(['annotate', 'pvc', 'a-db-0-gone', 'trivet/replacement-']);
     await cancelled;
     const cut = t.rejects(trivet('volumes snapshot default/a-db-0 --name cut'));
-    await untilStep('fill');
+    await untilStep('(read|fill|switch)');
     await nodes[0]!.killProgram('agent');
     await cut;
     await Promise.all(nodes.map((node) => node.stop()));

@@ -48,7 +48,12 @@ export async function restoreClaim(
   const repository = from && (await withPassword(client, from, input));
   const { plan, id } = await planClaim(client, names, file, repository, input);
   if (!showPlan(input, plan)) return;
-  const choices = { as, confirm: input.text('confirm') ?? '', ...destination };
+  const choices = {
+    as,
+    confirm: input.text('confirm') ?? '',
+    eraseFirst: input.flag('eraseFirst'),
+    ...destination,
+  };
   const waiting = { ...noLimit, onEvent: stepPrinter(input) };
   const fromFile = async ({ archive, header: { madeAt } }: OpenBackup) => {
     const volume = findSavedVolume(archive?.manifest ?? joinManifests([]), claim);

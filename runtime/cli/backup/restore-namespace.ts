@@ -31,6 +31,7 @@ export async function restoreNamespace(
     withoutVolumes: input.flag('withoutVolumes'),
     withoutSecrets: input.flag('withoutSecrets'),
     withAccess: input.flag('withAccess'),
+    eraseFirst: input.flag('eraseFirst'),
   };
   const source: NamespaceSource = file
     ? { file: await uploadState(client, file, input) }

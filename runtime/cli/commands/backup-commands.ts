@@ -117,6 +117,9 @@ export const backupCommands: readonly Command[] = [
       withRule(['--as <name>', 'Restore the PVC under this NAME or NAMESPACE/NAME'], {
         needs: ['--claim'],
       }),
+      withRule(['--erase-first', 'Erase a PVC’s present files for good if there is no room to keep them'], {
+        needs: ['--claim', '--namespace'],
+      }),
       withRule(['--to-class <name>', 'Restore the PVC into this StorageClass'], { needs: ['--claim'] }),
       withRule(['--to-node <name>', 'Restore the PVC on this node'], { needs: ['--claim'] }),
       withRule(['--identity <file>', 'Open FILE with this operator.key, or this key of age-keygen'], {

@@ -23,7 +23,7 @@ export interface ClaimStatus {
 }
 /** `text` is progress for a person. The client answers a `request` with `backup.answer`. */
 export type BackupEvent = { text?: string; id?: string; request?: FileRequest };
-type ClaimChoices = { as: string; confirm: string } & Destination;
+type ClaimChoices = { as: string; confirm: string; eraseFirst?: boolean } & Destination;
 /** Where a claim gets its new volume. A missing field means: as before. */
 export type Destination = { [Field in 'storageClass' | 'node' | 'disk']?: string | undefined };
 /** A file's state and volumes are uploaded first. */
@@ -101,6 +101,7 @@ declare module '../../admin/methods.ts' {
         source: NamespaceSource;
         withoutSecrets: boolean;
         withAccess: boolean;
+        eraseFirst?: boolean;
         /** Whether it only answers, and changes nothing. */
         isPlan: boolean;
       };

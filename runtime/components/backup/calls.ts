@@ -71,5 +71,7 @@ export const backupCalls = new CallTable({
   },
   'replace.copy': { params: itemJobSchema, result: savedVolumeSchema },
   'replace.read': { params: readJobSchema, result: z.array(savedVolumeSchema).readonly() },
+  'handover.finish': { params: claimSchema, result: noResult },
+  'handover.fingerprint': { params: claimSchema, result: z.string() },
   'replace.fill': { params: itemJobSchema, result: noResult },
 });

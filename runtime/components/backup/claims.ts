@@ -9,11 +9,12 @@ import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { ObjectRef } from '../../kubernetes/client/object-ref.ts';
 import { keyOf, refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import { perform, removalOf } from '../../kubernetes/client/writes.ts';
+import { isVolumeOf } from '../../kubernetes/controllers/volumes/find-volume.ts';
 import {
   replacementAnnotation,
   replacementIdOf,
 } from '../../kubernetes/controllers/volumes/restore-marks.ts';
-import { hasController, isVolumeOf, uses } from './volumes/plan-volumes.ts';
+import { hasController, uses } from './volumes/plan-volumes.ts';
 
 interface ClaimContext {
   readonly client: ApiClient;

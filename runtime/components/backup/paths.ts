@@ -13,5 +13,7 @@ export function backupPaths({ dataDirectory, admin }: Pick<Config, 'dataDirector
     /** The volumes of backup files, until they are restored. */
     uploads: path.join(own, 'upload'),
     pods: path.join(dataDirectory, 'pods'),
+    /** The helper notes there which files a copy has read. */
+    indexes: path.join(dataDirectory, 'pods', 'copy-indexes'),
   } as const;
 }

@@ -16,12 +16,15 @@ import { addonSettings } from '../../config/addons/list.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
 import type { ReleaseSnapshots } from '../release-snapshots.ts';
 import { backupCalls } from './calls.ts';
+import { copyDirectly, copySources } from './copy/copy-sources.ts';
+import { finishCopy, giveUpCopy, readFingerprint } from './copy/handover.ts';
+import { removeIndexes } from './copy/volume-pair.ts';
 import { restoreImages } from './images/restore-images.ts';
 import { saveOwnImages } from './images/save-images.ts';
 import { moveClaim } from './move/move-claim.ts';
 import { describeUnfinished } from './namespace/progress.ts';
 import { backupPaths } from './paths.ts';
-import { copyOldVolume, fillNewVolume, readSources, surveyDisks, surveyVolume } from './replace/node-jobs.ts';
+import { copyOldVolume, fillNewVolume, surveyDisks, surveyVolume } from './replace/node-jobs.ts';
 import { describeReplacement, isWorthReporting, readReplacements } from './replace/replacement.ts';
 import { runReplacements } from './replace/run-replacements.ts';
 import { isOnTrial, markNode } from './replace/settled-members.ts';
@@ -48,6 +51,7 @@ import { saveGroup } from './volumes/save-group.ts';
 import { saveVolumes } from './volumes/save-volumes.ts';
 
 const sweepMilliseconds = 60_000;
+const roomMilliseconds = 10_000;
 /** A job outlasts an election. */
 const maxSecondsWithoutQuorum = 10;
 
@@ -55,10 +59,14 @@ export function start(context: ComponentContext): RunningComponent & ReleaseSnap
   const site = siteOf(context);
   const relays = new Relays();
   const inTurn = oneAtATime();
+  const beginInTurn = oneAtATime();
   const asJob =
-    <Job, Result>(work: (site: BackupContext, job: Job, signal: AbortSignal) => Promise<Result>) =>
+    <Job, Result>(
+      work: (site: BackupContext, job: Job, signal: AbortSignal) => Promise<Result>,
+      queue = inTurn,
+    ) =>
     (job: Job, caller: AbortSignal) =>
-      inTurn(() => withQuorum(site, caller, (signal) => work(site, job, signal)));
+      queue(() => withQuorum(site, caller, (signal) => work(site, job, signal)));
   let restores: Restores | null = null;
   let clones: Clones | null = null;
   let imageWarnings: readonly string[] = [];
@@ -66,6 +74,13 @@ export function start(context: ComponentContext): RunningComponent & ReleaseSnap
     site.log.warn({ error: messageOf(error) }, 'the remains of an earlier backup could not be removed'),
   );
   void sweepUploads(site);
+  const failure = { log: site.log, message: 'the unfinished snapshots could not be checked' };
+  void repeat(
+    { clock: site.clock, signal: site.signal, everyMilliseconds: roomMilliseconds, failure },
+    async () => {
+      if (site.runningNode() !== null && site.serving.obstacle === null) await giveUpCopy(site);
+    },
+  );
   void markNode(site);
   return {
     ...releaseSnapshotsOf(site),
@@ -84,7 +99,12 @@ export function start(context: ComponentContext): RunningComponent & ReleaseSnap
       'replace.disks': async () => surveyDisks(site),
       'replace.volume': (claim) => surveyVolume(site, claim),
       'replace.copy': asJob(copyOldVolume),
-      'replace.read': asJob(readSources),
+      // A release must not wait behind a backup. Its copy needs neither the container nor the freezer.
+      'replace.read': (job, caller) =>
+        (job.replacement.isHandover ? asJob(copyDirectly, beginInTurn) : asJob(copySources))(job, caller),
+      'handover.finish': asJob(finishCopy, oneAtATime()),
+      'handover.fingerprint': (claim, caller) =>
+        withQuorum(site, caller, (signal) => readFingerprint(site, claim, signal)),
       'replace.fill': asJob(fillNewVolume),
       'backup.files': ({ root, request }) =>
         root.startsWith('relay/') ? relays.ask(root, request) : answerLocally(site.config(), root, request),
@@ -181,10 +201,12 @@ async function finishEarlierJob({ config, use, clock, log, signal }: BackupConte
   for (const failure of await runAfterHooks(engine, run, budget)) log.warn(failure);
 }
 
-async function sweepUploads({ config, client, clock, log, signal }: BackupContext): Promise<void> {
+async function sweepUploads(site: BackupContext): Promise<void> {
+  const { config, client, clock, log, signal } = site;
   const readUsed = async () => (await readNeededSources(client)).roots;
   const failure = { log, message: 'uploaded backups could not be removed yet' };
   await repeat({ clock, signal, everyMilliseconds: sweepMilliseconds, failure }, async () => {
+    removeIndexes(site);
     await Promise.all([
       removeUploads(config(), readUsed),
       removeTransfers(backupPaths(config()).pods, readUsed),

@@ -6,8 +6,9 @@ import { listAt, numberAt, objectAt, stringAt } from '../../kubernetes/api/objec
 import { nanosOf } from '../../kubernetes/api/quantities.ts';
 import type { PersistentVolume, Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { keyOf, resources } from '../../kubernetes/client/object-ref.ts';
-import { cloneSourceOf, snapshotTimeOf } from '../../kubernetes/controllers/volumes/copy-marks.ts';
+import { cloneSourceOf, isBegun, snapshotTimeOf } from '../../kubernetes/controllers/volumes/copy-marks.ts';
 import { allowsManyNodes, driverOf } from '../../kubernetes/controllers/volumes/external-volumes.ts';
+import { holderOf } from '../../kubernetes/controllers/volumes/find-volume.ts';
 import { explainLoss, isLocalVolume, isLost } from '../../kubernetes/controllers/volumes/local-state.ts';
 import {
   type Copy,
@@ -78,6 +79,10 @@ function claimsOf({ metadata, spec }: Pod): readonly string[] {
 
 function withSnapshot(claim: ApiObject, health: Health): Health {
   const time = snapshotTimeOf(claim);
+  if (isBegun(claim)) {
+    const advice = `A release finishes this copy of ${cloneSourceOf(claim)} when the old pods have ended.`;
+    return { ...health, state: { tone: 'neutral', text: 'Unfinished snapshot' }, advice };
+  }
   if (time === '' || health.state.tone !== 'good') return health;
   const advice = `${keyOf(claim)} has the files that ${cloneSourceOf(claim)} had at ${time}. To go back to them: trivet volumes revert ${keyOf(claim)}`;
   return { ...health, state: { tone: 'good', text: 'Snapshot' }, advice };
@@ -105,9 +110,9 @@ function describeUnclaimed(volume: ApiObject, members: Members): VolumeView {
 }
 
 function adviseUnclaimed(volume: ApiObject): string {
-  const { namespace, name, uid } = (volume as PersistentVolume).spec?.claimRef ?? {};
+  const { namespace, name, state } = holderOf(volume) ?? {};
   if (!name || !(isLocalVolume(volume) || replicationOf(volume))) return '';
-  if (!uid) return `It is reserved for the PVC ${namespace}/${name}.`;
+  if (state === 'reserved') return `It is reserved for the PVC ${namespace}/${name}.`;
   return `To use the former data of ${namespace}/${name} again: trivet volumes bring-back ${keyOf(volume)}`;
 }
 

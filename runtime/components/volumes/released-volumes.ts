@@ -2,6 +2,7 @@
 import { type Problem, problemOf } from '../../base/problems/problem.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import { holderOf } from '../../kubernetes/controllers/volumes/find-volume.ts';
 import { provisionerAnnotation } from '../../kubernetes/controllers/volumes/local-class.ts';
 
 /** Further volumes are only counted. */
@@ -11,14 +12,11 @@ export function noticeReleased(volumes: readonly ApiObject[]): readonly Problem[
   const claims = volumes
     .filter(
       (one) =>
-        stringAt(one, 'status', 'phase') === 'Released' &&
         stringAt(one, 'spec', 'persistentVolumeReclaimPolicy') === 'Retain' &&
         /^trivet\b/.test(stringAt(one, 'metadata', 'annotations', provisionerAnnotation)),
     )
-    .map(
-      (one) =>
-        `${stringAt(one, 'spec', 'claimRef', 'namespace')}/${stringAt(one, 'spec', 'claimRef', 'name')}`,
-    );
+    .map(holderOf)
+    .flatMap((holder) => (holder?.state === 'released' ? `${holder.namespace}/${holder.name}` : []));
   if (claims.length === 0) return [];
   const names = [...new Set(claims)].sort();
   const listed = names.slice(0, maxNamed).join(', ') + (names.length > maxNamed ? ' and others' : '');

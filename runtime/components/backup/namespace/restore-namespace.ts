@@ -36,6 +36,7 @@ const paramsSchema = z.object({
   withoutVolumes: z.boolean(),
   withoutSecrets: z.boolean(),
   withAccess: z.boolean().default(false),
+  eraseFirst: z.boolean().default(false),
   isPlan: z.boolean(),
 });
 type Params = z.infer<typeof paramsSchema>;
@@ -104,7 +105,7 @@ async function openSaved(
 
 async function planRestore(
   site: BackupContext,
-  { namespace, confirm, withAccess }: Params,
+  { namespace, confirm, withAccess, eraseFirst }: Params,
   saved: Saved,
   resumed: Progress | null,
 ): Promise<NamespaceRestore> {
@@ -127,7 +128,12 @@ async function planRestore(
   const replaced: ClaimRestore[] = [];
   for (const { source } of steps.claims.filter(needsFiles).filter(({ action }) => action === 'replace')) {
     const facts = { ...(saved.id && { id: saved.id }), madeAt: saved.madeAt, bytes: source.bytes };
-    const target = await findTarget(site, { as: [namespace, source.name], confirm: cluster }, facts, source);
+    const target = await findTarget(
+      site,
+      { as: [namespace, source.name], confirm: cluster, eraseFirst },
+      facts,
+      source,
+    );
     replaced.push({ target, source, facts, repository: saved.repository });
   }
   const names = replaced.map(({ target }) => target.name);

@@ -34,7 +34,7 @@ import { dataPartition, topOfDisk } from '../stores/transfers.ts';
 import { describeClaim, measureFiles } from '../volumes/describe-volume.ts';
 import { openVolume, requireNode } from '../volumes/open-volume.ts';
 import { saveWithoutHooks } from '../volumes/save-group.ts';
-import { filledAnnotation, stagingRef } from './replacement.ts';
+import { filledAnnotation, isDirect, stagingRef } from './replacement.ts';
 
 /** Leaves out the disks that are not for volumes. */
 export function surveyDisks(site: BackupContext): readonly DiskRoom[] {
@@ -122,7 +122,7 @@ export async function copyOldVolume(
 }
 
 /** Saves claims in the replacement's own repository, as they are at one instant. */
-export async function readSources(
+export async function readThroughRepository(
   site: BackupContext,
   { replacement, claims }: ReadJob,
   signal: AbortSignal,
@@ -145,12 +145,16 @@ export async function fillNewVolume(
   const staging = await site.client.get(stagingRef(id, index));
   // A repeated job must not touch files that a pod uses by now.
   if (annotationOf(staging, filledAnnotation) !== '' || source === null) return;
-  if (disk !== null) await placeOnDisk(site, staging, disk, source.bytes);
-  await fillVolume(site, staging, { id, address, source, overwrites: 'nothing' }, signal);
+  // The step `read` has written a direct copy.
+  if (!isDirect(replacement)) {
+    if (disk !== null) await placeOnDisk(site, staging, disk, source.bytes);
+    const filling = { id, address, source, overwrites: 'nothing' } as const;
+    await fillVolume(site, staging, filling, signal, disk === null ? undefined : () => checkRoom(site, disk));
+  }
   await annotate(site.client, stagingRef(id, index), { [filledAnnotation]: source.snapshot });
 }
 
-async function placeOnDisk(
+export async function placeOnDisk(
   site: BackupContext,
   staging: ApiObject,
   disk: string,
@@ -166,4 +170,13 @@ async function placeOnDisk(
   makeDirectoryDurably(path.dirname(directory));
   linkVolumeData(podsDirectory, entry, directory);
   await ask({ operation: 'makeDirectory', path: directory, mode: 0o777 });
+}
+
+/** The plan has counted the source's blocks, but restic fills small holes, and pods write too. */
+function checkRoom(site: BackupContext, disk: string): Error | null {
+  const { pods } = backupPaths(site.config());
+  if (roomIn(topOfDisk(pods, disk), pods) > 0) return null;
+  return new Error(
+    `${site.nodeName()} has no space left for the new volume: free some space, or add a disk.`,
+  );
 }

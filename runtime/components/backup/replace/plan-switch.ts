@@ -3,7 +3,11 @@
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { isSet, objectAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { keyOf } from '../../../kubernetes/client/object-ref.ts';
-import { snapshotTimeAnnotation } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
+import {
+  isHandover,
+  leftoverMark,
+  snapshotTimeAnnotation,
+} from '../../../kubernetes/controllers/volumes/copy-marks.ts';
 import { bytesOf, claimSpecOf, volumeSpecOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
 import {
   annotationOf,
@@ -65,12 +69,14 @@ export function whyNotReady(old: ApiObject | null, { claim, volume }: BoundClaim
 
 /**
  * The claim keeps its name and its UID. The old volume then names a claim that does not exist, so its own
- * policy releases it: to the trash, or retained. A revert always retains it, because it has the newer data.
+ * policy releases it: to the trash, or retained. A revert retains it, because it has the newer data,
+ * unless that data is disposable.
  */
 export function planSwitch(
   { id, kind }: Pick<Replacement, 'id' | 'kind'>,
   old: BoundClaim,
   next: BoundClaim,
+  isDisposable = false,
 ): readonly ApiObject[] {
   const {
     claimRef,
@@ -92,7 +98,7 @@ export function planSwitch(
   };
   const released = {
     claimRef: { ...claimRef, uid: id },
-    ...(kind === 'revert' && { persistentVolumeReclaimPolicy: 'Retain' }),
+    ...(kind === 'revert' && !isDisposable && { persistentVolumeReclaimPolicy: 'Retain' }),
   };
   return [
     {
@@ -106,7 +112,11 @@ export function planSwitch(
       status: { ...objectAt(claim, 'status'), phase: 'Bound', capacity },
     },
     { ...next.volume, spec: { ...volumeSpecOf(next.volume), ...kept } },
-    { ...old.volume, spec: { ...volumeSpecOf(old.volume), ...released } },
+    {
+      ...(isDisposable ? withAnnotations(old.volume, leftoverMark('unserved', id)) : old.volume),
+      spec: { ...volumeSpecOf(old.volume), ...released },
+      status: { ...objectAt(old.volume, 'status'), phase: 'Released' },
+    },
   ];
 }
 
@@ -128,7 +138,8 @@ export function planFirstVolume(
     'pv.kubernetes.io/bound-by-controller': 'yes',
     [reboundAnnotation]: kind,
     [selectedNodeAnnotation]: '',
-    ...(kind === 'snapshot' && { [snapshotTimeAnnotation]: items[index]?.source?.copiedAt ?? '' }),
+    ...(kind === 'snapshot' &&
+      !isHandover(waiting) && { [snapshotTimeAnnotation]: items[index]?.source?.copiedAt ?? '' }),
   });
   const { resources } = claimSpecOf(next.claim);
   const owned = {
@@ -141,6 +152,9 @@ export function planFirstVolume(
       spec: { ...claimSpecOf(claim), volumeName: next.volume.metadata.name, resources },
       status: { phase: 'Bound', accessModes, capacity },
     },
-    { ...next.volume, spec: { ...volumeSpecOf(next.volume), ...owned } },
+    {
+      ...(isHandover(waiting) ? withAnnotations(next.volume, leftoverMark('copy', uid)) : next.volume),
+      spec: { ...volumeSpecOf(next.volume), ...owned },
+    },
   ];
 }

@@ -40,7 +40,7 @@ export interface Caller {
 export async function replaceVolumes(
   site: BackupContext,
   plan: Pick<Replacement, 'id' | 'kind' | 'items'>,
-  repository: Repository,
+  repository: Repository | null,
   caller: Caller,
 ): Promise<readonly string[]> {
   const { client } = site;
@@ -64,8 +64,8 @@ export async function replaceVolumes(
 /** The claims must have `replacementAnnotation` already. Rejects if the replacement is given up. */
 export async function runReplacement(
   site: BackupContext,
-  plan: Pick<Replacement, 'id' | 'kind' | 'items'>,
-  repository: Repository,
+  plan: Pick<Replacement, 'id' | 'kind' | 'items' | 'isHandover'>,
+  repository: Repository | null,
   caller: Caller,
 ): Promise<void> {
   const { client } = site;
@@ -73,14 +73,14 @@ export async function runReplacement(
   for (const old of (await readReplacements(client)).filter(isOver))
     if (old.items.some((one) => items.map(claimKey).includes(claimKey(one))))
       await perform(client, { kind: 'remove', ref: orderRef(old.id) });
-  if (repository.password !== '') await client.create(resources.secrets, accessObject(id, repository));
+  if (repository?.password) await client.create(resources.secrets, accessObject(id, repository));
   const { clusterId } = site.credentials();
   await client.create(
     resources.configMaps,
     replacementObject({
       ...plan,
       clusterId,
-      address: repository.address,
+      address: repository?.address ?? '',
       step: 'provision',
       stopped: [],
       problem: '',

@@ -50,7 +50,10 @@ export const replacementSchema = z.object({
   kind: z.enum(['restore', 'move', 'snapshot', 'clone', 'revert']),
   /** In a restored or recovered cluster, the record may be older than the volumes. */
   clusterId: z.string(),
+  /** The repository; '' if the node of the sources writes the new volumes itself. */
   address: z.string(),
+  /** Whether it only begins the snapshots of a handover. */
+  isHandover: z.boolean().optional(),
   items: z.array(itemSchema).min(1),
   /** `release` cleans up, after the switch or in its place. The last two stay for the waiting command. */
   step: z.enum([...stepsOf.move, 'read', 'release', 'done', 'failed']),
@@ -81,6 +84,10 @@ export const stagingRef = (id: string, index: number) =>
 
 export function isStaging({ metadata }: ApiObject): boolean {
   return metadata.namespace === namespace && String(metadata.name).startsWith(stagingPrefix);
+}
+
+export function isDirect({ address }: Replacement): boolean {
+  return address === '';
 }
 
 export function isOver({ step }: Replacement): boolean {
@@ -125,8 +132,9 @@ export function isCopy({ kind }: Pick<Replacement, 'kind'>): boolean {
   return kind === 'snapshot' || kind === 'clone';
 }
 
-/** A copy that runs, or that was cancelled, disturbs no application. */
+/** A copy that runs, or that was cancelled, disturbs no application. Nor does that of a handover. */
 export function isWorthReporting(replacement: Replacement): boolean {
+  if (replacement.isHandover) return false;
   return !isCopy(replacement) || !['', cancelled].includes(replacement.problem);
 }
 

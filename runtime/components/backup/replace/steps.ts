@@ -5,8 +5,10 @@ import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts'
 import { isSet, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { keyOf, refIn, resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform, removalOf } from '../../../kubernetes/client/writes.ts';
+import { leftoverMark, overrunAnnotation } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
 import { claimOf, reaches } from '../../../kubernetes/controllers/volumes/find-volume.ts';
 import { annotationOf } from '../../../kubernetes/controllers/volumes/local-state.ts';
+import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import {
   isSwitching,
   reboundAnnotation,
@@ -32,7 +34,7 @@ import type { BackupContext } from '../site.ts';
 import { hasController, nodeOf } from '../volumes/plan-volumes.ts';
 import { planFirstVolume, planSwitch, stagingClaim, whyNotReady } from './plan-switch.ts';
 import type { Item, Replacement, Step } from './replacement.ts';
-import { cancelled, isCopy, stagingRef, stepsOf } from './replacement.ts';
+import { cancelled, isCopy, isDirect, stagingRef, stepsOf } from './replacement.ts';
 
 /** Another attempt would fail too. */
 export class LastingError extends Error {}
@@ -100,6 +102,9 @@ async function provision(site: BackupContext, replacement: Replacement) {
       throw new LastingError(`${node} has not got the new volume: free some space there, and try again.`);
     // An older datastore must not delete a volume that has become the claim's by then.
     await setPolicy(client, volumeRefOf(staging), 'Retain');
+    // The source of a copy stays, so a copy that is given up needs no place in the trash.
+    if (replacement.items[index]!.from !== undefined)
+      await annotate(client, volumeRefOf(staging), leftoverMark('copy', staging.metadata.uid));
   }
   return {};
 }
@@ -119,7 +124,10 @@ async function read(site: BackupContext, replacement: Replacement, signal: Abort
   const sources = [];
   for (const item of replacement.items) {
     const { claim, volume } = await readSource(site, item);
-    sources.push({ claim, namespace: item.namespace, node: nodeOf(volume, site.members.isOnline) ?? '' });
+    const node = nodeOf(volume, site.members.isOnline) ?? '';
+    if (isDirect(replacement) && node !== item.node && (recordOf(volume)?.writer ?? !isOn(volume, item.node)))
+      throw new LastingError(`The PVC ${keyOf(claim)} has moved to ${node}: try again.`);
+    sources.push({ claim, namespace: item.namespace, node: isDirect(replacement) ? item.node : node });
   }
   const saved = new Map<string, SavedVolume>();
   for (const group of Map.groupBy(sources, ({ node, namespace }) => `${node}/${namespace}`).values()) {
@@ -127,7 +135,7 @@ async function read(site: BackupContext, replacement: Replacement, signal: Abort
     for (const source of await backupCalls.send(site, group[0]!.node, 'replace.read', job, signal)) {
       if (source.consistency === 'torn')
         throw new LastingError(
-          `The pods of ${claimKey(source)} restarted, or changed more than can be copied while they are frozen. Stop them for the copy, or raise freezeSeconds of the addon backup.`,
+          `The pods of ${claimKey(source)} restarted, or changed more than can be copied while they are frozen. Stop them for the copy, or raise freezeSeconds of the addon backup. While the PVC has the annotation ${overrunAnnotation}, only a command freezes them again.`,
         );
       saved.set(claimKey(source), source);
     }

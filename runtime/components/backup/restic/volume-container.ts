@@ -3,9 +3,9 @@
  */
 import { addonImageReference } from '../../../base/addon-images.ts';
 import { os } from '../../../base/host/system.ts';
-import { setInterval } from '../../../base/host/time.ts';
 import type { CriClient } from '../../../kubernetes/node/engine/cri-client.ts';
 import { cri } from '../../../kubernetes/node/engine/cri-messages.ts';
+import { type OpenVolume, whileOpen } from '../volumes/open-volume.ts';
 import { ResticError } from './output.ts';
 import type { Session } from './session.ts';
 
@@ -16,14 +16,6 @@ const capabilities = {
   read: ['DAC_OVERRIDE'],
   write: ['DAC_OVERRIDE', 'CHOWN', 'FOWNER', 'FSETID', 'SETFCAP', 'MKNOD'],
 } as const;
-
-const pollMilliseconds = 1_000;
-
-export interface OpenVolume {
-  readonly directory: string;
-  /** Why reads and writes may have reported a false success; null if they have not. */
-  readonly failure: () => Error | null;
-}
 
 export interface VolumeContainer extends AsyncDisposable {
   /** Returns the output. Throws `ResticError` for an exit code other than 0 and `tolerated`. */
@@ -101,25 +93,6 @@ export async function startVolumeContainer(
     sync: () => run(['sync', '--file-system', ...mounts.map(({ containerPath }) => containerPath)]),
     [Symbol.asyncDispose]: () => kept.disposeAsync(),
   };
-}
-
-/** Ends `work` when a volume stops, because the container's mount keeps that volume from its recovery. */
-async function whileOpen<Result>(
-  volumes: readonly OpenVolume[],
-  caller: AbortSignal,
-  work: (signal: AbortSignal) => Promise<Result>,
-): Promise<Result> {
-  const stopped = new AbortController();
-  const signal = AbortSignal.any([caller, stopped.signal]);
-  const look = (): void => {
-    for (const error of volumes.flatMap(({ failure }) => failure() ?? [])) stopped.abort(error);
-  };
-  using _looking = setInterval(look, pollMilliseconds);
-  signal.throwIfAborted();
-  return await work(signal).finally(() => {
-    look();
-    signal.throwIfAborted();
-  });
 }
 
 export async function removeVolumeContainer(engine: CriClient): Promise<void> {

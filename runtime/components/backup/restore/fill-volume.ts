@@ -28,12 +28,14 @@ const maxGrowthSeconds = 120;
 
 /**
  * No pod may use the claim. It grows if the files need that: restic fills the small holes of sparse files.
+ * @param guard returns a reason to stop, and is called several times a second
  */
 export async function fillVolume(
   site: BackupContext,
   claim: ApiObject,
   filling: Filling,
   signal: AbortSignal,
+  guard: () => Error | null = () => null,
 ): Promise<void> {
   const { id, source, overwrites } = filling;
   await using stack = new AsyncDisposableStack();
@@ -47,7 +49,7 @@ export async function fillVolume(
     await startVolumeContainer(
       engine,
       session,
-      new Map([[source.directory, volume]]),
+      new Map([[source.directory, { directory, failure: () => volume.failure() ?? guard() }]]),
       'write',
       source.isPrivileged,
     ),

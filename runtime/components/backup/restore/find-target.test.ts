@@ -13,11 +13,15 @@ const usual = {
   isOnTrial: false,
   self: 'third',
   hasLeader: true,
+  eraseFirst: false,
 };
 
 /** One copy is on `peer`. `other` describes the second. */
 function targetWith(other: object, confirm = 'shop', owner = 'own', change: Partial<typeof usual> = {}) {
-  const { peer, classes, freeBytes, offline, isOnTrial, self, hasLeader } = { ...usual, ...change };
+  const { peer, classes, freeBytes, offline, isOnTrial, self, hasLeader, eraseFirst } = {
+    ...usual,
+    ...change,
+  };
   const copy = { node: peer, state: 'current', problem: '' };
   const record = {
     phase: 'formatted',
@@ -51,7 +55,7 @@ function targetWith(other: object, confirm = 'shop', owner = 'own', change: Part
   const facts = { madeAt: 'Monday', bytes: 2e6 };
   return findTarget(
     site as unknown as BackupContext,
-    { as: ['default', 'data'], confirm },
+    { as: ['default', 'data'], confirm, eraseFirst },
     facts,
     facts as never,
   );
@@ -70,9 +74,17 @@ t.test('a restore leaves the volume of another claim alone', async (t) => {
 
 const ask = (change: Partial<typeof usual>) => targetWith({}, '', 'own', { peer: 'second', ...change });
 
-t.test('a restore erases files only for lack of room, and says so before', async (t) => {
+t.test('a restore erases files only for lack of room, and only with --erase-first', async (t) => {
   await t.rejects(ask({}), /would go to the trash.*--confirm/);
-  await t.rejects(ask({ freeBytes: 0 }), /erased for good, because no other node has room.*--confirm/);
+  await t.rejects(ask({ eraseFirst: true }), /would go to the trash\. Restore into/);
+  await t.rejects(
+    targetWith({}, 'shop', 'own', { peer: 'second', freeBytes: 0 }),
+    /Nothing was changed, .* no other node has room.* add --erase-first/,
+  );
+  await t.rejects(
+    ask({ freeBytes: 0, eraseFirst: true }),
+    /erased for good, because no other node has room.*--confirm/,
+  );
   await t.rejects(ask({ classes: [] }), /changed, because Trivet makes no volumes of the class/);
   await t.rejects(
     ask({ offline: 'second', freeBytes: 0 }),

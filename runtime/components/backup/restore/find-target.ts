@@ -23,6 +23,8 @@ export const claimChoices = destinationSchema.extend({
     .transform((key) => key.split('/'))
     .pipe(z.tuple([objectName, objectName])),
   confirm: z.string(),
+  /** Allows erasing the present files if they cannot be kept. */
+  eraseFirst: z.boolean().optional(),
 });
 
 export interface Target {
@@ -39,7 +41,7 @@ export interface Target {
 
 export async function findTarget(
   site: BackupContext,
-  { as: [namespace, name], confirm, ...destination }: z.infer<typeof claimChoices>,
+  { as: [namespace, name], confirm, eraseFirst, ...destination }: z.infer<typeof claimChoices>,
   facts: SourceFacts,
   source: SavedVolume,
 ): Promise<Target> {
@@ -71,6 +73,10 @@ export async function findTarget(
     );
   await requireRestartable(site, claim);
   const plan = isLost || volume === null ? null : await planFor(site, destination, { claim, volume }, source);
+  if (typeof plan === 'string' && !eraseFirst)
+    throw refusal(
+      `the present files of ${key} cannot be kept: ${plan} To erase them for good before the restore, add --erase-first.`,
+    );
   const cluster = site.config().cluster.name;
   if (confirm !== cluster)
     throw refusal(
@@ -95,5 +101,5 @@ export function describeFate(plan: Target['plan'], volume: ApiObject | null): st
   if (plan === null) return '';
   if (typeof plan === 'string') return ` The present files would be erased for good, because ${plan}`;
   const fate = isRetained(volume) ? 'stay in their retained volume' : 'go to the trash';
-  return ` The present files would ${fate}. They are erased only if the room for both is gone by then.`;
+  return ` The present files would ${fate}.`;
 }

@@ -1,7 +1,7 @@
 /**
  * Answers `trivet restore --claim`. A claim that has files gets a new volume beside them (`../replace/`).
- * Only without room for that, they are overwritten, after the backup was read once. Any other claim gets an
- * order.
+ * Without room for that, `--erase-first` lets them be overwritten, after the backup was read once. Any other
+ * claim gets an order.
  */
 
 import * as z from 'zod';

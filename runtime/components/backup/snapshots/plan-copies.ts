@@ -1,9 +1,11 @@
 /** Checks that claims can be copied into others, and finds room for the copies. It changes nothing. */
 
 import { randomUUID } from '../../../base/host/random.ts';
+import { hasDirectCopies } from '../../../base/previous-release.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { isSet, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { keyOf, splitKey } from '../../../kubernetes/client/object-ref.ts';
+import { isBegun, optOutAdvice } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
 import { claimSpecOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
 import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import { restoreIdOf } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
@@ -36,10 +38,31 @@ export async function requireBound(
   return { claim, volume };
 }
 
-export async function planCopies(site: BackupContext, wishes: readonly CopyWish[]) {
+/** Returns the claims of a release, all of which Trivet must be able to copy. */
+export async function requireSources(site: BackupContext, keys: readonly string[]) {
+  const sources = await Promise.all(keys.map((key) => requireBound(site, key)));
+  const foreign = sources.find(({ volume }) => !isManaged(volume));
+  if (foreign === undefined) return sources;
+  throw refusal(
+    `Trivet cannot copy the volume of ${keyOf(foreign.claim)}. To leave it out, ${optOutAdvice}.`,
+  );
+}
+
+export function copiesDirectly({ members }: BackupContext, node: string): boolean {
+  return hasDirectCopies(members.cluster()?.members.find(({ name }) => name === node) ?? {});
+}
+
+/**
+ * `repository` is null unless the files must go to another node.
+ * @param isHandover such a copy may begin during an update, because losing it costs nothing
+ */
+export async function planCopies(site: BackupContext, wishes: readonly CopyWish[], isHandover = false) {
   requireQuorum(site);
-  await requireSettledMembers(site);
-  const [first = ''] = wishes.map(({ source }) => requireReadable(site, source));
+  if (!isHandover) await requireSettledMembers(site);
+  const nodes = wishes.map(({ source }) => requireReadable(site, source));
+  const [first = ''] = nodes;
+  const outdated = nodes.find((node) => !copiesDirectly(site, node));
+  if (isHandover && outdated) throw refusal(`${outdated} cannot make this copy before it is updated.`);
   const rooms = await surveyRooms(site, wishes[0]?.node ?? first);
   const items: Item[] = [];
   let bytes = 0;
@@ -65,7 +88,8 @@ export async function planCopies(site: BackupContext, wishes: readonly CopyWish[
     bytes += content.bytes;
   }
   const id = randomUUID();
-  return { id, items, bytes, repository: planTransfer(rooms, { id, node: first, bytes }) };
+  const isDirect = outdated === undefined && items.every(({ node }, index) => node === nodes[index]);
+  return { id, items, bytes, repository: isDirect ? null : planTransfer(rooms, { id, node: first, bytes }) };
 }
 
 /** Returns the node that has the files. */
@@ -75,6 +99,7 @@ function requireReadable({ members }: BackupContext, { claim, volume }: BoundCla
     throw refusal(`Trivet has not created the volume of ${key}: use the snapshots of its own storage.`);
   if (isSet(claim.metadata, 'deletionTimestamp')) throw refusal(`${key} is being deleted.`);
   if (restoreIdOf(claim) !== '') throw refusal(`${key} is being restored: try again afterwards.`);
+  if (isBegun(claim)) throw refusal(`${key} is a snapshot that is not finished yet.`);
   const node = nodeOf(volume, members.isOnline) ?? '';
   if (!members.isOnline(node)) throw refusal(`${key} is on ${node}, which is offline: start that machine.`);
   return node;

@@ -8,12 +8,7 @@ import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts'
 import { isSet, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { keyOf, resources, splitKey } from '../../../kubernetes/client/object-ref.ts';
 import { perform, removalOf } from '../../../kubernetes/client/writes.ts';
-import {
-  cloneSourceOf,
-  optOutAdvice,
-  snapshotSetLabel,
-  snapshotTimeOf,
-} from '../../../kubernetes/controllers/volumes/copy-marks.ts';
+import { snapshotTimeOf } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
 import { isLost } from '../../../kubernetes/controllers/volumes/local-state.ts';
 import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import {
@@ -25,12 +20,13 @@ import {
 import { partOfLabel } from '../../manifest-labels.ts';
 import type { ReleaseSnapshots, SnapshotSet } from '../../release-snapshots.ts';
 import { usableCopies } from '../../storage/arbiter.ts';
-import { annotate, claimRefOf, findVolumeOf, placedUsersOf, refusal } from '../claims.ts';
+import { annotate, claimRefOf, findVolumeOf, placedUsersOf } from '../claims.ts';
 import { type BoundClaim, planSwitch } from '../replace/plan-switch.ts';
 import { replaceObjects } from '../restore/stored-changes.ts';
 import type { BackupContext } from '../site.ts';
-import { hasController, isManaged } from '../volumes/plan-volumes.ts';
-import { requireBound } from './plan-copies.ts';
+import { hasController } from '../volumes/plan-volumes.ts';
+import { beginSnapshots, fingerprint, finishSnapshots, readCopies } from './handover-snapshots.ts';
+import { requireSources } from './plan-copies.ts';
 import { takeSnapshots } from './take-snapshots.ts';
 
 interface Pair {
@@ -41,27 +37,25 @@ interface Pair {
 export function releaseSnapshotsOf(site: BackupContext): ReleaseSnapshots {
   return {
     takeSnapshots: async ({ id, claims }, owner, signal) => {
-      const sources = await Promise.all(claims.map((key) => requireBound(site, key)));
-      const foreign = sources.find(({ volume }) => !isManaged(volume));
-      if (foreign !== undefined)
-        throw refusal(
-          `Trivet cannot copy the volume of ${keyOf(foreign.claim)}. To leave it out, ${optOutAdvice}.`,
-        );
+      const sources = await requireSources(site, claims);
       const order = { sources, setId: id, suffix: `before-${id}`, owner };
       const made = await takeSnapshots(site, order, { signal, emit: () => {} });
       const copies = await Promise.all(made.map((key) => site.client.get(claimRefOf(splitKey(key)))));
       return copies.map(snapshotTimeOf).sort()[0] ?? '';
     },
+    beginSnapshots: (set, inventory, signal) => beginSnapshots(site, set, inventory, signal),
+    finishSnapshots: (set, signal) => finishSnapshots(site, set, signal),
+    fingerprint: (claim, signal) => fingerprint(site, claim, signal),
     findObstacle: async (set) => {
       const pairs = await readPairs(site, set);
       return typeof pairs === 'string' ? pairs : null;
     },
     holdClaims: (set, inventory) => holdClaims(site, set, inventory),
-    switchClaims: async (set) => {
+    switchClaims: async (set, { isDisposable = false } = {}) => {
       const pairs = await readPairs(site, set);
       if (typeof pairs === 'string') return false;
       const objects = pairs.flatMap(({ present, snapshot }) =>
-        planSwitch({ id: randomUUID(), kind: 'revert' }, present, snapshot),
+        planSwitch({ id: randomUUID(), kind: 'revert' }, present, snapshot, isDisposable),
       );
       return objects.length === 0 || (await replaceObjects(site.store, objects));
     },
@@ -69,18 +63,14 @@ export function releaseSnapshotsOf(site: BackupContext): ReleaseSnapshots {
 }
 
 /** Returns the claims that are still to be switched, or a clause if one cannot be. */
-async function readPairs(
-  site: BackupContext,
-  { id, claims }: SnapshotSet,
-): Promise<readonly Pair[] | string> {
+async function readPairs(site: BackupContext, set: SnapshotSet): Promise<readonly Pair[] | string> {
   const { client } = site;
-  const labelSelector = `${snapshotSetLabel}=${id}`;
-  const { items } = await client.list({ ...resources.persistentVolumeClaims, namespace: '', labelSelector });
-  const sourceOf = (one: ApiObject) => `${one.metadata.namespace}/${cloneSourceOf(one)}`;
+  const copies = await readCopies(site, set);
   const pairs: Pair[] = [];
-  for (const key of claims) {
+  for (const key of set.claims) {
     const claim = await client.find(claimRefOf(splitKey(key)));
-    const copy = items.find((one) => sourceOf(one) === key && snapshotTimeOf(one) !== '');
+    const copy = copies.get(key);
+    if (copy && snapshotTimeOf(copy) === '') return `the snapshot of ${key} is not finished`;
     if (copy && copy.spec?.volumeName === claim?.spec?.volumeName) continue;
     const saved =
       copy && !isSet(copy.metadata, 'deletionTimestamp') ? await findVolumeOf(client, copy) : null;

@@ -9,6 +9,7 @@ import {
   snapshotSetOf,
   snapshotTimeOf,
 } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
+import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import { isConfirmed } from '../../volumes/disks/requests.ts';
 import { refusal, requireRestartable } from '../claims.ts';
 import { type Caller, replaceVolumes } from '../replace/replace-volumes.ts';
@@ -51,7 +52,10 @@ async function readWishes(site: BackupContext, namespace: string, setId: string)
     if (!isManaged(volume)) throw refusal(`Trivet has not created the volume of ${key}.`);
     await requireRestartable(site, claim);
     const source = await requireBound(site, keyOf(snapshot));
-    wishes.push({ source, target: claim, node: nodeOf(volume, site.members.isOnline) });
+    // A replicated volume is written where its snapshot is, because its pods follow it.
+    const node =
+      recordOf(volume) && recordOf(source.volume) ? undefined : nodeOf(volume, site.members.isOnline);
+    wishes.push({ source, target: claim, node });
   }
   return wishes;
 }

@@ -16,6 +16,7 @@ import { perform, removalOf } from '../../../kubernetes/client/writes.ts';
 import {
   awaitsCopy,
   cloneSourceOf,
+  isBegun,
   snapshotSetOf,
   snapshotTimeOf,
 } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
@@ -95,7 +96,7 @@ export class Clones {
       // The claim has just changed, or another node leads.
       if (signal.aborted || (error as { reason?: string }).reason === 'Conflict') return;
       const message = error instanceof AdminRefusal ? error.message : `The copy failed: ${messageOf(error)}`;
-      const sentence = `The PVC ${keyOf(claim)} has no copy of ${cloneSourceOf(claim)} yet, so its pods wait. ${message}`;
+      const sentence = `The PVC ${keyOf(claim)} has no copy of ${sourceOf(claim).name} yet, so its pods wait. ${message}`;
       const pause = backoff(count, retryMilliseconds);
       this.#failures.set(uid, { count: count + 1, dueAt: clock.now() + pause, sentence });
       await this.#tell(claim, { type: 'Warning', reason: 'ProvisioningFailed', message });
@@ -122,6 +123,10 @@ export class Clones {
 
   async #fill(target: ApiObject, node: string | undefined): Promise<void> {
     const site = this.#site;
+    if (cloneSourceOf(target) === '')
+      throw refusal(
+        `Trivet copies only PVCs, and no ${sourceOf(target).kind}: create the PVC again with another dataSource, or with the class of a CSI driver.`,
+      );
     const source = await requireBound(
       site,
       `${target.metadata.namespace}/${cloneSourceOf(target)}`,
@@ -141,12 +146,16 @@ export class Clones {
   }
 }
 
+function sourceOf(claim: ApiObject) {
+  const { dataSource, dataSourceRef = dataSource } = claimSpecOf(claim);
+  return { kind: dataSourceRef?.kind, name: dataSourceRef?.name };
+}
+
 /**
  * Whether a snapshot's copy was given up, or left out of a restored site. Filling it now would give it the
  * files of another time.
  */
 function isHollowSnapshot(claim: ApiObject): boolean {
-  return (
-    snapshotSetOf(claim) !== '' && !snapshotTimeOf(claim) && !replacementIdOf(claim) && !restoreIdOf(claim)
-  );
+  const hasFiles = snapshotTimeOf(claim) !== '' || isBegun(claim);
+  return snapshotSetOf(claim) !== '' && !hasFiles && !replacementIdOf(claim) && !restoreIdOf(claim);
 }

@@ -10,6 +10,7 @@ import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts'
 import { keyOf, resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform, removalOf } from '../../../kubernetes/client/writes.ts';
 import {
+  handoverAnnotation,
   snapshotOwnerAnnotation,
   snapshotSetLabel,
   snapshotSetOf,
@@ -33,6 +34,8 @@ export interface SnapshotOrder {
   readonly suffix: string;
   /** The inventory of the list whose release needs the snapshots. */
   readonly owner?: string;
+  /** Only begins the copies, and freezes no pod. */
+  readonly isHandover?: boolean;
 }
 
 const paramsSchema = z.object({
@@ -86,11 +89,12 @@ export async function takeSnapshots(
   caller: Caller,
 ): Promise<readonly string[]> {
   const { client } = site;
+  const { isHandover = false } = order;
   const wishes = order.sources.map((source) => ({ source, target: snapshotOf(source.claim, order) }));
   for (const { target } of wishes)
     if ((await client.find(claimRefOf(target.metadata))) !== null)
       throw refusal(`the PVC ${keyOf(target)} exists: choose another --name.`);
-  const { id, items, bytes, repository } = await planCopies(site, wishes);
+  const { id, items, bytes, repository } = await planCopies(site, wishes, isHandover);
   const created: ApiObject[] = [];
   try {
     for (const { source } of wishes)
@@ -106,11 +110,15 @@ export async function takeSnapshots(
   }
   const names = order.sources.map(({ claim }) => keyOf(claim)).join(', ');
   caller.emit({ text: `Copying ${names} (${megabytes(bytes)}). This continues if you leave.` });
-  await runReplacement(site, { id, kind: 'snapshot', items }, repository, caller);
+  await runReplacement(site, { id, kind: 'snapshot', items, isHandover }, repository, caller);
   return created.map(keyOf);
 }
 
-function snapshotOf(source: ApiObject, { setId, suffix, owner }: SnapshotOrder, id = ''): ApiObject {
+function snapshotOf(
+  source: ApiObject,
+  { setId, suffix, owner, isHandover }: SnapshotOrder,
+  id = '',
+): ApiObject {
   const { namespace = '', name = '' } = source.metadata;
   const { accessModes, storageClassName, resources: wanted } = claimSpecOf(source);
   return {
@@ -124,6 +132,7 @@ function snapshotOf(source: ApiObject, { setId, suffix, owner }: SnapshotOrder, 
         [replacementAnnotation]: id,
         'trivet/backup': 'false',
         ...(owner && { [snapshotOwnerAnnotation]: owner }),
+        ...(isHandover && { [handoverAnnotation]: 'true' }),
       },
     },
     spec: {

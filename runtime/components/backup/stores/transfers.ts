@@ -4,10 +4,10 @@
  */
 
 import path from 'node:path';
-import { readDiskSpace } from '../../../base/files/disk-space.ts';
 import { readdir, rm } from '../../../base/host/async-files.ts';
 import type { FileAnswer, FileRequest } from '../../../cluster/backup/repository.ts';
 import { mountedDisks } from '../../../kubernetes/node/volumes/volume-data.ts';
+import { roomIn } from '../../storage/node/free-space.ts';
 import { answerFromDirectory } from './directory-files.ts';
 
 /** Stands for the data partition where a disk is named. */
@@ -30,8 +30,7 @@ export function answerTransfer(
   const [, disk, id] = /^transfer\/([\w-]+)\/([\w-]+)$/.exec(root) ?? [];
   if (disk === undefined || id === undefined) return null;
   const top = topOfDisk(podsDirectory, disk);
-  const { freeBytes, reservedBytes } = readDiskSpace(top);
-  return answerFromDirectory(path.join(top, 'transfers', id), request, freeBytes - reservedBytes).catch(
+  return answerFromDirectory(path.join(top, 'transfers', id), request, roomIn(top, podsDirectory)).catch(
     (error: NodeJS.ErrnoException) => {
       throw error.code === 'ENOSPC'
         ? new Error(`The disk "${disk}" is full: free some space, and try again.`)

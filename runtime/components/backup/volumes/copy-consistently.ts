@@ -31,49 +31,59 @@ const maxFreezes = 2;
  */
 const maxRereadBytes = 64 * 1024 * 1024;
 
-export async function copyConsistently({
-  backUp,
-  observe,
-  freezer,
-  freezeSeconds,
-  now,
-}: Copier): Promise<Copy> {
-  let previous: ReturnType<typeof summaryOf> | null = null;
-  let frozenSeconds = 0;
-  for (let attempt = 1; ; attempt += 1) {
-    let seen = await observe();
-    if (previous === null && seen.pods.some(mustFreeze)) {
+export async function copyConsistently({ backUp, ...copier }: Copier): Promise<Copy> {
+  let previous = null as ReturnType<typeof summaryOf> | null;
+  const instant = await atOneInstant({
+    ...copier,
+    earlyPass: async () => {
       previous = summaryOf(await backUp([], exitCodes.unreadFiles));
-      seen = await observe();
-    }
-    const frozen = seen.pods.filter(mustFreeze);
-    const rereads: boolean =
-      frozen.some((pod) => rulesOf(pod).mode === 'reread') || (previous?.bytes ?? 0) <= maxRereadBytes;
-    const options: string[] =
-      previous === null ? [] : [rereads ? '--force' : `--parent=${previous.snapshot}`];
-    const pass = (): Promise<string> =>
-      backUp(options).catch((error: unknown) => {
-        const isLive = frozen.length < seen.pods.length;
+    },
+    lastPass: async (frozen, isLive) => {
+      const rereads =
+        frozen.some((pod) => rulesOf(pod).mode === 'reread') || (previous?.bytes ?? 0) <= maxRereadBytes;
+      const options = previous === null ? [] : [rereads ? '--force' : `--parent=${previous.snapshot}`];
+      const output = await backUp(options).catch((error: unknown) => {
         if (isLive && error instanceof ResticError && hasOnlyVanished(error)) return error.stdout;
         throw error;
       });
+      previous = summaryOf(output);
+    },
+  });
+  return { ...instant, snapshot: previous!.snapshot, apparentBytes: previous!.bytes };
+}
+
+export type Instant = Pick<SavedVolume, 'consistency' | 'frozenSeconds'>;
+
+export interface Passes extends Omit<Copier, 'backUp'> {
+  readonly earlyPass: () => Promise<void>;
+  /** @param isLive whether a pod runs on, because it has asked not to be frozen */
+  readonly lastPass: (frozen: readonly Pod[], isLive: boolean) => Promise<void>;
+}
+
+export async function atOneInstant(passes: Passes): Promise<Instant> {
+  const { earlyPass, lastPass, observe, freezer, freezeSeconds, now } = passes;
+  let frozenSeconds = 0;
+  for (let attempt = 1; ; attempt += 1) {
+    let seen = await observe();
+    if (attempt === 1 && seen.pods.some(mustFreeze)) {
+      await earlyPass();
+      seen = await observe();
+    }
+    const frozen = seen.pods.filter(mustFreeze);
+    const isLive = frozen.length < seen.pods.length;
+    const pass = () => lastPass(frozen, isLive);
     const began = now();
-    const { result, hasHeld } =
+    const { hasHeld } =
       frozen.length === 0
-        ? { result: await pass(), hasHeld: true }
+        ? await pass().then(() => ({ hasHeld: true }))
         : await freezer.whileFrozen(frozen, freezeSeconds, pass);
     if (frozen.length > 0) frozenSeconds += Math.min(freezeSeconds, (now() - began) / 1000);
-    previous = summaryOf(result);
-    const copy = { snapshot: previous.snapshot, frozenSeconds, apparentBytes: previous.bytes };
     if (hasHeld && (await observe()).runs === seen.runs)
-      return {
-        ...copy,
-        consistency: frozen.length < seen.pods.length ? 'live' : frozen.length > 0 ? 'frozen' : 'idle',
-      };
-    if (attempt === maxFreezes) return { ...copy, consistency: 'torn' };
+      return { frozenSeconds, consistency: isLive ? 'live' : frozen.length > 0 ? 'frozen' : 'idle' };
+    if (attempt === maxFreezes) return { frozenSeconds, consistency: 'torn' };
   }
 }
 
-function mustFreeze(pod: Pod): boolean {
+export function mustFreeze(pod: Pod): boolean {
   return rulesOf(pod).mode !== 'live';
 }

@@ -1,20 +1,28 @@
 /** Finds the directory of a claim on this node, whatever its class. */
 
 import { askHelper } from '../../../base/helper.ts';
+import { setInterval } from '../../../base/host/time.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { PersistentVolume } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
+import { isVolumeOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
 import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import type { RunningNode } from '../../../kubernetes/node/start-node.ts';
 import { provideLocalDirectory } from '../../../kubernetes/node/volumes/local-directory.ts';
 import { VolumeNotReady } from '../../../kubernetes/node/volumes/volume-driver.ts';
 import { backupPaths } from '../paths.ts';
-import type { OpenVolume } from '../restic/volume-container.ts';
 import type { BackupContext } from '../site.ts';
-import { isVolumeOf } from './plan-volumes.ts';
 
 const maxAttempts = 4;
+/** A fast disk takes about 100 MB in this time, which a node's spare room covers. */
+const pollMilliseconds = 200;
+
+export interface OpenVolume {
+  readonly directory: string;
+  /** Why reads and writes may have reported a false success; null if they have not. */
+  readonly failure: () => Error | null;
+}
 
 export function requireNode({ runningNode, nodeName }: BackupContext): RunningNode {
   const node = runningNode();
@@ -60,4 +68,23 @@ function openLocal({ config, client, log }: BackupContext, volume: PersistentVol
     },
     volume,
   );
+}
+
+/** Ends `work` when a volume stops, because the work keeps that volume from its recovery. */
+export async function whileOpen<Result>(
+  volumes: readonly OpenVolume[],
+  caller: AbortSignal,
+  work: (signal: AbortSignal) => Promise<Result>,
+): Promise<Result> {
+  const stopped = new AbortController();
+  const signal = AbortSignal.any([caller, stopped.signal]);
+  const look = (): void => {
+    for (const error of volumes.flatMap(({ failure }) => failure() ?? [])) stopped.abort(error);
+  };
+  using _looking = setInterval(look, pollMilliseconds);
+  signal.throwIfAborted();
+  return await work(signal).finally(() => {
+    look();
+    signal.throwIfAborted();
+  });
 }

@@ -7,6 +7,7 @@ import type { PersistentVolume, Pod } from '../../../kubernetes/api/schemas/gene
 import { keyOf } from '../../../kubernetes/client/object-ref.ts';
 import { snapshotSetOf } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
 import { driverOf } from '../../../kubernetes/controllers/volumes/external-volumes.ts';
+import { isVolumeOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
 import {
   localProvisioner,
   provisionerAnnotation,
@@ -68,14 +69,6 @@ export function planVolumes({ claims, volumes, pods, isOnline }: ObservedVolumes
         `the annotation ${skipAnnotation} of ${keyOf(claim)} must be "true" or "false", and counts as "true"`,
     );
   return { groups: timed.sort((a, b) => a.hookSeconds - b.hookSeconds), leftOut, notes };
-}
-
-/** A claim can name any volume, also one of another namespace. So the volume must name the claim too. */
-export function isVolumeOf(claim: ApiObject, volume: ApiObject): boolean {
-  return (
-    stringAt(claim, 'spec', 'volumeName') === volume.metadata.name &&
-    stringAt(volume, 'spec', 'claimRef', 'uid') === claim.metadata.uid
-  );
 }
 
 function isKeptAlone(volume: ApiObject, claims: readonly ApiObject[]): boolean {

@@ -17,11 +17,11 @@ import { claimRefOf } from '../claims.ts';
 import { backupPaths } from '../paths.ts';
 import { despiteRepairs } from '../restic/output.ts';
 import { openSession } from '../restic/session.ts';
-import { type OpenVolume, startVolumeContainer } from '../restic/volume-container.ts';
+import { startVolumeContainer } from '../restic/volume-container.ts';
 import type { BackupContext } from '../site.ts';
 import { copyConsistently } from './copy-consistently.ts';
 import { describeClaim, directoryOf, measureFiles } from './describe-volume.ts';
-import { openVolume, requireNode } from './open-volume.ts';
+import { type OpenVolume, openVolume, requireNode } from './open-volume.ts';
 import { omit } from './plan-volumes.ts';
 import { hookSecondsOf, reliesOnCommand, withoutHooks } from './pod-rules.ts';
 import type { HookBudget } from './run-hooks.ts';
@@ -126,7 +126,7 @@ async function save(
 }
 
 /** Asks the container engine, because the status of a pod may be late. */
-async function observeUsers(
+export async function observeUsers(
   { client, nodeName }: BackupContext,
   engine: CriClient,
   claims: readonly ApiObject[],

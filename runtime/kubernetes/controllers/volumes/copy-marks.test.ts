@@ -36,3 +36,11 @@ t.test('snapshotTimeOf knows only a snapshot that has got its copy', async (t) =
   t.equal(snapshotTimeOf(cloneOf({ labels, annotations })), '');
   t.equal(snapshotTimeOf(cloneOf({ labels }, { volumeName: 'v' })), '', 'an older leader has bound it');
 });
+
+t.test('planBinding gives no empty volume to a claim whose source Trivet cannot copy', async (t) => {
+  const source = { apiGroup: 'snapshot.storage.k8s.io', kind: 'VolumeSnapshot', name: 'monday' };
+  for (const spec of [{ dataSource: source }, { dataSource: undefined, dataSourceRef: source }]) {
+    t.strictSame(writesFor(cloneOf({}, spec), localClass, [free]), []);
+    t.strictSame(writesFor(cloneOf({}, spec), { ...localClass, provisioner: 'csi.example.net' }), ['update']);
+  }
+});

@@ -2,7 +2,7 @@
  * A clone is a claim whose `dataSource` names another claim. A snapshot is a clone that Trivet has created,
  * and that stays unchanged. `components/backup/snapshots/` fills both. Pure.
  */
-import { stringAt } from '../../api/objects/read-path.ts';
+import { isSet, stringAt } from '../../api/objects/read-path.ts';
 import { reboundAnnotation, restoreIdOf } from './restore-marks.ts';
 
 /** The snapshots with the same value were made together. */
@@ -11,6 +11,12 @@ export const snapshotSetLabel = 'trivet/snapshot-set';
 export const snapshotTimeAnnotation = 'trivet/snapshot-time';
 /** On a snapshot from before a release: the inventory of that list, which deletes the snapshot later. */
 export const snapshotOwnerAnnotation = 'trivet/snapshot-owner';
+/** On the snapshot of a handover. It gets its volume first, and its time when the copy is finished. */
+export const handoverAnnotation = 'trivet/snapshot-of-handover';
+/** On a claim whose copy did not fit into a freeze of this many seconds. */
+export const overrunAnnotation = 'trivet/freeze-overrun';
+/** On a volume that nobody has asked to keep: its kind, a slash, and the UID in its `claimRef`. */
+const leftoverAnnotation = 'trivet/leftover';
 /** `false` keeps a claim out of the snapshots of releases and of other claims. */
 const choiceAnnotation = 'trivet/snapshot';
 
@@ -22,9 +28,13 @@ export function cloneSourceOf(claim: unknown): string {
   return field('kind') === 'PersistentVolumeClaim' && field('apiGroup') === '' ? field('name') : '';
 }
 
-/** Whether the claim must get no empty volume. A restore keeps the `dataSource`, but brings other files. */
+/**
+ * Whether the claim must get no empty volume, even if Trivet cannot copy its source. A restore keeps the
+ * `dataSource`, but brings other files.
+ */
 export function awaitsCopy(claim: unknown): boolean {
-  if (cloneSourceOf(claim) === '' || stringAt(claim, 'spec', 'volumeName') !== '') return false;
+  const hasSource = isSet(claim, 'spec', 'dataSource') || isSet(claim, 'spec', 'dataSourceRef');
+  if (!hasSource || stringAt(claim, 'spec', 'volumeName') !== '') return false;
   const isRestored = stringAt(claim, 'metadata', 'annotations', reboundAnnotation) === 'restore';
   return restoreIdOf(claim) === '' && (snapshotSetOf(claim) !== '' || !isRestored);
 }
@@ -43,4 +53,32 @@ export function snapshotTimeOf(claim: unknown): string {
 export function wantsSnapshots(claim: unknown): boolean {
   const choice = stringAt(claim, 'metadata', 'annotations', choiceAnnotation);
   return choice !== 'false' && snapshotSetOf(claim) === '';
+}
+
+export function isHandover(claim: unknown): boolean {
+  return snapshotSetOf(claim) !== '' && stringAt(claim, 'metadata', 'annotations', handoverAnnotation) !== '';
+}
+
+/** Whether the snapshot of a handover has a volume whose files are of no use yet. */
+export function isBegun(claim: unknown): boolean {
+  const hasVolume = stringAt(claim, 'spec', 'volumeName') !== '' && restoreIdOf(claim) === '';
+  return isHandover(claim) && hasVolume && snapshotTimeOf(claim) === '';
+}
+
+/**
+ * `copy`: the copy of a handover, or one that was given up. It is erased as soon as it is deleted.
+ * `unserved`: the files of a release that never served. They leave the trash first.
+ */
+export const leftoverKinds = ['copy', 'unserved'] as const;
+export type Leftover = (typeof leftoverKinds)[number];
+
+/** The mark names the claim, so that it ends by itself when the volume goes to another claim. */
+export function leftoverMark(kind: Leftover, claimUid = ''): Readonly<Record<string, string>> {
+  return { [leftoverAnnotation]: `${kind}/${claimUid}` };
+}
+
+export function leftoverOf(volume: unknown): Leftover | undefined {
+  const mark = stringAt(volume, 'metadata', 'annotations', leftoverAnnotation);
+  const uid = stringAt(volume, 'spec', 'claimRef', 'uid');
+  return leftoverKinds.find((kind) => uid !== '' && mark === `${kind}/${uid}`);
 }

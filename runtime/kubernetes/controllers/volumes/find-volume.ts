@@ -64,6 +64,33 @@ export function waitsForPod(storageClass: ApiObject | null): boolean {
   return stringAt(storageClass, 'volumeBindingMode') === 'WaitForFirstConsumer';
 }
 
+export interface Holder {
+  /**
+   * `bound`: the claim has the volume's files. `released`: it had them once, and a claim of this name has
+   * other files now. `reserved`: it will get them.
+   */
+  readonly state: 'bound' | 'released' | 'reserved';
+  readonly namespace: string;
+  readonly name: string;
+}
+
+/** Says whose volume this is now. Never take a volume for a claim only because `claimRef` has its name. */
+export function holderOf(volume: unknown): Holder | null {
+  const field = (name: string) => stringAt(volume, 'spec', 'claimRef', name);
+  if (field('name') === '') return null;
+  const isReleased = ['Released', 'Failed'].includes(stringAt(volume, 'status', 'phase'));
+  const state = isReleased ? 'released' : field('uid') === '' ? 'reserved' : 'bound';
+  return { state, namespace: field('namespace'), name: field('name') };
+}
+
+/** A claim can name any volume, also one of another namespace. So the volume must name the claim too. */
+export function isVolumeOf(claim: ApiObject, volume: ApiObject): boolean {
+  return (
+    claimSpecOf(claim).volumeName === volume.metadata.name && claimOf(volume)?.uid === claim.metadata.uid
+  );
+}
+
+/** The reference as it is stored, for the code that binds. Advice needs `holderOf`. */
 export function claimOf(volume: ApiObject): ClaimReference | null {
   return volumeSpecOf(volume).claimRef ?? null;
 }

@@ -2,6 +2,7 @@
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import { listAt, stringAt } from '../../api/objects/read-path.ts';
 import type { PersistentVolume } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { holderOf } from './find-volume.ts';
 import { directoryFinalizer, localProvisioner, provisionerAnnotation } from './local-class.ts';
 
 /**
@@ -35,7 +36,11 @@ export function nodeOfVolume({ spec }: Volume): string {
 }
 
 export function explainLoss(volume: Volume): string {
-  return `The data of the PVC "${volume.spec?.claimRef?.name}" is lost: the node ${nodeOfVolume(volume)} was removed or reset, or no longer has the disk. Bring it back with "trivet restore" or by connecting the disk to any node, or delete the PVC and its pod to start with an empty one.`;
+  const holder = holderOf(volume);
+  const cause = `the node ${nodeOfVolume(volume)} was removed or reset, or no longer has the disk`;
+  if (holder?.state !== 'bound')
+    return `The data of the volume ${volume.metadata?.name}, which no PVC uses, is lost: ${cause}. Connect the disk to any node, or delete the PersistentVolume.`;
+  return `The data of the PVC "${holder.name}" is lost: ${cause}. Bring it back with "trivet restore" or by connecting the disk to any node, or delete the PVC and its pod to start with an empty one.`;
 }
 
 /** An empty value removes the annotation. */

@@ -4,18 +4,22 @@ import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { CriClient } from '../engine/cri-client.ts';
 import { explainDisk } from './explain-disk.ts';
 
-const directory = t.testdir();
+const directory = t.testdir({ used: { claims: { 'pvc-1': {} } } });
 
-function explain(pods: readonly Pod[], images: readonly object[]): Promise<string> {
+function explain(
+  pods: readonly Pod[],
+  images: readonly object[],
+  volume: object | null = null,
+): Promise<string> {
   const engine = { listImages: async () => ({ images }), listContainerStats: async () => ({ stats: [] }) };
   const options = {
     engine: engine as unknown as CriClient,
     pods: () => pods,
-    directories: { pods: directory, logs: directory, kubelet: directory },
+    directories: { pods: volume ? `${directory}/used` : directory, logs: directory, kubelet: directory },
     ask: async (request: object) => ({
-      bytes: JSON.stringify(request).includes('/volumes/') ? 2 ** 28 : 0,
+      bytes: /\/volumes\/|pvc-1/.test(JSON.stringify(request)) ? 2 ** 28 : 0,
     }),
-    volumeReader: { find: async () => null },
+    volumeReader: { find: async () => volume as never },
     tell: () => {},
     clock: fakeClock(),
   };
@@ -38,4 +42,13 @@ t.test('explainDisk names large pods and images, and host paths that may be larg
   t.match(text, 'Space is used by image model:1 (512Mi), pod d/p (256Mi).');
   t.match(text, '"/srv/films" of pod d/p');
   t.match(await explain([], []), 'Full. No PVC, pod or image is large');
+});
+
+t.test('explainDisk names a PVC only for the volume that the PVC has now', async (t) => {
+  const spec = { claimRef: { namespace: 'default', name: 'data', uid: 'u' } };
+  const inPhase = (phase: string) => explain([], [], { spec, status: { phase } });
+  t.match(await inPhase('Bound'), 'The PVC default/data uses 256Mi: delete files in it, or the PVC.');
+  const text = await inPhase('Released');
+  t.match(text, /released volume pvc-1 uses 256Mi.*"trivet volumes erase pvc-1"/);
+  t.notMatch(text, 'the PVC');
 });

@@ -1,12 +1,10 @@
 import type { Clock } from '../../../base/clock.ts';
 import { imagesDiskOf } from '../../../base/files/disk-records.ts';
-import type {
-  ObjectReference,
-  PersistentVolume,
-  Pod,
-} from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { resources } from '../../client/object-ref.ts';
+import { type Leftover, leftoverOf } from '../../controllers/volumes/copy-marks.ts';
+import { type Holder, holderOf } from '../../controllers/volumes/find-volume.ts';
 import { withApiLimit } from '../api-limit.ts';
 import type { TellEvent } from '../events.ts';
 import { findVolumeData, listVolumeData } from '../volumes/volume-data.ts';
@@ -35,8 +33,9 @@ export async function reportLargeClaims(
 
 export interface ClaimUse {
   readonly volume: string;
-  /** Undefined if the API does not answer. */
-  readonly claim: ObjectReference | undefined;
+  /** Null if there is none, or the API does not answer. */
+  readonly holder: Holder | null;
+  readonly leftover: Leftover | undefined;
   readonly bytes: number;
 }
 
@@ -47,8 +46,8 @@ export async function measureClaims(
 ): Promise<readonly ClaimUse[]> {
   const withClaim = async (name: string, bytes: number): Promise<ClaimUse> => {
     const reading = volumeReader.find({ ...resources.persistentVolumes, namespace: '', name });
-    const found = (await withApiLimit(clock, reading).catch(() => null)) as PersistentVolume | null;
-    return { volume: name, claim: found?.spec?.claimRef, bytes };
+    const found = await withApiLimit(clock, reading).catch(() => null);
+    return { volume: name, holder: holderOf(found), leftover: leftoverOf(found), bytes };
   };
   const uses: Promise<ClaimUse>[] = [];
   for (const name of listVolumeData(directories.pods, 'claims')) {
@@ -60,9 +59,15 @@ export async function measureClaims(
   return await Promise.all(uses);
 }
 
-function report({ pods, tell }: LargeClaimsOptions, { volume, claim, bytes }: ClaimUse): string {
-  if (claim === undefined) return `The volume ${volume} uses ${mebibytes(bytes)}.`;
-  const sentence = `The PVC ${claim.namespace}/${claim.name} uses ${mebibytes(bytes)}: delete files in it, or the PVC.`;
+function report({ pods, tell }: LargeClaimsOptions, use: ClaimUse): string {
+  const { volume, holder: claim, leftover, bytes } = use;
+  if (claim === null || claim.state === 'reserved') return `The volume ${volume} uses ${mebibytes(bytes)}.`;
+  const key = `${claim.namespace}/${claim.name}`;
+  if (claim.state === 'released')
+    return `The released volume ${volume} uses ${mebibytes(bytes)} for files that ${key} no longer has: if you do not need them, use "trivet volumes erase ${volume}".`;
+  if (leftover === 'copy')
+    return `The copy ${key} uses ${mebibytes(bytes)} until the release or command that makes it has ended.`;
+  const sentence = `The PVC ${key} uses ${mebibytes(bytes)}: delete files in it, or the PVC.`;
   for (const pod of pods()) {
     const names = (pod.spec?.volumes ?? []).map((one) =>
       one.ephemeral === undefined

@@ -21,8 +21,8 @@ export interface UseReports {
 export function useReports(options: LargeClaimsOptions): UseReports {
   return {
     disk: async () => {
-      const claims = (await measureClaims(options)).map(({ volume, claim, bytes }) => ({
-        name: claim === undefined ? `volume ${volume}` : `PVC ${claim.namespace}/${claim.name}`,
+      const claims = (await measureClaims(options)).map(({ volume, holder, bytes }) => ({
+        name: holder?.state === 'bound' ? `PVC ${holder.namespace}/${holder.name}` : `volume ${volume}`,
         bytes,
       }));
       return tableOf([...claims, ...(await diskConsumers(options))]);

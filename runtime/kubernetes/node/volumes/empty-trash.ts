@@ -1,10 +1,11 @@
-/** Erases items of the trash, the oldest first: when their time is over, or when their space is needed. */
+/** Erases items of the trash when their time is over, or when their space is needed. */
 import { readDiskSpace } from '../../../base/files/disk-space.ts';
 import { diskShortage } from '../pressure/shortage.ts';
 import {
   advanceTrashClock,
   eraseItem,
   itemFolders,
+  listByWorth,
   listTrash,
   readTrashClock,
   sweepTrash,
@@ -27,7 +28,7 @@ export async function makeRoom(
   // Space that another task is just freeing must cost neither a further item nor a pod.
   if (isShort()) await untilErased();
   if (!isShort()) return;
-  for (const item of listTrash(diskTopOf(context.podsDirectory, directory))) {
+  for (const item of listByWorth(diskTopOf(context.podsDirectory, directory))) {
     await eraseItem(context, item);
     if (!isShort()) return;
   }
@@ -76,7 +77,8 @@ export function trashKeeper(context: TrashContext, nowMilliseconds: () => number
   };
 }
 
-function isNearlyFull(top: string): boolean {
+/** Whether the disk is so full that pods would be evicted. */
+export function isNearlyFull(top: string): boolean {
   const { sizeBytes, freeBytes, freeInodes } = readDiskSpace(top);
   return diskShortage({ diskBytes: sizeBytes, usedDisk: 1 - freeBytes / sizeBytes, freeInodes }) !== null;
 }

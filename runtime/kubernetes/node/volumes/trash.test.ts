@@ -3,9 +3,11 @@ import path from 'node:path';
 import t, { type Test } from 'tap';
 import { HelperError } from '../../../base/helper.ts';
 import { createLog } from '../../../base/logging/log.ts';
+import { type Leftover, leftoverMark } from '../../controllers/volumes/copy-marks.ts';
 import { askPlainHelper } from '../testing/plain-helper.ts';
 import { makeRoom, trashBytes, trashKeeper } from './empty-trash.ts';
 import { advanceTrashClock, eraseItem, listTrash, listUndecided, moveToTrash } from './trash.ts';
+import { factsOf, type VolumeFacts } from './volume-labels.ts';
 
 function stage(t: Test) {
   const pods = t.testdir({ claims: {} });
@@ -15,13 +17,13 @@ function stage(t: Test) {
       ? Promise.reject(new HelperError(state.code, 'no'))
       : askPlainHelper(request);
   const context = { podsDirectory: pods, ask, log: createLog(() => {}) };
-  const discard = (record: string) => {
+  const discard = (record: string, volume: VolumeFacts | null = null) => {
     mkdirSync(`${pods}/claims/${record}`);
     const decision = { reason: 'deleted', record } as const;
     return moveToTrash(context, {
       path: `${pods}/claims/${record}`,
       folder: 'claims',
-      volume: null,
+      volume,
       decision,
     });
   };
@@ -55,6 +57,24 @@ t.test('makeRoom erases the oldest items, and no more than needed', async (t) =>
   for (const name of 'cab') await discard(name);
   await makeRoom(context, `${pods}/replicas/new`, () => trashBytes(pods, pods) > 2000);
   t.equal(left(), 'a,b');
+});
+
+t.test('leftovers of releases give way first, and do not pile up', async (t) => {
+  const { pods, context, discard, left } = stage(t);
+  const factsFor = (kind: Leftover, name: string, uid = 'own') =>
+    factsOf({
+      kind: 'PersistentVolume',
+      apiVersion: 'v1',
+      metadata: { name: 'pvc-1', annotations: leftoverMark(kind, 'own') },
+      spec: { claimRef: { namespace: 'shop', name, uid } },
+    });
+  await discard('deleted', factsFor('copy', 'data', 'another'));
+  await discard('unused', factsFor('copy', 'data-before'));
+  await discard('log', factsFor('unserved', 'log'));
+  for (const attempt of ['first', 'second']) await discard(attempt, factsFor('unserved', 'data'));
+  t.equal(left(), 'deleted,log,second');
+  await makeRoom(context, pods, () => trashBytes(pods, pods) > 1000);
+  t.equal(left(), 'deleted');
 });
 
 t.test('an item without a readable decision is never erased', async (t) => {

@@ -5,6 +5,7 @@
  */
 
 import path from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { eraseFiles } from '../../../base/erase.ts';
 import { type Decision, decisionSchema } from '../../../base/erase-decision.ts';
@@ -69,7 +70,7 @@ let erasures: Promise<unknown> = Promise.resolve();
 
 /**
  * Moves a directory of the data partition or of a further disk into the trash of that disk. Returns null if
- * it was erased at once, because the disk has no room even for the item's description.
+ * it was erased at once: it was an unused copy, or the disk has no room even for the item's description.
  * @throws HelperError
  */
 export async function moveToTrash(context: TrashContext, discarded: Discarded): Promise<TrashItem | null> {
@@ -79,13 +80,26 @@ export async function moveToTrash(context: TrashContext, discarded: Discarded): 
     item = await addItem(context, top, discarded);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error;
-    const [oldest] = listTrash(top);
-    if (oldest !== undefined)
-      return await eraseItem(context, oldest).then(() => moveToTrash(context, discarded));
+    const [first] = listByWorth(top);
+    if (first !== undefined)
+      return await eraseItem(context, first).then(() => moveToTrash(context, discarded));
     await eraseFiles(context, discarded.path, discarded.decision);
   }
   forgetVolumeData(context.podsDirectory, discarded.path);
+  if (item?.volume?.leftover === 'copy') return await eraseItem(context, item).then(() => null);
+  if (item?.volume?.leftover === 'unserved')
+    for (const earlier of listTrash(top))
+      if (isEarlierAttempt(earlier, item)) await eraseItem(context, earlier);
   return item;
+}
+
+/** A claim keeps the files of only its latest release that never served. */
+function isEarlierAttempt({ path: data, volume }: TrashItem, latest: TrashItem): boolean {
+  return (
+    data !== latest.path &&
+    volume?.leftover === 'unserved' &&
+    isDeepStrictEqual(volume.claim, latest.volume?.claim)
+  );
 }
 
 async function addItem({ ask, log }: TrashContext, top: string, discarded: Discarded): Promise<TrashItem> {
@@ -115,6 +129,12 @@ export function listTrash(top: string): readonly TrashItem[] {
     const [item, data] = [readItem(folder), path.join(folder, 'data')];
     return item !== null && existsSync(data) ? { ...item, path: data } : [];
   });
+}
+
+/** Returns the items in the order in which they give way: Trivet's own leftovers, and then the oldest. */
+export function listByWorth(top: string): readonly TrashItem[] {
+  const worthOf = ({ volume }: TrashItem) => (volume?.leftover === undefined ? 1 : 0);
+  return listTrash(top).toSorted((a, b) => worthOf(a) - worthOf(b));
 }
 
 /** Returns the `data` of items whose decision cannot be read. Only an operator erases them. */

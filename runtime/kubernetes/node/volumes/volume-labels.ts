@@ -10,6 +10,7 @@ import { makeDirectoryDurably, readTextIfPresent, writeFileDurably } from '../..
 import { rmSync } from '../../../base/host/files.ts';
 import { defineRecord } from '../../../base/records/record.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { leftoverKinds, leftoverOf } from '../../controllers/volumes/copy-marks.ts';
 import { claimOf, volumeSpecOf } from '../../controllers/volumes/find-volume.ts';
 import { annotationOf, limitAnnotation } from '../../controllers/volumes/local-state.ts';
 import { recordOf } from '../../controllers/volumes/replicated-class.ts';
@@ -28,6 +29,8 @@ export const factsSchema = z.object({
   hasSizeLimit: z.boolean(),
   /** Whether a replicated volume may have no file system yet. */
   mayBeBlank: z.boolean(),
+  /** Set if nobody has asked to keep the files. */
+  leftover: z.enum(leftoverKinds).optional(),
 });
 
 /** Orders the labels of one claim without a clock. */
@@ -63,6 +66,7 @@ export const labelRecord = defineRecord({
 export function factsOf(volume: ApiObject): VolumeFacts {
   const spec = volumeSpecOf(volume);
   const { namespace, name } = claimOf(volume) ?? {};
+  const leftover = leftoverOf(volume);
   return {
     name: volume.metadata.name ?? '',
     claim: namespace && name ? { namespace, name } : null,
@@ -73,6 +77,7 @@ export function factsOf(volume: ApiObject): VolumeFacts {
     reclaimPolicy: spec.persistentVolumeReclaimPolicy ?? 'Retain',
     hasSizeLimit: annotationOf(volume, limitAnnotation) === 'enforced',
     mayBeBlank: (recordOf(volume)?.phase ?? 'formatted') !== 'formatted',
+    ...(leftover && { leftover }),
   };
 }
 

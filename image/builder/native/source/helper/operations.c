@@ -15,7 +15,7 @@ struct field {
 struct operation {
   const char *name;
   bool (*run)(json_t *request, struct problem *problem);
-  struct field fields[5];
+  struct field fields[6];
 };
 
 static const struct operation operations[] = {
@@ -32,6 +32,11 @@ static const struct operation operations[] = {
     {"erase", erase_tree, {{"path", PATH}, {"keepsTop", FLAG, true}}},
     {"move", move_tree, {{"source", PATH}, {"target", PATH}}},
     {"measure", measure, {{"path", PATH}}},
+    {"copyTree",
+     copy_tree,
+     {{"source", PATH}, {"target", PATH}, {"index", PATH}, {"spareBytes", SIZE, true}, {"isLast", FLAG, true}}},
+    {"syncTree", sync_tree, {{"path", PATH}}},
+    {"fingerprint", fingerprint, {{"path", PATH}, {"seconds", ID}}},
     {"checkHostPath", check_host_path, {{"path", PATH}, {"type", TEXT}}},
     {"setOwner", set_owner, {{"path", PATH}, {"user", ID, true}, {"group", ID, true}, {"mode", MODE, true}}},
     {"shareWithGroup",

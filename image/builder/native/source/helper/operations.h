@@ -12,7 +12,7 @@ bool has_flag(json_t *request, const char *name);
 /* The connection, for operations that send data before their answer. */
 extern FILE *client_output;
 
-/* The result of `measure` in bytes. -1 after other operations. */
+/* The result of `measure` or `copyTree` in bytes. -1 after other operations. */
 extern long long measured_bytes;
 /* The files and directories that `measure` has seen. */
 extern long long measured_files;
@@ -37,6 +37,9 @@ bool erase_tree(json_t *request, struct problem *problem);
 bool move_tree(json_t *request, struct problem *problem);
 bool remove_tree(json_t *request, struct problem *problem);
 bool measure(json_t *request, struct problem *problem);
+bool copy_tree(json_t *request, struct problem *problem);
+bool sync_tree(json_t *request, struct problem *problem);
+bool fingerprint(json_t *request, struct problem *problem);
 bool check_host_path(json_t *request, struct problem *problem);
 bool set_owner(json_t *request, struct problem *problem);
 bool share_with_group(json_t *request, struct problem *problem);
