@@ -4,7 +4,6 @@ import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { recordOf, type VolumeRecord } from '../../kubernetes/controllers/volumes/replicated-class.ts';
-import { isReleased } from './leader/site.ts';
 import { titleOf } from './volume-object.ts';
 
 /** @throws AdminRefusal */
@@ -13,8 +12,7 @@ export async function requireVolume(
   title: string,
 ): Promise<{ readonly volume: ApiObject; readonly record: VolumeRecord }> {
   const { items } = await client.list({ ...resources.persistentVolumes, namespace: '' });
-  const named = items.filter((volume) => titleOf(volume) === title);
-  const volume = named.find((one) => !isReleased(one)) ?? named[0] ?? null;
+  const volume = items.find((one) => titleOf(one) === title) ?? null;
   const record = recordOf(volume);
   if (volume === null || record === null)
     throw new AdminRefusal('notFound', `The PVC ${title} has no replicated volume: see trivet volumes.`);

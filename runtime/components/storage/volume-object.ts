@@ -1,9 +1,10 @@
 /** Puts a record into its PersistentVolume. Pure. */
 
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { objectAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import { objectAt } from '../../kubernetes/api/objects/read-path.ts';
 import { canonicalQuantity } from '../../kubernetes/api/schemas/quantity.ts';
 import { entryFor } from '../../kubernetes/client/object-records.ts';
+import { holderOf } from '../../kubernetes/controllers/volumes/find-volume.ts';
 import { provisionerAnnotation } from '../../kubernetes/controllers/volumes/local-class.ts';
 import {
   recordOf,
@@ -22,10 +23,14 @@ export function originOf(clusterId: string, { metadata }: ApiObject): string {
   return `${clusterId}/${metadata.uid}`;
 }
 
-/** Returns `NAMESPACE/PVC`, or the volume's own name if it has no claim. */
+/**
+ * Returns `NAMESPACE/PVC`, or the volume's own name if it has no claim. A released volume gets a title that
+ * commands accept too, because the name of its former claim would lead them to another volume.
+ */
 export function titleOf(volume: ApiObject): string {
-  const [namespace, name] = ['namespace', 'name'].map((key) => stringAt(volume, 'spec', 'claimRef', key));
-  return name ? `${namespace}/${name}` : (volume.metadata.name ?? '');
+  const [holder, { name = '' }] = [holderOf(volume), volume.metadata];
+  if (holder === null) return name;
+  return holder.state === 'released' ? `persistentvolume/${name}` : `${holder.namespace}/${holder.name}`;
 }
 
 export function sizeText(bytes: number): string {

@@ -23,5 +23,7 @@ export async function createClaim({ api, createObject }: TestNode): Promise<void
     spec: { accessModes, resources: { requests: capacity }, volumeName: 'pvc-1' },
   });
   const claim = { ...resources.persistentVolumeClaims, namespace: 'd', name: 'data', subresource: 'status' };
-  await api.patch(claim, { kind: 'merge', body: { status: { phase: 'Bound' } } });
+  const { metadata } = await api.patch(claim, { kind: 'merge', body: { status: { phase: 'Bound' } } });
+  const volume = { ...resources.persistentVolumes, namespace: '', name: 'pvc-1' };
+  await api.patch(volume, { kind: 'merge', body: { spec: { claimRef: { uid: metadata.uid } } } });
 }
