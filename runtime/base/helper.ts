@@ -65,9 +65,9 @@ export type HelperRequest =
   /** Returns the disk space of a file or directory tree. File systems that are mounted in it do not count. */
   | { readonly operation: 'measure'; readonly path: string }
   /**
-   * Makes the directory `target` equal to `source`, and returns the bytes that it wrote. It fails with `ENOSPC`
-   * before the disk has less than `spareBytes`, and ends if the client leaves. The file `index` lets the next
-   * pass skip unchanged files. Only `isLast` runs at full priority, and needs `syncTree` afterwards.
+   * Makes the directory `target` equal to `source`, and returns the bytes that it wrote. It fails with
+   * `ENOSPC` before the disk has less than `spareBytes`, and ends if the client leaves. The file `index` lets
+   * the next pass skip unchanged files. Only `isLast` runs at full priority, and needs `syncTree` afterwards.
    */
   | {
       readonly operation: 'copyTree';

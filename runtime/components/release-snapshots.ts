@@ -16,13 +16,13 @@ export interface ReleaseSnapshots {
    */
   readonly beginSnapshots: (set: SnapshotSet, inventory: string, signal: AbortSignal) => Promise<void>;
   /**
-   * Copies what has changed since `beginSnapshots`, for some claims of that set. The caller keeps writers away
-   * meanwhile. Resolves when the copies survive a power cut.
+   * Copies what has changed since `beginSnapshots`, for some claims of that set. The caller keeps writers
+   * away meanwhile. Resolves when the copies survive a power cut.
    */
   readonly finishSnapshots: (set: SnapshotSet, signal: AbortSignal) => Promise<void>;
   /**
-   * Returns a text that differs whenever a file of the claim may have been written. It needs no room, and pods
-   * may run. Null if Trivet cannot look into the claim.
+   * Returns a text that differs whenever a file of the claim may have been written. It needs no room, and
+   * pods may run. Null if Trivet cannot look into the claim, or cannot list its files in ten seconds.
    */
   readonly fingerprint: (claim: string, signal: AbortSignal) => Promise<string | null>;
   /** Returns a clause if the claims cannot go back to their snapshots; otherwise null. */

@@ -3,6 +3,7 @@
 import { readdirSync } from 'node:fs';
 import t from 'tap';
 import { cannotChangeOwners } from '../../../image/builder/native/testing/namespaces.ts';
+import { giveUpCopy } from '../../components/backup/copy/handover.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { listTrash } from '../../kubernetes/node/volumes/trash.ts';
 import { until } from '../../testing/until.ts';
@@ -51,9 +52,24 @@ t.test(
       t.match(await copies.findObstacle(both), /shop.log is not finished/);
     });
 
+    await step('a full disk costs the unfinished copies, and no finished one', async (t) => {
+      const site = {
+        ...node,
+        config: () => ({ dataDirectory: `${pods}/..`, admin: { socket: '' } }) as never,
+      };
+      await giveUpCopy(site, () => false);
+      t.match(await copies.findObstacle(both), /shop.log is not finished/);
+      for (let round = 0; round < 2; round += 1) {
+        await giveUpCopy(site, () => true);
+        await untilVolumes(3);
+      }
+      t.match(await copies.findObstacle(both), /snapshot of shop.log is gone/);
+      t.equal(await copies.findObstacle(data), null);
+    });
+
     await step('disposable files go to the trash, and unused copies are erased', async (t) => {
       await until('the claim is switched', () => copies.switchClaims(data, { isDisposable: true }));
-      for (const claim of ['data', 'log']) await client.remove(refOf(`${claim}-before-first`));
+      await client.remove(refOf('data-before-first'));
       await untilVolumes(2);
       await until('one item is left', () => readdirSync(`${pods}/trash`).length === 1);
       t.equal(await inClaim('data', 'cat rows'), 'last');
@@ -111,7 +127,7 @@ t.test(
       });
       node.running.pods = [metadata.uid ?? ''];
       const take = (id: string) => copies.takeSnapshots({ id, claims: ['shop/log'] }, 'list', signal);
-      for (const id of ['a', 'b']) await t.rejects(take(id), /raise freezeSeconds/);
+      for (const id of ['a', 'b']) await t.rejects(take(id), /raise the setting addons.backup.freezeSeconds/);
       t.equal(node.running.freezes, 2);
       node.running.pods = [];
       t.match(await take('c'), /^\d{4}-/, 'the copy is made when the pods have stopped');

@@ -14,7 +14,7 @@ import {
   snapshotTimeOf,
 } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
 import { claimSpecOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
-import { restoreIdOf } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
+import { isRestoring } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
 import { isNearlyFull, trashBytes } from '../../../kubernetes/node/volumes/empty-trash.ts';
 import { diskTopOf, findVolumeData, mountedDisks } from '../../../kubernetes/node/volumes/volume-data.ts';
 import { annotate, claimRefOf } from '../claims.ts';
@@ -34,7 +34,7 @@ export async function finishCopy(site: BackupContext, { metadata }: ApiObject, s
   if (isLive && snapshotTimeOf(target) !== '') return;
   if (!isLive || !isBegun(target)) throw new Error(`The snapshot ${keyOf(target)} is gone.`);
   const source = await client.get(claimRefOf({ ...metadata, name: cloneSourceOf(target) }));
-  if (restoreIdOf(source) !== '') throw new Error(`${keyOf(source)} is being restored or moved.`);
+  if (isRestoring(source)) throw new Error(`${keyOf(source)} is being restored or moved.`);
   await using stack = new AsyncDisposableStack();
   const pair = await openPair(site, { source, target }, stack, signal);
   const time = timeOf(clock.wallNow());
@@ -64,11 +64,12 @@ export async function readFingerprint(site: BackupContext, claim: ApiObject, sig
  * Gives up one unfinished copy on a disk that is nearly full and has no trash left. Its release goes on. It
  * sends no requests while the disks have room.
  */
-export async function giveUpCopy({ client, config, log }: BackupContext): Promise<void> {
+export async function giveUpCopy(
+  { client, config, log }: Pick<BackupContext, 'client' | 'config' | 'log'>,
+  isFull = isNearlyFull,
+): Promise<void> {
   const { pods } = backupPaths(config());
-  const full = mountedDisks(pods).flatMap(({ top }) =>
-    isNearlyFull(top) && !trashBytes(pods, top) ? top : [],
-  );
+  const full = mountedDisks(pods).flatMap(({ top }) => (isFull(top) && !trashBytes(pods, top) ? top : []));
   if (full.length === 0) return;
   const isOnFullDisk = (claim: ApiObject) =>
     ['claims', 'replicas'].some((folder) => {

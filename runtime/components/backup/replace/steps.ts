@@ -135,7 +135,7 @@ async function read(site: BackupContext, replacement: Replacement, signal: Abort
     for (const source of await backupCalls.send(site, group[0]!.node, 'replace.read', job, signal)) {
       if (source.consistency === 'torn')
         throw new LastingError(
-          `The pods of ${claimKey(source)} restarted, or changed more than can be copied while they are frozen. Stop them for the copy, or raise freezeSeconds of the addon backup. While the PVC has the annotation ${overrunAnnotation}, only a command freezes them again.`,
+          `The pods of ${claimKey(source)} restarted, or changed more than can be copied while they are frozen. Stop them for the copy, or raise the setting addons.backup.freezeSeconds. While the PVC has the annotation ${overrunAnnotation}, only a command freezes them again.`,
         );
       saved.set(claimKey(source), source);
     }

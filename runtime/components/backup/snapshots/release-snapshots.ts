@@ -13,6 +13,7 @@ import { isLost } from '../../../kubernetes/controllers/volumes/local-state.ts';
 import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import {
   holdOf,
+  isRestoring,
   replacementIdOf,
   restoreAnnotation,
   restoreIdOf,
@@ -78,8 +79,7 @@ async function readPairs(site: BackupContext, set: SnapshotSet): Promise<readonl
     const volume = claim && (await findVolumeOf(client, claim));
     if (claim === null || volume === null || isSet(claim.metadata, 'deletionTimestamp'))
       return `the PVC ${key} is gone`;
-    const isRestored = restoreIdOf(claim) !== '' && !restoreIdOf(claim).startsWith(holdOf(''));
-    if (isRestored || replacementIdOf(claim) || replacementIdOf(copy))
+    if (isRestoring(claim) || replacementIdOf(claim) || replacementIdOf(copy))
       return `the PVC ${key} or its snapshot is being moved or restored`;
     const bare = (await placedUsersOf(site, claim)).find(isIrreplaceable);
     if (bare !== undefined) return `the pod ${keyOf(bare)} uses ${key}, and no controller would replace it`;
@@ -106,7 +106,8 @@ async function holdClaims(site: BackupContext, { claims }: SnapshotSet, inventor
   const { client, members } = site;
   let haveEnded = true;
   for (const key of claims) {
-    const claim = await client.get(claimRefOf(splitKey(key)));
+    const claim = await client.find(claimRefOf(splitKey(key)));
+    if (claim === null) continue;
     const isHeld = restoreIdOf(claim) === holdOf(inventory);
     if (!isHeld)
       await annotate(client, claimRefOf(claim.metadata), { [restoreAnnotation]: holdOf(inventory) }, claim);

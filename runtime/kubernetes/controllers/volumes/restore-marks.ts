@@ -41,6 +41,11 @@ export function holdOf(inventory: string): string {
   return `rollback:${inventory}`;
 }
 
+/** Whether a restore or move has the claim. A list that only holds it changes no files. */
+export function isRestoring(claim: unknown): boolean {
+  return restoreIdOf(claim) !== '' && !restoreIdOf(claim).startsWith(holdOf(''));
+}
+
 /** Returns '' unless the claim is being restored. */
 export function restoreIdOf(claim: unknown): string {
   return stringAt(claim, 'metadata', 'annotations', restoreAnnotation);

@@ -16,6 +16,7 @@ import {
   namespaceOf,
   openCluster,
   runControllers,
+  runWorkloads,
 } from '../../../kubernetes/controllers/testing/open-cluster.ts';
 import { cri } from '../../../kubernetes/node/engine/cri-messages.ts';
 import { podUidLabel } from '../../../kubernetes/node/pods/labels.ts';
@@ -30,6 +31,7 @@ export async function openCopyingNode(t: Test) {
   const cluster = await openCluster(t);
   const { client, store } = cluster;
   runControllers(t, cluster);
+  runWorkloads(t, cluster);
   t.teardown(() => ending.abort());
   const member = { name, isOnline: true, protocol };
   const parts = { clock, log: createLog(() => {}), signal: ending.signal };
