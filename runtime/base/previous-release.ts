@@ -133,9 +133,9 @@ export const volumeMarks = {
   ping: { replacesVolumes: true, copiesClaims: true },
 } as const;
 
-/** While a member has the previous release, a trial rolls back without a look at the claims, as it does. */
-export function handsClaimsOver(status: { readonly protocol?: number | undefined }): boolean {
-  return protocolOf(status) >= 2;
+/** A node with the previous release copies claims only through a repository, and has no fingerprints. */
+export function hasDirectCopies(node: { readonly protocol?: number | undefined }): boolean {
+  return protocolOf(node) >= 2;
 }
 
 /** Such a node names no keys for a backup file, and restores a namespace with its withdrawn rights. */

@@ -16,13 +16,13 @@ export interface ReleaseSnapshots {
    */
   readonly beginSnapshots: (set: SnapshotSet, inventory: string, signal: AbortSignal) => Promise<void>;
   /**
-   * Copies what has changed since `beginSnapshots`, for some claims of that set. The caller keeps writers away
-   * meanwhile. Resolves when the copies survive a power cut.
+   * Copies what has changed since `beginSnapshots`, for some claims of that set. The caller keeps writers
+   * away meanwhile. Resolves when the copies survive a power cut.
    */
   readonly finishSnapshots: (set: SnapshotSet, signal: AbortSignal) => Promise<void>;
   /**
-   * Returns a text that differs whenever a file of the claim may have been written. It needs no room, and pods
-   * may run. Null if Trivet cannot look into the claim.
+   * Returns a text that differs whenever a file of the claim may have been written. It needs no room, and
+   * pods may run. Null if Trivet cannot look into the claim, or cannot list its files in ten seconds.
    */
   readonly fingerprint: (claim: string, signal: AbortSignal) => Promise<string | null>;
   /** Returns a clause if the claims cannot go back to their snapshots; otherwise null. */
@@ -32,8 +32,14 @@ export interface ReleaseSnapshots {
    * and returns whether those have ended.
    */
   readonly holdClaims: (set: SnapshotSet, inventory: string) => Promise<boolean>;
-  /** Gives all claims the volumes of their snapshots in one write. Returns false if it must be repeated. */
-  readonly switchClaims: (set: SnapshotSet, how?: { readonly isDisposable: boolean }) => Promise<boolean>;
+  /**
+   * Gives all claims the volumes of their snapshots in one write. Returns false if it must be repeated. The
+   * newer files are retained. With `isDisposable`, they go to the trash, unless their own policy is `Retain`.
+   */
+  readonly switchClaims: (
+    set: SnapshotSet,
+    options?: { readonly isDisposable?: boolean },
+  ) => Promise<boolean>;
 }
 
 declare module './component.ts' {

@@ -1,7 +1,7 @@
 /** The parts of the agent that trials need besides the API's objects. */
 
 import { asOperator } from '../../../admin/as-operator.ts';
-import { handsClaimsOver } from '../../../base/previous-release.ts';
+import { hasDirectCopies } from '../../../base/previous-release.ts';
 import type { Problem } from '../../../base/problems/problem.ts';
 import { JobThread } from '../../../base/threads/job-thread.ts';
 import { faultsOfClaims } from '../../../cluster/backup/manifest.ts';
@@ -81,7 +81,7 @@ export function openTrialSites(services: ComponentContext): TrialSites {
       awaitedImages: (images) => awaitedImages(services, images),
       backUp: (isNeeded) => backUp(services, isNeeded),
       snapshots,
-      guardsData: async () => handsClaimsOver(await services.status()),
+      guardsData: async () => hasDirectCopies(await services.status()),
       recordContacts: () => recordContacts(services),
       contactsOf: (pod) => askContacts(services, pod),
       isOnline: services.members.isOnline,
