@@ -119,3 +119,17 @@ t.test('every kind of card gets the fixed link-local address and a route for mul
     t.match(read('../root/initrd/init'), `>/run/systemd/network/${name}.d/link-local.conf`, name);
   }
 });
+
+t.test(
+  'no file system keeps unsynced writes in memory for longer than the kernel does by itself',
+  async (t) => {
+    const mounters = [
+      'system/var.mount',
+      '../../../runtime/machine/disks/mount-disk.ts',
+      '../native/source/helper/replicas.c',
+    ];
+    for (const name of mounters) t.notMatch(read(name), /\bcommit=|"commit"|data=writeback|nobarrier/, name);
+    for (const name of ['sysctl.d/50-trivet.conf', 'trivet/containers.sysctl'])
+      t.notMatch(read(`../root/files/usr/lib/${name}`), /^vm\.(dirty_\w+_centisecs|laptop_mode)/m, name);
+  },
+);
