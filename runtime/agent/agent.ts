@@ -16,6 +16,7 @@ import {
   serveAdminConsole,
   serveAdminSocket,
 } from '../admin/server.ts';
+import { stopPodsFirst } from '../admin/stop-pods.ts';
 import { makeDirectoryDurably, readTextIfPresent, writeFileDurably } from '../base/files/durable.ts';
 import { existsSync, rmSync } from '../base/host/files.ts';
 import { createLog, isWarning, type Log } from '../base/logging/log.ts';
@@ -139,21 +140,26 @@ export class Running {
     this.#work = pause(this.#loaded);
     const timeWarnings = applyTimeServers(this.#loaded.config);
     const config = new ConfigReporter(() => this.#loaded, paths);
-    this.#system = new SystemMethods(async () => await this.#ask('status'), {
-      report: () => config.report(),
-      problems: () => [
-        ...listedProblems('SettingNotInForce', thisNode, [
-          ...config.warnings(),
-          ...timeWarnings,
-          ...this.#witnessWarnings,
-        ]),
-        ...explainRestart(this.#loaded.config.dataDirectory).map((text) =>
-          problemOf('UnplannedRestart', thisNode, text),
-        ),
-        ...listedProblems('OtherSystemFound', thisNode, explainOtherSystems()),
-        ...this.#syslog.warnings().map((text) => problemOf('LogNotForwarded', 'Log system', text)),
-      ],
-    });
+    this.#system = new SystemMethods(
+      async () => await this.#ask('status'),
+      {
+        report: () => config.report(),
+        problems: () => [
+          ...listedProblems('SettingNotInForce', thisNode, [
+            ...config.warnings(),
+            ...timeWarnings,
+            ...this.#witnessWarnings,
+          ]),
+          ...explainRestart(this.#loaded.config.dataDirectory).map((text) =>
+            problemOf('UnplannedRestart', thisNode, text),
+          ),
+          ...listedProblems('OtherSystemFound', thisNode, explainOtherSystems()),
+          ...this.#syslog.warnings().map((text) => problemOf('LogNotForwarded', 'Log system', text)),
+        ],
+      },
+      undefined,
+      () => stopPodsFirst(this.#loaded.config.admin.socket),
+    );
   }
 
   get loaded(): LoadedConfig {

@@ -9,6 +9,7 @@ import { Socket } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type AgentAddress, askAgent as askAgentOnce, connectAdmin } from '../admin/client.ts';
 import type { RolloutAnswer, SystemStatus } from '../admin/protocol.ts';
+import { stopPodsFirst } from '../admin/stop-pods.ts';
 import { packageDirectory } from '../base/package-version.ts';
 import { describeVerdict } from '../components/manifests/trial/describe-verdict.ts';
 import { selfContainedComponents } from '../components/needs.ts';
@@ -88,7 +89,7 @@ export async function updateCommand(
       const version = await install({ place: name, name, retry: options.retry, tell }, socket);
       if (version === null || !options.restart) return;
       await prepareRestart(socket, { ...options, version, isUnattended: file === undefined, tell });
-      return restart(tell);
+      return restart(socket, tell);
     }
     case 'receive':
       return receive();
@@ -96,7 +97,7 @@ export async function updateCommand(
       const version = await answerSlotRequest(() => noteCondition(readDevice().paths, socket));
       if (version === undefined) return;
       await prepareRestart(socket, { version, force: false, isUnattended: true, tell });
-      return restart(tell);
+      return restart(socket, tell);
     }
     case 'status':
       return showStatus(options);
@@ -150,7 +151,7 @@ async function receive(): Promise<void> {
       if (willRestart && !force) await noteContacts();
     }
     await offered.end(true, willRestart ? restartSentence : 'The machine does not restart now.');
-    if (willRestart) restart(tell);
+    if (willRestart) await restart(ownSocket, tell);
   } catch (error) {
     await offered.end(false, (error as Error).message);
     throw error;
@@ -242,12 +243,13 @@ function messageOf({ kind, version }: InstallOutcome): string {
 }
 
 /** Restarts the machine in the regular way, so that the agent can hand over its leadership. */
-function restart(say: (sentence: string) => void): void {
+async function restart(socket: string, say: (sentence: string) => void): Promise<void> {
   say(restartSentence);
   if (packageDirectory !== null) {
     writeFileSync(packageRestartRequest, '');
     return;
   }
+  await stopPodsFirst(socket);
   const run = spawnSync('systemctl', ['reboot'], { encoding: 'utf8' });
   if (run.status !== 0) throw new CommandError(`The machine cannot be restarted: ${run.stderr?.trim()}`);
 }

@@ -8,6 +8,7 @@ import { deviceCalls } from './devices/calls.ts';
 import { pollCalls } from './fleet/requests/calls.ts';
 import { imageCalls } from './images/calls.ts';
 import { sharingCalls } from './images/system/calls.ts';
+import { powerCalls } from './power/calls.ts';
 import { openingCalls } from './remote-access/calls.ts';
 import { rolloutCalls } from './rollout/calls.ts';
 import { CallTable } from './runner/call-table.ts';
@@ -32,6 +33,7 @@ const tables = [
   diskCalls,
   offerCalls,
   openingCalls,
+  powerCalls,
 ];
 const rows = tables.flatMap((table) =>
   Object.entries<{ params: z.ZodType; result: z.ZodType | 'stream' }>(table.rows),
@@ -187,7 +189,8 @@ const ofDeletedPods: readonly Exchange[] = [
 ];
 const opening = { serial: 1, operator: 'ada', millisecondsLeft: 0 };
 const ofRemoteAccess: readonly Exchange[] = [['remote-access.compare', opening, opening]];
-const exchanges = [...since030, ...since040, ...ofDeletedPods, ...ofRemoteAccess];
+const ofPower: readonly Exchange[] = [['power.stopPods', {}, {}]];
+const exchanges = [...ofPower, ...since030, ...since040, ...ofDeletedPods, ...ofRemoteAccess];
 
 /** Returns the request as the handler gets it, and the answer as the caller gets it. */
 async function exchange([name, params, result]: Exchange) {

@@ -105,8 +105,8 @@ export const components: readonly Component[] = [
   },
   {
     name: 'power',
-    methods: ['site.shutdown'],
-    earlyMethods: ['site.shutdown'],
+    methods: ['site.shutdown', 'pods.stop'],
+    earlyMethods: ['site.shutdown', 'pods.stop'],
     load: () => import('./power/start.ts'),
   },
   { name: 'slots', load: () => import('./slots/start.ts') },

@@ -113,6 +113,15 @@ t.test('SystemMethods refuses a restart without --force if the cluster would los
     code: 'quorum',
     message: /1 of 3 voters remain, but 2 are needed.*--force/,
   });
+  let isThirdOnline = true;
+  const stopPods = async () => {
+    isThirdOnline = false;
+  };
+  const slow = new SystemMethods(async () => member(isThirdOnline), config, device.paths, stopPods);
+  await t.rejects(dispatch(slow.handlers, localCall('system.power', { action: 'reboot' })), {
+    code: 'quorum',
+    message: /stays on, and starts its pods again/,
+  });
   t.notOk(existsSync(device.paths.powerRequests.reboot));
   t.same(await ask(false, { action: 'reboot', force: true }), { name: 'node-a' });
   t.ok(existsSync(device.paths.powerRequests.reboot));

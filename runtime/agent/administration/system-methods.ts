@@ -42,16 +42,19 @@ export class SystemMethods {
   readonly #askStatus: () => Promise<ClusterStatus>;
   readonly #config: MachineReporter;
   readonly #paths: DevicePaths;
+  readonly #stopPods: () => Promise<void>;
 
   /** @param askStatus returns the cluster's status, without the part about the machine */
   constructor(
     askStatus: () => Promise<ClusterStatus>,
     config: MachineReporter,
     paths: DevicePaths = devicePaths,
+    stopPods = async (): Promise<void> => {},
   ) {
     this.#askStatus = askStatus;
     this.#config = config;
     this.#paths = paths;
+    this.#stopPods = stopPods;
   }
 
   readonly handlers: AdminHandlers = {
@@ -99,10 +102,16 @@ export class SystemMethods {
   async #changePower(order: z.infer<typeof powerParams> | null): Promise<AdminResult<'system.power'>> {
     if (order === null) throw new AdminRefusal('invalid', 'action: must be reboot or shutdown');
     this.#requireImage(`The command "trivet ${order.action}"`);
-    const status = await this.#askStatus();
-    const loss = explainQuorumLoss(status);
-    if (loss !== null && !order.force)
-      throw new AdminRefusal('quorum', `${loss} Nothing was done. To do it anyway, add --force.`);
+    const check = async (outcome: string): Promise<ClusterStatus> => {
+      const status = await this.#askStatus();
+      const loss = explainQuorumLoss(status);
+      if (loss === null || order.force) return status;
+      throw new AdminRefusal('quorum', `${loss} ${outcome} To do it anyway, add --force.`);
+    };
+    await check('Nothing was done.');
+    await this.#stopPods();
+    // Another machine may have gone while the pods ended.
+    const status = await check('This machine stays on, and starts its pods again.');
     writeFileSync(this.#paths.powerRequests[order.action], '');
     return { name: status.self.name };
   }

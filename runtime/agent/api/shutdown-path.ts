@@ -30,7 +30,10 @@ export function serveShutdown(
     const words = [...request.query].filter(([name]) => name !== 'timeout').map((pair) => pair.join('='));
     if (words.some((word) => word !== 'dryRun=All'))
       return refusal(new ApiError('BadRequest', 'The only parameter is dryRun=All. Nothing was done.'));
-    const call = localCall('site.shutdown', { confirm: words.length > 0 ? null : clusterName() });
+    const call = localCall('site.shutdown', {
+      confirm: words.length > 0 ? null : clusterName(),
+      isUrgent: true,
+    });
     return await runner.answer('power', call).then(
       (answer) => jsonAnswer(200, answer as object),
       (error: unknown) => refusal(new ApiError('ServiceUnavailable', messageOf(error))),

@@ -14,8 +14,15 @@ function siteOf(states: States, mark = async () => {}) {
     events.push(`mark ${name}`);
     return mark();
   };
-  const options = { cluster: 'shop', tell, mark: noted, log: { warn: () => {} } as never };
-  return { events, shutDown: (confirm: unknown) => shutDownSite(options, { confirm }) };
+  const stopPods = async (name: string) => {
+    await mark();
+    events.push(`stopped ${name}`);
+  };
+  const options = { cluster: 'shop', tell, stopPods, mark: noted, log: { warn: () => {} } as never };
+  return {
+    events,
+    shutDown: (confirm: unknown, isUrgent?: true) => shutDownSite(options, { confirm, isUrgent }),
+  };
 }
 
 t.test('nothing happens without the name of the cluster, or without a machine that can do it', async (t) => {
@@ -34,3 +41,14 @@ t.test('neither other machines nor a lost quorum stop a shutdown', async (t) => 
   t.strictSame(events, ['mark a', 'mark d', 'off a,d']);
   t.match(sentences.join(' '), /off: a, d\. No answer came from b.*cannot switch off c/);
 });
+
+t.test(
+  'no machine goes off before the pods of all have ended, unless a battery is running out',
+  async (t) => {
+    const [planned, urgent] = [siteOf({ a: 'ready', b: 'ready' }), siteOf({ a: 'ready' })];
+    await planned.shutDown('shop');
+    t.strictSame(planned.events, ['mark a', 'mark b', 'stopped a', 'stopped b', 'off a,b']);
+    await urgent.shutDown('shop', true);
+    t.strictSame(urgent.events, ['mark a', 'off a']);
+  },
+);

@@ -7,6 +7,7 @@ import * as z from 'zod';
 import { checkParams } from '../../admin/check-params.ts';
 import { AdminRefusal } from '../../admin/server.ts';
 import type { MachineOutcome, SiteShutdown } from '../../admin/site-shutdown.ts';
+import { stopPodsMilliseconds } from '../../admin/stop-pods.ts';
 import type { Log } from '../../base/logging/log.ts';
 import { within } from '../../base/within.ts';
 
@@ -16,10 +17,12 @@ export interface SiteOptions {
   readonly tell: (names: readonly string[] | null) => Promise<readonly MachineOutcome[]>;
   /** Keeps the pods of a Node in place while its machine starts again. */
   readonly mark: (name: string) => Promise<void>;
+  /** Resolves when the pods of a machine have ended. */
+  readonly stopPods: (name: string) => Promise<unknown>;
   readonly log: Log;
 }
 
-const schema = z.object({ confirm: z.string().nullable() });
+const schema = z.object({ confirm: z.string().nullable(), isUrgent: z.boolean().default(false) });
 /** The marks only save moves of pods, so the shutdown does not wait long for a quorum. */
 const markMilliseconds = 5_000;
 
@@ -33,10 +36,10 @@ const explanations: Readonly<Record<MachineOutcome['state'], (names: string) => 
 };
 
 export async function shutDownSite(
-  { cluster, tell, mark, log }: SiteOptions,
+  { cluster, tell, mark, stopPods, log }: SiteOptions,
   params: Readonly<Record<string, unknown>>,
 ): Promise<SiteShutdown> {
-  const { confirm } = checkParams(schema, params);
+  const { confirm, isUrgent } = checkParams(schema, params);
   if (confirm !== null && confirm !== cluster)
     throw new AdminRefusal(
       'refused',
@@ -49,6 +52,8 @@ export async function shutDownSite(
   if (confirm === null) return { isDone: false, cluster, machines: asked, sentences: explain(asked) };
   log.warn({ machines: names.join(', ') }, 'the whole site is being shut down');
   await within(markMilliseconds, Promise.allSettled(names.map(mark)));
+  // All machines stay on meanwhile, because the last pod still needs the quorum and its second copy.
+  if (!isUrgent) await within(stopPodsMilliseconds, Promise.allSettled(names.map(stopPods)));
   const told = await tell(names);
   // A machine that has joined again after damage shares its name with its old entry.
   const machines = [...told, ...asked.filter(({ name }) => !names.includes(name))];

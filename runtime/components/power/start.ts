@@ -1,5 +1,9 @@
-/** Starts the component that shuts a whole site down, and that ends a machine's part in it after the boot. */
+/**
+ * Starts the component that stops pods before a planned restart, shuts a whole site down, and ends a machine's
+ * part in that shutdown after the boot.
+ */
 import { askAgent } from '../../admin/client.ts';
+import { powerRequestMilliseconds } from '../../admin/stop-pods.ts';
 import { pause } from '../../base/clock.ts';
 import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
@@ -7,8 +11,11 @@ import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import { switchedOffAnnotation } from '../../kubernetes/controllers/nodes/node-object.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
 import { componentClient } from '../runner/rights.ts';
+import { powerCalls } from './calls.ts';
 
 const retryMilliseconds = 5_000;
+/** Stopped pods start again after this time, because the restart must have been called off. */
+const holdMilliseconds = 30_000;
 
 export function start(context: ComponentContext): RunningComponent {
   const { config, server, serving, log } = context;
@@ -19,14 +26,26 @@ export function start(context: ComponentContext): RunningComponent {
     if (serving.obstacle === null) await annotate(client, name, 'true');
   };
   void unmark(context, client, () => hasBegun);
+  const stopOwnPods = async (hold: number) => {
+    await context.runningNode()?.stopPods(hold);
+    return {};
+  };
+  const stopPods = async (name: string): Promise<unknown> => {
+    if (name === context.nodeName()) return await stopOwnPods(powerRequestMilliseconds);
+    const { protocol = 1 } = context.members.cluster()?.members.find((one) => one.name === name) ?? {};
+    return protocol >= 2 && (await powerCalls.send(context, name, 'power.stopPods', {}, context.signal));
+  };
   return {
+    // The machine then waits for the slowest pod of the site.
+    calls: powerCalls.serve({ 'power.stopPods': () => stopOwnPods(powerRequestMilliseconds) }),
     methods: {
+      'pods.stop': () => stopOwnPods(holdMilliseconds),
       'site.shutdown': async (params) => {
         const { shutDownSite } = await import('./shut-down-site.ts');
         const { cluster, admin } = config();
         const tell = (names: readonly string[] | null) =>
           askAgent(admin.socket, 'members.shutdown', { names });
-        return await shutDownSite({ cluster: cluster.name, tell, mark, log }, params);
+        return await shutDownSite({ cluster: cluster.name, tell, mark, stopPods, log }, params);
       },
     },
   };

@@ -24,6 +24,8 @@ export interface UpdatedMachine {
   readonly install: (turn: Turn, state: RolloutState) => Promise<void>;
   /** Returns a clause if the step is refused. `switch` also restarts. Rejects if the slots are busy. */
   readonly changeSlots: (step: SlotStep, version: string) => Promise<string | null>;
+  /** Resolves when the pods have ended. They start again unless `restart` follows soon. */
+  readonly stopPods: () => Promise<void>;
   readonly restart: () => void;
   /** Returns the SHA-256 of an update that other machines can copy from this one; null if there is none. */
   readonly holds: () => string | null;

@@ -107,6 +107,8 @@ class OwnMachine {
   #problem: string | null = null;
   #retry = { key: '', afterMilliseconds: 0, failures: 0 };
   #hasRestarted = false;
+  /** An engine that hangs makes each stop slow, so the second stop in a row is not judged. */
+  #stoppedUntilMilliseconds = -Infinity;
   #restartAtMilliseconds: number | null = null;
   #noReturn: SystemFacts['noReturn'];
   askedCopy: string | null = null;
@@ -165,6 +167,7 @@ class OwnMachine {
       case 'restart':
         if (clock.now() < (this.#restartAtMilliseconds ?? Infinity) || (await findLoss()) !== null) return;
         if (action === 'arm') return await change(action);
+        if (!(await this.#stopPodsInTime())) return;
         log.warn({ version }, 'this machine restarts with a new version of the system');
         machine.restart();
         this.#hasRestarted = true;
@@ -179,12 +182,22 @@ class OwnMachine {
       return;
     }
     if (phase !== 'restart' || this.#noReturn !== null || (await findLoss()) !== null) return;
+    if (!(await this.#stopPodsInTime())) return;
     log.warn(
       { version },
       'this machine leaves a version that has failed, and restarts with the previous one',
     );
     this.#noReturn = await machine.changeSlots('switch', version);
     this.#hasRestarted = this.#noReturn === null;
+  }
+
+  /** Returns false if the pods took so long that the next step must decide again, with a new state. */
+  async #stopPodsInTime(): Promise<boolean> {
+    const { machine, clock } = this.#options;
+    const [beganMilliseconds, isRepeated] = [clock.now(), clock.now() < this.#stoppedUntilMilliseconds];
+    await machine.stopPods();
+    this.#stoppedUntilMilliseconds = clock.now() + restMilliseconds;
+    return isRepeated || clock.now() - beganMilliseconds < busyMilliseconds;
   }
 
   /** A failed action is published as the machine's problem, and repeated after growing pauses. */

@@ -1,8 +1,10 @@
 /** The machine on which the agent runs. The agent may not write to the slots, so it asks a service. */
 
 import path from 'node:path';
+import { stopPodsFirst } from '../../admin/stop-pods.ts';
 import { writeFileSync } from '../../base/host/files.ts';
 import { connect } from '../../base/host/sockets.ts';
+import { packageDirectory } from '../../base/package-version.ts';
 import { protocol } from '../../base/protocol.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
@@ -58,6 +60,8 @@ export function realMachine(context: ComponentContext, client: ApiClient): Updat
         : askService(socket, {
             back: { step, from: version, features: featureFormats.filter(members.hasFeature) },
           }),
+    // The update of a package restarts only the agent.
+    stopPods: async () => (packageDirectory === null ? await stopPodsFirst(admin.socket) : undefined),
     restart: () => writeFileSync(devicePaths.powerRequests.reboot, ''),
     probeContacts: () => probeContacts(status, clock),
     readSource,

@@ -21,6 +21,7 @@ import { openPodParts, type PodParts } from './pod-parts.ts';
 import { expireTokens } from './pods/expire-tokens.ts';
 import { followEngine } from './pods/follow-engine.ts';
 import { pacer } from './pods/pace.ts';
+import { PlannedStop } from './pods/planned-stop.ts';
 import { podsWithFiles } from './pods/remove-leftovers.ts';
 import { stopPods } from './pods/stop-pods.ts';
 import type { UseReports } from './pressure/resource-use.ts';
@@ -43,6 +44,7 @@ export interface RunningPods {
   readonly stats: StatsSources;
   /** Ends all containers before the machine shuts down. Abort the signal of `runPods` first. */
   readonly stopAll: (limitMilliseconds: number) => Promise<void>;
+  readonly planned: PlannedStop;
 }
 
 /** The pods that are assigned to this node. */
@@ -58,7 +60,18 @@ export function runPods(options: RunPodsOptions): RunningPods {
   const { duties, meters, podEngine, tokens, ask } = parts;
   const { engine } = duties;
   const stuck = new StuckPods(duties.tell, clock.now);
-  const queue = openPodQueue(options, parts, stuck);
+  const { ends } = parts.actor;
+  const planned = new PlannedStop({
+    engine,
+    directories,
+    ends,
+    pods: parts.allPods,
+    onResume: onChange,
+    clock,
+    log,
+    signal,
+  });
+  const queue = openPodQueue(options, parts, stuck, planned);
   void expireTokens({ ...duties, tokens, keyIds: options.tokenKeyIds });
   const all = () => meters.relist(podEngine.all());
   void followEngine({ engine, podEngine: { ...podEngine, all }, clock, signal }, onChange);
@@ -71,6 +84,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
       ...parts.held.warnings().map((text) => problemOf('PodsAwaitQuorum', thisNode, text)),
     ],
     use,
+    planned,
     stats: {
       records: parts.records,
       workMetrics: meters.metrics,
@@ -86,14 +100,14 @@ export function runPods(options: RunPodsOptions): RunningPods {
 }
 
 /** The queue gets each pod that changes in the API, and each pod that has left files on the node. */
-function openPodQueue(options: RunPodsOptions, parts: PodParts, stuck: StuckPods) {
+function openPodQueue(options: RunPodsOptions, parts: PodParts, stuck: StuckPods, planned: PlannedStop) {
   const { pods, services, directories, clock, log, signal } = options;
   const { findPod, meters } = parts;
   const { ends, images } = parts.actor;
   const ready = Promise.all([pods.synced, services.synced]);
   const pace = pacer();
   const work = (uid: string): Promise<void> =>
-    ready.then(() => syncPod({ options, parts, queue, pace }, uid));
+    ready.then(() => syncPod({ options, parts, queue, pace, planned }, uid));
   const queue = openWorkQueue({
     clock,
     workers,

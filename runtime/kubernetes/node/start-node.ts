@@ -145,6 +145,8 @@ export interface RunningNode {
   readonly secureImages: () => Promise<void>;
   readonly localPods: () => LocalPods;
   readonly volumeDrivers: VolumeDrivers;
+  /** Ends the pods before a planned restart (`pods/planned-stop.ts`). */
+  readonly stopPods: (holdMilliseconds: number) => Promise<void>;
   /**
    * Stops the agent's work for containers. The pods keep running, unless the machine is shutting down. In
    * that case, they get `shutdownMilliseconds` to end.
@@ -277,6 +279,7 @@ export function startNode(options: NodeOptions): RunningNode {
       directories: { pods: paths.pods, logs: paths.logs, kubelet: paths.kubelet },
       nowMilliseconds: clock.wallNow,
     }),
+    stopPods: async (holdMilliseconds) => await pods?.planned.stop(holdMilliseconds),
     stop: async () => {
       ending.abort();
       const endMilliseconds = clock.now() + finishStartsMilliseconds + shutdownMilliseconds;

@@ -6,6 +6,7 @@ import type { PodParts } from './pod-parts.ts';
 import { actOnPlan } from './pods/act-on-plan.ts';
 import { observePod } from './pods/observe-pod.ts';
 import type { pacer } from './pods/pace.ts';
+import type { PlannedStop } from './pods/planned-stop.ts';
 import { removeLeftovers } from './pods/remove-leftovers.ts';
 import type { RunPodsOptions } from './run-pods-options.ts';
 
@@ -15,9 +16,13 @@ export interface SyncContext {
   readonly queue: Pick<ReturnType<typeof openWorkQueue>, 'add' | 'addAfter'>;
   /** Lets other work of the thread run between two rounds. */
   readonly pace: ReturnType<typeof pacer>;
+  readonly planned: Pick<PlannedStop, 'isHolding'>;
 }
 
-export async function syncPod({ options, parts, queue, pace }: SyncContext, uid: string): Promise<void> {
+export async function syncPod(
+  { options, parts, queue, pace, planned }: SyncContext,
+  uid: string,
+): Promise<void> {
   const { copy, directories, log, signal } = options;
   const { observer, actor, held } = parts;
   while (!signal.aborted) {
@@ -36,6 +41,8 @@ export async function syncPod({ options, parts, queue, pace }: SyncContext, uid:
     linkLogs(directories, seen, log);
     parts.statuses.put(uid, seen);
     const { actions, againInMilliseconds } = planPod(seen);
+    if (planned.isHolding && actions.some(({ kind }) => kind === 'startSandbox' || kind === 'startContainer'))
+      return;
     if (againInMilliseconds !== null) queue.addAfter(uid, againInMilliseconds);
     if (!(await actOnPlan(actor, observer.problems, seen, actions))) return queue.add(uid);
     // Stop if only `endContainer` and `removeObject` were left. Containers end in the background, and then

@@ -89,7 +89,11 @@ async function askAgent(agent: AdminClient, order: Order): Promise<Result> {
       };
     }
     case 'restart': {
-      const { name } = await agent.request('system.power', { action: 'reboot', force });
+      const { name } = await agent.request(
+        'system.power',
+        { action: 'reboot', force },
+        { timeoutMilliseconds: 0 },
+      );
       return { state: 'running', text: `${name} is restarting.` };
     }
     case 'backup': {

@@ -97,6 +97,7 @@ export class SimulatedMachine {
         ],
         offerToBlanks: () => {},
         tidy: () => {},
+        stopPods: async () => {},
         restart: () => this.restart(),
         probeContacts: async () => ({ source: this.#options.isConnected?.(this.system.version) ?? true }),
         changeSlots: async (step, version) => {

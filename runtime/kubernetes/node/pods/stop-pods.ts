@@ -42,7 +42,6 @@ const defaultGraceSeconds = 30;
 /** Resolves when all containers have ended, or at the limit. */
 export async function stopPods(options: StopPodsOptions): Promise<void> {
   const { pods, clock, limitMilliseconds, log, csi } = options;
-  const isCritical = (pod: Pod): boolean => (pod.spec?.priority ?? 0) >= criticalPriority || isDriver(pod);
   const critical = pods.filter(isCritical);
   const endMilliseconds = clock.now() + limitMilliseconds;
   log.info({ pods: pods.length }, 'the machine is shutting down: stopping its pods');
@@ -63,7 +62,11 @@ export async function stopPods(options: StopPodsOptions): Promise<void> {
   await stopSome(options, critical, endMilliseconds - clock.now());
 }
 
-function isDriver({ spec }: Pod): boolean {
+export function isCritical(pod: Pod): boolean {
+  return (pod.spec?.priority ?? 0) >= criticalPriority || isDriver(pod);
+}
+
+export function isDriver({ spec }: Pod): boolean {
   return (spec?.volumes ?? []).some(({ hostPath }) => hostPath?.path.includes('/plugins_registry'));
 }
 
@@ -88,22 +91,34 @@ async function stopSome(
   pods: readonly Pod[],
   waitMilliseconds: number,
 ): Promise<void> {
-  const { engine, directories, clock, log } = options;
+  const { engine, clock, log } = options;
   const ending = new AbortController();
-  const state = { state: cri.containerState.running };
-  const { containers } = await engine.listContainers({ filter: { state } });
-  const running = containers.flatMap((one) => {
-    const pod = pods.find(({ metadata }) => metadata?.uid === one.labels[podUidLabel]);
-    return pod === undefined ? [] : [{ pod, id: one.id, name: one.metadata?.name ?? '' }];
-  });
-  let left = running.length;
-  if (left === 0) return;
+  let left = 0;
   const { promise: allEnded, resolve } = Promise.withResolvers<void>();
   const onChange = (): void => {
     left -= 1;
     if (left === 0) resolve();
   };
   const ends = new ContainerEnds({ engine, clock, log, tell: () => {}, onChange, signal: ending.signal });
+  const count = await beginEnds(options, ends, pods, waitMilliseconds);
+  left += count;
+  if (left > 0) await Promise.race([allEnded, pause(clock, waitMilliseconds, ending.signal)]);
+  ending.abort();
+}
+
+/** Begins to end the running containers of the pods, and returns their number. */
+export async function beginEnds(
+  { engine, directories }: Pick<StopPodsOptions, 'engine' | 'directories'>,
+  ends: Pick<ContainerEnds, 'end'>,
+  pods: readonly Pod[],
+  limitMilliseconds: number,
+): Promise<number> {
+  const state = { state: cri.containerState.running };
+  const { containers } = await engine.listContainers({ filter: { state } });
+  const running = containers.flatMap((one) => {
+    const pod = pods.find(({ metadata }) => metadata?.uid === one.labels[podUidLabel]);
+    return pod === undefined ? [] : [{ pod, id: one.id, name: one.metadata?.name ?? '' }];
+  });
   running.sort((a, b) => endRank(a.pod, a.name) - endRank(b.pod, b.name));
   for (const { pod, id, name } of running) {
     if (pod.spec?.restartPolicy !== 'Always') rememberStop(directories, pod);
@@ -114,13 +129,12 @@ async function stopSome(
       name,
       container: allContainersOf(pod).find((one) => one.name === name) ?? null,
       host: pod.status?.podIP ?? '127.0.0.1',
-      graceSeconds: Math.min(graceSeconds, waitMilliseconds / 1000),
+      graceSeconds: Math.min(graceSeconds, limitMilliseconds / 1000),
       isWholePod: true,
-      message: '',
+      message: `Stopping container ${name}, because the machine stops`,
     });
   }
-  await Promise.race([allEnded, pause(clock, waitMilliseconds, ending.signal)]);
-  ending.abort();
+  return running.length;
 }
 
 function markOf(directories: PodDirectories, pod: Pod): string {

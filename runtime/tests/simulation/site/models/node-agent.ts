@@ -67,6 +67,7 @@ export function startNode({ server, clock, log }: NodeOptions) {
     use: () => null,
     stats: () => null,
     localPods: () => null,
+    stopPods: async () => {},
     stop: async () => {
       ending.abort();
       if (!machine.isShuttingDown) return;
