@@ -5,7 +5,15 @@
 
 import { type AdminClient, type AgentAddress, connectAdmin } from '../admin/client.ts';
 import type { ResetAnswer } from '../admin/protocol.ts';
-import { formatCosts, readCosts, requireConsent, type VolumeCosts } from './volume-costs.ts';
+import {
+  canEvacuate,
+  formatCosts,
+  noCosts,
+  readCosts,
+  requireConsent,
+  saveVolumes,
+  type VolumeCosts,
+} from './volume-costs.ts';
 import { CommandError } from './words/command-error.ts';
 
 export interface ResetOptions {
@@ -28,20 +36,26 @@ export async function resetCommand(
       throw new CommandError(
         `"${confirm}" is not the name of this machine, which is "${name}". Nothing was done.`,
       );
-    const known = await readCosts(client, await client.request('status'), name);
+    const status = await client.request('status');
+    const known = await readCosts(client, status, name);
     // Only the disks know the volumes that have no object.
     const others = onDisks.filter(({ isClaimed }) => known === null || !isClaimed).map(({ title }) => title);
-    const volumes = {
-      lost: [...new Set([...(known?.lost ?? []), ...others])],
-      degraded: known?.degraded ?? [],
-    };
+    const withOthers = ({ lost, degraded }: VolumeCosts) => ({
+      lost: [...new Set([...lost, ...others])],
+      degraded,
+    });
+    const moving = known !== null && canEvacuate(status, name) ? [...known.lost, ...known.degraded] : [];
+    let volumes = withOthers(moving.length > 0 ? noCosts : (known ?? noCosts));
     if (confirm !== null) {
-      requireConsent(name, volumes, loseVolumes);
+      requireConsent(name, volumes, { loseVolumes });
+      volumes = withOthers((await saveVolumes(client, status, name, { loseVolumes, json })) ?? noCosts);
       await leave?.(client);
       answer = await client.request('system.reset', { confirm });
     }
     process.stdout.write(
-      json ? `${JSON.stringify({ ...answer, volumes }, null, 2)}\n` : formatReset(answer, volumes),
+      json
+        ? `${JSON.stringify({ ...answer, volumes, moving }, null, 2)}\n`
+        : formatReset(answer, volumes, moving),
     );
     const words = `--confirm ${name}${volumes.lost.length > 0 ? ' --lose-volumes' : ''}`;
     if (!answer.done) throw new CommandError(`Nothing was done. To go on, repeat the command with ${words}`);
@@ -50,10 +64,11 @@ export async function resetCommand(
   }
 }
 
-function formatReset({ done, plan }: ResetAnswer, volumes: VolumeCosts): string {
+function formatReset({ done, plan }: ResetAnswer, volumes: VolumeCosts, moving: readonly string[]): string {
   const lines = [
     `machine:   ${plan.name}`,
     ...plan.losses.map((loss) => `lost:      ${loss}`),
+    ...(done ? [] : moving.map((title) => `moves:     ${title}, to another machine first`)),
     `${formatCosts(volumes)}cluster:   ${plan.quorum}`,
     ...(done ? ['The machine restarts as a new one.'] : []),
   ];

@@ -13,6 +13,7 @@ import { removeInstallation } from '../machine/install/remove-installation.ts';
 import { thisMachine } from '../machine/install/this-machine.ts';
 import { canAsk, confirm } from './ask-person.ts';
 import { removeFromCluster } from './leave.ts';
+import { saveVolumes } from './volume-costs.ts';
 import { CommandError, usageError } from './words/command-error.ts';
 
 export interface UninstallOptions {
@@ -40,7 +41,7 @@ export async function uninstallCommand(options: UninstallOptions): Promise<void>
   const deleteData = await decideData(options, existsSync(machine.at(installPaths.data)));
   const isMember = status?.self.state === 'member' && status.nodes.length > 1;
   const leaves = isMember && (await decideLeaving(options, status));
-  if (leaves) await leaveCluster();
+  if (isMember && (leaves || deleteData)) await depart(status, { leaves, deleteData, json });
   const problems = removeInstallation(machine, record, { deleteData, addonUnits });
   if (problems.length > 0)
     throw new CommandError(`${problems.join('\n')}\nRepeat the command to remove the rest.`);
@@ -50,10 +51,18 @@ export async function uninstallCommand(options: UninstallOptions): Promise<void>
   else process.stdout.write(format(kept, advice));
 }
 
-async function leaveCluster(): Promise<void> {
+async function depart(
+  status: ClusterStatus,
+  { leaves, deleteData, json }: Readonly<Record<'leaves' | 'deleteData' | 'json', boolean>>,
+): Promise<void> {
   const client = await connectAdmin(socket);
   try {
-    await removeFromCluster(client);
+    await saveVolumes(client, status, status.self.name, {
+      loseVolumes: deleteData,
+      json,
+      consent: 'use --delete-data',
+    });
+    if (leaves) await removeFromCluster(client);
   } finally {
     client.close();
   }

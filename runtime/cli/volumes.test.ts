@@ -100,8 +100,11 @@ t.test('volumes shows size, use, copies and state', async (t) => {
 t.test('a machine costs the claims that have no usable copy elsewhere', async (t) => {
   const { volumes } = await list('a');
   t.strictSame(costsOf(volumes, 'b'), { lost: ['default/cache', 'spare'], degraded: ['default/orders'] });
-  t.throws(() => requireConsent('a', costsOf(volumes, 'a'), false), /copy of default.orders.*--lose-volumes/);
-  t.doesNotThrow(() => requireConsent('a', costsOf(volumes, 'a'), true));
+  t.throws(
+    () => requireConsent('a', costsOf(volumes, 'a'), { loseVolumes: false }),
+    /copy of default.orders.*--lose-volumes/,
+  );
+  t.doesNotThrow(() => requireConsent('a', costsOf(volumes, 'a'), { loseVolumes: true }));
 });
 
 t.test('volumes calls nothing well without a quorum', async (t) => {

@@ -128,7 +128,12 @@ export const components: readonly Component[] = [
     isEnabled: ({ node }) => node.witness === true,
     load: () => import('./witness/start.ts'),
   },
-  { name: 'retirement', lease: 'workloads', load: () => import('./retirement/start.ts') },
+  {
+    name: 'retirement',
+    lease: 'workloads',
+    methods: ['node.evacuate'],
+    load: () => import('./retirement/start.ts'),
+  },
   { name: 'autoscaler', runsOnWitness: false, load: () => import('./autoscaler/start.ts') },
   {
     name: 'cluster-address',
@@ -153,6 +158,7 @@ export const components: readonly Component[] = [
     ...addon('ingress'),
     load: () => import('./ingress/start.ts'),
   },
+  { name: 'default-class', lease: 'workloads', load: () => import('./storage/default-class/start.ts') },
   {
     name: 'replicated-volumes',
     isEnabled: ({ addons, dataDirectory }) => addons.storage?.enabled === true || hasCopies(dataDirectory),

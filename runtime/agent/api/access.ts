@@ -76,6 +76,8 @@ export interface ApiAccessOptions {
   readonly evictAfterSeconds: () => number;
   /** Whether the addon `load-balancer` is enabled. Default: false. */
   readonly hasLoadBalancer?: (() => boolean) | undefined;
+  /** Whether a claim without a class may become replicated. Default: false. */
+  readonly mayReplicate?: (() => boolean) | undefined;
   /** The addresses of the addon `load-balancer`. Default: none. */
   readonly addressPool?: (() => readonly string[]) | undefined;
   /** The TCP ports of addons, with their names. Default: none. */
@@ -143,6 +145,7 @@ export function openApiAccess(options: ApiAccessOptions): ApiAccess {
     dependencies,
     authorizer,
     hasLoadBalancer: options.hasLoadBalancer,
+    mayReplicate: options.mayReplicate,
     evictAfterSeconds: options.evictAfterSeconds,
     addressPool: options.addressPool,
     reservedPorts: options.reservedPorts,

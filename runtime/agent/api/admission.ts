@@ -44,6 +44,8 @@ export interface ApiAdmissionOptions {
   readonly evictAfterSeconds: () => number;
   /** Whether the addon `load-balancer` is enabled. Default: false. */
   readonly hasLoadBalancer?: (() => boolean) | undefined;
+  /** Whether a claim without a class may become replicated. Default: false. */
+  readonly mayReplicate?: (() => boolean) | undefined;
   /** The addresses of the addon `load-balancer`. Default: none. */
   readonly addressPool?: (() => readonly string[]) | undefined;
   /** The TCP ports of addons, with their names. Default: none. */
@@ -67,6 +69,7 @@ export function openApiAdmission(options: ApiAdmissionOptions): {
     authorizer,
     evictAfterSeconds,
     hasLoadBalancer: options.hasLoadBalancer,
+    mayReplicate: options.mayReplicate,
     deniesExternalIPs: options.deniesExternalIPs,
     podSecurity: options.podSecurity,
     more: [

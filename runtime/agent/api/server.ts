@@ -3,6 +3,7 @@
 import { shutdownPath } from '../../admin/site-shutdown.ts';
 import { randomFraction } from '../../base/host/random.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
+import { mayReplicate } from '../../components/storage/default-class/may-replicate.ts';
 import { floatingAddresses } from '../../config/addons/address-pool.ts';
 import { askStore, type Serving } from '../../datastore/etcd/serving-condition.ts';
 import { type ApiServerOptions, apiServer } from '../../kubernetes/apiserver/http/api-server.ts';
@@ -51,6 +52,7 @@ export function openServer(components: NodeComponents, keys: () => ApiKeys, serv
     keys,
     team: () => services.config().team,
     hasLoadBalancer: () => services.config().addons['load-balancer']?.enabled === true,
+    mayReplicate: () => mayReplicate(services),
     addressPool: () => floatingAddresses(services.config()).pool,
     reservedPorts: services.reservedPorts,
     evictAfterSeconds: () => services.config().cluster.evictAfterSeconds,

@@ -136,7 +136,7 @@ export const clusterCommands: readonly Command[] = [
       'Removes the node for good, as "trivet remove-node" does, and then resets the machine as "trivet reset" does.',
     options: [
       ['--confirm <name>', "The machine's name, to confirm; without it nothing is done"],
-      ['--lose-volumes', 'Go on although the running machine has the only copy of a volume'],
+      ['--lose-volumes', 'Give up the data that cannot move to another machine'],
       json,
       ...nodeOptions,
     ],
@@ -157,9 +157,10 @@ export const clusterCommands: readonly Command[] = [
     group: 'members',
     takes: '<node>',
     summary: 'Remove a node for good, by its name or id; its key is refused from then on',
+    details: 'Its volumes move to other machines first. If you interrupt that, repeat the command.',
     options: [
-      ['--force', 'Do not wait until another node has taken over its role: for a lost or stolen machine'],
-      ['--lose-volumes', 'Go on although the running machine has the only copy of a volume'],
+      ['--force', 'For a lost or stolen machine: lock it out at once, and give up its data'],
+      ['--lose-volumes', 'Give up the data that cannot move to another machine'],
       json,
       ...nodeOptions,
     ],

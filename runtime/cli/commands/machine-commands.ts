@@ -301,7 +301,7 @@ export const machineCommands: readonly Command[] = [
     summary: 'Factory reset: delete the data and the identity of a machine',
     options: [
       ['--confirm <name>', "The machine's name, to confirm; without it nothing is done"],
-      ['--lose-volumes', 'Go on although the running machine has the only copy of a volume'],
+      ['--lose-volumes', 'Give up the data that cannot move to another machine'],
       json,
       ...nodeOptions,
     ],

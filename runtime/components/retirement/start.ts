@@ -1,5 +1,6 @@
 /**
- * Starts the component that retires replaced machines. A ConfigMap tells the next leader what this one knew.
+ * Starts the component that takes the data off leaving machines, and retires replaced ones. A ConfigMap tells
+ * the next leader what this one knew.
  */
 
 import { askAgent } from '../../admin/client.ts';
@@ -32,13 +33,17 @@ export function start(context: ComponentContext): RunningComponent {
   const client = clientOf(context.server);
   return {
     lead: (term, tracked) => void run(context, term, clientOf(tracked)),
+    methods: {
+      'node.evacuate': async (params, call) =>
+        (await import('./evacuate.ts')).evacuate(context, client, params, call),
+    },
     clusterProblems: async () => {
       if (context.members.known()?.every(({ isOnline }) => isOnline) !== false) return [];
       const lines = stringAt(await client.find(recordRef), 'data', 'kept').matchAll(/^(\S+) (\S+) (.+)$/gm);
       return [...lines].map(([, id, name, volumes]) =>
         problemOf('MachineHasData', `Node ${name}`, {
           title: `${name} was replaced, but stays a member because it has the data of ${volumes}.`,
-          advice: `Move its disk to a running machine, or restore the PVCs from a backup. Remove it only when it is switched off. To give the data up: trivet remove-node ${id}`,
+          advice: `Move its disk to a running machine, or restore the PVCs from a backup. Remove it only when it is switched off. To give the data up: trivet remove-node ${id} --lose-volumes`,
         }),
       );
     },

@@ -4,6 +4,8 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { symlinkSync } from 'node:fs';
 import t from 'tap';
+import { fitManifest } from '../../../../runtime/components/manifests/fit-manifest.ts';
+import type { ApiObject } from '../../../../runtime/kubernetes/api/objects/object-bytes.ts';
 import { listAt, stringAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { addImage, tarOf } from '../../containers/testing/write-layout.ts';
 import { imageKeyFile, publicKeyFile } from '../../signing/key-files.ts';
@@ -54,23 +56,46 @@ t.test('a claim keeps its class and size when the recipe gets storage', async (t
   const { render } = openCompose(t);
   const file = service('my_data:/data', 'volumes: { my_data: }');
   const local = await render(file);
-  t.has(local.find('PersistentVolumeClaim my-data'), { spec: { storageClassName: 'local' } });
+  t.has(local.find('PersistentVolumeClaim my-data'), {
+    metadata: { annotations: { 'trivet/grow': 'true', 'trivet.local/enforce-size': 'false' } },
+    spec: { resources: { requests: { storage: '2Gi' } } },
+  });
+  t.notMatch(JSON.stringify(local.objects), /"storageClassName":"/, 'the site chooses the class');
   const previous = { file: 'old', objects: local.objects as never, isNamed: true };
   const next = await render(file, 'addons: [storage]', { previous });
   t.has(next.find('PersistentVolumeClaim my-data'), { spec: { storageClassName: 'replicated' } });
   t.strictSame([next.warnings, next.removals?.kept], [[], []]);
 });
 
+t.test('an existing local claim keeps its class and size when the site may choose', async (t) => {
+  const { render } = openCompose(t);
+  const local = await render(
+    service('d:/data', 'volumes: { d: }\nx-trivet: { volumes: { d: { class: local } } }'),
+  );
+  const previous = { file: 'old', objects: local.objects as never, isNamed: true };
+  const next = await render(service('d:/data', 'volumes: { d: }'), '', { previous });
+  t.strictSame([next.warnings, next.removals?.kept], [[], []]);
+  const [manifest, live] = [next, local].map(({ find }) => find('PersistentVolumeClaim d') as ApiObject);
+  t.has(fitManifest(manifest!, live!).spec, {
+    storageClassName: 'local',
+    resources: { requests: { storage: '1Ti' } },
+  });
+});
+
 t.test('services whose claims overlap stay on one machine', async (t) => {
-  const { pod } = await openCompose(t).render(`
+  const { render } = openCompose(t);
+  const file = `
 services:
   a: { image: a:1, volumes: [x1:/x] }
   b: { image: a:1, volumes: [x1:/x, y1:/y] }
   c: { image: a:1, volumes: [y1:/y] }
   d: { image: a:1, volumes: [z1:/z] }
 volumes: { x1: , y1: , z1: }
-`);
-  t.match(JSON.stringify(pod('c').affinity), /required.*\["a","b","c"\]/);
+`;
+  const { pod } = await render(file);
+  t.match(JSON.stringify(pod('c').affinity), /preferred.*\["a","b","c"\]/, 'they may have to fail over');
+  const local = await render(`${file}x-trivet: { volumes: { y1: { class: local } } }`);
+  t.match(JSON.stringify(local.pod('c').affinity), /required.*\["a","b","c"\]/);
   t.equal(pod('d').affinity, undefined);
 });
 

@@ -9,15 +9,16 @@ const wordsOf = (text: string): readonly string[] => text.trim().split(/\s+/);
 /** The names after `trivet/` that users write. Only these are suggested. */
 const ofUsers = wordsOf(`
   address addresses aliases all-ports assigned-hosts backup backup-after backup-before backup-container backup-mode
-  backup-on-error backup-timeout device external fast-failover generate ignore-protections internal-dns
+  backup-on-error backup-timeout device external fast-failover generate grow ignore-protections internal-dns
   issuer keep monitoring-reader patch prune release-rules
   renew replace-first restart-on-change run-each-version shared-address shared-with
   shares-claims snapshot source-ranges start-without-quorum values
 `);
 /** Trivet writes these itself, so objects that were exported from a cluster have them. */
 const ofTrivet = wordsOf(`
-  acme-order addon at-upgrade certificate-digest checksum compose copies-claims cordoned-for-update dropped
-  expires exposed-ca-key filled fixed-amounts gateway generated grace-seconds held-by-restore hosts image ingress
+  acme-order addon at-upgrade certificate-digest checksum class-choice compose copies-claims cordoned-for-update
+  dropped evacuating expires exposed-ca-key filled fixed-amounts gateway generated grace-seconds held-by-restore
+  hosts image ingress needed-bytes
   ingress-boot issued-by leaving link load-balancer manifests manifests-source monitoring monitoring-port
   namespace-restore only-at privileged-files rebound release released-objects replacement replaces
   replaces-volumes restore restore-awaits-nodes retained-by-restore retention revision root-image run

@@ -49,7 +49,10 @@ function settled(object: ApiObject): ApiObject {
   if (object.kind !== 'PersistentVolumeClaim') return object;
   return {
     ...object,
-    spec: { storageClassName: 'local', ...objectAt(object, 'spec') },
+    spec: {
+      ...objectAt(object, 'spec'),
+      storageClassName: objectAt(object, 'spec').storageClassName ?? 'local',
+    },
     status: { phase: 'Bound', capacity: objectAt(object, 'spec', 'resources', 'requests') },
   };
 }

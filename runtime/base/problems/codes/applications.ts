@@ -88,6 +88,10 @@ export const applicationCodes = {
     command: 'trivet volumes',
     help: 'A replicated volume has one usable copy. Keep that machine running, and provide a second one with free space.',
   },
+  VolumeNotReplicated: {
+    command: 'trivet volumes',
+    help: 'A new PVC has only one copy, because the machines lacked room. [Make room, and move it](replicated-volumes.md#which-pvcs-are-replicated).',
+  },
   VolumeCopiesDiffer: {
     command: 'trivet volumes',
     help: 'A disk has changed data of a replicated volume. [Choose the right copy](replicated-volumes.md#damaged-copies).',

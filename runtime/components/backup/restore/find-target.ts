@@ -67,7 +67,7 @@ export async function findTarget(
     throw refusal(
       node === site.nodeName() || members.known() === null
         ? `the cluster has no current report from ${node}: try again.`
-        : `${key} is on ${node}, which is offline. If it is gone for good: trivet remove-node ${node}`,
+        : `${key} is on ${node}, which is offline. If it is gone for good: trivet remove-node ${node} --lose-volumes`,
     );
   await requireRestartable(site, claim);
   const plan = isLost || volume === null ? null : await planFor(site, destination, { claim, volume }, source);

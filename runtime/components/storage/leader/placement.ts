@@ -5,6 +5,8 @@ export interface Machine {
   readonly name: string;
   readonly isOnline: boolean;
   readonly isWitness?: boolean | undefined;
+  /** Whether it is about to leave the cluster, so that its copies must move. */
+  readonly isLeaving?: boolean | undefined;
   /** A machine without a failure domain has one of its own. */
   readonly domain: string;
   /** Null if it cannot keep copies. */
@@ -43,5 +45,7 @@ export function chooseMachine(
   ];
   const compare = (a: Machine, b: Machine) =>
     merits.map((merit) => Number(merit(b)) - Number(merit(a))).find((lead) => lead !== 0) ?? 0;
-  return machines.filter((one) => one.name !== beside && hasRoom(one, bytes)).sort(compare)[0];
+  return machines
+    .filter((one) => one.name !== beside && !one.isLeaving && hasRoom(one, bytes))
+    .sort(compare)[0];
 }

@@ -64,7 +64,7 @@ export function planClaim({
   );
   const selected = stringAt(claim.metadata, 'annotations', 'volume.kubernetes.io/selected-node');
   const first =
-    machines.find((one) => one.name === selected && hasRoom(one, bytes)) ??
+    machines.find((one) => one.name === selected && !one.isLeaving && hasRoom(one, bytes)) ??
     chooseMachine(machines, { bytes });
   if (first === undefined) {
     const offers = machines.flatMap(({ isOnline, freeBytes }) => (isOnline ? (freeBytes ?? []) : []));

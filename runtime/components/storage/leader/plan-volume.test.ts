@@ -118,3 +118,15 @@ t.test('a blank volume survives the loss of both of its first machines in turn',
     copies: [{ node: 'c' }, { node: 'd' }],
   });
 });
+
+t.test('a copy leaves a machine that is being removed, as soon as that machine does not write', async (t) => {
+  const machines = [{ ...a, isLeaving: true }, b, c];
+  t.equal(planVolume(seen({ writer: 'a' }, machines)), null);
+  for (const writer of ['b', null]) t.equal(planVolume(seen({ writer }, machines))?.dismissed, copy('a').id);
+  const dismissed = { copies: [copy('a', { state: 'outdated' }), copy('b')], dismissed: copy('a').id };
+  t.has(planVolume(seen(dismissed, machines)), {
+    copies: [{ node: 'b' }, { node: 'c' }],
+    retired: { node: 'a' },
+  });
+  t.equal(planVolume(seen({}, machines.slice(0, 2))), null, 'it stays without another machine');
+});

@@ -56,7 +56,9 @@ function planCopies(seen: ObservedVolume): VolumeRecord | null {
   const { record, machines } = seen;
   const good = usableCopies(record).filter(({ node }) => machineOf(seen, node)?.isOnline);
   // The writer's copy is never the one that is replaced.
-  const kept = good.find(({ node }) => node === (record.writer ?? node));
+  const keepable = good.filter(({ node }) => node === (record.writer ?? node));
+  const isLeaving = ({ node }: Copy): boolean => machineOf(seen, node)?.isLeaving === true;
+  const kept = keepable.find((copy) => !isLeaving(copy)) ?? keepable[0];
   const unchanged = record.dismissed === undefined ? null : { ...record, dismissed: undefined };
   if (kept === undefined) return planFreshStart(seen) ?? unchanged;
   const old = peerOf(record, kept.node);
@@ -68,7 +70,8 @@ function planCopies(seen: ObservedVolume): VolumeRecord | null {
   const avoid = [old?.node, record.retired?.node];
   const chosen = chooseMachine(offers, { bytes: record.wantedBytes, beside: kept.node, avoid });
   if (chosen === undefined) return unchanged;
-  const isNeeded = old === undefined || isHopeless(seen, old, chosen) || isBetter(seen, kept, old, chosen);
+  const isNeeded =
+    old === undefined || isLeaving(old) || isHopeless(seen, old, chosen) || isBetter(seen, kept, old, chosen);
   if (!isNeeded) return unchanged;
   if (old?.state !== 'current') return withNewPeer(record, kept, chosen.name);
   // Only the node of the kept copy knows whether its disk is still good.

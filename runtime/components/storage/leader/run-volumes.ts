@@ -9,6 +9,7 @@ import { eventRecorder, type RecordEvent } from '../../../kubernetes/client/mach
 import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform } from '../../../kubernetes/client/writes.ts';
 import type { Member } from '../../../kubernetes/controllers/nodes/watch-nodes.ts';
+import { growsByItself } from '../../../kubernetes/controllers/volumes/class-marks.ts';
 import {
   healthAnnotation,
   recordOf,
@@ -16,10 +17,12 @@ import {
   type VolumeRecord,
   volumeHealthRecord,
 } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
+import { grownSize, neededAnnotation } from '../growth.ts';
 import { ownClass } from '../own-class.ts';
 import { repeatTask } from '../repeat-task.ts';
 import { originOf, titleOf, withRecord } from '../volume-object.ts';
 import { healthOf } from './health.ts';
+import type { Machine } from './placement.ts';
 import { planClaim, requestedBytesOf, volumeNameOf, whyRefused } from './plan-claim.ts';
 import { isFenced, isMisplaced, isStranded, wantsFastFailover } from './plan-pods.ts';
 import { isStalled, type ObservedVolume, planVolume } from './plan-volume.ts';
@@ -146,15 +149,18 @@ export class VolumeKeeper {
     const claim = this.#informers.claims.lister.byKey(title);
     const users = site.usersOf(title).filter((pod) => nodeOf(pod) === record.writer);
     const areStranded = users.length > 0 && users.every((pod) => isStranded(pod, site));
+    const machines = site.machinesFor(title);
+    const isBound = claim !== null && claim.spec?.volumeName === volume.metadata.name;
     return {
       record,
       wantsFastFailover: users.length > 0 && users.every(wantsFastFailover),
       strandedMilliseconds: areStranded ? this.#durations.of(`stranded ${volume.metadata.uid}`) : 0,
       origin: originOf(clusterId, volume),
-      machines: site.machinesFor(title),
+      machines,
       userNodes: site.usersOf(title).flatMap((pod) => (isTerminating(pod) ? [] : nodeOf(pod))),
-      requestedBytes:
-        claim !== null && claim.spec?.volumeName === volume.metadata.name ? requestedBytesOf(claim) : 0,
+      requestedBytes: isBound
+        ? Math.max(requestedBytesOf(claim), ownSizeOf(claim, volume, record, machines))
+        : 0,
       stalledMilliseconds: ({ id }) => stalled.get(id) ?? 0,
       replaceAfterMilliseconds: settings().replaceAfterSeconds * 1000,
     };
@@ -196,4 +202,17 @@ export class VolumeKeeper {
       await this.#tell(claim, { type: 'Warning', reason: 'ProvisioningFailed', message: result });
     return null;
   }
+}
+
+/** Returns 0 unless the volume grows by itself, and is getting full. */
+function ownSizeOf(
+  claim: ApiObject,
+  volume: ApiObject,
+  record: VolumeRecord,
+  machines: readonly Machine[],
+): number {
+  if (!growsByItself(claim)) return 0;
+  const rooms = record.copies.map(({ node }) => machines.find(({ name }) => name === node)?.freeBytes ?? 0);
+  const neededBytes = Number(stringAt(volume, 'metadata', 'annotations', neededAnnotation)) || 0;
+  return grownSize(record, neededBytes, Math.min(...rooms));
 }

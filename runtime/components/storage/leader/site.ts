@@ -7,6 +7,7 @@ import { fitOf } from '../../../kubernetes/controllers/daemon-sets/node-fit.ts';
 import type { Member } from '../../../kubernetes/controllers/nodes/watch-nodes.ts';
 import { claimsOf } from '../../../kubernetes/controllers/volumes/plan-protection.ts';
 import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
+import { isEvacuating } from '../../nodes/evacuation-mark.ts';
 import { offerOf } from '../offer.ts';
 import { titleOf } from '../volume-object.ts';
 import type { Machine } from './placement.ts';
@@ -82,6 +83,7 @@ export class StorageView {
         name,
         isOnline,
         isWitness,
+        isLeaving: isEvacuating(node),
         domain: node?.metadata.labels?.['topology.kubernetes.io/zone'] ?? `node ${name}`,
         freeBytes: offer === null ? null : offer - (this.#promised.get(name) ?? 0),
         fitsPod: node !== null && fitOf(spec, node) === 'run',

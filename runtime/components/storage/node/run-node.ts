@@ -24,6 +24,7 @@ import { runDirectory, whyKernelWaits } from './kernel.ts';
 import { Links } from './links.ts';
 import { Records } from './records.ts';
 import { Replicas } from './replicas.ts';
+import { reportNeed } from './report-need.ts';
 
 const lookMilliseconds = 1_000;
 const choreMilliseconds = 5_000;
@@ -70,6 +71,9 @@ export async function runNode(
   void repeatTask(context, lookMilliseconds, () => {
     for (const replica of replicas.all()) replica.look();
   });
+  void repeatTask(context, lookMilliseconds, () =>
+    Promise.all(replicas.all().map((replica) => reportNeed(node, client, replica))),
+  );
   void repeatTask(context, choreMilliseconds, () => replicas.tidy());
   void repeatTask(context, choreMilliseconds, () => links.filter());
   const comparer = new Comparer(node, async (other, volume, first, count) => {

@@ -55,7 +55,7 @@ export async function awaitOffers(
 function explainWait({ members }: NodeServices, name: string): string {
   const advice = members.isOnline(name)
     ? 'Unlock, erase or disconnect it: see "trivet volumes unlock-disk --help".'
-    : `That machine is offline. Switch it on, or go on without its volumes: trivet remove-node ${name}`;
+    : `That machine is offline. Switch it on, or go on without its volumes: trivet remove-node ${name} --lose-volumes`;
   return `The manifests wait for a locked disk of ${name}. ${advice}`;
 }
 

@@ -5,6 +5,8 @@
  */
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { isSet, stringAt } from '../../api/objects/read-path.ts';
+import { choiceAnnotation, growsByItself } from '../../controllers/volumes/class-marks.ts';
+import { withAnnotations } from '../../controllers/volumes/local-state.ts';
 import { isOf, type Plugin, withSpec } from './plugin.ts';
 import type { Reads } from './reads.ts';
 
@@ -14,12 +16,19 @@ const storageMarks = [
 ];
 const ingressMarks = ['ingressclass.kubernetes.io/is-default-class'];
 
-export function defaultStorageClass(reads: Reads): Plugin {
+/** @param mayReplicate whether `components/storage/default-class/` chooses in place of the class `local` */
+export function defaultStorageClass(reads: Reads, mayReplicate = (): boolean => false): Plugin {
   return {
     mutate: async (asked) => {
       const { object, operation } = asked;
       if (object === null || operation !== 'CREATE' || !isOf(asked, 'persistentvolumeclaims')) return object;
-      const name = defaultClassFor(object, await reads.list('storageClasses', ''));
+      const classes = await reads.list('storageClasses', '');
+      const name = defaultClassFor(object, classes);
+      // On a first boot, a claim can be older than the class `local`.
+      const isOwn =
+        name === null ? !classes.some(({ metadata }) => metadata.name === 'local') : name === 'local';
+      if (isOwn && lacksClass(object) && !stringAt(object, 'spec', 'volumeName') && mayReplicate())
+        return withAnnotations(object, { [choiceAnnotation]: 'pending' });
       return name === null ? object : withSpec(object, { storageClassName: name });
     },
   };
@@ -27,12 +36,24 @@ export function defaultStorageClass(reads: Reads): Plugin {
 
 /** Null if the claim names a class, or if no class is the default. */
 export function defaultClassFor(claim: ApiObject, classes: readonly ApiObject[]): string | null {
-  const names = annotation(claim, 'volume.beta.kubernetes.io/storage-class');
-  // An empty storageClassName counts as set: it means that the claim wants no class.
-  if (names !== undefined || isSet(claim, 'spec', 'storageClassName')) return null;
+  if (!lacksClass(claim)) return null;
+  // Only Trivet's own classes can grow a volume by themselves.
+  if (growsByItself(claim))
+    return (
+      newestMarked(
+        classes.filter(({ metadata }) => metadata.name === 'replicated'),
+        storageMarks,
+      ) ?? 'local'
+    );
   // Trivet's own class yields, because it can be the newer one: it is created again after a deletion.
   const others = classes.filter(({ metadata }) => metadata.name !== 'local');
   return newestMarked(others, storageMarks) ?? newestMarked(classes, storageMarks);
+}
+
+function lacksClass(claim: ApiObject): boolean {
+  const names = annotation(claim, 'volume.beta.kubernetes.io/storage-class');
+  // An empty storageClassName counts as set: it means that the claim wants no class.
+  return names === undefined && !isSet(claim, 'spec', 'storageClassName');
 }
 
 export function defaultIngressClass(reads: Reads): Plugin {

@@ -44,6 +44,8 @@ export interface AdmissionOptions {
   readonly evictAfterSeconds: () => number;
   /** Whether the addon `load-balancer` is enabled. Default: false. */
   readonly hasLoadBalancer?: (() => boolean) | undefined;
+  /** Whether a claim without a class may become replicated. Default: false. */
+  readonly mayReplicate?: (() => boolean) | undefined;
   readonly deniesExternalIPs?: (() => boolean | undefined) | undefined;
   readonly podSecurity?: DefaultLevels | undefined;
   readonly quotas: QuotaStore;
@@ -99,7 +101,7 @@ function pluginsOf(options: AdmissionOptions): readonly Plugin[] {
     podSecurity(reads, options.podSecurity),
     priority(reads),
     defaultTolerationSeconds(options.evictAfterSeconds),
-    defaultStorageClass(reads),
+    defaultStorageClass(reads, options.mayReplicate),
     protectVolumes,
     refuseClaimResize(reads),
     runtimeClass(reads),

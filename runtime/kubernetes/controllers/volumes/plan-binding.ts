@@ -11,6 +11,7 @@ import type { StorageClass } from '../../api/schemas/generated/types/api-storage
 import { resources } from '../../client/object-ref.ts';
 import { removalOf, type Write } from '../../client/writes.ts';
 import type { LabelledNode } from '../workloads/node-terms.ts';
+import { awaitsClass } from './class-marks.ts';
 import { awaitsCopy } from './copy-marks.ts';
 import { askedAnnotation, driverOf, selectedNodeAnnotation } from './external-volumes.ts';
 import {
@@ -67,6 +68,7 @@ export function planBinding({
   }
   const reserved = volumes.find((volume) => claimOf(volume)?.uid === claim.metadata.uid);
   if (reserved !== undefined) return [bind(claim, reserved)];
+  if (awaitsClass(claim)) return [];
   const provisioner = stringAt(storageClass, 'provisioner');
   const isLocal = provisioner === localProvisioner;
   const fitting = volumesFor(claim, volumes).find((volume) => node === null || reaches(node, volume));

@@ -2,6 +2,7 @@
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { isSet, listAt } from '../../api/objects/read-path.ts';
 import type { EventText } from '../../client/machinery/record-events.ts';
+import { growsByItself } from './class-marks.ts';
 import { bytesOf, claimSpecOf, volumeSpecOf } from './find-volume.ts';
 import { directoryFinalizer, localClass, provisionerAnnotation } from './local-class.ts';
 import {
@@ -59,7 +60,7 @@ export function explainLocalVolume(volume: ApiObject, claim: ApiObject): EventTe
   const wish = annotationOf(claim, enforceAnnotation);
   if (!['', 'true', 'false'].includes(wish))
     return warning('InvalidAnnotation', `The annotation ${enforceAnnotation} must be "true" or "false".`);
-  if (wish !== '' && !isLocalVolume(volume))
+  if (wish !== '' && !isLocalVolume(volume) && !growsByItself(claim))
     return warning(
       'InvalidAnnotation',
       `The annotation ${enforceAnnotation} affects only volumes that the class "local" has created.`,

@@ -1,31 +1,37 @@
 /** Makes the claims of a project, and finds the pods that their claims tie to one machine. Pure. */
 import { keepAnnotation } from '../../../../../runtime/components/manifests/kept-fields.ts';
+import { growAnnotation } from '../../../../../runtime/kubernetes/controllers/volumes/class-marks.ts';
+import { enforceAnnotation } from '../../../../../runtime/kubernetes/controllers/volumes/local-state.ts';
 import type { Conversion } from './conversion.ts';
 import type { PodGroup } from './pod-groups.ts';
 import type { Claim, Mount } from './sources.ts';
 
 /** A local claim reserves no room, and Docker has no limit. A replicated one reserves its size twice. */
-const [localSize, replicatedSize] = ['1Ti', '2Gi'];
+const [localSize, firstSize] = ['1Ti', '2Gi'];
+/** The volume grows if it is replicated, and has no limit if it is local. */
+const unlimited = { [growAnnotation]: 'true', [enforceAnnotation]: 'false' };
 
 export function claimsIn(mounts: readonly Mount[]): readonly Claim[] {
   return [...new Set(mounts.flatMap(({ source }) => (source.kind === 'claim' ? source : [])))];
 }
 
-export function classOf({ settings }: Claim, { site }: Conversion): string {
-  return settings.class ?? (site.hasStorage ? 'replicated' : 'local');
+/** Null leaves the choice to the site. The field is then still there, so that a claim can keep its value. */
+export function classOf({ settings }: Claim, { site }: Conversion): string | null {
+  return settings.class ?? (site.hasStorage ? 'replicated' : null);
 }
 
 export function addClaim(conversion: Conversion, claim: Claim): void {
   const { at, name, settings } = claim;
   const storageClassName = classOf(claim, conversion);
-  const storage = settings.size ?? (storageClassName === 'local' ? localSize : replicatedSize);
+  const storage = settings.size ?? (storageClassName === 'local' ? localSize : firstSize);
+  const grows = !settings.size && (storageClassName ?? 'replicated') === 'replicated';
   // The defaults depend on the recipe's addons. They must not change a claim that exists.
   const kept = ['spec.storageClassName', ...(settings.size ? [] : ['spec.resources.requests.storage'])];
   conversion.add(
     at,
     'v1',
     'PersistentVolumeClaim',
-    { name, annotations: { [keepAnnotation]: kept.join(', ') } },
+    { name, annotations: { [keepAnnotation]: kept.join(', '), ...(grows && unlimited) } },
     { spec: { storageClassName, accessModes: ['ReadWriteOnce'], resources: { requests: { storage } } } },
   );
 }

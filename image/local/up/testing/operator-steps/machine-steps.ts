@@ -1,6 +1,6 @@
 /** The steps that restart, damage or replace machines. None of them may change a claim's records. */
 
-import { rejects } from 'node:assert/strict';
+import { match } from 'node:assert/strict';
 import { renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { untilLeading } from '../../../../../runtime/admin/testing/cluster-waits.ts';
@@ -79,13 +79,14 @@ async function exchangeDisks({ site, random }: Run): Promise<void> {
 }
 
 /** The machine then joins with a new card, and so under another name. */
-async function removeNode({ site, random, holdings }: Run): Promise<void> {
+async function removeNode({ site, random }: Run): Promise<void> {
   const node = pick(random, site.nodes.slice(1));
   const { name } = (await statusOf(node)).self;
-  const claim = holdings.find((one) => one.kind === 'claim' && one.node === name);
-  if (claim)
-    await rejects(site.trivet(`remove-node ${name}`), new RegExp(`only usable copy of .*${claim.id}`));
-  await site.trivet(`remove-node ${name} --lose-volumes`);
+  // The volumes move, except those without a PVC, and those of pods that nobody would create again.
+  await site.trivet(`remove-node ${name}`).catch(async (error: unknown) => {
+    match(String(error), /stays as it is.*--lose-volumes/s);
+    await site.trivet(`remove-node ${name} --lose-volumes`);
+  });
   await whileOff([node], () => replaceCard(node));
 }
 

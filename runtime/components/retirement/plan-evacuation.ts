@@ -1,0 +1,161 @@
+/** Decides the next steps that take the data off a machine before it leaves. Pure. */
+import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import { isSet, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import { controllerOf } from '../../kubernetes/client/machinery/ownership.ts';
+import { keyOf } from '../../kubernetes/client/object-ref.ts';
+import { canMove } from '../../kubernetes/controllers/taints/can-move.ts';
+import { isLocalVolume, isLost, nodeOfVolume } from '../../kubernetes/controllers/volumes/local-state.ts';
+import { recordOf, type VolumeRecord } from '../../kubernetes/controllers/volumes/replicated-class.ts';
+import { replacementIdOf } from '../../kubernetes/controllers/volumes/restore-marks.ts';
+import { isHistoryClaim } from '../monitoring/names.ts';
+import { peerOf, usableCopies } from '../storage/arbiter.ts';
+import { chooseMachine } from '../storage/leader/placement.ts';
+import { isReleased, nodeOf, type SiteObjects, StorageView } from '../storage/leader/site.ts';
+import { sizeText, titleOf } from '../storage/volume-object.ts';
+
+export interface ObservedEvacuation extends SiteObjects {
+  readonly node: string;
+  readonly claims: readonly ApiObject[];
+  /** Whether a member has a version that moves no copies. */
+  readonly hasOlderMember: boolean;
+}
+
+/** `title` is `NAMESPACE/PVC`, or the name of a volume without a claim. */
+export type EvacuationStep = { readonly title: string } & (
+  | { readonly kind: 'move'; readonly volume: string; readonly targets: readonly string[] }
+  | { readonly kind: 'evict'; readonly pods: readonly ApiObject[] }
+  | { readonly kind: 'wait'; readonly text: string }
+  /** `reason` is a full sentence. */
+  | { readonly kind: 'stuck'; readonly reason: string }
+);
+
+/** Returns a step for each volume that still needs the machine. */
+export function planEvacuation(seen: ObservedEvacuation): readonly EvacuationStep[] {
+  const site = new StorageView(seen);
+  const claims = new Map(seen.claims.map((claim) => [stringAt(claim, 'spec', 'volumeName'), claim]));
+  return seen.volumes.flatMap((volume): EvacuationStep | [] => {
+    const [name = '', record] = [volume.metadata.name, recordOf(volume)];
+    const isHere = record
+      ? needsNode(record, seen.node)
+      : isLocalVolume(volume) && !isLost(volume) && nodeOfVolume(volume) === seen.node;
+    if (!isHere) return [];
+    const claim = claims.get(name);
+    const title = claim ? keyOf(claim) : name;
+    const isDeleted =
+      stringAt(volume, 'spec', 'persistentVolumeReclaimPolicy') === 'Delete' &&
+      stringAt(volume, 'spec', 'claimRef', 'uid') !== '';
+    if (claim === undefined && isDeleted)
+      return {
+        title,
+        kind: 'wait',
+        text: `The volume ${name} is being ${isReleased(volume) ? 'deleted' : 'bound or released'}.`,
+      };
+    if (replacementIdOf(claim)) return { title, kind: 'wait', text: `${title} is getting a new volume.` };
+    if (record !== null) return planCopy(seen, site, title, record, claim ? titleOf(volume) : '');
+    if (claim === undefined)
+      return { title, kind: 'stuck', reason: 'It has no PVC: bring it back, or delete it.' };
+    const { namespace = '', name: claimName = '' } = claim.metadata;
+    return isHistoryClaim({ namespace, name: claimName }) ? [] : planDirectory(seen, site, claim, name);
+  });
+}
+
+/** A replaced copy is still the only fallback until its replacement is complete. */
+function needsNode(record: VolumeRecord, node: string): boolean {
+  const isAwaited = record.retired?.node === node && usableCopies(record).length < 2;
+  return isAwaited || record.copies.some((copy) => copy.node === node);
+}
+
+function planDirectory(
+  seen: ObservedEvacuation,
+  site: StorageView,
+  claim: ApiObject,
+  volume: string,
+): EvacuationStep {
+  const title = keyOf(claim);
+  // The volume ends with its pod, so the pod leaves in its place.
+  if (controllerOf(claim)?.kind === 'Pod')
+    return (
+      planUsers(seen, site, title, site.usersOf(title)) ?? {
+        title,
+        kind: 'stuck',
+        reason: 'It belongs to a pod that has ended: delete that pod.',
+      }
+    );
+  const load = (name: string) => seen.volumes.filter((one) => nodeOfVolume(one) === name).length;
+  const targets = openNodes(seen, site)
+    .map(keyOf)
+    .sort((a, b) => load(a) - load(b));
+  if (targets.length > 0) return { title, kind: 'move', volume, targets };
+  return { title, kind: 'stuck', reason: 'No other machine takes pods.' };
+}
+
+/** The addon replaces a copy on a leaving machine as soon as that machine is not the writer. */
+function planCopy(
+  seen: ObservedEvacuation,
+  site: StorageView,
+  title: string,
+  record: VolumeRecord,
+  claimKey: string,
+): EvacuationStep {
+  const { node } = seen;
+  const stuck = (reason: string) => ({ title, kind: 'stuck', reason }) as const;
+  if (seen.hasOlderMember)
+    return stuck('Copies move only when all machines have this version: finish the update.');
+  const coming = record.copies.find(
+    (copy) => copy.node !== node && copy.state !== 'current' && site.isOnline(copy.node),
+  );
+  if (coming !== undefined && record.phase !== 'blank')
+    return {
+      title,
+      kind: 'wait',
+      text: `${coming.node} is receiving a copy of ${title}: ${Math.floor(coming.percent ?? 0)} %`,
+    };
+  const peer = peerOf(record, node);
+  if (peer !== undefined && !site.isOnline(peer.node))
+    return stuck(`Its other copy is on ${peer.node}, which is offline.`);
+  const machines = site.machinesFor(claimKey).filter(({ name }) => name !== node);
+  if (chooseMachine(machines, { bytes: record.wantedBytes, beside: peer?.node ?? node }) === undefined)
+    return stuck(`No further machine has room for a copy of ${sizeText(record.wantedBytes)}.`);
+  const users = peer === undefined ? [] : site.usersOf(claimKey);
+  return (
+    planUsers(seen, site, title, users) ?? {
+      title,
+      kind: 'wait',
+      text: `${title} is getting a copy on another machine.`,
+    }
+  );
+}
+
+/** Returns null if none of the pods is on the machine. */
+function planUsers(
+  seen: ObservedEvacuation,
+  site: StorageView,
+  title: string,
+  users: readonly ApiObject[],
+): EvacuationStep | null {
+  const pods = users.filter((pod) => nodeOf(pod) === seen.node);
+  // Local volumes move first, so they do not tie the pod to its machine.
+  const volumeOf = (namespace: string, name: string) => {
+    const volume = site.volumeOf(`${namespace}/${name}`);
+    return volume && !isLocalVolume(volume) ? volume : null;
+  };
+  const placement = { nodes: openNodes(seen, site), volumeOf, ownerOf: () => null };
+  const tied = pods.find(
+    (pod) => (controllerOf(pod)?.kind ?? 'DaemonSet') === 'DaemonSet' || !canMove(pod, placement),
+  );
+  if (tied !== undefined)
+    return {
+      title,
+      kind: 'stuck',
+      reason: `Its pod ${keyOf(tied)} would not start on another machine: change or delete it.`,
+    };
+  return pods.length === 0 ? null : { title, kind: 'evict', pods };
+}
+
+function openNodes({ node, nodes, members }: ObservedEvacuation, site: StorageView): readonly ApiObject[] {
+  const isWitness = (name: string) => members.some((one) => one.name === name && one.isWitness);
+  return nodes.filter((one) => {
+    const name = keyOf(one);
+    return name !== node && site.isOnline(name) && !isWitness(name) && !isSet(one, 'spec', 'unschedulable');
+  });
+}

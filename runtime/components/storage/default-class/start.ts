@@ -1,0 +1,69 @@
+/**
+ * Starts the component that gives new claims their class at a site that can fail over. It enables the addon
+ * `storage` for the first such claim, so a site without claims loads none of the addon's code.
+ */
+import { askAgent } from '../../../admin/client.ts';
+import { type Problem, problemOf } from '../../../base/problems/problem.ts';
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
+import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
+import { keyOf, resources } from '../../../kubernetes/client/object-ref.ts';
+import { awaitsClass, choiceAnnotation } from '../../../kubernetes/controllers/volumes/class-marks.ts';
+import type { ComponentContext, RunningComponent, Server } from '../../component.ts';
+import { componentClient } from '../../runner/rights.ts';
+import { repeatTask } from '../repeat-task.ts';
+import type { ClassChooser } from './choose-classes.ts';
+import { mayReplicate } from './may-replicate.ts';
+
+const roundMilliseconds = 1_000;
+
+export function start(context: ComponentContext): RunningComponent {
+  const client = clientOf(context.server);
+  return {
+    lead: (term, tracked) => lead(context, term, clientOf(tracked)),
+    clusterProblems: async () => {
+      if (!mayReplicate(context)) return [];
+      const { items } = await client.list({ ...resources.persistentVolumeClaims, namespace: '' });
+      return items.flatMap(problemsOf);
+    },
+  };
+}
+
+function lead({ config, members }: ComponentContext, term: ControllerContext, client: ApiClient): void {
+  const open = async (): Promise<ClassChooser> =>
+    new (await import('./choose-classes.ts')).ClassChooser(term, {
+      client,
+      members: members.known,
+      settings: () => ({ expect: config().cluster.expect, isEnabled: config().addons.storage?.enabled }),
+      enableAddon: () =>
+        askAgent(config().admin.socket, 'settings', {
+          action: 'merge',
+          key: 'addons.storage',
+          value: { enabled: true },
+        }),
+    });
+  const claims = term.informers.of(resources.persistentVolumeClaims);
+  let chooser: ClassChooser | null = null;
+  void repeatTask(term, roundMilliseconds, async () => {
+    if (!claims.lister.all().some(awaitsClass)) return;
+    chooser ??= await open();
+    await chooser.round();
+  });
+}
+
+export function problemsOf(claim: ApiObject): readonly Problem[] {
+  const isMarked = stringAt(claim, 'metadata', 'annotations', choiceAnnotation) === 'no-room';
+  if (!isMarked || stringAt(claim, 'spec', 'storageClassName') !== 'local') return [];
+  const [key, size] = [keyOf(claim), stringAt(claim, 'spec', 'resources', 'requests', 'storage')];
+  return [
+    problemOf('VolumeNotReplicated', `PersistentVolumeClaim ${key}`, {
+      title: `The data of the PVC ${key} is not highly available, because no two machines offered room for ${size}.`,
+      advice: `Free space or add a disk, and then run: trivet volumes move ${key} --to-class replicated`,
+    }),
+  ];
+}
+
+function clientOf(server: Server): ApiClient {
+  return componentClient(server, 'trivet-default-class/1');
+}

@@ -1,0 +1,19 @@
+/** The annotations of claims whose class or size Trivet chooses (`components/storage/`). Pure. */
+import { isSet, stringAt } from '../../api/objects/read-path.ts';
+
+/**
+ * `pending`: the claim was created without a class at a site that may fail over, and gets one soon.
+ * `no-room`: it has become local, although it should have been replicated.
+ */
+export const choiceAnnotation = 'trivet/class-choice';
+/** `true`: a replicated volume grows before it is full. The claim's request stays, so nothing drifts. */
+export const growAnnotation = 'trivet/grow';
+
+export function awaitsClass(claim: unknown): boolean {
+  const isPending = stringAt(claim, 'metadata', 'annotations', choiceAnnotation) === 'pending';
+  return isPending && !isSet(claim, 'spec', 'storageClassName');
+}
+
+export function growsByItself(claim: unknown): boolean {
+  return stringAt(claim, 'metadata', 'annotations', growAnnotation) === 'true';
+}
