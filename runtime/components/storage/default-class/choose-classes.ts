@@ -1,4 +1,6 @@
 /** Observes the claims that await their class for `plan-class.ts`, and stores its choices. */
+
+import { awaitsClass, choiceAnnotation } from '../../../kubernetes/api/objects/class-marks.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { isSet, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { StorageClass } from '../../../kubernetes/api/schemas/generated/types/api-storage-v1.ts';
@@ -9,7 +11,6 @@ import { Durations } from '../../../kubernetes/client/machinery/durations.ts';
 import { controllerOf } from '../../../kubernetes/client/machinery/ownership.ts';
 import { keyOf, resources } from '../../../kubernetes/client/object-ref.ts';
 import type { Member } from '../../../kubernetes/controllers/nodes/watch-nodes.ts';
-import { awaitsClass, choiceAnnotation } from '../../../kubernetes/controllers/volumes/class-marks.ts';
 import { cloneSourceOf } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
 import { claimSpecOf, reaches, volumesFor } from '../../../kubernetes/controllers/volumes/find-volume.ts';
 import { withAnnotations } from '../../../kubernetes/controllers/volumes/local-state.ts';

@@ -4,12 +4,12 @@
  */
 import { askAgent } from '../../../admin/client.ts';
 import { type Problem, problemOf } from '../../../base/problems/problem.ts';
+import { awaitsClass, choiceAnnotation } from '../../../kubernetes/api/objects/class-marks.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { keyOf, resources } from '../../../kubernetes/client/object-ref.ts';
-import { awaitsClass, choiceAnnotation } from '../../../kubernetes/controllers/volumes/class-marks.ts';
 import type { ComponentContext, RunningComponent, Server } from '../../component.ts';
 import { componentClient } from '../../runner/rights.ts';
 import { repeatTask } from '../repeat-task.ts';

@@ -1,5 +1,6 @@
 /** Runs on one node: provisions and repairs volumes, judges their health, and moves their pods. */
 
+import { growsByItself } from '../../../kubernetes/api/objects/class-marks.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
@@ -9,7 +10,6 @@ import { eventRecorder, type RecordEvent } from '../../../kubernetes/client/mach
 import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform } from '../../../kubernetes/client/writes.ts';
 import type { Member } from '../../../kubernetes/controllers/nodes/watch-nodes.ts';
-import { growsByItself } from '../../../kubernetes/controllers/volumes/class-marks.ts';
 import {
   healthAnnotation,
   recordOf,

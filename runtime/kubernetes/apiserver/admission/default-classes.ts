@@ -3,10 +3,10 @@
  * as default, the newest one is used. (plugin/pkg/admission/storage/storageclass/setdefault,
  * plugin/pkg/admission/network/defaultingressclass)
  */
+
+import { growsByItself, withPendingClass } from '../../api/objects/class-marks.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { isSet, stringAt } from '../../api/objects/read-path.ts';
-import { choiceAnnotation, growsByItself } from '../../controllers/volumes/class-marks.ts';
-import { withAnnotations } from '../../controllers/volumes/local-state.ts';
 import { isOf, type Plugin, withSpec } from './plugin.ts';
 import type { Reads } from './reads.ts';
 
@@ -28,7 +28,7 @@ export function defaultStorageClass(reads: Reads, mayReplicate = (): boolean => 
       const isOwn =
         name === null ? !classes.some(({ metadata }) => metadata.name === 'local') : name === 'local';
       if (isOwn && lacksClass(object) && !stringAt(object, 'spec', 'volumeName') && mayReplicate())
-        return withAnnotations(object, { [choiceAnnotation]: 'pending' });
+        return withPendingClass(object);
       return name === null ? object : withSpec(object, { storageClassName: name });
     },
   };

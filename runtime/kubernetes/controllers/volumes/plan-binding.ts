@@ -4,6 +4,7 @@
  * (pkg/controller/volume/persistentvolume) Pure.
  */
 
+import { awaitsClass } from '../../api/objects/class-marks.ts';
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import { isSet, stringAt } from '../../api/objects/read-path.ts';
 import type { PersistentVolumeClaim } from '../../api/schemas/generated/types/api-core-v1.ts';
@@ -11,7 +12,6 @@ import type { StorageClass } from '../../api/schemas/generated/types/api-storage
 import { resources } from '../../client/object-ref.ts';
 import { removalOf, type Write } from '../../client/writes.ts';
 import type { LabelledNode } from '../workloads/node-terms.ts';
-import { awaitsClass } from './class-marks.ts';
 import { awaitsCopy } from './copy-marks.ts';
 import { askedAnnotation, driverOf, selectedNodeAnnotation } from './external-volumes.ts';
 import {

@@ -1,8 +1,9 @@
 /** Grows a local volume with its claim, and marks it as lost when its node is removed. Pure. */
+
+import { growsByItself } from '../../api/objects/class-marks.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { isSet, listAt } from '../../api/objects/read-path.ts';
 import type { EventText } from '../../client/machinery/record-events.ts';
-import { growsByItself } from './class-marks.ts';
 import { bytesOf, claimSpecOf, volumeSpecOf } from './find-volume.ts';
 import { directoryFinalizer, localClass, provisionerAnnotation } from './local-class.ts';
 import {

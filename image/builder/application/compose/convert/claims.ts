@@ -1,6 +1,6 @@
 /** Makes the claims of a project, and finds the pods that their claims tie to one machine. Pure. */
 import { keepAnnotation } from '../../../../../runtime/components/manifests/kept-fields.ts';
-import { growAnnotation } from '../../../../../runtime/kubernetes/controllers/volumes/class-marks.ts';
+import { growAnnotation } from '../../../../../runtime/kubernetes/api/objects/class-marks.ts';
 import { enforceAnnotation } from '../../../../../runtime/kubernetes/controllers/volumes/local-state.ts';
 import type { Conversion } from './conversion.ts';
 import type { PodGroup } from './pod-groups.ts';

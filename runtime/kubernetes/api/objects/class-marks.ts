@@ -1,5 +1,6 @@
 /** The annotations of claims whose class or size Trivet chooses (`components/storage/`). Pure. */
-import { isSet, stringAt } from '../../api/objects/read-path.ts';
+import type { ApiObject } from './object-bytes.ts';
+import { isSet, stringAt } from './read-path.ts';
 
 /**
  * `pending`: the claim was created without a class at a site that may fail over, and gets one soon.
@@ -8,6 +9,11 @@ import { isSet, stringAt } from '../../api/objects/read-path.ts';
 export const choiceAnnotation = 'trivet/class-choice';
 /** `true`: a replicated volume grows before it is full. The claim's request stays, so nothing drifts. */
 export const growAnnotation = 'trivet/grow';
+
+export function withPendingClass(claim: ApiObject): ApiObject {
+  const annotations = { ...claim.metadata.annotations, [choiceAnnotation]: 'pending' };
+  return { ...claim, metadata: { ...claim.metadata, annotations } };
+}
 
 export function awaitsClass(claim: unknown): boolean {
   const isPending = stringAt(claim, 'metadata', 'annotations', choiceAnnotation) === 'pending';
