@@ -118,7 +118,7 @@ t.test('SystemMethods refuses a restart without --force if the cluster would los
     isThirdOnline = false;
   };
   const slow = new SystemMethods(async () => member(isThirdOnline), config, device.paths, stopPods);
-  await t.rejects(dispatch(slow.handlers, localCall('system.power', { action: 'reboot' })), {
+  await t.rejects(async () => dispatch(slow.handlers, localCall('system.power', { action: 'reboot' })), {
     code: 'quorum',
     message: /stays on, and starts its pods again/,
   });

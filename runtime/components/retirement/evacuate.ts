@@ -118,7 +118,9 @@ class EvacuationRun {
       );
     const kinds = ['nodes', 'pods', 'persistentVolumeClaims', 'persistentVolumes'] as const;
     const [nodes = [], pods = [], claims = [], volumes = []] = await Promise.all(
-      kinds.map(async (kind) => (await this.#client.list({ ...resources[kind], namespace: '' })).items),
+      kinds.map(
+        async (kind) => (await this.#client.list<unknown>({ ...resources[kind], namespace: '' })).items,
+      ),
     );
     const hasOlderMember = cluster.members.some(({ isOnline, protocol = 2 }) => isOnline && protocol < 2);
     return planEvacuation({ node: this.#node, members, nodes, pods, claims, volumes, hasOlderMember });
