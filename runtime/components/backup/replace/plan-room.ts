@@ -1,6 +1,7 @@
 /** Decides the size and the disk of a new volume, or says why there is no room. Pure. */
 
 import { megabytes } from '../../../cluster/backup/manifest.ts';
+import { growsByItself } from '../../../kubernetes/api/objects/class-marks.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { bytesOf, claimSpecOf, volumeSpecOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
 import { annotationOf, limitAnnotation } from '../../../kubernetes/controllers/volumes/local-state.ts';
@@ -49,7 +50,9 @@ export function planItem(
   ];
   // A replicated volume rounds its size up, while a local one may have had a larger claim before.
   const present = recordOf(volume) === null && bytesOf(capacity) > bytesOf(requested) ? capacity : requested;
-  const size = isLimited ? sizeFor(present, content, isReplicated && !wish.wasReplicated) : present;
+  // The files of a grown volume may not fit into a file system of the requested size.
+  const isUnproven = !wish.wasReplicated || growsByItself(claim) || bytesOf(capacity) > bytesOf(requested);
+  const size = isLimited ? sizeFor(present, content, isReplicated && isUnproven) : present;
   const room = isReplicated
     ? takeForCopies(rooms, wish, bytesOf(size), recordOf(volume)?.copies.length ?? 1)
     : takeForDirectory(rooms, wish);
