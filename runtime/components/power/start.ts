@@ -1,6 +1,6 @@
 /**
- * Starts the component that stops pods before a planned restart, shuts a whole site down, and ends a machine's
- * part in that shutdown after the boot.
+ * Starts the component that stops pods before a planned restart, shuts a whole site down, and ends a
+ * machine's part in that shutdown after the boot.
  */
 import { askAgent } from '../../admin/client.ts';
 import { powerRequestMilliseconds } from '../../admin/stop-pods.ts';

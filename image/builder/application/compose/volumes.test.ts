@@ -70,12 +70,12 @@ t.test('a claim keeps its class and size when the recipe gets storage', async (t
 t.test('an existing local claim keeps its class and size when the site may choose', async (t) => {
   const { render } = openCompose(t);
   const local = await render(
-    service('d:/data', 'volumes: { d: }\nx-trivet: { volumes: { d: { class: local } } }'),
+    service('db:/data', 'volumes: { db: }\nx-trivet: { volumes: { db: { class: local } } }'),
   );
   const previous = { file: 'old', objects: local.objects as never, isNamed: true };
-  const next = await render(service('d:/data', 'volumes: { d: }'), '', { previous });
+  const next = await render(service('db:/data', 'volumes: { db: }'), '', { previous });
   t.strictSame([next.warnings, next.removals?.kept], [[], []]);
-  const [manifest, live] = [next, local].map(({ find }) => find('PersistentVolumeClaim d') as ApiObject);
+  const [manifest, live] = [next, local].map(({ find }) => find('PersistentVolumeClaim db') as ApiObject);
   t.has(fitManifest(manifest!, live!).spec, {
     storageClassName: 'local',
     resources: { requests: { storage: '1Ti' } },
