@@ -22,7 +22,7 @@ spec:
         - { name: db, image: "${busyboxImage}", command: [busybox, sleep, 1h], volumeMounts: [{ name: v, mountPath: /v }] }
   volumeClaimTemplates:
     - metadata: { name: v, annotations: { trivet.local/enforce-size: "false" } }
-      spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 4Mi } } }
+      spec: { storageClassName: local, accessModes: [ReadWriteOnce], resources: { requests: { storage: 4Mi } } }
 `;
 
 t.test(

@@ -37,9 +37,9 @@ function writeObjects(): string {
   return file;
 }
 
-async function shutDown(t: Test): Promise<void> {
+async function shutDown(t: Test, begin: () => Promise<unknown>): Promise<void> {
   const before = machine.console.lines.length;
-  await trivet(['shutdown', '--socket', machine.adminSocket]);
+  await begin();
   await patiently('the machine is off', async () => !machine.isRunning || null);
   t.strictSame(shutdownFaults(machine.console.lines.slice(before)), []);
 }
@@ -55,12 +55,13 @@ await run('apply', '--validate=false', '-f', writeObjects());
 await t.test('a slow card gets the writes that the pod has not synced', { timeout }, async (t) => {
   await inPod('echo "head -c 16000000 /dev/zero >/v/unsynced" >/v/last-words && sync');
   await machine.limitWrites(400_000);
-  await shutDown(t);
+  await shutDown(t, () => trivet(['shutdown', '--socket', machine.adminSocket]));
   await machine.powerOn();
   t.equal(Number(await inPod('cat /v/unsynced | wc -c')), 16_000_000);
 });
 
 await t.test('the volume is released although the agent dies', { timeout }, async (t) => {
   await inPod('echo "killall -9 trivet" >/v/last-words && sync');
-  await shutDown(t);
+  // The command would end the pod before the shutdown has begun.
+  await shutDown(t, () => machine.powerOff());
 });
