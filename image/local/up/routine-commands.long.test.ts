@@ -1,6 +1,6 @@
 /** A reboot and the removal of a machine cost no data, on three local nodes. */
 import t from 'tap';
-import { askAgent } from '../../../runtime/admin/client.ts';
+import { askAgent, connectAdmin } from '../../../runtime/admin/client.ts';
 import { untilWhole } from '../../../runtime/admin/testing/cluster-waits.ts';
 import { trivetAt } from '../../../runtime/testing/commands.ts';
 import { until } from '../../../runtime/testing/until.ts';
@@ -89,16 +89,27 @@ t.test('routine commands keep the data of local volumes', { ...withNodes, timeou
 
   t.match(await trivet('remove-node node-3'), {
     code: 1,
-    err: /default.tied: It cannot move.*cannot run on.*--lose-volumes/s,
+    err: /default.tied: Its pod.*would not start.*--lose-volumes/s,
   });
   t.notMatch(await kubectl(['get', 'nodes']), 'SchedulingDisabled', 'a refusal leaves the node in use');
+  t.equal(await nodeOf('till'), 'node-3', 'and has paused no application');
+
+  const interrupted = await connectAdmin(socketOf(one));
+  const steps: string[] = [];
+  const onEvent = ({ text }: { text: string }): void => {
+    steps.push(text);
+    interrupted.close();
+  };
+  await t.rejects(
+    interrupted.request('node.evacuate', { node: 'node-3', skipsObstacles: true }, { onEvent }),
+  );
+  t.match(steps[0], /Moving default.till/);
   const removal = await trivet('remove-node node-3 --lose-volumes');
   t.match(removal, {
     code: 0,
-    err: /Moving default.till/,
     out: /only usable copy of default.tied\n.*keep them/s,
   });
-  t.notMatch(removal.out, /till|factory reset/);
+  t.notMatch(removal.out, /default.till|factory reset/);
   t.equal(await rows(), '25', 'the data has moved');
   t.match(await nodeOf('till'), /^node-[12]$/);
 });

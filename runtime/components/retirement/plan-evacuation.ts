@@ -3,7 +3,7 @@ import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { isSet, stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import { controllerOf } from '../../kubernetes/client/machinery/ownership.ts';
 import { keyOf } from '../../kubernetes/client/object-ref.ts';
-import { canMove } from '../../kubernetes/controllers/taints/can-move.ts';
+import { canMove, type ObservedPlacement } from '../../kubernetes/controllers/taints/can-move.ts';
 import { isLocalVolume, isLost, nodeOfVolume } from '../../kubernetes/controllers/volumes/local-state.ts';
 import { recordOf, type VolumeRecord } from '../../kubernetes/controllers/volumes/replicated-class.ts';
 import { replacementIdOf } from '../../kubernetes/controllers/volumes/restore-marks.ts';
@@ -82,11 +82,12 @@ function planDirectory(
       }
     );
   const load = (name: string) => seen.volumes.filter((one) => nodeOfVolume(one) === name).length;
-  const targets = openNodes(seen, site)
-    .map(keyOf)
-    .sort((a, b) => load(a) - load(b));
-  if (targets.length > 0) return { title, kind: 'move', volume, targets };
-  return { title, kind: 'stuck', reason: 'No other machine takes pods.' };
+  const open = openNodes(seen, site);
+  // A move takes the other volumes of a pod along.
+  const reason =
+    open.length === 0 ? 'No other machine takes pods.' : explainTie(site.usersOf(title), open, () => null);
+  if (reason !== null) return { title, kind: 'stuck', reason };
+  return { title, kind: 'move', volume, targets: open.map(keyOf).sort((a, b) => load(a) - load(b)) };
 }
 
 /** The addon replaces a copy on a leaving machine as soon as that machine is not the writer. */
@@ -139,17 +140,22 @@ function planUsers(
     const volume = site.volumeOf(`${namespace}/${name}`);
     return volume && !isLocalVolume(volume) ? volume : null;
   };
-  const placement = { nodes: openNodes(seen, site), volumeOf, ownerOf: () => null };
-  const tied = pods.find(
-    (pod) => (controllerOf(pod)?.kind ?? 'DaemonSet') === 'DaemonSet' || !canMove(pod, placement),
-  );
-  if (tied !== undefined)
-    return {
-      title,
-      kind: 'stuck',
-      reason: `Its pod ${keyOf(tied)} would not start on another machine: change or delete it.`,
-    };
+  const reason = explainTie(pods, openNodes(seen, site), volumeOf);
+  if (reason !== null) return { title, kind: 'stuck', reason };
   return pods.length === 0 ? null : { title, kind: 'evict', pods };
+}
+
+/** Returns null if all pods would start again on one of the nodes. */
+function explainTie(
+  pods: readonly ApiObject[],
+  nodes: readonly ApiObject[],
+  volumeOf: ObservedPlacement['volumeOf'],
+): string | null {
+  const isReplaced = (pod: ApiObject) => (controllerOf(pod)?.kind ?? 'DaemonSet') !== 'DaemonSet';
+  const tied = pods.find(
+    (pod) => !isReplaced(pod) || !canMove(pod, { nodes, volumeOf, ownerOf: () => null }),
+  );
+  return tied ? `Its pod ${keyOf(tied)} would not start on another machine: change or delete it.` : null;
 }
 
 function openNodes({ node, nodes, members }: ObservedEvacuation, site: StorageView): readonly ApiObject[] {
