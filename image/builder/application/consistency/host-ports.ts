@@ -1,11 +1,12 @@
 /** Finds the Deployments whose new pod waits forever for a port that the old pod holds. Pure. */
-import { replicasOf } from '../../../../runtime/kubernetes/controllers/writers/claim-use.ts';
+
 import {
   booleanAt,
   numberAt,
   objectAt,
   stringAt,
 } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
+import { replicasOf } from '../../../../runtime/kubernetes/controllers/writers/claim-use.ts';
 import type { Application, Finding } from './application.ts';
 import { itemsAt } from './pod-templates.ts';
 

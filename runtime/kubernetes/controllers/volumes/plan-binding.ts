@@ -4,6 +4,7 @@
  * (pkg/controller/volume/persistentvolume) Pure.
  */
 
+import { awaitsClass } from '../../api/objects/class-marks.ts';
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import { isSet, stringAt } from '../../api/objects/read-path.ts';
 import type { PersistentVolumeClaim } from '../../api/schemas/generated/types/api-core-v1.ts';
@@ -67,6 +68,7 @@ export function planBinding({
   }
   const reserved = volumes.find((volume) => claimOf(volume)?.uid === claim.metadata.uid);
   if (reserved !== undefined) return [bind(claim, reserved)];
+  if (awaitsClass(claim)) return [];
   const provisioner = stringAt(storageClass, 'provisioner');
   const isLocal = provisioner === localProvisioner;
   const fitting = volumesFor(claim, volumes).find((volume) => node === null || reaches(node, volume));

@@ -4,7 +4,6 @@
  * (pkg/scheduler/framework/plugins/volumebinding) Pure.
  */
 
-import { writtenClaims } from '../../controllers/writers/claim-use.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { isSet, stringAt } from '../../api/objects/read-path.ts';
 import type { StorageClass } from '../../api/schemas/generated/types/api-storage-v1.ts';
@@ -16,6 +15,7 @@ import { localProvisioner } from '../../controllers/volumes/local-class.ts';
 import { isLost } from '../../controllers/volumes/local-state.ts';
 import { recordOf } from '../../controllers/volumes/replicated-class.ts';
 import { awaitedNodesOf, isSwitching } from '../../controllers/volumes/restore-marks.ts';
+import { writtenClaims } from '../../controllers/writers/claim-use.ts';
 import type { PodFacts } from '../cluster/pod-facts.ts';
 import type { Snapshot } from '../cluster/snapshot.ts';
 import { labelAt } from '../rules/label-rules.ts';

@@ -131,7 +131,15 @@ function valuesIn(manifests: readonly ApiObject[]) {
               add(place, stringAt(from, 'prefix') + name, value);
         for (const [position, variable] of listAt(container, 'env').entries()) {
           const [name, stored] = [stringAt(variable, 'name'), stringAt(variable, 'value')];
-          const path = [...templatePathOf(object), 'spec', field, String(index), 'env', String(position), 'value'];
+          const path = [
+            ...templatePathOf(object),
+            'spec',
+            field,
+            String(index),
+            'env',
+            String(position),
+            'value',
+          ];
           if (stored !== '') add(place, name, { object, path, stored });
           for (const [kind, ref] of [
             ['Secret', 'secretKeyRef'],
