@@ -93,7 +93,7 @@ function writeAt(
   bytesAt: (at: number) => Buffer,
 ): void {
   const descriptor = openSync(file, flags);
-  for (const offset of offsets) writeSync(descriptor, bytesAt(offset), { position: offset });
+  for (const offset of offsets) writeSync(descriptor, bytesAt(offset), 0, undefined, offset);
   fsyncSync(descriptor);
   closeSync(descriptor);
 }

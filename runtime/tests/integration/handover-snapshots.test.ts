@@ -1,7 +1,7 @@
 /** The snapshots of a handover with real files, from their begin to their erasure. */
 
 import { readdirSync } from 'node:fs';
-import t from 'tap';
+import t, { type Test } from 'tap';
 import { cannotChangeOwners } from '../../../image/builder/native/testing/namespaces.ts';
 import { giveUpCopy } from '../../components/backup/copy/handover.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
@@ -18,7 +18,7 @@ t.test(
   async (t) => {
     const node = await openCopyingNode(t);
     const { copies, client, signal, pods, member, inClaim, refOf } = node;
-    const step = (name: string, body: Parameters<typeof t.test>[2]) =>
+    const step = (name: string, body: (t: Test) => Promise<void>) =>
       t.passing() && t.test(name, { timeout }, body);
     const untilVolumes = (count: number) =>
       until(`the disk has ${count} volumes`, () => readdirSync(`${pods}/claims`).length === count, 120);

@@ -9,6 +9,7 @@ import { isSet, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { keyOf, resources, splitKey } from '../../../kubernetes/client/object-ref.ts';
 import { perform, removalOf } from '../../../kubernetes/client/writes.ts';
 import { snapshotTimeOf } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
+import { claimSpecOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
 import { isLost } from '../../../kubernetes/controllers/volumes/local-state.ts';
 import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import {
@@ -72,7 +73,7 @@ async function readPairs(site: BackupContext, set: SnapshotSet): Promise<readonl
     const claim = await client.find(claimRefOf(splitKey(key)));
     const copy = copies.get(key);
     if (copy && snapshotTimeOf(copy) === '') return `the snapshot of ${key} is not finished`;
-    if (copy && copy.spec?.volumeName === claim?.spec?.volumeName) continue;
+    if (copy && claimSpecOf(copy).volumeName === claimSpecOf(claim).volumeName) continue;
     const saved =
       copy && !isSet(copy.metadata, 'deletionTimestamp') ? await findVolumeOf(client, copy) : null;
     if (!copy || saved === null || !hasFiles(site, saved)) return `the snapshot of ${key} is gone`;

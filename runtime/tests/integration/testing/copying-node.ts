@@ -85,7 +85,10 @@ export async function openCopyingNode(t: Test) {
     api: client,
     volumes: client,
   });
-  void copies.lead?.(openContext({ ...parts, server: cluster.server, random: Math.random }) as never);
+  void copies.lead?.(
+    openContext({ ...parts, server: cluster.server, random: Math.random }),
+    cluster.server as never,
+  );
   const refOf = (claim: string) => ({ ...resources.persistentVolumeClaims, namespace: 'shop', name: claim });
   const volumeOf = (claim: string) =>
     until(`${claim} has a volume`, async () => (await client.get(refOf(claim))).spec?.volumeName, 120);
