@@ -6,6 +6,7 @@ import type { Repository } from '../../cluster/backup/repository.ts';
 import {
   type PlanItem,
   planCopies,
+  planRunningImages,
   planRunningReleases,
   withoutConsent,
 } from '../../cluster/backup/restore-plan.ts';
@@ -100,6 +101,7 @@ async function planClaim(
   const plan = [
     backupItem(saved.backup),
     ...planRunningReleases(saved.manifest.releases, facts.running, namespace),
+    ...planRunningImages(volume.writers ?? [], facts.writers ?? []),
     ...planCopies([volume], id !== ''),
   ];
   const isCopy = as !== claim && !facts.exists;

@@ -5,6 +5,10 @@ import { savedReleaseSchema } from './saved-release.ts';
 export const objectName = z.string().regex(/^[a-z0-9][a-z0-9.-]{0,252}$/, 'is not a valid name');
 const claim = { namespace: objectName, name: objectName, uid: z.string() };
 
+/** `digest` is null if no pod has shown it. */
+const writingImageSchema = z.object({ image: z.string(), digest: z.string().nullable() });
+export type WritingImage = z.infer<typeof writingImageSchema>;
+
 export const savedVolumeSchema = z.object({
   ...claim,
   /** A backup file has one repository for each group of volumes. '' in a bucket or on a disk. */
@@ -33,6 +37,8 @@ export const savedVolumeSchema = z.object({
   copiedAt: z.string().optional(),
   /** Whether a pod with the mode `live` has run a command before the copy. */
   hasCommand: z.boolean().optional(),
+  /** The images of the claim's workloads that belong to no release. */
+  writers: z.array(writingImageSchema).optional(),
 });
 export type SavedVolume = z.infer<typeof savedVolumeSchema>;
 

@@ -1,6 +1,6 @@
 /** The administration methods for backups with volumes. */
 import type { BackupHeader, OpenBackup } from './backup-file.ts';
-import type { Manifest, SavedVolume, SourceFacts } from './manifest.ts';
+import type { Manifest, SavedVolume, SourceFacts, WritingImage } from './manifest.ts';
 import type { FileAnswer, FileRequest, Repository, StoredBackup } from './repository.ts';
 import type { PlanItem } from './restore-plan.ts';
 import type { NamedRelease, SavedRelease } from './saved-release.ts';
@@ -93,7 +93,12 @@ declare module '../../admin/methods.ts' {
         id: string;
         repository?: Repository | 'addon';
       };
-      result: { running: readonly SavedRelease[]; exists: boolean; saved?: ChosenBackup };
+      result: {
+        running: readonly SavedRelease[];
+        writers?: readonly WritingImage[];
+        exists: boolean;
+        saved?: ChosenBackup;
+      };
     };
     'restore.namespace': {
       params: Omit<RestoreChoices, 'replace'> & {

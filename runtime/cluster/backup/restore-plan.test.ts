@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { SavedVolume } from './manifest.ts';
-import { planCopies, planRunningReleases, planSiteReleases } from './restore-plan.ts';
+import { planCopies, planRunningImages, planRunningReleases, planSiteReleases } from './restore-plan.ts';
 import type { SavedRelease } from './saved-release.ts';
 
 const image = (origin: string): SavedRelease => ({
@@ -65,4 +65,17 @@ t.test('a copy of running pods needs consent, unless it is known to have had no 
   t.equal(needs({ consistency: 'live' }), '--allow-live-copy', 'version 0.4.0 has not recorded it');
   t.equal(needs({ consistency: 'torn' }), '--allow-live-copy');
   t.equal(needs({ consistency: 'torn' }, true), undefined);
+});
+
+t.test('a program from kubectl or Helm gets restored files only if it is not older', async (t) => {
+  const needsConsent = (saved: string, running: string, digest: string | null = 'b') =>
+    planRunningImages([{ image: saved, digest: 'a' }], [{ image: running, digest }]).length > 0;
+  t.notOk(needsConsent('postgres:17.2', 'mirror.test:5000/postgres:17.10-alpine'));
+  t.notOk(needsConsent('till:latest', 'till:stable', 'a'));
+  t.notOk(needsConsent('till:latest', 'till:latest', null));
+  t.ok(needsConsent('postgres:17.2', 'postgres:16.9'));
+  t.ok(needsConsent('till:latest', 'till:latest'));
+  t.ok(needsConsent('till:3fa9c1', 'till:9be004'));
+  t.ok(needsConsent('mariadb:11', 'mysql:12'));
+  t.strictSame(planRunningImages([], [{ image: 'till:1', digest: null }]), []);
 });

@@ -1,5 +1,6 @@
 /** Decides what a restore tells the operator before it begins, and which consent it needs. Pure. */
-import { claimKey, type Manifest, megabytes, type SavedVolume } from './manifest.ts';
+import { compareVersions } from '../../base/version-order.ts';
+import { claimKey, type Manifest, megabytes, type SavedVolume, type WritingImage } from './manifest.ts';
 import {
   compareImages,
   compareReleases,
@@ -80,6 +81,34 @@ export function planRunningReleases(
         needs: '--allow-other-release',
       };
     });
+}
+
+/** Like `planRunningReleases`, for workloads from kubectl or Helm. Only tags with versions have an order. */
+export function planRunningImages(
+  saved: readonly WritingImage[],
+  running: readonly WritingImage[],
+): readonly PlanItem[] {
+  // The registry does not count, because a mirror has the same program.
+  const programOf = ({ image }: WritingImage) =>
+    /([^/:@]+)(:[^/]*|@.*)?$/.exec(image.replace(/@.*/, ''))?.[1];
+  const versionOf = ({ image }: WritingImage) => /:v?(\d+(\.\d+)*)(-[\w.-]+)?(@|$)/.exec(image)?.[1];
+  const isFit = (present: WritingImage, writer: WritingImage): boolean => {
+    if (present.digest && present.digest === writer.digest) return true;
+    if (present.image === writer.image) return !present.digest || !writer.digest;
+    const [own, other] = [versionOf(present), versionOf(writer)];
+    return own !== undefined && other !== undefined && compareVersions(own, other) > 0;
+  };
+  const pairs = saved.flatMap((writer) =>
+    running.filter((one) => programOf(one) === programOf(writer)).map((one) => [one, writer] as const),
+  );
+  const unfit = pairs.length === 0 && saved[0] && running[0] ? [[running[0], saved[0]] as const] : pairs;
+  return unfit
+    .filter(([present, writer]) => pairs.length === 0 || !isFit(present, writer))
+    .map(([present, writer]) => ({
+      topic: 'release',
+      text: `${writer.image} has written the files; the site runs ${present.image === writer.image ? 'other content under that name' : present.image}, which may be older`,
+      needs: '--allow-other-release',
+    }));
 }
 
 function describeRival({ origin }: NamedRelease, order: ReleaseOrder): string {

@@ -10,6 +10,7 @@ import { claimRefOf } from '../claims.ts';
 import { findSavedClaim } from '../repository/choose-claim.ts';
 import { openSession } from '../restic/session.ts';
 import { type BackupContext, requireQuorum } from '../site.ts';
+import { readWritingImages } from '../volumes/writing-images.ts';
 
 /** `addon` stands for the repository of the addon `backup`. */
 export const namedRepository = z.union([z.literal('addon'), repositorySchema]);
@@ -30,6 +31,7 @@ export async function readClaimFacts(
   requireQuorum(site);
   const facts = {
     running: await readAppliedReleases(site.client),
+    writers: await readWritingImages(site.client, target),
     exists: (await site.client.find(claimRefOf(target))) !== null,
   };
   if (repository === undefined) return facts;

@@ -10,6 +10,7 @@ import { reboundAnnotation } from '../../../kubernetes/controllers/volumes/resto
 import { annotate, volumeRefOf } from '../claims.ts';
 import type { BackupContext } from '../site.ts';
 import { isRetained } from './plan-volumes.ts';
+import { readWritingImages } from './writing-images.ts';
 
 /** On a PersistentVolume that a privileged pod has used, and that so may have attributes `trusted.*`. */
 export const privilegedAnnotation = 'trivet/privileged-files';
@@ -32,6 +33,7 @@ export async function describeClaim(site: BackupContext, claim: ApiObject) {
     storageClassName: stringAt(claim, 'spec', 'storageClassName'),
     accessModes: listAt(claim, 'spec', 'accessModes').map(String),
     size: stringAt(claim, 'spec', 'resources', 'requests', 'storage'),
+    writers: await readWritingImages(site.client, { namespace, name }),
     node: site.nodeName() ?? '',
     isRetained: isRetained(volume),
     wasRestored: annotationOf(claim, reboundAnnotation) === 'restore',
