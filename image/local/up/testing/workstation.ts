@@ -23,14 +23,16 @@ export interface WorkstationOptions {
   readonly prefix?: readonly string[];
   /** The package of Trivet. Default: this checkout. */
   readonly installed?: string;
+  /** The directory in which the clusters are kept. Default: that for temporary files. */
+  readonly parent?: string;
 }
 
 export function openWorkstation(
   t: Test,
-  { prefix = [], installed = checkout }: WorkstationOptions = {},
+  { prefix = [], installed = checkout, parent = tmpdir() }: WorkstationOptions = {},
 ): Workstation {
   // The space finds missing quotes.
-  const directory = mkdtempSync(path.join(tmpdir(), 'trivet up-'));
+  const directory = mkdtempSync(path.join(parent, 'trivet up-'));
   const kubeconfig = path.join(directory, 'kubeconfig');
   const { SUDO_UID: _, ...inherited } = process.env;
   const env = { ...inherited, XDG_STATE_HOME: directory, KUBECONFIG: kubeconfig };

@@ -43,7 +43,7 @@ export function stepsOf(site: DatabaseSite, history: History, random: () => numb
   };
   const rollBackWithData = async (t: Test, earlier: Image): Promise<void> => {
     t.match(await trivet('update', 'rollback'), { code: 1, err: /Job default.migrate has run.*--with-data/ });
-    returnTo(t, await run('update', 'rollback', '--with-data'));
+    returnTo(t, await run('update', 'rollback', '--with-data', '--confirm', clusterName));
     history.good = earlier;
     history.tables.set(history.newest, false);
   };
