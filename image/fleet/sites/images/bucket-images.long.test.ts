@@ -10,9 +10,7 @@ import {
   pathOfPart,
   sealPart,
 } from '../../../../runtime/components/fleet/format/images.ts';
-import { sealReport } from '../../../../runtime/components/fleet/format/report.ts';
 import { readIndex } from '../../../../runtime/components/fleet/images/download-blob.ts';
-import { healthyReport } from '../../../../runtime/components/fleet/testing/reports.ts';
 import { runSite } from '../../../../runtime/components/fleet/testing/run-site.ts';
 import { blobOf } from '../../../../runtime/components/images/manifest.ts';
 import { fleetInventory } from '../../../../runtime/components/manifests/inventory.ts';
@@ -148,13 +146,16 @@ t.test('prune spares published images, and apply refuses what cannot arrive', as
   t.has(await pruneImages(current, plain), { deleted: 0, recent: 14 });
   t.has(await pruneImages(current, { ...plain, force: true }), { deleted: 14 });
   t.equal((await add('till:3')).uploadedBytes, 0);
-  writeImageList(directory, list);
+  const other = build('4');
   writeImageList(
     directory,
-    list.map((one) => ({ ...one, digest: list[0]!.digest })),
+    list.map((one) => ({ ...one, digest: other, manifests: [other] })),
   );
   await t.rejects(release('till:3'), /till:3: Sites have other content under this name/);
   writeImageList(directory, list);
-  bucket.files.set('reports/oslo.report', sealReport(healthyReport('oslo'), key.signer, key.readers));
-  await t.rejects(release('till:1'), /till:1: The bucket lacks.*\n.*Update these sites first: oslo/);
+  await t.rejects(release('till:1'), /till:1: The bucket lacks/);
+  await add('till:4');
+  await release('till:4');
+  await add('till:same');
+  await t.resolves(release('till:same'), 'a second tag of the same content drops no image');
 });

@@ -65,8 +65,13 @@ export function openImageChoice(
 export function findDroppedImages(before: Content, after: Content): readonly string[] {
   const dropped = (before.images ?? []).filter(({ name }) => !after.images?.some((one) => one.name === name));
   const named = dropped.length === 0 ? [] : namedBy(objectsOf(after));
+  const pinOf = ({ name, digest }: FleetImage) => nameWithDigest(name, digest);
+  // Another tag of the same content serves a name with a digest too.
+  const kept = (after.images ?? []).map(pinOf);
   return dropped
-    .filter(({ name, digest }) => named.includes(name) || named.includes(nameWithDigest(name, digest)))
+    .filter(
+      (image) => named.includes(image.name) || (named.includes(pinOf(image)) && !kept.includes(pinOf(image))),
+    )
     .map(({ name }) => `the image ${name}, which the manifests still name, but images.json lacks`);
 }
 
