@@ -3,11 +3,13 @@ import t from 'tap';
 import * as z from 'zod';
 import { leaderCalls } from './backup/addon/calls.ts';
 import { backupCalls } from './backup/calls.ts';
+import { contactCalls } from './contacts/calls.ts';
 import { deletedPodCalls } from './deleted-pods/calls.ts';
 import { deviceCalls } from './devices/calls.ts';
 import { pollCalls } from './fleet/requests/calls.ts';
 import { imageCalls } from './images/calls.ts';
 import { sharingCalls } from './images/system/calls.ts';
+import { powerCalls } from './power/calls.ts';
 import { openingCalls } from './remote-access/calls.ts';
 import { rolloutCalls } from './rollout/calls.ts';
 import { CallTable } from './runner/call-table.ts';
@@ -19,6 +21,7 @@ import { diskCalls, offerCalls } from './volumes/disks/calls.ts';
 type Exchange = readonly [name: string, params: object, result: unknown];
 
 const tables = [
+  contactCalls,
   deletedPodCalls,
   deviceCalls,
   leaderCalls,
@@ -32,6 +35,7 @@ const tables = [
   diskCalls,
   offerCalls,
   openingCalls,
+  powerCalls,
 ];
 const rows = tables.flatMap((table) =>
   Object.entries<{ params: z.ZodType; result: z.ZodType | 'stream' }>(table.rows),
@@ -150,6 +154,8 @@ const since040: readonly Exchange[] = [
   ['replace.disks', {}, [{ disk: 'data', bytes: -1, isUsual: true }]],
   ['replace.volume', claim, { bytes: 0, files: 0, disk: 'data', freeBytes: -1 }],
   ['replace.copy', { replacement, index: 0 }, source],
+  ['handover.finish', claim, null],
+  ['handover.fingerprint', claim, 'one/boot/pvc-1/0123456789abcdef'],
   ['replace.fill', { replacement, index: 0 }, null],
   ['backup.ping', {}, { replacesVolumes: true, copiesClaims: true, isOnTrial: false }],
   [
@@ -177,6 +183,12 @@ const since040: readonly Exchange[] = [
   ['volumes.mayOffer', {}, true],
 ];
 const ofDeletedPods: readonly Exchange[] = [
+  ['contacts.record', {}, null],
+  [
+    'contacts.read',
+    { uid: 'a', startTime: '', addresses: ['10.42.1.2'], isProbed: true },
+    { wasCalled: false, called: [] },
+  ],
   ['devices.list', {}, [{ title: '', files: [], selector: {}, names: [] }]],
   ['deletedPods.list', {}, [{ number: 1, ...names, deletedAt: 0, containers: ['main'] }]],
   [
@@ -187,7 +199,8 @@ const ofDeletedPods: readonly Exchange[] = [
 ];
 const opening = { serial: 1, operator: 'ada', millisecondsLeft: 0 };
 const ofRemoteAccess: readonly Exchange[] = [['remote-access.compare', opening, opening]];
-const exchanges = [...since030, ...since040, ...ofDeletedPods, ...ofRemoteAccess];
+const ofPower: readonly Exchange[] = [['power.stopPods', {}, {}]];
+const exchanges = [...ofPower, ...since030, ...since040, ...ofDeletedPods, ...ofRemoteAccess];
 
 /** Returns the request as the handler gets it, and the answer as the caller gets it. */
 async function exchange([name, params, result]: Exchange) {

@@ -26,6 +26,7 @@ export const components: readonly Component[] = [
     earlyMethods: ['images.list', 'images.keepBefore'],
     load: () => import('./images/start.ts'),
   },
+  { name: 'contacts', runsOnWitness: false, load: () => import('./contacts/start.ts') },
   { name: 'scheduler', runsOnWitness: false, lease: 'workloads', load: () => import('./scheduler/start.ts') },
   {
     name: 'rollout',
@@ -105,8 +106,8 @@ export const components: readonly Component[] = [
   },
   {
     name: 'power',
-    methods: ['site.shutdown'],
-    earlyMethods: ['site.shutdown'],
+    methods: ['site.shutdown', 'pods.stop'],
+    earlyMethods: ['site.shutdown', 'pods.stop'],
     load: () => import('./power/start.ts'),
   },
   { name: 'slots', load: () => import('./slots/start.ts') },
@@ -128,7 +129,12 @@ export const components: readonly Component[] = [
     isEnabled: ({ node }) => node.witness === true,
     load: () => import('./witness/start.ts'),
   },
-  { name: 'retirement', lease: 'workloads', load: () => import('./retirement/start.ts') },
+  {
+    name: 'retirement',
+    lease: 'workloads',
+    methods: ['node.evacuate'],
+    load: () => import('./retirement/start.ts'),
+  },
   { name: 'autoscaler', runsOnWitness: false, load: () => import('./autoscaler/start.ts') },
   {
     name: 'cluster-address',
@@ -153,6 +159,7 @@ export const components: readonly Component[] = [
     ...addon('ingress'),
     load: () => import('./ingress/start.ts'),
   },
+  { name: 'default-class', lease: 'workloads', load: () => import('./storage/default-class/start.ts') },
   {
     name: 'replicated-volumes',
     isEnabled: ({ addons, dataDirectory }) => addons.storage?.enabled === true || hasCopies(dataDirectory),

@@ -1,5 +1,5 @@
 /** Reads the pod of a workload, and keeps the path of each part for messages. Pure. */
-import { replicasOf } from '../../../../runtime/components/claim-use.ts';
+
 import type { ParsedManifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
 import {
   booleanAt,
@@ -7,6 +7,7 @@ import {
   objectAt,
   stringAt,
 } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
+import { replicasOf } from '../../../../runtime/kubernetes/controllers/writers/claim-use.ts';
 import { canRunOn } from '../pod-platform.ts';
 
 /** A value in an object, with the path that leads to it. */

@@ -5,7 +5,7 @@
 import { isSet, listAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { cloneSourceOf } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
-import { writtenClaims } from '../../claim-use.ts';
+import { writtenClaims } from '../../../kubernetes/controllers/writers/claim-use.ts';
 import { hasEnded, idOf, ownerOf } from '../../problems/application-problems.ts';
 import type { Refusal } from '../inventory.ts';
 import type { Observation } from '../observe.ts';

@@ -11,7 +11,6 @@ import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { withField } from '../edit-object.ts';
 import { namespace } from '../inventory.ts';
-import type { Manifest } from '../parse/parse-manifests.ts';
 import { referencesOf } from '../parse/references.ts';
 import { checksumField } from './restart-on-change.ts';
 
@@ -51,5 +50,5 @@ export class KeyedChecksums {
 }
 
 function usesSecret(workload: ApiObject): boolean {
-  return referencesOf(workload as Manifest).some(({ title }) => title.startsWith('Secret '));
+  return referencesOf(workload).some(({ title }) => title.startsWith('Secret '));
 }

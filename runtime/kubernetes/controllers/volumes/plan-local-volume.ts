@@ -1,4 +1,6 @@
 /** Grows a local volume with its claim, and marks it as lost when its node is removed. Pure. */
+
+import { growsByItself } from '../../api/objects/class-marks.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { isSet, listAt } from '../../api/objects/read-path.ts';
 import type { EventText } from '../../client/machinery/record-events.ts';
@@ -59,7 +61,7 @@ export function explainLocalVolume(volume: ApiObject, claim: ApiObject): EventTe
   const wish = annotationOf(claim, enforceAnnotation);
   if (!['', 'true', 'false'].includes(wish))
     return warning('InvalidAnnotation', `The annotation ${enforceAnnotation} must be "true" or "false".`);
-  if (wish !== '' && !isLocalVolume(volume))
+  if (wish !== '' && !isLocalVolume(volume) && !growsByItself(claim))
     return warning(
       'InvalidAnnotation',
       `The annotation ${enforceAnnotation} affects only volumes that the class "local" has created.`,

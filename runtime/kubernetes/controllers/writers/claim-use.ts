@@ -13,9 +13,17 @@ export function writtenClaims(object: unknown): readonly string[] {
 
 /** Returns the part with the `metadata` and `spec` of the object's pods. */
 export function templateOf(object: unknown): unknown {
+  return objectAt(object, ...templatePathOf(object));
+}
+
+export function templatePathOf(object: unknown): readonly string[] {
   const kind = stringAt(object, 'kind');
-  if (kind === 'Pod') return object;
-  return objectAt(object, ...(kind === 'CronJob' ? ['spec', 'jobTemplate'] : []), 'spec', 'template');
+  return kind === 'Pod' ? [] : [...(kind === 'CronJob' ? ['spec', 'jobTemplate'] : []), 'spec', 'template'];
+}
+
+/** Empty if the object has no pods. */
+export function podSpecOf(object: unknown): Readonly<Record<string, unknown>> {
+  return objectAt(templateOf(object), 'spec');
 }
 
 /** Such as `Deployment shop/db`. */
@@ -29,7 +37,7 @@ export function replicasOf(object: unknown): number {
 }
 
 function usesOf(object: unknown): readonly { readonly claim: string; readonly writes: boolean }[] {
-  const spec = objectAt(templateOf(object), 'spec');
+  const spec = podSpecOf(object);
   const mounts = [...listAt(spec, 'initContainers'), ...listAt(spec, 'containers')].flatMap((one) => [
     ...listAt(one, 'volumeMounts'),
     ...listAt(one, 'volumeDevices'),
