@@ -27,7 +27,7 @@ t.test('pinImages replaces the name of an image wherever it is certain', async (
     worker: { repository: 'trivet.local/till', tag: till },
   });
   const { manifests } = pinImages([listed('Shop', { spec: specOf('1', 'redis') })], pins);
-  t.strictSame(manifests[0]?.object.spec, specOf('1-abc', `redis@${digest}`));
+  t.hasStrict(manifests[0]?.object, { spec: specOf('1-abc', `redis@${digest}`) });
   t.strictSame(pinImages(manifests, pins).manifests, manifests, 'a rebuild gives the same objects');
 });
 

@@ -1,4 +1,4 @@
-/** The real Helm upgrades a chart whose hook migrates the files of its Deployment. The test plays the node. */
+/** The real Helm upgrades a chart whose hook migrates the files of its Deployment. */
 import { execFile, spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { promisify } from 'node:util';
