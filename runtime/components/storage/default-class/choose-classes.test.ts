@@ -30,7 +30,7 @@ await controllers.stop();
 const members: { id: string; name: string; isOnline: boolean }[] = [];
 async function join(name: string): Promise<void> {
   const metadata = { name, annotations: { 'trivet/storage': String(10 * gibibyte) } };
-  await client.create(resources.nodes, {
+  await client.create<unknown>(resources.nodes, {
     apiVersion: 'v1',
     kind: 'Node',
     metadata,
@@ -114,7 +114,7 @@ t.test('claims of a replicating StatefulSet and block volumes stay local, and en
     template,
     volumeClaimTemplates: [claimOf('data')],
   };
-  await client.create(resources.statefulSets, {
+  await client.create<unknown>(resources.statefulSets, {
     apiVersion: 'apps/v1',
     kind: 'StatefulSet',
     metadata: { namespace, name: 'db' },

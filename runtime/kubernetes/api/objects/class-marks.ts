@@ -1,6 +1,6 @@
 /** The annotations of claims whose class or size Trivet chooses (`components/storage/`). Pure. */
 import type { ApiObject } from './object-bytes.ts';
-import { isSet, stringAt } from './read-path.ts';
+import { isSet, objectAt, stringAt } from './read-path.ts';
 
 /**
  * `pending`: the claim was created without a class at a site that may fail over, and gets one soon.
@@ -11,7 +11,7 @@ export const choiceAnnotation = 'trivet/class-choice';
 export const growAnnotation = 'trivet/grow';
 
 export function withPendingClass(claim: ApiObject): ApiObject {
-  const annotations = { ...claim.metadata.annotations, [choiceAnnotation]: 'pending' };
+  const annotations = { ...objectAt(claim.metadata, 'annotations'), [choiceAnnotation]: 'pending' };
   return { ...claim, metadata: { ...claim.metadata, annotations } };
 }
 
