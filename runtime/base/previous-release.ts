@@ -94,6 +94,12 @@ export const electionFeature = 'leader-leases';
 // Components and fleets
 
 /**
+ * A leader with the previous release can apply new manifests, and ends a single writer first only with this
+ * strategy. So the manifests name what this version's controllers do anyway.
+ */
+export const strategyForPreviousRelease = { type: 'Recreate' } as const;
+
+/**
  * Stands for a generated value in a list. It is part of the hashes of Jobs and of checksums, so another text
  * restarts pods and repeats Jobs that must run once, whenever the two versions render the same files.
  */
@@ -126,6 +132,11 @@ export const volumeMarks = {
   annotations: { 'trivet/replaces-volumes': 'true', 'trivet/copies-claims': 'true' },
   ping: { replacesVolumes: true, copiesClaims: true },
 } as const;
+
+/** A node with the previous release copies claims only through a repository, and has no fingerprints. */
+export function hasDirectCopies(node: { readonly protocol?: number | undefined }): boolean {
+  return protocolOf(node) >= 2;
+}
 
 /** Such a node names no keys for a backup file, and restores a namespace with its withdrawn rights. */
 export function hasPreviousBackups(answer: { readonly protocol?: number | undefined }): boolean {

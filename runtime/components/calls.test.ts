@@ -3,6 +3,7 @@ import t from 'tap';
 import * as z from 'zod';
 import { leaderCalls } from './backup/addon/calls.ts';
 import { backupCalls } from './backup/calls.ts';
+import { contactCalls } from './contacts/calls.ts';
 import { deletedPodCalls } from './deleted-pods/calls.ts';
 import { deviceCalls } from './devices/calls.ts';
 import { pollCalls } from './fleet/requests/calls.ts';
@@ -20,6 +21,7 @@ import { diskCalls, offerCalls } from './volumes/disks/calls.ts';
 type Exchange = readonly [name: string, params: object, result: unknown];
 
 const tables = [
+  contactCalls,
   deletedPodCalls,
   deviceCalls,
   leaderCalls,
@@ -152,6 +154,8 @@ const since040: readonly Exchange[] = [
   ['replace.disks', {}, [{ disk: 'data', bytes: -1, isUsual: true }]],
   ['replace.volume', claim, { bytes: 0, files: 0, disk: 'data', freeBytes: -1 }],
   ['replace.copy', { replacement, index: 0 }, source],
+  ['handover.finish', claim, null],
+  ['handover.fingerprint', claim, 'one/boot/pvc-1/0123456789abcdef'],
   ['replace.fill', { replacement, index: 0 }, null],
   ['backup.ping', {}, { replacesVolumes: true, copiesClaims: true, isOnTrial: false }],
   [
@@ -179,6 +183,12 @@ const since040: readonly Exchange[] = [
   ['volumes.mayOffer', {}, true],
 ];
 const ofDeletedPods: readonly Exchange[] = [
+  ['contacts.record', {}, null],
+  [
+    'contacts.read',
+    { uid: 'a', startTime: '', addresses: ['10.42.1.2'], isProbed: true },
+    { wasCalled: false, called: [] },
+  ],
   ['devices.list', {}, [{ title: '', files: [], selector: {}, names: [] }]],
   ['deletedPods.list', {}, [{ number: 1, ...names, deletedAt: 0, containers: ['main'] }]],
   [

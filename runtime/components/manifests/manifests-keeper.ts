@@ -10,9 +10,11 @@ import { ApiError } from '../../kubernetes/api/status.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
+import { stoppedIn } from '../../kubernetes/controllers/writers/pending-upgrades.ts';
 import type { SignLasting } from '../certificates/lasting-certificate.ts';
 import { chooseObjects } from './choose-objects.ts';
 import { gainedClaims } from './claims/plan-handovers.ts';
+import { StoppedWriters } from './claims/stopped-writers.ts';
 import { provideValues } from './generated/site-values.ts';
 import { holdsObjects } from './hooks/plan-releases.ts';
 import { runRelease } from './hooks/run-release.ts';
@@ -30,7 +32,7 @@ import type { ManifestList } from './manifest-list.ts';
 import { ObjectApplier, reasonOf } from './object-applier.ts';
 import { observe } from './observe.ts';
 import { OrphanedWebhooks } from './orphaned-webhooks.ts';
-import type { Removal } from './plan-manifests.ts';
+import { type Removal, steersTraffic } from './plan-manifests.ts';
 import { planRound } from './plan-round.ts';
 import type { KeepMode } from './round.ts';
 import { spareData } from './spare-data.ts';
@@ -127,6 +129,7 @@ export class ManifestsKeeper {
       keys: keysIn(before),
       runs: runsIn(before),
       releases: releasesIn(before),
+      stopped: new Set(stoppedIn(before)),
       count: objects.length,
       problems,
     });
@@ -151,10 +154,21 @@ export class ManifestsKeeper {
     for (const key of plan.spared) this.#spared.add(key);
     const runs = new Map(plan.runs);
     const reached = new Map(releases.map(({ name, progress }) => [name, progress]));
-    const content = { origin, runOrigin, keys: plan.keys, runs, releases: reached, count: objects.length };
+    const writers = await StoppedWriters.observe(observed, before, this.#applier.checksums);
+    for (const release of releases) writers.stopFor(release, release.progress.done);
+    const { stopped } = writers;
+    const content = {
+      origin,
+      runOrigin,
+      keys: plan.keys,
+      runs,
+      releases: reached,
+      stopped,
+      count: objects.length,
+    };
     // Record new objects in the inventory before creating them. Otherwise, a node that fails between the two
     // steps would leave objects that nobody deletes later.
-    const isListed = plan.keys.every((key) => knownKeys.includes(key));
+    const isListed = plan.keys.every((key) => knownKeys.includes(key)) && isListedIn(before, stopped);
     const problems = [...plan.problems, ...(await this.#remove(plan.urgentRemovals, mode))];
     for (const { place, body } of plan.expiries) await client.patch(place, { kind: 'merge', body });
     let hasAdvanced = false;
@@ -169,6 +183,7 @@ export class ManifestsKeeper {
       runs.set(apply.key, apply.job.run);
       listed = await this.#write(listed, { ...content, problems: null });
     }
+    writers.forgetApplied(releases, problems);
     for (const release of releases) {
       const awaited = await runRelease(release, {
         client,
@@ -179,6 +194,7 @@ export class ManifestsKeeper {
         apply: (apply) => this.#applier.apply(apply, listed, values.get(apply.key)),
         record: async (progress) => {
           reached.set(release.name, progress);
+          writers.stopFor(release, progress.done);
           listed = await this.#write(listed, { ...content, problems: null });
           hasAdvanced = true;
         },
@@ -189,9 +205,14 @@ export class ManifestsKeeper {
     // Until the new objects are applied, the old ones may still be needed. But the objects of an undone
     // release may be what breaks the site, so only their Ingresses wait, which can protect paths.
     const lacksIngress = problems.some(({ what }) => what.startsWith('Ingress.'));
-    const removals = plan.removals.filter(({ place }) =>
-      mode === 'restored' ? !(lacksIngress && place.resource === 'ingresses') : problems.length === 0,
+    // A trial removes only policies and routes, which wait just for their successors.
+    const lacksSuccessor = plan.applies.some(
+      ({ key, manifest }) => steersTraffic(manifest.kind) && problems.some(({ what }) => what === key),
     );
+    const removals = plan.removals.filter(({ place }) => {
+      if (mode === 'restored') return !(lacksIngress && place.resource === 'ingresses');
+      return mode === 'trial' ? !lacksSuccessor : problems.length === 0;
+    });
     problems.push(...(await this.#remove(removals, mode)));
     await this.#write(listed, { ...content, problems });
     return {
@@ -275,9 +296,13 @@ export class ManifestsKeeper {
   async #write(before: ApiObject | null, content: InventoryContent): Promise<ApiObject> {
     const { client, inventory } = this.#options;
     const body = makeInventory(inventory, content);
-    if (before !== null && hasSameTexts(before, body)) return before;
+    if (before !== null && hasSameTexts(before, body) && isListedIn(before, content.stopped)) return before;
     return client.patch(inventoryRef(inventory), { kind: 'apply', body, force: true });
   }
+}
+
+function isListedIn(inventory: ApiObject | null, stopped: InventoryContent['stopped'] = new Set()): boolean {
+  return stoppedIn(inventory).join() === [...stopped].sort().join();
 }
 
 function hasSameTexts(live: ApiObject, body: ApiObject): boolean {

@@ -2,7 +2,6 @@
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { listAt } from '../../kubernetes/api/objects/read-path.ts';
 import { retainingClaims } from './claims/retaining-claims.ts';
-import { withoutOverlap } from './claims/without-overlap.ts';
 import { annotationOf, eventsOf } from './hooks/annotations.ts';
 import { contentOf, isTask } from './hooks/plan-hook.ts';
 import { isTemporary, planReleases } from './hooks/plan-releases.ts';
@@ -47,7 +46,7 @@ export function planUndo({ origin, mayBeEmpty }: ManifestList, facts: RoundFacts
   );
   const applies = plan.applies.map((apply) => ({
     ...apply,
-    body: withoutOverlap(retainingClaims(apply.body)),
+    body: retainingClaims(apply.body),
   }));
   return {
     ...plan,
@@ -90,7 +89,7 @@ function finishReleases(
  * Whether a custom object probably stands for data: by its kind, or because its operator has something to
  * delete with it. Others, such as routes and policies, must go, or the undo would repair nothing.
  */
-function standsForData(live: ApiObject | null): boolean {
+export function standsForData(live: ApiObject | null): boolean {
   if (!live?.apiVersion.includes('.') || annotationOf(live, pruneAnnotation) === 'true') return false;
   const hasFinalizer =
     !live.apiVersion.includes('.k8s.io/') && listAt(live, 'metadata', 'finalizers').length > 0;

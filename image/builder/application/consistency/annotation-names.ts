@@ -18,12 +18,13 @@ const ofUsers = wordsOf(`
 const ofTrivet = wordsOf(`
   acme-order addon at-upgrade certificate-digest checksum class-choice compose copies-claims cordoned-for-update
   dropped evacuating expires exposed-ca-key filled fixed-amounts gateway generated grace-seconds held-by-restore
-  hosts image ingress needed-bytes
+  handover hosts image ingress needed-bytes
   ingress-boot issued-by leaving link load-balancer manifests manifests-source monitoring monitoring-port
   namespace-restore only-at privileged-files rebound release released-objects replacement replaces
   replaces-volumes restore restore-awaits-nodes retained-by-restore retention revision root-image run
   served-before served-by-host shared short-runs snapshot-owner snapshot-set snapshot-time spare-copy
   stalled-seconds storage switched-off system system-copy trial v1 wanted-image wireguard-key witness
+  stopped-writers
 `);
 /** Users write these after `trivet.local/`. */
 const withOldPrefix = ['enforce-size'];

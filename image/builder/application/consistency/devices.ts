@@ -1,5 +1,5 @@
 /** Compares the devices that containers ask for with those that have a name (docs/devices.md). Pure. */
-import { replicasOf } from '../../../../runtime/components/claim-use.ts';
+
 import {
   deviceLabel,
   deviceNamespace,
@@ -10,6 +10,7 @@ import {
 } from '../../../../runtime/config/devices-schema.ts';
 import { devicesOfContainer } from '../../../../runtime/kubernetes/api/named-devices.ts';
 import { objectAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
+import { replicasOf } from '../../../../runtime/kubernetes/controllers/writers/claim-use.ts';
 import { type Application, chooseAmong, type Finding, namespaceOf } from './application.ts';
 import { startsNewPodFirst } from './host-ports.ts';
 import type { PodTemplate } from './pod-templates.ts';

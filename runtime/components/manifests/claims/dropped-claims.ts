@@ -6,7 +6,7 @@ import { type Problem, problemOf } from '../../../base/problems/problem.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { keyOf, refIn, resources } from '../../../kubernetes/client/object-ref.ts';
-import { usedClaims } from '../../claim-use.ts';
+import { usedClaims } from '../../../kubernetes/controllers/writers/claim-use.ts';
 import { hasEnded } from '../../problems/application-problems.ts';
 import { isTerminating, pruneAnnotation } from '../plan-manifests.ts';
 import { readRules } from '../trial/read-rules.ts';

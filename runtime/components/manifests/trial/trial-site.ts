@@ -1,6 +1,7 @@
 /** The parts of the agent that trials need besides the API's objects. */
 
 import { asOperator } from '../../../admin/as-operator.ts';
+import { hasDirectCopies } from '../../../base/previous-release.ts';
 import type { Problem } from '../../../base/problems/problem.ts';
 import { JobThread } from '../../../base/threads/job-thread.ts';
 import { faultsOfClaims } from '../../../cluster/backup/manifest.ts';
@@ -9,6 +10,8 @@ import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-co
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import type { SignLasting } from '../../certificates/lasting-certificate.ts';
 import type { ComponentContext, NodeServices } from '../../component.ts';
+import { askContacts, recordContacts } from '../../contacts/ask-nodes.ts';
+import type { Contacts } from '../../contacts/calls.ts';
 import { awaitedImages } from '../../images/system/awaited-images.ts';
 import { followHealth, type ReadHealth } from '../../problems/follow-health.ts';
 import type { ReleaseSnapshots } from '../../release-snapshots.ts';
@@ -25,6 +28,12 @@ export interface TrialSite {
   /** Rejects unless a backup was made that has all needed claims. */
   readonly backUp: (isNeeded: (claim: string) => boolean) => Promise<void>;
   readonly snapshots: () => Promise<ReleaseSnapshots>;
+  /** Whether all members can hand a claim over, and tell of a pod's contacts. */
+  readonly guardsData: () => Promise<boolean>;
+  /** Makes the nodes record the contacts of new pods, for `recordingMilliseconds`. */
+  readonly recordContacts: () => Promise<void>;
+  /** Null if the pod's node does not know them. */
+  readonly contactsOf: (pod: Pod) => Promise<Contacts | null>;
   readonly isOnline: (node: string) => boolean;
   /** Runs the HTTP checks of a list, and shows their problems in this node's status. */
   readonly check: (inventory: string, checks: readonly HttpCheck[]) => Promise<readonly Problem[]>;
@@ -72,6 +81,9 @@ export function openTrialSites(services: ComponentContext): TrialSites {
       awaitedImages: (images) => awaitedImages(services, images),
       backUp: (isNeeded) => backUp(services, isNeeded),
       snapshots,
+      guardsData: async () => hasDirectCopies(await services.status()),
+      recordContacts: () => recordContacts(services),
+      contactsOf: (pod) => askContacts(services, pod),
       isOnline: services.members.isOnline,
       check: async (inventory, checks) => {
         const problems = await runChecks(server, checks);

@@ -3,9 +3,11 @@
  * charts already, so they become the hooks of one release. Pure.
  */
 import {
+  composeRelease,
   hookAnnotation,
   releaseAnnotation,
 } from '../../../../../runtime/components/manifests/hooks/annotations.ts';
+import { sharingAnnotation } from '../../../../../runtime/kubernetes/controllers/writers/one-writer.ts';
 import type { Conversion } from './conversion.ts';
 import { dependenciesOf, type PodGroup } from './pod-groups.ts';
 
@@ -41,11 +43,25 @@ export function orderOneTime(
     positions.set(group, position);
     return position;
   };
-  const release = { [releaseAnnotation]: `${conversion.site.namespace}/compose` };
+  const release = { [releaseAnnotation]: `${conversion.site.namespace}/${composeRelease}` };
   return (group) => {
     const { depth, stage } = positionOf(group);
     if (!group.runsOnce) return stage === 1 ? release : {};
     const events = stage === 2 ? 'post-install,post-upgrade' : 'pre-install,pre-upgrade';
     return { ...release, [hookAnnotation]: events, 'helm.sh/hook-weight': String(depth) };
   };
+}
+
+/**
+ * Returns the annotation that says which services may write to a volume beside this one. A one-time service
+ * stops the others, except those that it depends on, directly or not.
+ */
+export function sharingOf(group: PodGroup, groups: ReadonlyMap<string, PodGroup>): object {
+  if (group.members.some(({ extension }) => extension.sharesVolumes)) return { [sharingAnnotation]: 'true' };
+  const reached = new Set(group.runsOnce ? [group] : []);
+  for (const { members } of reached)
+    for (const key of members.flatMap(({ service }) => dependenciesOf(service)))
+      reached.add(groups.get(key) ?? group);
+  const names = [...reached].flatMap(({ name, runsOnce }) => (runsOnce ? [] : name));
+  return names.length === 0 ? {} : { [sharingAnnotation]: names.sort().join(',') };
 }

@@ -1,18 +1,5 @@
 /** Tells which claims a pod or a workload uses, from its manifest or its stored object. Pure. */
-import {
-  booleanAt,
-  isSet,
-  listAt,
-  numberAt,
-  objectAt,
-  stringAt,
-} from '../kubernetes/api/objects/read-path.ts';
-
-const templatePath = ['spec', 'template', 'spec'];
-const podSpecPaths = new Map([
-  ['Pod', ['spec']],
-  ['CronJob', ['spec', 'jobTemplate', ...templatePath]],
-]);
+import { booleanAt, isSet, listAt, numberAt, objectAt, stringAt } from '../../api/objects/read-path.ts';
 
 /** Returns `NAMESPACE/NAME` of each claim. The claim of a StatefulSet's first pod stands for its template. */
 export function usedClaims(object: unknown): readonly string[] {
@@ -24,29 +11,33 @@ export function writtenClaims(object: unknown): readonly string[] {
   return replicasOf(object) === 0 ? [] : usesOf(object).flatMap(({ claim, writes }) => (writes ? claim : []));
 }
 
-/** Returns a claim to which both pods would write while this Deployment replaces its only pod. */
-export function overlappingClaim(object: unknown): string | undefined {
-  const { type, rollingUpdate } = objectAt(object, 'spec', 'strategy');
-  const surges = type !== 'Recreate' && !/^0%?$/.test(String(objectAt(rollingUpdate).maxSurge));
-  const isSingle = stringAt(object, 'kind') === 'Deployment' && replicasOf(object) === 1;
-  return isSingle && surges && !sharesClaims(object) ? writtenClaims(object)[0] : undefined;
+/** Returns the part with the `metadata` and `spec` of the object's pods. */
+export function templateOf(object: unknown): unknown {
+  return objectAt(object, ...templatePathOf(object));
 }
 
-/** With `"true"`, a Deployment declares that two of its pods can write to one claim. */
-const sharingAnnotation = 'trivet/shares-claims';
-
-function sharesClaims(object: unknown): boolean {
-  return stringAt(object, 'metadata', 'annotations', sharingAnnotation) === 'true';
+export function templatePathOf(object: unknown): readonly string[] {
+  const kind = stringAt(object, 'kind');
+  return kind === 'Pod' ? [] : [...(kind === 'CronJob' ? ['spec', 'jobTemplate'] : []), 'spec', 'template'];
 }
 
-export const overlapAdvice = `A database loses data that way: set "strategy: { type: Recreate }". If the program can share its files, add the annotation ${sharingAnnotation}: "true".`;
+/** Empty if the object has no pods. */
+export function podSpecOf(object: unknown): Readonly<Record<string, unknown>> {
+  return objectAt(templateOf(object), 'spec');
+}
+
+/** Such as `Deployment shop/db`. */
+export function titleOf(object: unknown): string {
+  const namespace = stringAt(object, 'metadata', 'namespace') || 'default';
+  return `${stringAt(object, 'kind')} ${namespace}/${stringAt(object, 'metadata', 'name')}`;
+}
 
 export function replicasOf(object: unknown): number {
   return isSet(object, 'spec', 'replicas') ? numberAt(object, 'spec', 'replicas') : 1;
 }
 
 function usesOf(object: unknown): readonly { readonly claim: string; readonly writes: boolean }[] {
-  const spec = objectAt(object, ...(podSpecPaths.get(stringAt(object, 'kind')) ?? templatePath));
+  const spec = podSpecOf(object);
   const mounts = [...listAt(spec, 'initContainers'), ...listAt(spec, 'containers')].flatMap((one) => [
     ...listAt(one, 'volumeMounts'),
     ...listAt(one, 'volumeDevices'),
