@@ -10,13 +10,14 @@ import { pause } from '../../base/clock.ts';
 import { isSet, stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
+import { leftoverOf } from '../../kubernetes/controllers/volumes/copy-marks.ts';
 import type { ComponentContext } from '../component.ts';
 import { evacuationAnnotation, isEvacuating } from '../nodes/evacuation-mark.ts';
 import { evictTogether } from '../rollout/evict.ts';
 import { type EvacuationStep, planEvacuation } from './plan-evacuation.ts';
 
 export interface Evacuation {
-  /** The earlier volumes of the claims that have moved. Their policy may keep them on the machine. */
+  /** The earlier volumes of moved claims, and the copies from before releases. They may stay behind. */
   readonly formerVolumes: readonly string[];
   /** The claims and volumes that stay, each with a full sentence. */
   readonly obstacles: readonly { readonly title: string; readonly reason: string }[];
@@ -65,7 +66,7 @@ class EvacuationRun {
   readonly #client: ApiClient;
   readonly #node: string;
   readonly #caller: Caller;
-  readonly #formerVolumes: string[] = [];
+  readonly #formerVolumes = new Set<string>();
   readonly #obstacles = new Map<string, string>();
   #shown = { text: '', sinceMilliseconds: 0 };
 
@@ -78,7 +79,7 @@ class EvacuationRun {
 
   result(): Evacuation {
     const obstacles = [...this.#obstacles].map(([title, reason]) => ({ title, reason }));
-    return { formerVolumes: this.#formerVolumes, obstacles };
+    return { formerVolumes: [...this.#formerVolumes], obstacles };
   }
 
   /** Returns true when nothing more can be done. */
@@ -86,7 +87,7 @@ class EvacuationRun {
     const steps = await this.#plan();
     if (steps === null) return this.#waitForLeader();
     for (const step of steps)
-      if (step.kind === 'stuck' && !this.#formerVolumes.includes(step.title))
+      if (step.kind === 'stuck' && !this.#formerVolumes.has(step.title))
         this.#obstacles.set(step.title, step.reason);
     const open = steps.filter(({ kind, title }) => kind !== 'stuck' && !this.#obstacles.has(title));
     // No application pauses for a removal that will be refused.
@@ -122,6 +123,8 @@ class EvacuationRun {
         async (kind) => (await this.#client.list<unknown>({ ...resources[kind], namespace: '' })).items,
       ),
     );
+    for (const volume of volumes)
+      if (leftoverOf(volume) === 'copy') this.#formerVolumes.add(volume.metadata.name ?? '');
     const hasOlderMember = cluster.members.some(({ isOnline, protocol = 2 }) => isOnline && protocol < 2);
     return planEvacuation({ node: this.#node, members, nodes, pods, claims, volumes, hasOlderMember });
   }
@@ -139,7 +142,7 @@ class EvacuationRun {
       const options = { timeoutMilliseconds: 0, onEvent: this.#caller.emit };
       try {
         await askAgent(this.#services.config().admin.socket, 'volumes.move', { claim: title, node }, options);
-        this.#formerVolumes.push(volume);
+        this.#formerVolumes.add(volume);
         return;
       } catch (error) {
         if (!isAdminError(error) || error.code !== 'refused') throw error;

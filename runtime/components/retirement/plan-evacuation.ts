@@ -4,6 +4,7 @@ import { isSet, stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import { controllerOf } from '../../kubernetes/client/machinery/ownership.ts';
 import { keyOf } from '../../kubernetes/client/object-ref.ts';
 import { canMove, type ObservedPlacement } from '../../kubernetes/controllers/taints/can-move.ts';
+import { leftoverOf } from '../../kubernetes/controllers/volumes/copy-marks.ts';
 import { isLocalVolume, isLost, nodeOfVolume } from '../../kubernetes/controllers/volumes/local-state.ts';
 import { recordOf, type VolumeRecord } from '../../kubernetes/controllers/volumes/replicated-class.ts';
 import { replacementIdOf } from '../../kubernetes/controllers/volumes/restore-marks.ts';
@@ -38,7 +39,8 @@ export function planEvacuation(seen: ObservedEvacuation): readonly EvacuationSte
     const isHere = record
       ? needsNode(record, seen.node)
       : isLocalVolume(volume) && !isLost(volume) && nodeOfVolume(volume) === seen.node;
-    if (!isHere) return [];
+    // The copy from before a release is no workload's data.
+    if (!isHere || leftoverOf(volume) === 'copy') return [];
     const claim = claims.get(name);
     const title = claim ? keyOf(claim) : name;
     const isDeleted =
