@@ -75,15 +75,21 @@ async function measure({ pods, ask, shell }: Helper, mebibytes: number, rounds: 
     await copy();
     return (performance.now() - began) / 1000;
   };
-  const rows = [];
-  for (const [name, copy] of Object.entries(ways)) {
-    const seconds: number[][] = [[], []];
-    for (const [column, isCold] of [false, true].entries())
-      for (let round = 0; round < rounds; round += 1) seconds[column]!.push(await timed(copy, isCold));
-    await run('cmp source/db target/db');
-    rows.push([name, ...seconds.map((all) => median(all).toFixed(1))]);
-  }
-  return rows;
+  const results = Object.entries(ways).map(([name, copy]) => ({
+    name,
+    copy,
+    warm: [] as number[],
+    cold: [] as number[],
+  }));
+  // The ways take turns, so that a temporary slowdown of the machine affects them all.
+  for (let round = 0; round < rounds; round += 1)
+    for (const { copy, warm, cold } of results) {
+      cold.push(await timed(copy, true));
+      // This also fills the page cache.
+      await run('cmp source/db target/db');
+      warm.push(await timed(copy, false));
+    }
+  return results.map(({ name, warm, cold }) => [name, median(warm).toFixed(1), median(cold).toFixed(1)]);
 }
 
 function writeAt(
