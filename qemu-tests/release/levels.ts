@@ -53,6 +53,7 @@ const rotatingFiles = {
   furtherCases: [
     'scenarios/update', // released-site
     'released-cluster', // released-site
+    'scenarios/default-shop', // released-site
     'one-machine/update', // test:rollback
     'small-witness', // test:rollback
     'one-machine/fleet', // released-site

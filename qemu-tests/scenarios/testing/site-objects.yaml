@@ -16,7 +16,8 @@ spec:
           volumeMounts: [{ name: data, mountPath: /data }]
   volumeClaimTemplates:
     - metadata: { name: data }
-      spec: { storageClassName: local, accessModes: [ReadWriteOnce], resources: { requests: { storage: 64Mi } } }
+      spec:
+        { storageClassName: local, accessModes: [ReadWriteOnce], resources: { requests: { storage: 64Mi } } }
 ---
 apiVersion: v1
 kind: Service
