@@ -7,6 +7,11 @@ export interface SnapshotSet {
   readonly claims: readonly string[];
 }
 
+export interface FingerprintOptions {
+  /** Whether the last commit of a running database server may stand for its files. */
+  readonly asksServer?: boolean;
+}
+
 export interface ReleaseSnapshots {
   /** Resolves with the time of the first copy, when all are complete. Rejects with full sentences. */
   readonly takeSnapshots: (set: SnapshotSet, inventory: string, signal: AbortSignal) => Promise<string>;
@@ -24,7 +29,11 @@ export interface ReleaseSnapshots {
    * Returns a text that differs whenever a file of the claim may have been written. It needs no room, and
    * pods may run. Null if Trivet cannot look into the claim, or cannot list its files in ten seconds.
    */
-  readonly fingerprint: (claim: string, signal: AbortSignal) => Promise<string | null>;
+  readonly fingerprint: (
+    claim: string,
+    signal: AbortSignal,
+    options?: FingerprintOptions,
+  ) => Promise<string | null>;
   /** Returns a clause if the claims cannot go back to their snapshots; otherwise null. */
   readonly findObstacle: (set: SnapshotSet) => Promise<string | null>;
   /**

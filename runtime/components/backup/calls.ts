@@ -73,5 +73,6 @@ export const backupCalls = new CallTable({
   'replace.read': { params: readJobSchema, result: z.array(savedVolumeSchema).readonly() },
   'handover.finish': { params: claimSchema, result: noResult },
   'handover.fingerprint': { params: claimSchema, result: z.string() },
+  'handover.lastCommit': { params: claimSchema, result: z.string().nullable() },
   'replace.fill': { params: itemJobSchema, result: noResult },
 });

@@ -18,6 +18,7 @@ import type { ReleaseSnapshots } from '../release-snapshots.ts';
 import { backupCalls } from './calls.ts';
 import { copyDirectly, copySources } from './copy/copy-sources.ts';
 import { finishCopy, giveUpCopy, readFingerprint } from './copy/handover.ts';
+import { readLastCommit } from './copy/last-commit.ts';
 import { removeIndexes } from './copy/volume-pair.ts';
 import { restoreImages } from './images/restore-images.ts';
 import { saveOwnImages } from './images/save-images.ts';
@@ -105,6 +106,8 @@ export function start(context: ComponentContext): RunningComponent & ReleaseSnap
       'handover.finish': asJob(finishCopy, oneAtATime()),
       'handover.fingerprint': (claim, caller) =>
         withQuorum(site, caller, (signal) => readFingerprint(site, claim, signal)),
+      'handover.lastCommit': (claim, caller) =>
+        withQuorum(site, caller, (signal) => readLastCommit(site, claim, signal)),
       'replace.fill': asJob(fillNewVolume),
       'backup.files': ({ root, request }) =>
         root.startsWith('relay/') ? relays.ask(root, request) : answerLocally(site.config(), root, request),

@@ -93,6 +93,7 @@ export async function fingerprint(
   site: BackupContext,
   key: string,
   signal: AbortSignal,
+  { asksServer = false } = {},
 ): Promise<string | null> {
   try {
     const { claim, volume } = await requireBound(site, key);
@@ -101,7 +102,10 @@ export async function fingerprint(
     if (!hasDirectory || !site.members.isOnline(node) || !copiesDirectly(site, node)) return null;
     // The node also needs time to open the volume.
     const limit = AbortSignal.any([signal, timeoutSignal(2 * maxFingerprintSeconds * 1000)]);
-    return await backupCalls.send(site, node, 'handover.fingerprint', claim, limit);
+    const commit = asksServer
+      ? await backupCalls.send(site, node, 'handover.lastCommit', claim, limit)
+      : null;
+    return commit ?? (await backupCalls.send(site, node, 'handover.fingerprint', claim, limit));
   } catch (error) {
     signal.throwIfAborted();
     site.log.info({ claim: key, error: messageOf(error) }, 'the files of a PVC could not be listed');

@@ -47,7 +47,7 @@ export function releaseSnapshotsOf(site: BackupContext): ReleaseSnapshots {
     },
     beginSnapshots: (set, inventory, signal) => beginSnapshots(site, set, inventory, signal),
     finishSnapshots: (set, signal) => finishSnapshots(site, set, signal),
-    fingerprint: (claim, signal) => fingerprint(site, claim, signal),
+    fingerprint: (claim, signal, options) => fingerprint(site, claim, signal, options),
     findObstacle: async (set) => {
       const pairs = await readPairs(site, set);
       return typeof pairs === 'string' ? pairs : null;

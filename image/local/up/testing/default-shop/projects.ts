@@ -1,4 +1,5 @@
 /** The shop's Compose project, Helm chart and plain manifests, as a newcomer writes them. */
+import { stringify } from 'yaml';
 import { migrationOf, type Program, postgresScript, serverOf } from './programs.ts';
 
 export const image = 'trivet.local/databases:1';
@@ -100,7 +101,7 @@ function objectsOf(name: 'chart' | 'plain', containers: readonly object[]): obje
 }
 
 const textOf = (objects: readonly object[]): string =>
-  objects.map((one) => JSON.stringify(one)).join('\n---\n');
+  objects.map((one) => stringify(one, { aliasDuplicateObjects: false })).join('---\n');
 
 /** SQLite, with a hook that converts its file. */
 export function chartTemplate(program: Program): string {

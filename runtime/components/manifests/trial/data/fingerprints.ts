@@ -1,5 +1,6 @@
 /** Asks the nodes about claims, without letting a slow disk hold a release up. */
 import type { ControllerContext } from '../../../../kubernetes/client/controller-context.ts';
+import type { FingerprintOptions } from '../../../release-snapshots.ts';
 import type { TrialSite } from '../trial-site.ts';
 
 type Context = Pick<ControllerContext, 'clock' | 'signal'>;
@@ -11,9 +12,10 @@ export async function readFingerprints(
   context: Context,
   site: Pick<TrialSite, 'snapshots'>,
   claims: readonly string[],
+  options?: FingerprintOptions,
 ): Promise<ReadonlyMap<string, string | null>> {
   const reads = claims.map(async (claim) => {
-    const read = async (signal: AbortSignal) => (await site.snapshots()).fingerprint(claim, signal);
+    const read = async (signal: AbortSignal) => (await site.snapshots()).fingerprint(claim, signal, options);
     return [claim, await withinSeconds(context, fingerprintSeconds, read).catch(() => null)] as const;
   });
   const fingerprints = new Map(await Promise.all(reads));

@@ -105,7 +105,9 @@ export class DataGuard {
     const subjects = tasks.map(subjectOf);
     return {
       revisions: revisionsOf(pods),
-      fingerprints: Object.fromEntries(await readFingerprints(this.#context, this.#options.site, claims)),
+      fingerprints: Object.fromEntries(
+        await readFingerprints(this.#context, this.#options.site, claims, { asksServer: true }),
+      ),
       earlier: [
         ...new Set(
           [...this.pods.all(), ...pods].filter((pod) => subjects.includes(subjectOfPod(pod))).map(uidOf),

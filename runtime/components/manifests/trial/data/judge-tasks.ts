@@ -37,6 +37,6 @@ export async function isHarmless(
       for (const claim of peers.flatMap(claimsOfPod)) reached.add(claim);
     }
   }
-  const fingerprints = await readFingerprints(context, site, [...reached]);
+  const fingerprints = await readFingerprints(context, site, [...reached], { asksServer: true });
   return [...fingerprints].every(([claim, text]) => text !== null && text === start.fingerprints[claim]);
 }
