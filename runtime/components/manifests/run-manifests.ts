@@ -18,11 +18,10 @@ import { reasonOf } from './object-applier.ts';
 import { AppliedList } from './trial/applied-list.ts';
 import type { Assessment } from './trial/assess-release.ts';
 import { DataGuard } from './trial/data/guard.ts';
-import { isHarmless } from './trial/data/judge-tasks.ts';
+import { judgeTasks } from './trial/data/judge-tasks.ts';
 import { type DataOutcome, planKept, unseenOutcome } from './trial/data/kept-objects.ts';
-import { waitingServices } from './trial/data/waiting-services.ts';
 import { countedFindings, findStarting, objectIn, type TrialObservation } from './trial/observation.ts';
-import { endDataReturn, withData } from './trial/outcomes.ts';
+import { endDataReturn } from './trial/outcomes.ts';
 import { imageToAwait, planTrial } from './trial/plan-trial.ts';
 import { Preparation, unprepared } from './trial/preparation.ts';
 import { returnData, returnHandovers, settleSnapshots } from './trial/return-data.ts';
@@ -138,8 +137,10 @@ class ReleaseFollower {
     const assessment = await applied.step(state);
     if (assessment === null || signal.aborted) return busyMilliseconds;
     await settleSnapshots(this.#context, this.#options, this.#keptSnapshots(state));
-    const { changingTask, judged } = await this.#judgeTasks(state, applied, assessment);
-    const look = await this.#observe(state, offer, applied.list, { ...assessment, changingTask });
+    const evidence = { context: this.#context, site: this.#options.site, pods: this.#guard.pods };
+    const { judged, ...tasks } = await judgeTasks(evidence, state, applied.objects, assessment);
+    const findings = [...assessment.findings, ...this.#guard.findings(state)];
+    const look = await this.#observe(state, offer, applied.list, { ...assessment, ...tasks, findings });
     const planned = await this.#withLog(state, planTrial(this.#track(judged, look), look), assessment);
     const next = await this.#withKept(judged, planned, applied, offer);
     await this.#labelDropped(applied, appliedRelease(next), offer);
@@ -159,24 +160,6 @@ class ReleaseFollower {
     const isGivenUp = snapshotFailure && unprovenOf(state) === null;
     const copies = data?.handovers.flatMap(({ copy }) => copy ?? []) ?? [];
     return [snapshotSet, isGivenUp ? undefined : snapshots?.id, ...handoverSets, ...copies];
-  }
-
-  async #judgeTasks(state: TrialState, { objects }: AppliedList, assessment: Assessment) {
-    const { release, watch } = unprovenOf(state) ?? {};
-    const { data, barrier, rules } = appliedRelease(state);
-    if (data === undefined || barrier !== null || rules.undo === 'always')
-      return { changingTask: assessment.changingTask, judged: state };
-    // While the old programs run beside a failed hook, an undo shows them nothing new.
-    const isUntouched =
-      assessment.isHeldByHooks && waitingServices(objects, watch?.changed ?? []).length === 0;
-    const harmless = [...data.harmless];
-    for (const { subject, hasSucceeded, hasEnded } of assessment.ranTasks) {
-      if (harmless.includes(subject) || (!hasSucceeded && (isUntouched || !release))) continue;
-      if (!(await isHarmless(this.#context, this.#options.site, subject, data, this.#guard.pods.all())))
-        return { changingTask: subject, judged: state };
-      if (hasEnded) harmless.push(subject);
-    }
-    return { changingTask: null, judged: withData(state, { ...data, harmless }) };
   }
 
   /** Adds the keys and rights that do not go back to a state that begins an undo. */

@@ -50,6 +50,7 @@ export interface Assessment extends ReleaseLook {
   readonly foreign: Watch['foreign'];
   /** The tasks that have finished at least one attempt. */
   readonly ranTasks: readonly Readonly<{ subject: string; hasSucceeded: boolean; hasEnded: boolean }>[];
+  readonly runningTasks: readonly string[];
   /** Whether the objects of a chart still wait for its hooks. */
   readonly isHeldByHooks: boolean;
   readonly podsOf: ReadonlyMap<string, readonly Pod[]>;
@@ -73,7 +74,8 @@ export function assessRelease(facts: ReleaseFacts): Assessment {
     const subject = subjectOfKey(task.key);
     return { subject, live, state: taskState(task, live), pods: podsOf.get(subject) ?? [] };
   });
-  const running = tasks.find(({ state, pods }) => state === 'active' && pods.some(hasRun));
+  const runningTasks = tasks.filter(({ state, pods }) => state === 'active' && pods.some(hasRun));
+  const [running] = runningTasks;
   const succeeded = tasks.filter(
     ({ state, live }) =>
       state === 'succeeded' || (state !== 'waiting' && numberAt(live, 'status', 'succeeded') > 0),
@@ -123,6 +125,7 @@ export function assessRelease(facts: ReleaseFacts): Assessment {
       const hasRun = hasSucceeded || state === 'failed' || (state === 'active' && pods.some(hasFailedOnce));
       return hasRun ? { subject, hasSucceeded, hasEnded: state !== 'active' } : [];
     }),
+    runningTasks: runningTasks.map(({ subject }) => subject),
     isHeldByHooks: round.heldCharts.length > 0,
     runningTask: running?.subject ?? (isUnknown ? 'perhaps one of its Jobs' : null),
     foreign,

@@ -108,6 +108,23 @@ t.test('a migration that fails halfway goes back, and the old program never sees
   t.equal(site.pods.contested.size, 0);
 });
 
+t.test('a migration that fills the disk is ended, and goes back', async (t) => {
+  const contactsOf = async () => ({ wasCalled: false, called: [] });
+  const { site, offer, metBy } = await openShop(t, [inCompose(till('till:1'))], ['slow:9999'], {
+    contactsOf,
+  });
+  const { volumes, containers } = writerOf('migrate', 'slow:9999').template.spec;
+  const template = { spec: { restartPolicy: 'Never', volumes, containers } };
+  offer(2, [inCompose(till('till:2')), inCompose(jobOf('migrate', '', { template }), 'pre-upgrade')]);
+  await until('the migration writes', async () => (await site.read()) === 'euros cents');
+  const node = { ...resources.nodes, namespace: '', name: 'node-1', subresource: 'status' };
+  const conditions = [{ type: 'DiskPressure', status: 'True' }];
+  await site.client.patch(node, { kind: 'merge', body: { status: { conditions } } });
+  await site.reaches(2, 'undone', 35);
+  t.match(await site.problems(), [{ advice: /The disk of the PVC default.data has got short/ }]);
+  t.strictSame([site.serving(), metBy('till:1')], ['till:1', ['till:1 on euros']]);
+});
+
 for (const [title, called, converting, outcome] of [
   ['with nothing to do prevents no rollback', '10.42.0.9', [], 'undone'],
   ['that has changed its database stops the release', '10.42.0.9', ['migrate:2'], 'stopped'],

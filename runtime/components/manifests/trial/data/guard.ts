@@ -21,6 +21,7 @@ import { isTask } from '../../hooks/plan-hook.ts';
 import type { KeeperOptions } from '../../manifests-keeper.ts';
 import { reasonOf } from '../../object-applier.ts';
 import { endWorkloads } from '../end-workloads.ts';
+import type { Finding } from '../observation.ts';
 import { withData } from '../outcomes.ts';
 import { noTime, type TrialState, unprovenOf } from '../state.ts';
 import type { TrialSite } from '../trial-site.ts';
@@ -28,6 +29,7 @@ import { subjectOf } from '../workloads.ts';
 import { readFingerprints, withinSeconds } from './fingerprints.ts';
 import { claimsOfPod, isPlaced, nextStep, planGate, revisionsOf, subjectOfPod, uidOf } from './plan-gate.ts';
 import type { Handover, ReleaseData } from './record.ts';
+import { findShortClaims, shortageFindings, withoutCopyIfShort } from './short-disks.ts';
 import { waitingServices } from './waiting-services.ts';
 import { WatchedPods } from './watched-pods.ts';
 
@@ -76,11 +78,22 @@ export class DataGuard {
     const start = release.data.start ?? (await this.#start(objects, stops));
     if (start === null) return null;
     const data = await this.pods.review({ ...release.data, start }, objects, state.dataReturn !== undefined);
-    const handovers = state.dataReturn ? data.handovers : await this.#handOver(data.handovers, start);
+    const handed = state.dataReturn ? data.handovers : await this.#handOver(data.handovers, start);
+    const short = state.dataReturn ? new Set<string>() : this.#shortClaims();
+    const handovers = handed.map((one) => withoutCopyIfShort(one, short));
     if (isDeepStrictEqual(release.data, { ...data, handovers })) return state;
     // The copy has taken time that the release could not use.
-    const timers = handovers === data.handovers ? state.timers : noTime;
+    const timers = handed === data.handovers ? state.timers : noTime;
     return { ...withData(state, { ...data, handovers }), timers };
+  }
+
+  /** Returns what ends the trial early. */
+  findings(state: TrialState): readonly Finding[] {
+    return state.trial?.phase === 'watch' ? shortageFindings(state.trial.release, this.#shortClaims()) : [];
+  }
+
+  #shortClaims(): ReadonlySet<string> {
+    return findShortClaims(this.#context.informers.of(resources.nodes).lister.all(), this.pods.all());
   }
 
   /** It repeats the request often, because a machine that has restarted records nothing. */
