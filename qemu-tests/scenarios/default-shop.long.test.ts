@@ -1,5 +1,5 @@
 /**
- * A Compose project with PostgreSQL and SQLite runs on three machines, from the recipe of `trivet recipe new`.
+ * A Compose project with PostgreSQL and SQLite runs on three machines, with the recipe of `recipe new`.
  * The database's machine loses power, and then a good and a bad version arrive.
  */
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';

@@ -174,7 +174,7 @@ export function holdsData({ kind }: ApiObject): boolean {
   return protectedKinds.includes(kind) || kind === 'CustomResourceDefinition';
 }
 
-/** Whether objects of this kind restrict or route requests, so that a release behaves otherwise beside them. */
+/** Whether objects of this kind restrict or route requests, and so change what a trial sees. */
 export function steersTraffic(kind: string): boolean {
   return /(Policy|PolicyBinding|Route|Ingress|VirtualService|DestinationRule|PeerAuthentication)$/.test(kind);
 }

@@ -7,9 +7,9 @@ import type { Observation } from './observe.ts';
 import type { ManifestsPlan, Removal } from './plan-manifests.ts';
 
 /**
- * `trial`: only policies and routes are pruned. `pruning`: the release can still be undone, so its data stays. `restored`: the
- * list is back after an undo, so its Jobs and hooks have run already, and nothing that holds data is deleted
- * or turned back.
+ * `trial`: only policies and routes are pruned. `pruning`: the release can still be undone, so its data
+ * stays. `restored`: the list is back after an undo, so its Jobs and hooks have run already, and nothing that
+ * holds data is deleted or turned back.
  */
 export type KeepMode = 'proven' | 'trial' | 'pruning' | 'restored';
 

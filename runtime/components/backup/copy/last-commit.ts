@@ -13,16 +13,21 @@ import { requireNode } from '../volumes/open-volume.ts';
 const limitSeconds = 15;
 
 /**
- * `$1` is the claim's folder. A transaction that was rolled back does not count. The variables are those of
- * the usual images, and a server in another container has its directory elsewhere.
+ * `$1` is the claim's folder. Transactions that were rolled back do not count, nor do those in which the
+ * server has analysed a table by itself. The variables are those of the usual images.
  */
 const script = `command -v postgres >/dev/null || exit
 [ -z "$POSTGRES_PASSWORD" ] || export PGPASSWORD="\${PGPASSWORD:-$POSTGRES_PASSWORD}"
-ask() { psql -XAtw -U "\${POSTGRES_USER:-\${PGUSER:-postgres}}" -d postgres -c "$1"; }
+ask() { PGDATABASE=\${2:-postgres} psql -XAtw -U "\${POSTGRES_USER:-\${PGUSER:-postgres}}" -c "$1"; }
 files=$(ask 'SHOW data_directory') && [ -f "$files/postmaster.pid" ] || exit
 case $files/ in "\${1%/}"/*) ;; *) exit 1 ;; esac
+own=$(ask 'SELECT datname FROM pg_database WHERE datallowconn' | while read -r name; do
+  ask "SELECT DISTINCT ',' || s.xmin::text FROM pg_statistic s JOIN pg_stat_all_tables ON relid = starelid
+    WHERE last_autoanalyze > coalesce(last_analyze, '-infinity')" "$name"
+done)
 ask "SELECT max(id) FROM txid_snapshot_xmax(txid_current_snapshot()) next,
-  generate_series(greatest(3, next - 1000), next - 1) id WHERE txid_status(id) = 'committed'"`;
+  generate_series(greatest(3, next - 1000), next - 1) id
+  WHERE txid_status(id) = 'committed' AND id % 4294967296 NOT IN (0 $own)"`;
 
 /** Null unless a container of the claim is such a server, and lets its own user in. */
 export async function readLastCommit(site: BackupContext, claim: ApiObject, signal: AbortSignal) {

@@ -96,8 +96,8 @@ export class TrialStore {
   }
 
   /**
-   * Of another cluster's state, only the failures stay, unless the offered release is one of them, or the data
-   * may be newer than that release.
+   * The state of another cluster is forgotten, except for its failures. It stays whole if the offered release
+   * has failed, or if the data may be newer than that release.
    */
   async #takeOver(stored: TrialState, offer: Offer): Promise<void> {
     const hasFailed = stored.failures.some(
@@ -127,7 +127,7 @@ export class TrialStore {
     await this.write(afterRestore ? withRestoredData(state, afterRestore) : state, first, 0);
   }
 
-  /** Returns the objects as they are applied: after an undo, with the keys and rights that did not go back. */
+  /** Like `load`, but with the keys and rights that an undo has kept. */
   async loadApplied({ id, kept }: ReleaseRecord, offer: Offer): Promise<ManifestList> {
     const list = await this.load(id, offer);
     const newer = kept && (await loadRelease(this.#options.client, this.#options.inventory, kept.id));

@@ -64,7 +64,7 @@ function writersIn(objects: readonly ApiObject[]) {
     }));
 }
 
-/** A copy can come back only if nobody else writes meanwhile. The cluster stops the others only for a task. */
+/** A copy can come back only if nobody else writes meanwhile. Only a task makes the others stop. */
 function explainUseless(writers: readonly Writer[], changed: readonly Writer[]): string {
   if (changed.some(({ object }) => isTask(object))) return '';
   if (changed.every(({ object }) => object.kind === 'CronJob')) return 'Only a CronJob gets a new program.';

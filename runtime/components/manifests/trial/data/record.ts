@@ -1,4 +1,4 @@
-/** What a trial knows about the data that its release may have changed. It is part of the release's record. */
+/** The part of a release's record that describes the data which it may have changed. */
 import * as z from 'zod';
 
 /** The revisions of pods, by the subject of their workload. */
@@ -43,7 +43,7 @@ export const dataSchema = z.object({
       revisions: revisionsSchema,
       /** The UIDs of the pods of earlier runs of the release's tasks. */
       earlier: z.array(z.string()),
-      /** Those of the claims that the release's tasks can reach. */
+      /** The fingerprints of the claims that the release's tasks can reach. */
       fingerprints: z.record(z.string(), z.string().nullable()),
     })
     .nullable(),

@@ -15,7 +15,7 @@ export function hasRun(pod: Pod): boolean {
   return containersOf(pod).some((one) => runsOf(one).length > 0);
 }
 
-/** Whether the pod's own status shows it. Without a probe, even a program that crashes is ready for a moment. */
+/** Whether the pod's own status shows it. Without a probe, even a crashing program is ready briefly. */
 export function hasShownService(pod: Pod, now: number): boolean {
   return hasProbe(pod) ? wasReady(pod) : hasLongRun(pod, now);
 }
