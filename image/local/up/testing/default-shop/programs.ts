@@ -53,7 +53,7 @@ wait
 
 /** For SQLite, it replaces the file by a converted copy, which loses whatever is written meanwhile. */
 export function migrationOf(engine: Engine, { version, format, crashes }: Program): string {
-  const onCopy = `[ "$(sql 'SELECT number FROM formats')" != ${format} ] || exit 0
+  const onCopy = `[ "$(sql 'SELECT number FROM formats')" != ${format} ] || exit ${crashes ? 3 : 0}
 touch /books/db && cp /books/db /books/new
 ${engines.sqlite.replace('/books/db', '/books/new')}
 ${conversionTo(format)}
