@@ -14,6 +14,7 @@ import { makeDirectoryDurably, syncDirectory, writeFileDurably } from '../../../
 import type { AskHelper } from '../../../base/helper.ts';
 import { existsSync, renameSync, rmdirSync, rmSync } from '../../../base/host/files.ts';
 import { randomBytes } from '../../../base/host/random.ts';
+import { threadState } from '../../../base/host/thread-state.ts';
 import { dateNow } from '../../../base/host/time.ts';
 import type { Log } from '../../../base/logging/log.ts';
 import { defineRecord } from '../../../base/records/record.ts';
@@ -65,8 +66,8 @@ export interface TrashItem extends z.infer<typeof itemSchema> {
 export type Discarded = Pick<TrashItem, 'path' | 'folder' | 'volume' | 'decision'>;
 
 /** The folders of the items that this process is filling or erasing. */
-const busy = new Set<string>();
-let erasures: Promise<unknown> = Promise.resolve();
+const busy = threadState(() => new Set<string>());
+const erasures = threadState(() => ({ all: Promise.resolve(null) }));
 
 /**
  * Moves a directory of the data partition or of a further disk into the trash of that disk. Returns null if
@@ -111,13 +112,13 @@ async function addItem({ ask, log }: TrashContext, top: string, discarded: Disca
   const name = `${String(number).padStart(9, '0')}-${randomBytes(4).toString('hex')}`;
   const folder = path.join(top, 'trash', name);
   const target = path.join(folder, 'data');
-  busy.add(folder);
+  busy().add(folder);
   try {
     makeDirectoryDurably(folder);
     writeFileDurably(path.join(folder, 'item.json'), trashItemRecord.encode(item));
     await ask({ operation: 'move', source, target });
   } finally {
-    busy.delete(folder);
+    busy().delete(folder);
   }
   log.info({ path: source, ...facts.decision }, 'the files of a volume were moved to the trash');
   return { ...item, path: target };
@@ -157,32 +158,32 @@ export async function eraseItem(context: TrashContext, { path: data, decision }:
   }
   syncDirectory(folder);
   const erasure = finishItem(context, folder, decision);
-  erasures = Promise.allSettled([erasures, erasure]).then(() => null);
+  erasures().all = Promise.allSettled([erasures().all, erasure]).then(() => null);
   await erasure;
 }
 
 /** Resolves when the erasures that have begun are over. */
 export async function untilErased(): Promise<void> {
-  await erasures;
+  await erasures().all;
 }
 
 /** Completes interrupted work, and drops the descriptions of items that were brought back. */
 export async function sweepTrash(context: TrashContext, top: string): Promise<void> {
   for (const folder of itemFolders(top))
-    if (!busy.has(folder) && !existsSync(path.join(folder, 'data')) && existsSync(folder))
+    if (!busy().has(folder) && !existsSync(path.join(folder, 'data')) && existsSync(folder))
       await finishItem(context, folder, readItem(folder)?.decision);
 }
 
 async function finishItem(context: TrashContext, folder: string, decision?: Decision): Promise<void> {
   const remains = path.join(folder, 'erasing');
-  busy.add(folder);
+  busy().add(folder);
   try {
     if (existsSync(remains))
       await eraseFiles(context, remains, decision ?? { reason: 'deleted', record: 'an interrupted erasure' });
     for (const name of ['item.json', 'item.json.new']) rmSync(path.join(folder, name), { force: true });
     rmdirSync(folder);
   } finally {
-    busy.delete(folder);
+    busy().delete(folder);
   }
 }
 
