@@ -7,7 +7,8 @@ import { type Plan, planHistory } from './history/plan.ts';
 
 interface SiteFault {
   readonly name: string;
-  readonly needs: (plan: Plan) => boolean;
+  /** Without it, the fault must be found with any seeds. */
+  readonly needs?: (plan: Plan) => boolean;
   readonly changes: readonly (readonly [fileInRuntime: string, find: string, replace: string])[];
 }
 
@@ -212,13 +213,56 @@ const siteFaults: readonly SiteFault[] = [
     needs: disturbsGoodVersion,
     changes: [['components/rollout/second-round.ts', 'return workloads.length > 0 &&', 'return false &&']],
   },
+  {
+    name: 'the rollout restarts a machine although that costs the quorum',
+    changes: [['components/rollout/observation.ts', 'remaining <= voters.length / 2', 'false']],
+  },
+  {
+    name: 'a release forgets the migration of its unproven predecessor',
+    changes: [['components/manifests/trial/outcomes.ts', 'before?.barrier ?? (own || null)', 'own || null']],
+  },
+  {
+    name: 'a rollback with data switches no volume',
+    changes: [['components/backup/snapshots/release-snapshots.ts', 'objects.length === 0 ||', 'true ||']],
+  },
+  {
+    name: 'a removed node is not recorded as refused',
+    changes: [
+      [
+        'cluster/members/removal.ts',
+        "{ operation: 'put', key: removedKey(id), value: encodeRemoved(removed) },",
+        '',
+      ],
+    ],
+  },
+  {
+    name: 'a deposed writer keeps its generation',
+    changes: [['components/storage/arbiter.ts', ', generation: record.generation + 1 }', ' }']],
+  },
+  {
+    name: 'the controllers create a second writer',
+    changes: [
+      ['kubernetes/controllers/writers/writer-gate.ts', 'if (writtenClaims(pod).length === 0)', 'if (true)'],
+      [
+        'kubernetes/controllers/writers/one-writer.ts',
+        "stringAt(workload, 'kind') === 'Deployment'",
+        'false',
+      ],
+    ],
+  },
+  {
+    name: 'a trial does not guard the data',
+    changes: [
+      ['components/manifests/trial/trial-site.ts', 'hasDirectCopies(await services.status())', 'false'],
+    ],
+  },
 ];
 
 export const mutations: readonly Mutation[] = siteFaults.map(({ name, needs, changes }, index) => ({
   fault: index + 1,
   name,
   patches: changes.map(([file, find, replace]) => ({ file: `runtime/${file}`, find, replace })),
-  suits: (seed) => needs(planHistory(seed)),
+  suits: (seed) => needs?.(planHistory(seed)) ?? true,
   simulation: true,
   test: null,
 }));

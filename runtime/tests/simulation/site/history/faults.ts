@@ -4,8 +4,8 @@ import { cutPower, failoverSeconds, killAgent, restorePower } from '../models/po
 import type { Machine, Site } from '../models/site.ts';
 import type { Computer } from '../world/world.ts';
 import { durationText } from './journal.ts';
-import { changeMembers, grow, recover, replace } from './membership.ts';
-import { anyMachine, doubtVersions, hold, rollBack, withdraw } from './operator.ts';
+import { changeMembers, grow, recover, remove, replace } from './membership.ts';
+import { anyMachine, doubtVersions, hold, restartDatabase, rollBack, withdraw } from './operator.ts';
 import type { FaultKind } from './plan.ts';
 
 const [hour, day, year] = [3_600, 86_400, 365 * 86_400];
@@ -53,7 +53,11 @@ export const faults: Readonly<Record<FaultKind, (site: Site) => Promise<void> | 
   pause: (site) => hold(site, 'pause', () => last(site, 'updates are paused')),
   pin: (site) => hold(site, 'pin', () => last(site, 'the previous version is pinned')),
   withdrawal: withdraw,
-  rollback: rollBack,
+  rollback: (site) => rollBack(site, 'rollback'),
+  dataRollback: (site) => rollBack(site, 'rollback --with-data'),
+  rolloutRestart: restartDatabase,
+  removal: (site) => changeMembers(site, remove),
+  lostAgent,
 };
 
 export async function powerCut(machine: Machine, longChance?: number): Promise<void> {
@@ -63,7 +67,7 @@ export async function powerCut(machine: Machine, longChance?: number): Promise<v
 }
 
 async function blackout(site: Site, seconds: number): Promise<void> {
-  const machines = [...site.machines];
+  const machines = site.everyMachine();
   site.journal.tell(`the whole site has no power for ${durationText(seconds)}`);
   machines.forEach(cutPower);
   site.darkUntil = Math.max(site.darkUntil, site.world.now + seconds * 1000);
@@ -78,6 +82,24 @@ async function separate(site: Site, some: readonly Computer[], others: readonly 
   await last(site, `${namesOf(some)} cannot reach ${namesOf(others)}`);
   for (const pair of pairs) site.brokenLinks.delete(pair);
   site.disturb(20);
+}
+
+/** The database's machine runs on without its agent, and is cut off for a part of that time. */
+async function lostAgent(site: Site): Promise<void> {
+  const { world, journal } = site;
+  const machine = site.machines.find(({ containers }) => [...containers.values()].some((one) => one.volume));
+  if (machine === undefined || machine.agentOutages > 0) return;
+  journal.tell(`${machine.name} loses its agent, and cannot reach the others`);
+  machine.agentOutages += 1;
+  killAgent(machine);
+  const pairs = site.machines.filter((one) => one !== machine).map((other) => [machine, other]);
+  for (const pair of pairs) site.brokenLinks.add(pair);
+  await site.sleep(world.between(20, 70));
+  for (const pair of pairs) site.brokenLinks.delete(pair);
+  journal.tell(`${machine.name} reaches the others again`);
+  site.disturb(20);
+  await site.sleep(world.between(10, 40));
+  machine.agentOutages -= 1;
 }
 
 async function clockStep(site: Site): Promise<void> {

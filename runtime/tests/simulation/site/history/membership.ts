@@ -45,9 +45,10 @@ export async function replace(site: Site): Promise<void> {
   if (machines.length < 3 || plan.claim === 'local' || !acceptsMachines(site) || !(await isWhole(site)))
     return;
   const lost = anyMachine(site);
-  journal.tell(`${lost.name} is destroyed`);
+  journal.tell(`${lost.name} seems destroyed`);
   cutPower(lost);
   machines.splice(machines.indexOf(lost), 1);
+  site.removed.push(lost);
   await site.sleep(site.world.between(5, 60));
   await insist(site, async (machine) => {
     const { nodes, leader } = await machine.ask('status', {});
@@ -56,7 +57,50 @@ export async function replace(site: Site): Promise<void> {
       await machine.ask('node.remove', { node: lost.name, force: true });
   });
   journal.tell(`trivet remove-node ${lost.name}`);
+  if (site.world.random() < 0.7) {
+    await site.sleep(site.world.between(0, 10));
+    journal.tell(`the removed machine ${lost.name} has power again`);
+    restorePower(lost);
+    await checkRefused(lost);
+  }
   await grow(site, lost.isWitness);
+}
+
+/** `trivet remove-node` for a machine that runs. Only a copy of a replicated volume can move. */
+export async function remove(site: Site): Promise<void> {
+  const { machines, journal, plan } = site;
+  if (machines.length < 4 || plan.claim === 'local' || !(await isWhole(site))) return;
+  const leaving = anyMachine(site);
+  journal.tell(`trivet remove-node ${leaving.name}, which runs`);
+  const order = { node: leaving.name, skipsObstacles: false };
+  if (plan.hasApplication)
+    await insist(site, async (machine) => {
+      const [obstacle] = (await machine.ask('node.evacuate', order)).obstacles;
+      if (obstacle !== undefined) throw new Error(obstacle.reason);
+    });
+  machines.splice(machines.indexOf(leaving), 1);
+  site.removed.push(leaving);
+  await insist(site, async (machine) => {
+    site.disturb(10);
+    const { nodes, leader } = await machine.ask('status', {});
+    if (leader !== null && !nodes.some(({ name }) => name === leaving.name)) return;
+    await machine.ask('node.remove', { node: leaving.name, force: false });
+    throw new Error(`${leaving.name} is still a member`);
+  });
+  await checkRefused(leaving);
+}
+
+/** Lets a removed machine run for a while, in which it must get nothing from the cluster. */
+async function checkRefused(removed: Machine): Promise<void> {
+  const { site, name } = removed;
+  const refuse = (what: string) => site.journal.fail('7: the status is true', `the removed ${name} ${what}`);
+  await site.sleep(site.world.between(10, 20));
+  if (await removed.ask('kv.put', { key: 'removed', value: name }).catch(() => null)) refuse('can write');
+  for (const machine of site.machines) {
+    const status = await machine.ask('status', {}).catch(() => null);
+    if (status?.nodes.some((node) => node.name === name && node.online)) refuse('is a member again');
+  }
+  cutPower(removed);
 }
 
 /** All machines but one fail, that one is recovered, and the others return. */

@@ -2,9 +2,11 @@
 import { messageOf } from '../../../../base/message-of.ts';
 import { workloadOf } from '../../../../components/manifests/testing/releases.ts';
 import { readStored } from '../../../../components/rollout/stored-state.ts';
-import { resources } from '../../../../kubernetes/client/object-ref.ts';
+import type { ApiClient } from '../../../../kubernetes/client/api-client.ts';
+import { refIn, resources } from '../../../../kubernetes/client/object-ref.ts';
 import { clientAs, masterUser } from '../../../../kubernetes/client/open-context.ts';
 import { pick } from '../../../../raft/testing/seeded-random.ts';
+import { clusterName } from '../models/image.ts';
 import type { Version } from '../models/publisher.ts';
 import type { Machine, Site } from '../models/site.ts';
 import type { VersionKind } from './plan.ts';
@@ -32,23 +34,50 @@ export async function insist<Result>(
   }
 }
 
+/** Uses the API of a random machine. */
+export async function withApi<Result>(
+  site: Site,
+  work: (api: ApiClient) => Promise<Result>,
+): Promise<Result> {
+  const { agent, name } = anyMachine(site);
+  const services = agent?.services;
+  if (!agent || !services) throw new Error(`${name} has no API`);
+  return await agent.call(() => work(clientAs(services, masterUser)));
+}
+
 /** Creates a Deployment that is no part of any release, as kubectl would. */
 export async function createBystander(site: Site): Promise<void> {
   const ref = { ...resources.deployments, namespace: 'default', name: 'bystander' };
   const body = workloadOf('Deployment', ref.name, 'bystander:1');
-  await insist(site, async ({ agent, name }) => {
-    const services = agent?.services;
-    if (!agent || !services) throw new Error(`${name} has no API`);
-    await agent.call(() => clientAs(services, masterUser).patch(ref, { kind: 'apply', force: true, body }));
-  });
+  await insist(site, () => withApi(site, (api) => api.patch(ref, { kind: 'apply', force: true, body })));
   await site.sleep(10);
+}
+
+/** `kubectl rollout restart` for the database. */
+export async function restartDatabase(site: Site): Promise<void> {
+  const annotations = { 'kubectl.kubernetes.io/restartedAt': String(site.world.now) };
+  const body = { spec: { template: { metadata: { annotations } } } };
+  const restart = async (api: ApiClient): Promise<void> => {
+    const { items } = await api.list({ ...resources.deployments, namespace: 'default' });
+    for (const { metadata } of items.filter((one) => one.metadata.name?.startsWith('database')))
+      await api.patch(refIn(resources.deployments, metadata), { kind: 'merge', body });
+  };
+  site.pace.slowDown(10);
+  site.journal.tell(`kubectl rollout restart: ${await withApi(site, restart).then(() => 'done', messageOf)}`);
 }
 
 export async function release(site: Site, kind: VersionKind): Promise<void> {
   const version = site.publisher.build(kind);
+  version.lastRecord = site.application.lastRecord;
+  if (site.plan.undoData) giveUpRecords(site, version);
   const isUpload = site.plan.delivery === 'upload';
   if (isUpload) await insist(site, (machine) => upload(machine, version));
   site.journal.tell(`version ${version.name} (${kind}) is ${isUpload ? 'uploaded with --all' : 'published'}`);
+}
+
+/** No copy for a version is older than that version. */
+function giveUpRecords({ application }: Site, { lastRecord }: Version): void {
+  application.keptRecord = Math.min(application.keptRecord, lastRecord);
 }
 
 async function upload(machine: Machine, { bytes, file }: Version): Promise<void> {
@@ -104,14 +133,16 @@ export async function withdraw(site: Site): Promise<void> {
   newest.holds.set('withdrawal', site.world.now);
 }
 
-export async function rollBack(site: Site): Promise<void> {
+export async function rollBack(site: Site, action: 'rollback' | 'rollback --with-data'): Promise<void> {
+  const { publisher } = site;
+  if (action !== 'rollback') for (const version of publisher.versions.slice(1)) giveUpRecords(site, version);
   const outcome = await anyMachine(site)
-    .ask('update.release', { action: 'rollback' })
+    .ask('update.release', { action, confirm: clusterName })
     .then(
       ({ origin }) => ({ code: '', message: `leaves ${origin}` }),
       (error: NodeJS.ErrnoException) => error,
     );
-  site.journal.tell(`trivet update rollback: ${outcome.message}`);
+  site.journal.tell(`trivet update ${action}: ${outcome.message}`);
   if (outcome.code !== 'invalid') doubtVersions(site);
 }
 

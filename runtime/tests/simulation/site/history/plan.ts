@@ -3,6 +3,7 @@
  * kinds out, because faults hide each other (swarm testing). Pure.
  */
 import { pick, seededRandom } from '../../../../raft/testing/seeded-random.ts';
+import { type Subject, subjects } from './subjects.ts';
 
 const siteFaults = [
   'powerCut',
@@ -18,7 +19,9 @@ const siteFaults = [
   'growth',
 ] as const;
 const updateFaults = ['lostUplink', 'pause', 'pin', 'withdrawal', 'rollback'] as const;
-export type FaultKind = (typeof siteFaults | typeof updateFaults)[number];
+/** These come only with the subjects that make them matter. */
+type RareFault = 'removal' | 'lostAgent' | 'rolloutRestart' | 'dataRollback';
+export type FaultKind = (typeof siteFaults | typeof updateFaults)[number] | RareFault;
 
 const commonKinds = {
   good: true,
@@ -31,21 +34,48 @@ const commonKinds = {
   'has no agent': false,
   'breaks the network': false,
 } as const;
-/** The kinds of versions, and whether each is good. Those outside of `commonKinds` come with a hazard. */
+/** The database of these versions never serves. If no version changes the database, the web servers crash. */
+const databaseKinds = {
+  'crashes at its start': false,
+  'migrates and never serves': false,
+  'migrates halfway': false,
+  'migrates and fills the disk': false,
+} as const;
+/** The kinds of versions, and whether each is good. The last two come with a hazard. */
 export const versionKinds = {
   ...commonKinds,
+  ...databaseKinds,
   'never gets ready': false,
   'renames a field and blocks the page': false,
 } as const;
 export type VersionKind = keyof typeof versionKinds;
+
+export const isMigrating = (kind: VersionKind): boolean => kind.startsWith('migrates');
+
+export function breaksDatabase({ layout }: Plan, kind: VersionKind): boolean {
+  return layout !== 'server' && kind in databaseKinds;
+}
+
+export function breaksWeb({ layout }: Plan, kind: VersionKind): boolean {
+  return kind in databaseKinds ? layout === 'server' : kind.includes('crashes');
+}
+
+/**
+ * How the data gets a new schema.
+ * - `server`: the database keeps its image, and a Job migrates through the network, as with PostgreSQL.
+ * - `job`, `hook`: each version has its own database program, and a Job or a hook mounts its claim.
+ * - `start`: that program converts the data when it starts.
+ */
+export type Layout = 'server' | 'job' | 'hook' | 'start';
 
 /**
  * A trait of the site that can mislead a trial or its undo.
  * - `definition`: the manifests have a custom object, which an undo cannot apply after its field was renamed.
  * - `slow start`: the web servers of all versions need minutes to become ready, and have no startup probe.
  * - `bystander`: a Deployment from kubectl stops answering during the first trial of each version.
+ * - `lost neighbour`: another machine loses power soon after the first one has restarted with a version.
  */
-export type Hazard = 'definition' | 'slow start' | 'bystander';
+export type Hazard = 'definition' | 'slow start' | 'bystander' | 'lost neighbour';
 
 export interface Plan {
   readonly machines: number;
@@ -74,12 +104,31 @@ export interface Plan {
   /** Whether each version gives the database's Deployment another name. */
   readonly renames: boolean;
   readonly hazard: Hazard | null;
+  readonly layout: Layout;
+  /** That of the database's Deployment. */
+  readonly strategy: 'Recreate' | 'RollingUpdate';
+  /** If not, the site must choose the class `claim` by itself. */
+  readonly namesClass: boolean;
+  /** The size of the database. A disk has no room for a copy of the largest. */
+  readonly dataBytes: number;
+  /** Whether all versions have this rule. */
+  readonly undoData: boolean;
 }
+
+export type OneOf = <const Choice>(...choices: Choice[]) => Choice;
+type DataPlan = Pick<Plan, 'layout' | 'strategy' | 'namesClass' | 'dataBytes' | 'undoData'>;
 
 export function planHistory(seed: number): Plan {
   const random = seededRandom(Math.imul(seed, 0x9e3779b1));
-  const oneOf = <const Choice>(...choices: Choice[]): Choice => pick(random, choices);
-  const subject = oneOf('members', 'members', 'members', 'application', 'updates', 'updates');
+  const oneOf: OneOf = (...choices) => pick(random, choices);
+  const { base, focus } = oneOf(...subjects);
+  // New choices come last, so that the seeds of `found-faults.long.test.ts` keep their plans.
+  const general = planSite(base, random, oneOf);
+  const site = { ...general, ...focus?.(oneOf, general) };
+  return { ...planData(site, oneOf), ...site };
+}
+
+function planSite(subject: Subject['base'], random: () => number, oneOf: OneOf): Omit<Plan, keyof DataPlan> {
   const hasApplication = subject !== 'members';
   const machines = hasApplication ? oneOf(1, 1, 2, 3, 3, 3, 3, 3, 3, oneOf(4, 5)) : oneOf(2, 3, 3, 3, 4, 5);
   const claim = hasApplication ? oneOf(null, 'local', machines > 1 ? 'replicated' : 'local') : null;
@@ -89,7 +138,7 @@ export function planHistory(seed: number): Plan {
   );
   const kinds = subject === 'updates' ? [...siteFaults, ...updateFaults, ...updateFaults] : siteFaults;
   const faults = [...new Set([oneOf('powerCut', oneOf(...kinds)), oneOf(...kinds), oneOf(...kinds)])];
-  const plan: Omit<Plan, 'hazard'> = {
+  const plan: Omit<Plan, 'hazard' | keyof DataPlan> = {
     machines,
     hasWitness: machines === 3 && random() < 0.25,
     hasApplication,
@@ -108,7 +157,6 @@ export function planHistory(seed: number): Plan {
     slowness: oneOf(1, 1, 1, 15),
     renames: claim !== null && random() < 0.3,
   };
-  // New choices come last, so that the seeds of `found-faults.long.test.ts` keep their plans.
   if (versions.length === 0 || random() < 0.6) return { ...plan, hazard: null };
   const hazard = oneOf('definition', 'slow start', 'bystander');
   const first = {
@@ -119,6 +167,17 @@ export function planHistory(seed: number): Plan {
   return { ...plan, hazard, versions: versions.with(0, first[hazard]) };
 }
 
+function planData({ claim, machines, undoData }: Partial<Plan>, oneOf: OneOf): DataPlan {
+  return {
+    layout: claim === null ? 'server' : oneOf('server', 'job', 'hook', 'start'),
+    strategy: oneOf('Recreate', 'RollingUpdate', 'RollingUpdate'),
+    namesClass: oneOf(true, claim !== (machines! >= 3 ? 'replicated' : 'local')),
+    // With `undoData`, a release waits for room for ever.
+    dataBytes: oneOf(50e6, 50e6, 50e6, 50e6, 2e9, undoData ? 2e9 : 6e9),
+    undoData: false,
+  };
+}
+
 export function describePlan({
   machines,
   hasWitness,
@@ -126,10 +185,16 @@ export function describePlan({
   claim,
   certificateHours,
   hazard,
+  layout,
+  namesClass,
+  dataBytes,
+  undoData,
 }: Plan): string {
   return [
     `machines: ${machines}${hasWitness ? ', the last is a witness' : ''}`,
     hasApplication ? `claim: ${claim ?? 'none'}` : 'no application',
+    ...(claim === null ? [] : [`${dataBytes / 1e6} MB${namesClass ? '' : ' without a class'}`]),
+    ...(hasApplication ? [`layout: ${layout}${undoData ? ', with undoData' : ''}`] : []),
     `certificates last ${certificateHours} h`,
     ...(hazard === null ? [] : [`hazard: ${hazard}`]),
   ].join('; ');

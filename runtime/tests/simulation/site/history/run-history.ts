@@ -5,6 +5,8 @@ import { adaptAgent } from '../models/adapt-agent.ts';
 import { switchOn } from '../models/power.ts';
 import { Machine, Site } from '../models/site.ts';
 import { awaitRecovery } from '../promises/await-recovery.ts';
+import { checkClaim, watchData } from '../promises/data.ts';
+import { watchQuorum } from '../promises/quorum.ts';
 import { watchStatus } from '../promises/status.ts';
 import { watchTime } from '../promises/time.ts';
 import { keepWriting } from '../promises/writes.ts';
@@ -70,11 +72,14 @@ async function live(site: Site): Promise<void> {
   void site.every(1, () => site.pace.tick());
   watchTime(site);
   watchStatus(site);
+  watchQuorum(site);
+  watchData(site);
   await awaitRecovery(site, new Set());
   if (plan.hazard === 'bystander') await createBystander(site);
   const checkWrites = keepWriting(site);
   await awaitRecovery(site, await causeFaults(site));
   await checkWrites();
+  await checkClaim(site);
   for (
     const end = world.now + 200_000;
     plan.hasCronJob && site.application.reportedAt < site.disturbances.lastAt;
@@ -100,6 +105,13 @@ async function causeFaults(site: Site): Promise<ReadonlySet<unknown>> {
         begin('powerCut', () => powerCut(machine, 0.75)),
       );
   });
+  if (plan.hazard === 'lost neighbour')
+    site.once('restart', (machine) => {
+      const others = site.machines.filter((one) => one !== machine);
+      driver.after(world.between(15_000, 30_000), () =>
+        begin('powerCut', () => powerCut(pick(world.random, others), 1)),
+      );
+    });
   for (const kind of plan.versions.length === 0 ? [null] : plan.versions) {
     if (kind !== null) await release(site, kind);
     for (let count = 0; count < plan.faultCount / (plan.versions.length || 1); count += 1) {

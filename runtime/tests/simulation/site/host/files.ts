@@ -106,7 +106,7 @@ export function statusOf(inode: Inode) {
 export function statfsSync(file: string) {
   disk().get(file);
   const blocks = disk().sizeBytes / blockBytes;
-  const free = disk().isFull ? 0 : Math.floor(0.8 * blocks);
+  const free = disk().isFull ? 0 : Math.floor(disk().freeBytes() / blockBytes);
   return { bsize: blockBytes, blocks, bavail: free, bfree: free, files: 1e6, ffree: 9e5 };
 }
 

@@ -1,5 +1,7 @@
 /** Gives the model of DRBD the interfaces of the real one: its commands, /proc/drbd, and its handler. */
+import path from 'node:path';
 import { text } from 'node:stream/consumers';
+import { mountsFolder } from '../../../../components/storage/node/folders.ts';
 import { runDirectory } from '../../../../components/storage/node/kernel.ts';
 import { type Disk as Copy, Kernel } from '../../volumes/kernel.ts';
 import { connect } from '../host/sockets.ts';
@@ -7,6 +9,7 @@ import type { Inode } from '../world/disk.ts';
 import { areConnected } from '../world/socket.ts';
 import { notSimulated, systemError } from '../world/system-error.ts';
 import type { Machine } from './site.ts';
+import { type Holder, noFiles } from './volume-files.ts';
 
 export const drbdMajor = 147;
 const handler = '/usr/lib/trivet/drbd-handler';
@@ -26,7 +29,7 @@ interface Drbd {
 }
 
 /** The content of each copy, by its file of metadata. */
-const copies = new WeakMap<Inode, Copy>();
+const copies = new WeakMap<Inode, Copy & Holder>();
 
 /** The state that is lost with the machine's kernel. */
 export function drbdOf({ kernel }: Machine): Drbd {
@@ -35,15 +38,29 @@ export function drbdOf({ kernel }: Machine): Drbd {
   return drbd as Drbd;
 }
 
-/** Returns -1 if the volume is not mounted. */
-export function minorOf(machine: Machine, volume: string): number {
-  return [...drbdOf(machine).mounts].find(([point]) => point.endsWith(volume))?.[1] ?? -1;
+/** Whether the directory is where a replicated volume is mounted, or was. */
+export function isMountedAt(directory: string): boolean {
+  return directory.includes(`/${mountsFolder}/`);
+}
+
+/** Returns -1 if no volume is mounted above the directory. */
+export function minorOf(machine: Machine, directory: string): number {
+  return drbdOf(machine).mounts.get(path.dirname(directory)) ?? -1;
 }
 
 /** The copies that a write reaches now. There are none while it waits for a silent peer. */
-export function copiesToWrite(machine: Machine, volume: string): readonly Copy[] {
-  const device = drbdOf(machine).devices.get(minorOf(machine, volume));
-  return device === undefined || hasSilentPeer(machine, device) ? [] : device.targets();
+export function copiesToWrite(machine: Machine, directory: string): readonly Holder[] {
+  const device = drbdOf(machine).devices.get(minorOf(machine, directory));
+  return device === undefined || hasSilentPeer(machine, device)
+    ? []
+    : (device.targets() as (Copy & Holder)[]);
+}
+
+/** Returns the copy in this folder of the disk, if it is complete. */
+export function storedCopy({ disk }: Machine, folder: string): readonly Holder[] {
+  const metadata = disk.find(`${folder}/metadata`);
+  const copy = metadata && copies.get(metadata);
+  return copy && copy.state !== 'Inconsistent' ? [copy] : [];
 }
 
 export function runDrbd(machine: Machine): void {
@@ -68,7 +85,9 @@ export function runDrbd(machine: Machine): void {
 }
 
 function reachedDevices(machine: Machine): Kernel[] {
-  const others = machine.site.machines.filter((other) => other !== machine && areConnected(machine, other));
+  const others = machine.site
+    .everyMachine()
+    .filter((other) => other !== machine && areConnected(machine, other));
   return others.flatMap((other) => [...drbdOf(other).devices.values()]);
 }
 
@@ -136,5 +155,5 @@ export async function runDrbdCommand(machine: Machine, line: string): Promise<un
 function changeMetadata(file: Inode, command: string | undefined): void {
   if (command === 'apply-al') return;
   const state = command === 'set-gi' ? 'Consistent' : 'Inconsistent';
-  copies.set(file, { writes: -1, lineage: [], state, wasPrimary: false });
+  copies.set(file, { files: noFiles, writes: -1, lineage: [], state, wasPrimary: false });
 }

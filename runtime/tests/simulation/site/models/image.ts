@@ -2,12 +2,16 @@
 import { manifestsFile } from '../../../../components/manifests/manifest-list.ts';
 import {
   definitionOf,
+  inChart,
   jobOf,
   objectOf,
+  rulesOf,
   workloadOf,
+  writerOf,
 } from '../../../../components/manifests/testing/releases.ts';
+import type { ApiObject } from '../../../../kubernetes/api/objects/object-bytes.ts';
 import { devicePaths } from '../../../../machine/updates/device.ts';
-import type { Plan } from '../history/plan.ts';
+import { isMigrating, type Plan, versionKinds } from '../history/plan.ts';
 import { randomUUID } from '../host/random.ts';
 import type { Version } from './publisher.ts';
 import { addressOf, type Machine } from './site.ts';
@@ -63,19 +67,25 @@ function configOf(plan: Plan, { name, isWitness }: Machine): object {
     },
     // A site without high availability updates itself only within a window.
     ...(machines < 3 && { updates: { windows: ['00:00-12:00', '12:00-00:00'] } }),
-    ...(plan.claim === 'replicated' && { addons: { storage: { enabled: true } } }),
+    ...(plan.claim === 'replicated' && plan.namesClass && { addons: { storage: { enabled: true } } }),
   };
 }
 
-function manifestsOf({ claim, hasCronJob, renames, hazard }: Plan, { name, kind }: Version): object[] {
+function manifestsOf(plan: Plan, version: Version): object[] {
+  const { hasCronJob, hazard, undoData } = plan;
+  const { name, kind } = version;
   const report = { schedule: '* * * * *', jobTemplate: { spec: jobOf('report', 'report:1').spec } };
   const blocks = kind === 'renames a field and blocks the page';
   const closed = { podSelector: {}, policyTypes: ['Egress'] };
-  return [
+  const programs = [
     workloadOf('Deployment', 'web', `web:${name}`, { replicas: 2 }),
+    ...(plan.claim === null ? [] : databaseOf(plan, version)),
+  ];
+  return [
+    ...programs.map((one) => (plan.layout === 'hook' ? inChart(one) : one)),
     objectOf('Service', 'web', { spec: { selector: { app: 'web' }, ports: [{ port: 80 }] } }),
-    ...(claim === null ? [] : databaseOf(claim, name, renames ? `database-${name}` : 'database')),
-    ...(kind.startsWith('migrates') ? [jobOf(`migration-${name}`, `migration:${name}`)] : []),
+    ...(isMigrating(kind) && plan.layout !== 'start' ? [migrationOf(plan, version)] : []),
+    ...(undoData ? [rulesOf({ undoData })] : []),
     ...(hasCronJob ? [objectOf('CronJob', 'report', { spec: report }, 'batch/v1')] : []),
     ...(hazard === 'definition' ? menuOf(blocks ? 'meal' : 'dish') : []),
     ...(blocks ? [objectOf('NetworkPolicy', 'closed', { spec: closed }, 'networking.k8s.io/v1')] : []),
@@ -86,19 +96,32 @@ function menuOf(field: string): object[] {
   return [definitionOf('Menu', field), objectOf('Menu', 'lunch', { [field]: 'soup' }, 'a.test/v1')];
 }
 
-function databaseOf(storageClassName: string, version: string, name: string): object[] {
+function databaseOf(plan: Plan, version: Version): ApiObject[] {
+  const name = plan.renames ? `database-${version.name}` : 'database';
+  const { template } = writerOf(name, `database:${plan.layout === 'server' ? 1 : version.name}`);
+  const readinessProbe = { tcpSocket: { port: 5432 } };
+  const containers = template.spec.containers.map((one) => ({ ...one, readinessProbe }));
   const spec = {
-    containers: [
-      { name: 'main', image: `database:${version}`, volumeMounts: [{ name: 'data', mountPath: '/data' }] },
-    ],
-    volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }],
+    ...(plan.namesClass && { storageClassName: plan.claim }),
+    accessModes: ['ReadWriteOnce'],
+    resources: { requests: { storage: `${Math.ceil(plan.dataBytes / 0.9 / 2 ** 20)}Mi` } },
   };
-  const template = { metadata: { labels: { app: name } }, spec };
-  const resources = { requests: { storage: '64Mi' } };
   return [
-    objectOf('PersistentVolumeClaim', 'data', {
-      spec: { storageClassName, accessModes: ['ReadWriteOnce'], resources },
+    objectOf('PersistentVolumeClaim', 'data', { spec }),
+    workloadOf('Deployment', name, '', {
+      template: { ...template, spec: { ...template.spec, containers } },
+      strategy: { type: plan.strategy },
     }),
-    workloadOf('Deployment', name, '', { template, strategy: { type: 'Recreate' } }),
   ];
+}
+
+/** A good migration is repeated if its pod is lost. */
+function migrationOf({ layout }: Plan, { name, kind }: Version): ApiObject {
+  const image = `migration:${name}`;
+  const { spec } = writerOf('migration', image).template;
+  const job = jobOf(`migration-${name}`, image, {
+    backoffLimit: versionKinds[kind] ? 6 : 0,
+    ...(layout !== 'server' && { template: { spec: { ...spec, restartPolicy: 'Never' } } }),
+  });
+  return layout === 'hook' ? inChart(job, 'pre-upgrade') : job;
 }

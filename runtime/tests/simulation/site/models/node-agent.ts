@@ -1,4 +1,5 @@
 /** Takes the place of `kubernetes/node/start-node.ts`. It runs the node's pods as models. */
+import { timeOf } from '../../../../base/clock.ts';
 import { askHelper, type HelperRequest } from '../../../../base/helper.ts';
 import { messageOf } from '../../../../base/message-of.ts';
 import { hasEnded } from '../../../../components/problems/application-problems.ts';
@@ -7,18 +8,23 @@ import type { ApiClient } from '../../../../kubernetes/client/api-client.ts';
 import { openInformers } from '../../../../kubernetes/client/machinery/informers.ts';
 import { resources } from '../../../../kubernetes/client/object-ref.ts';
 import { clientAs, masterUser } from '../../../../kubernetes/client/open-context.ts';
+import { recordOf } from '../../../../kubernetes/controllers/volumes/replicated-class.ts';
 import { networkPolicies } from '../../../../kubernetes/network/policies/observe-policies.ts';
+import { cri } from '../../../../kubernetes/node/engine/cri-messages.ts';
+import { podUidLabel } from '../../../../kubernetes/node/pods/labels.ts';
 import type { NodeOptions } from '../../../../kubernetes/node/start-node.ts';
 import { awaitPredecessors } from '../../../../kubernetes/node/volumes/await-predecessors.ts';
 import { keepLocalVolumes } from '../../../../kubernetes/node/volumes/keep-local-volumes.ts';
 import { provideLocalDirectory } from '../../../../kubernetes/node/volumes/local-directory.ts';
 import { VolumeDrivers } from '../../../../kubernetes/node/volumes/volume-driver.ts';
+import { dateNow } from '../host/time.ts';
 import { areConnected } from '../world/socket.ts';
-import { type ContainerState, isWarmingUp, startContainer, stateOf } from './application.ts';
-import { bindVolume, podDirectory, publishVolume, releasePod } from './helper.ts';
-import { type Container, thisMachine } from './site.ts';
+import { isWarmingUp, startContainer, stateOf } from './application.ts';
+import { bindVolume, podDirectory, podsDirectory, publishVolume, releasePod } from './helper.ts';
+import { imageOf, isReportedReady, type PodState, type Run, statusOf } from './pod-status.ts';
+import { type Container, type Machine, thisMachine } from './site.ts';
 
-const podsDirectory = '/var/lib/trivet/pods';
+const directories = { pods: podsDirectory, logs: '/var/log/pods', kubelet: '/var/lib/kubelet' };
 const ask = (request: HelperRequest) => askHelper(request);
 
 export function startNode({ server, clock, log }: NodeOptions) {
@@ -66,8 +72,9 @@ export function startNode({ server, clock, log }: NodeOptions) {
     devices: () => ({}),
     use: () => null,
     stats: () => null,
-    localPods: () => null,
-    stopPods: async () => {},
+    localPods: () => ({ engine: engineOf(machine), directories, nowMilliseconds: clock.wallNow }),
+    freezer: freezerOf(machine),
+    stopPods: (holdMilliseconds: number) => runner.stopAll(holdMilliseconds),
     stop: async () => {
       ending.abort();
       if (!machine.isShuttingDown) return;
@@ -77,6 +84,32 @@ export function startNode({ server, clock, log }: NodeOptions) {
   };
 }
 
+/** Copies ask the engine which pods run. Containers have no logs, and run no commands. */
+function engineOf({ containers }: Machine) {
+  const listPodSandbox = async () => ({
+    items: [...containers].map(([uid, { startedAt }]) => ({
+      id: `${uid} ${startedAt}`,
+      state: cri.sandboxState.ready,
+      labels: { [podUidLabel]: uid },
+    })),
+  });
+  return { listPodSandbox, listContainers: async () => ({ containers: [] }) };
+}
+
+function freezerOf({ containers, world }: Machine) {
+  const whileFrozen = async (pods: readonly Pod[], seconds: number, work: () => Promise<unknown>) => {
+    const frozen = pods.flatMap(({ metadata }) => containers.get(metadata?.uid ?? '') ?? []);
+    const limit = world.now + seconds * 1000;
+    for (const container of frozen) container.isFrozen = true;
+    try {
+      return { result: await work(), hasHeld: world.now < limit };
+    } finally {
+      for (const container of frozen) container.isFrozen = false;
+    }
+  };
+  return { whileFrozen };
+}
+
 class PodRunner {
   readonly drivers = new VolumeDrivers();
   readonly #machine = thisMachine();
@@ -84,6 +117,7 @@ class PodRunner {
   /** The UIDs of the pods whose last step has not ended. */
   readonly #busy = new Set<string>();
   #pods = new Map<string, Pod>();
+  #heldUntil = 0;
 
   constructor(client: ApiClient) {
     this.#client = client;
@@ -104,12 +138,31 @@ class PodRunner {
     }
   }
 
+  /** Ends the containers before a planned restart. They start again if that does not come. */
+  async stopAll(holdMilliseconds: number): Promise<void> {
+    const { site, containers } = this.#machine;
+    this.#heldUntil = Infinity;
+    site.pace.slowDown(10);
+    if (containers.size > 0) await site.sleep(site.world.between(0, 1));
+    containers.clear();
+    this.#heldUntil = site.world.now + holdMilliseconds;
+  }
+
   async #follow(uid: string, pod: Pod): Promise<void> {
-    const { containers, site } = this.#machine;
+    const { containers, site, runs } = this.#machine;
     const ref = { ...resources.pods, namespace: 'default', name: pod.metadata?.name ?? '' };
+    const run = runs.get(uid) ?? { address: this.#newAddress(), startedAt: null };
+    runs.set(uid, run);
+    const report = async (state: PodState): Promise<void> => {
+      this.#changed(pod);
+      const body = { metadata: { uid }, status: statusOf(pod, state, run) };
+      await this.#client.patch({ ...ref, subresource: 'status' }, { kind: 'merge', body });
+    };
     if (pod.metadata?.deletionTimestamp) {
       await site.sleep(site.world.between(0, 2));
       releasePod(this.#machine, uid);
+      if (run.startedAt !== null && !hasEnded(pod) && pod.status?.message !== 'crashing')
+        await report('stopped');
       await this.#client.remove(ref, { uid, graceSeconds: 0 });
       return this.#changed(pod);
     }
@@ -117,34 +170,41 @@ class PodRunner {
     const container = containers.get(uid);
     const present = container === undefined ? 'waiting' : stateOf(site, container);
     if (present === 'starting' || (container && isWarmingUp(site, container))) site.pace.skipGently();
-    if (present === 'ready' && container?.program === 'web') site.served.add(container.version);
     // The readiness probe begins only after the startup probe.
     const state = pod.status?.message === 'starting' && present === 'ready' ? 'unready' : present;
-    const isReady =
-      pod.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true;
-    if ((pod.status?.message ?? 'waiting') !== state || isReady !== (state === 'ready')) {
-      this.#changed(pod);
-      const body = { metadata: { uid }, status: statusOf(pod, state) };
-      await this.#client.patch({ ...ref, subresource: 'status' }, { kind: 'merge', body });
-    }
-    if (container === undefined) await this.#start(uid, pod);
+    if ((pod.status?.message ?? 'waiting') !== state || isReportedReady(pod) !== (state === 'ready'))
+      await report(state);
+    if (container === undefined) return await this.#start(uid, pod, run);
+    container.isServing = state === 'ready';
+    if (!container.isServing) return;
+    this.#machine.contacts()?.accepted.add(run.address);
+    if (container.program === 'web') site.served.add(container.version);
   }
 
-  async #start(uid: string, pod: Pod): Promise<void> {
+  #newAddress(): string {
+    const { name, runs } = this.#machine;
+    return `10.${name.slice(1)}.${runs.size >> 8}.${runs.size & 255}`;
+  }
+
+  async #start(uid: string, pod: Pod, run: Run): Promise<void> {
     const { site } = this.#machine;
     const [program, tag] = imageOf(pod).split(':') as [Container['program'], string];
-    const volume = program === 'database' ? await this.#openClaim(uid) : null;
-    if (this.#machine.isShuttingDown) return;
+    const hasClaim = pod.spec?.volumes?.some(({ persistentVolumeClaim }) => persistentVolumeClaim);
+    const mount = hasClaim ? await this.#openClaim(uid) : { volume: null, directory: null };
+    if (this.#machine.isShuttingDown || site.world.now < this.#heldUntil) return;
+    run.startedAt = timeOf(dateNow());
     startContainer(this.#machine, uid, {
       program,
       version: site.publisher.version(tag),
       startedAt: site.pace.now(),
-      volume,
+      address: run.address,
+      work: 'due',
+      ...mount,
     });
     this.#changed(pod);
   }
 
-  async #openClaim(uid: string): Promise<string> {
+  async #openClaim(uid: string): Promise<Pick<Container, 'volume' | 'directory'>> {
     const claim = await this.#client.get({
       ...resources.persistentVolumeClaims,
       namespace: 'default',
@@ -159,45 +219,18 @@ class PodRunner {
       isRunning: async (other: string) => this.#machine.containers.has(other),
     };
     await awaitPredecessors(neighbours, { published: podDirectory(uid) }, volume);
-    if (claim.spec?.storageClassName === 'local') {
+    if (recordOf(volume) === null) {
       publishVolume(this.#machine, uid, name);
-      return await provideLocalDirectory({ podsDirectory, api: this.#client, ask, warn }, volume);
+      const context = { podsDirectory, api: this.#client, ask, warn };
+      return { volume: name, directory: await provideLocalDirectory(context, volume) };
     }
-    await this.drivers.open(volume, uid);
-    bindVolume(this.#machine, uid, name);
+    const directory = await this.drivers.open(volume, uid);
+    bindVolume(this.#machine, uid, name, directory);
     this.drivers.close(name, uid);
-    return name;
+    return { volume: name, directory };
   }
 
   #changed(pod: Pod): void {
     if (!imageOf(pod).startsWith('report')) this.#machine.site.pace.slowDown(3);
   }
-}
-
-const containerStatuses = {
-  waiting: { state: { waiting: { reason: 'ContainerCreating' } } },
-  starting: { started: false, state: { running: {} } },
-  ready: { started: true, state: { running: {} } },
-  unready: { started: true, state: { running: {} } },
-  crashing: {
-    state: { waiting: { reason: 'CrashLoopBackOff' } },
-    lastState: { terminated: { exitCode: 3 } },
-  },
-  succeeded: { state: { terminated: { exitCode: 0 } } },
-};
-
-function statusOf(pod: Pod, state: ContainerState | 'waiting'): object {
-  const ready = state === 'ready';
-  return {
-    message: state,
-    phase: state === 'succeeded' ? 'Succeeded' : 'Running',
-    conditions: [{ type: 'Ready', status: ready ? 'True' : 'False' }],
-    containerStatuses: [
-      { name: 'main', image: imageOf(pod), imageID: '', restartCount: 0, ready, ...containerStatuses[state] },
-    ],
-  };
-}
-
-function imageOf({ spec }: Pod): string {
-  return spec?.containers?.[0]?.image ?? '';
 }

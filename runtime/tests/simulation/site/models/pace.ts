@@ -12,6 +12,7 @@ const maxSkipMilliseconds = 280_000;
 export class Pace {
   readonly #world: World;
   readonly #timers = new Set<{ readonly dueAt: number; readonly hurry: () => void }>();
+  readonly #holds = new Set<{ readonly until: number }>();
   #skipped = 0;
   #calmAt = 0;
 
@@ -49,6 +50,13 @@ export class Pace {
     this.#calmAt = Math.max(this.#calmAt, this.#world.now + seconds * 1000);
   }
 
+  /** Stops the skipping until the returned function is called, but at most for this time. */
+  hold(seconds: number): () => void {
+    const hold = { until: this.#world.now + seconds * 1000 };
+    this.#holds.add(hold);
+    return () => this.#holds.delete(hold);
+  }
+
   /** Keeps the next skip to about a minute. */
   skipGently(): void {
     this.slowDown(-3);
@@ -56,6 +64,7 @@ export class Pace {
 
   /** Call it once a second. */
   tick(): void {
+    if ([...this.#holds].some(({ until }) => until > this.#world.now)) this.slowDown(1);
     const calmSeconds = Math.max(0, this.#world.now - this.#calmAt) / 1000;
     this.#skipped += Math.min(maxSkipMilliseconds, 4_000 * calmSeconds * calmSeconds);
     for (const timer of this.#timers) if (timer.dueAt <= this.now()) timer.hurry();

@@ -7,7 +7,7 @@ import { messageOf } from '../../../../base/message-of.ts';
 import { devicePaths } from '../../../../machine/updates/device.ts';
 import { programmingError } from '../../../../testing/tolerated-errors.ts';
 import { Program } from '../world/world.ts';
-import { writeRecords } from './application.ts';
+import { runPrograms } from './database.ts';
 import { drbdOf, runDrbd } from './drbd.ts';
 import { serveHelper } from './helper.ts';
 import { configFile, mountImage } from './image.ts';
@@ -20,13 +20,16 @@ export const failoverSeconds = 30;
 
 export function cutPower(machine: Machine): void {
   machine.powerCuts += 1;
+  machine.offSince ??= machine.world.now;
   halt(machine);
   machine.site.disturb(failoverSeconds);
 }
 
 export function restorePower(machine: Machine): void {
   machine.powerCuts -= 1;
-  if (machine.powerCuts === 0) switchOn(machine);
+  if (machine.powerCuts > 0) return;
+  machine.offSince = null;
+  switchOn(machine);
 }
 
 /** The firmware's work ends with a power cut, like that of a kernel. */
@@ -59,11 +62,15 @@ function boot(machine: Machine): void {
     serveUpdates(machine);
     if (site.plan.claim === 'replicated') runDrbd(machine);
     if (version.kind !== 'has no agent') startAgent(machine);
-    if (slots.status().state === 'trial') void watchTrial(machine);
+    if (slots.status().state === 'trial')
+      void watchTrial(machine).then(async (hasFailed) => {
+        if (hasFailed && !machine.isShuttingDown) await restart(machine);
+      });
     void site.every(1, () => {
-      writeRecords(machine);
-      if (!machine.isShuttingDown && machine.disk.find(devicePaths.powerRequests.reboot))
-        void restart(machine);
+      runPrograms(machine);
+      if (machine.isShuttingDown || !machine.disk.find(devicePaths.powerRequests.reboot)) return;
+      site.emit('plannedRestart', machine);
+      void restart(machine);
     });
   });
 }
@@ -91,11 +98,15 @@ export function killAgent(machine: Machine, agent = machine.agent): void {
   agent.end();
   machine.agent = null;
   machine.site.disturb(15);
+  // The helper thaws them when it loses its connection.
+  for (const container of machine.containers.values()) container.isFrozen = false;
   machine.kernel?.after(agentRestartMilliseconds, () => machine.isShuttingDown || startAgent(machine));
 }
 
 function startAgent(machine: Machine): void {
   const { name, site } = machine;
+  if (machine.agentOutages > 0)
+    return void machine.kernel?.after(agentRestartMilliseconds, () => startAgent(machine));
   const agent = new AgentProgram(machine);
   machine.agent = agent;
   site.disturb(8);

@@ -21,6 +21,8 @@ export interface Version {
   readonly file: FileEntry;
   /** `uncertain`: a command has failed or has turned the site back, so the version may or may not arrive. */
   fate: 'wanted' | 'withdrawn' | 'uncertain';
+  /** The application's last record when the version was released. */
+  lastRecord: number;
   /** The orders that keep it from starting, and since when the site has known each. */
   readonly holds: Map<'pause' | 'pin' | 'withdrawal', number>;
 }
@@ -69,7 +71,7 @@ export class Publisher {
     const bytes = Buffer.concat([encodeHead(manifest, sign(null, manifest, this.#key)), manifest]);
     const sha256 = hash('sha256', bytes);
     const file = { path: `files/${sha256}.update`, sizeBytes: bytes.length, sha256 };
-    this.versions.push({ name, kind, bytes, file, fate: 'wanted', holds: new Map() });
+    this.versions.push({ name, kind, bytes, file, fate: 'wanted', lastRecord: 0, holds: new Map() });
     return this.newest;
   }
 

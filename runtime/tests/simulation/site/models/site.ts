@@ -11,18 +11,31 @@ import { sleep } from '../host/time.ts';
 import { Disk } from '../world/disk.ts';
 import { type Computer, current, Program, type World } from '../world/world.ts';
 import { Pace } from './pace.ts';
+import type { Run } from './pod-status.ts';
 import { imageName, Publisher, type Version } from './publisher.ts';
+import { type Holder, noFiles } from './volume-files.ts';
 
 export interface Container {
   readonly program: 'web' | 'database' | 'migration' | 'report' | 'bystander';
   readonly version: Version;
   /** On the clock of `Pace`. */
   readonly startedAt: number;
-  /** The directory of its local volume, or the name of its replicated one; null without a claim. */
+  readonly address: string;
+  /** The name and the directory of its volume; null without a claim. */
   readonly volume: string | null;
+  readonly directory: string | null;
+  /** How far a database or a migration has come with the data. */
+  work: 'due' | 'migrating' | 'done' | 'failed';
+  /** Whether its node has reported it as ready, so that clients reach it. */
+  isServing?: boolean;
+  isFrozen?: boolean;
+  /** Whether the cluster has given its volume to another machine. */
+  isDeposed?: boolean;
   /** Whether its machine enforces a NetworkPolicy, which cuts web servers off from what they need. */
   isBlocked?: boolean;
 }
+
+type Contacts = Readonly<Record<'accepted' | 'called' | 'local', Set<string>>>;
 
 export class AgentProgram extends Program {
   /** Null while the agent starts. */
@@ -35,6 +48,8 @@ export class AgentProgram extends Program {
 interface SiteEvents {
   /** A machine begins a restart that its agent has requested. */
   restart: [Machine];
+  /** The same, unless the machine only leaves a system that has failed its own trial. */
+  plannedRestart: [Machine];
   /** The operator decides to go on with the data of one machine. */
   recovery: [];
   armed: [Machine, Version];
@@ -50,10 +65,28 @@ export class Site extends EventEmitter<SiteEvents> {
   readonly publisher = new Publisher();
   /** Without those that were replaced. */
   readonly machines: Machine[] = [];
+  /** They were removed from the cluster, and may run all the same. */
+  readonly removed: Machine[] = [];
   /** The pairs of computers between which no packet passes. */
   readonly brokenLinks = new Set<readonly Computer[]>();
-  /** The application's acknowledged records, its last migration, and the last start of its CronJob. */
-  readonly application = { records: 0, writtenAt: -Infinity, schema: 1, reportedAt: -Infinity };
+  readonly application = {
+    /** These count all records and all writes, so that no number is used twice. */
+    records: 0,
+    changes: 0,
+    /** The last acknowledged record, and its time. */
+    lastRecord: 0,
+    writtenAt: -Infinity,
+    /** A rule or a command lets the site give up the records after this one. */
+    keptRecord: Infinity,
+    /** The newest version whose database has acknowledged a record. */
+    newestWriter: 1,
+    /** The newest version whose migration has written through the network. */
+    remoteSchema: 1,
+    /** The last start of the CronJob. */
+    reportedAt: -Infinity,
+  };
+  /** The data of an application without a claim. */
+  readonly outsideDatabase: Holder = { files: noFiles };
   /** The versions whose web server has been ready. */
   readonly served = new Set<Version>();
   /** The last version during whose trial the bystander has broken, and the end of that outage by `Pace`. */
@@ -67,6 +100,10 @@ export class Site extends EventEmitter<SiteEvents> {
     super();
     this.plan = plan;
     this.journal = journal;
+  }
+
+  everyMachine(): readonly Machine[] {
+    return [...this.machines, ...this.removed];
   }
 
   /** @param seconds how long the site may need to react */
@@ -101,6 +138,8 @@ export class Machine implements Computer {
   readonly slots = new ModelSlots({ ...imageName, version: '1' });
   /** By the UIDs of their pods. They outlast the agent, but not the kernel. */
   readonly containers = new Map<string, Container>();
+  /** By the UIDs of their pods. */
+  readonly runs = new Map<string, Run>();
   /** The version that has started last. */
   version: Version;
   kernel: Program | null = null;
@@ -108,6 +147,10 @@ export class Machine implements Computer {
   isShuttingDown = false;
   /** The number of faults that keep the power off. */
   powerCuts = 0;
+  /** Null while it has power. */
+  offSince: number | null = null;
+  /** The number of faults that keep the agent from starting. */
+  agentOutages = 0;
   clockErrorMilliseconds = 0;
 
   /** Adds a machine from the shelf to the site. It is still off. */
@@ -126,6 +169,11 @@ export class Machine implements Computer {
   reaches(other: Computer): boolean {
     for (const pair of this.site.brokenLinks) if (pair.includes(this) && pair.includes(other)) return false;
     return this.version.kind !== 'breaks the network';
+  }
+
+  /** The sets of the rules that record contacts; undefined while the kernel has no such rules. */
+  contacts(): Contacts | undefined {
+    return this.kernel?.states.get('contacts') as Contacts | undefined;
   }
 
   /** Sends a command to the agent, as from the machine's console. */

@@ -29,7 +29,7 @@ async function perform(machine: Machine, update: OfferedUpdate): Promise<string 
   const { back, arming, isStaged } = update.offer;
   if (back !== undefined) {
     const refusal = slots.change(back.step, back.from);
-    if (refusal === null && back.step === 'switch') requestRestart();
+    if (refusal === null && back.step === 'switch') writeFileSync(devicePaths.powerRequests.reboot, '');
     return refusal;
   }
   if (arming?.step === 'arm') {
@@ -49,7 +49,8 @@ async function perform(machine: Machine, update: OfferedUpdate): Promise<string 
   return null;
 }
 
-export async function watchTrial({ name, slots, site, version }: Machine): Promise<void> {
+/** Resolves with true if the machine must restart. */
+export async function watchTrial({ name, slots, site, version }: Machine): Promise<boolean> {
   const healthSeconds = readImageFacts()!.health.seconds;
   const verdict = await judgeTrial(
     { version: version.name, before: slots.before, healthSeconds, canFallBack: true },
@@ -64,9 +65,5 @@ export async function watchTrial({ name, slots, site, version }: Machine): Promi
     },
   );
   if (verdict.kind !== 'good') site.journal.tell(`${name}: ${verdict.reason}`);
-  if (slots.conclude(verdict)) requestRestart();
-}
-
-function requestRestart(): void {
-  writeFileSync(devicePaths.powerRequests.reboot, '');
+  return slots.conclude(verdict);
 }

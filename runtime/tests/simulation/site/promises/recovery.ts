@@ -6,7 +6,7 @@ import { versionKinds } from '../history/plan.ts';
 import { stateOf } from '../models/application.ts';
 import { drbdOf } from '../models/drbd.ts';
 import type { Version } from '../models/publisher.ts';
-import type { Site } from '../models/site.ts';
+import type { Container, Site } from '../models/site.ts';
 
 export type Shortfall = readonly [Rule, string];
 
@@ -42,7 +42,14 @@ export async function findShortfall(site: Site): Promise<Shortfall | null> {
       '4: a bad version does not stay in silence',
       `no failure of version ${newest.name} is recorded: ${state}`,
     ];
-  if (site.publisher.versions.some((one) => outcomeOf(one) === 'stopped')) return null;
+  const stopped = site.publisher.versions.find((one) => outcomeOf(one) === 'stopped');
+  if (stopped !== undefined)
+    return mayStop(site)
+      ? null
+      : [
+          '4: a bad version does not stay in silence',
+          `release ${stopped.name} has no reason to stay: ${state}`,
+        ];
   if (outage !== null) return ['4: a bad version does not stay in silence', `${outage}: ${state}`];
   const staying = site.machines.filter(({ version }) => outcomeOf(version) === 'undone');
   const { problems = [] } = (await staying[0]?.ask('status', {}).catch(() => null)) ?? {};
@@ -54,14 +61,19 @@ export async function findShortfall(site: Site): Promise<Shortfall | null> {
     : ['4: a bad version does not stay in silence', `a machine has not left an undone version: ${state}`];
 }
 
+/** A release whose programs have not served must go back, unless a fault or a lack of room costs its copy. */
+function mayStop({ plan, application, journal }: Site): boolean {
+  const hasChanged = Math.max(application.newestWriter, application.remoteSchema) > 1;
+  return hasChanged || plan.dataBytes > 5e9 || Object.keys(journal.faults).length > 0;
+}
+
 /** Returns why the machines are not one complete cluster with all copies of its volume; null if they are. */
 export async function explainMembers({ machines, plan }: Site): Promise<string | null> {
   const absent = machines.find(({ agent }) => !agent?.running);
   if (absent !== undefined) return `${absent.name} has no agent`;
-  const mirrored = machines
-    .flatMap((one) => [...drbdOf(one).devices.values()])
-    .filter((one) => isMirrored(one.state()));
-  if (plan.claim === 'replicated' && mirrored.length < 2) return 'the volume lacks a current copy';
+  const devices = machines.flatMap((one) => [...drbdOf(one).devices.values()]);
+  const isWhole = devices.length >= 2 && devices.every((one) => isMirrored(one.state()));
+  if (plan.claim === 'replicated' && !isWhole) return 'a volume lacks a current copy';
   for (const machine of machines) {
     const status = await machine.ask('status', {}).catch(messageOf);
     if (typeof status === 'string') return status;
@@ -77,9 +89,9 @@ function explainApplication(site: Site, wanted: Version | null): string | null {
   const servers = site.machines
     .flatMap(({ containers }) => [...containers.values()])
     .filter(({ program }) => program === 'web' || program === 'database');
-  const wrong = servers.find(
-    (one) => stateOf(site, one) !== 'ready' || one.version !== (wanted ?? one.version),
-  );
+  const isOutdated = ({ program, version }: Container): boolean =>
+    version !== (wanted ?? version) && (program === 'web' || site.plan.layout !== 'server');
+  const wrong = servers.find((one) => stateOf(site, one) !== 'ready' || isOutdated(one));
   if (wrong !== undefined) return `${wrong.program}:${wrong.version.name} is still ${stateOf(site, wrong)}`;
   const count = servers.filter(({ program }) => program === 'web').length;
   if (count !== 2) return `${count} web servers run instead of 2`;

@@ -18,6 +18,7 @@ export class Inode {
   readonly entries: Map<string, Inode> | null;
   /** May be shorter than `size`. The rest are zeros. */
   bytes: Buffer = zeros.subarray(0, 0);
+  /** For the directory of a volume, the size of its files. */
   size = 0;
   modifiedAt = 0;
   /** The device that is mounted here. */
@@ -54,6 +55,14 @@ export class Disk {
     let inode: Inode | undefined = this.#root;
     for (const name of file.split('/')) if (name !== '') inode = inode?.entries?.get(name);
     return inode;
+  }
+
+  /** The system takes a fifth. Of all other files, only the volumes are large enough to count. */
+  freeBytes(): number {
+    const bytesIn = ({ size, entries }: Inode): number =>
+      [...(entries?.values() ?? [])].reduce((sum, one) => sum + bytesIn(one), size);
+    const volumes = this.find('/var/lib/trivet/pods');
+    return Math.max(0, 0.8 * this.sizeBytes - (volumes ? bytesIn(volumes) : 0));
   }
 
   get(file: string): Inode {
