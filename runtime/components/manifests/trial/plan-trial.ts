@@ -129,12 +129,13 @@ function prepare(before: TrialState, trial: PreparingTrial, look: TrialObservati
   const image = imageToAwait(state, look);
   if (image !== null) return wait(image);
   if (look.awaitedBackup !== null) return wait(look.awaitedBackup);
-  // If something has just broken, a missing machine may be the cause. That excuses only the first attempt.
-  const isLossFresh =
-    countedFindings({ ...state, baseline }, release, look.findings).length > 0 &&
-    trial.unproven === null &&
-    !state.failures.some(({ id }) => id === release.id);
-  const absent = isLossFresh ? [] : [...look.absent];
+  // If something has just broken, a missing machine may be the cause. That excuses only the first attempt,
+  // unless a changed workload is down already: no release could pass then.
+  const broken = countedFindings({ ...state, baseline }, release, look.findings);
+  const isRepeated = state.failures.some(({ id }) => id === release.id);
+  const isExcusing = ({ subject, severity }: Finding): boolean =>
+    !isRepeated || (severity === 'critical' && look.changed.includes(objectIn(subject)));
+  const absent = trial.unproven === null && broken.some(isExcusing) ? [] : [...look.absent];
   const changed = [...new Set([...look.changed, ...(trial.unproven?.watch.changed ?? [])])];
   const wasInterrupted = trial.unproven?.watch.wasInterrupted ?? false;
   return enter(

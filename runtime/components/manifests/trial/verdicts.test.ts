@@ -32,6 +32,18 @@ t.test('a bystander that breaks during a trial only postpones the release', asyn
   t.equal(site.serving(), 'slow:20');
 });
 
+t.test('a workload that is down with a lost machine postpones its release more than once', async (t) => {
+  let absent: readonly string[] = [];
+  const site = await simulateSite(t, [web('web:1')], { absent: async () => absent });
+  absent = ['n2'];
+  for (const image of ['web:1', 'web:2']) site.pods.broken.add(image);
+  site.offer(2, [web('web:2')]);
+  await site.reaches(2, 'postponed');
+  await site.reaches(2, 'trial', 800);
+  await site.reaches(2, 'postponed');
+  t.match(JSON.stringify(await site.problems()), /n2 cannot be reached/);
+});
+
 t.test('an undo deletes despite a refused object, keeps data, and says that it is incomplete', async (t) => {
   const custom = (kind: string, field: string) => [
     definitionOf(kind, field),

@@ -94,11 +94,11 @@ async function lostAgent(site: Site): Promise<void> {
   killAgent(machine);
   const pairs = site.machines.filter((one) => one !== machine).map((other) => [machine, other]);
   for (const pair of pairs) site.brokenLinks.add(pair);
-  await site.sleep(world.between(20, 70));
+  await site.sleep(world.between(15, 40));
   for (const pair of pairs) site.brokenLinks.delete(pair);
   journal.tell(`${machine.name} reaches the others again`);
   site.disturb(20);
-  await site.sleep(world.between(10, 40));
+  await site.sleep(world.between(20, 40));
   machine.agentOutages -= 1;
 }
 

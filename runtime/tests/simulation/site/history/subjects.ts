@@ -66,6 +66,9 @@ function chain(layouts: readonly Plan['layout'][]): Subject {
         );
       const crash = (): VersionKind => oneOf('crashes the application', 'crashes at its start');
       const any = (): VersionKind => oneOf(oneOf('good', 'migrates the data'), migration(), crash());
+      // Only a successor without a migration of its own shows whether the site remembers the first one.
+      const second = () =>
+        layout === 'server' ? oneOf(crash(), crash(), crash(), any()) : oneOf(crash(), any());
       const more = Array.from({ length: machines > 1 ? 0 : oneOf(0, 0, 1, 2) }, any);
       return {
         ...quiet,
@@ -74,7 +77,7 @@ function chain(layouts: readonly Plan['layout'][]): Subject {
         claim: machines > 1 ? 'replicated' : 'local',
         layout,
         undoData: oneOf(false, false, false, true),
-        versions: [oneOf(migration(), migration(), migration(), any()), oneOf(crash(), any()), ...more],
+        versions: [oneOf(migration(), migration(), migration(), any()), second(), ...more],
         faults: [
           oneOf('powerCut', 'crash'),
           oneOf('powerCut', 'rollback', 'dataRollback', 'rolloutRestart', 'withdrawal'),
