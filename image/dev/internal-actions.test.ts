@@ -13,7 +13,7 @@ import { referencePages } from './references.ts';
 
 const internalWords = {
   config: /collect|forget|machine\.yaml|ready|timeout/,
-  update: /confirm|boot-loader|receive/,
+  update: /(?<!--|-l |, to )confirm|boot-loader|receive/,
   'recovery-key': /make/,
 };
 

@@ -10,7 +10,8 @@
 #   sh image/dev/prepare.sh clients    like `machines`, and Debian's kubectl to send requests
 #   sh image/dev/prepare.sh tests      like `clients`, and the programs with which tests compare our results, such as
 #                                       Debian's etcd and readelf. Also the tools to run programs for arm64.
-#   sh image/dev/prepare.sh long       like `tests`, and Chromium with a font, debootstrap, mmdebstrap, faketime and Jansson
+#   sh image/dev/prepare.sh long       like `tests`, and Chromium with a font, debootstrap, mmdebstrap, faketime,
+#                                       Jansson and MariaDB
 #   sh image/dev/prepare.sh datastore  to build images, and Debian's etcd and etcdctl
 #
 # With `x86_64` as a second word, the emulator and firmware for arm64 are left out.
@@ -58,7 +59,7 @@ host_packages() {
 	[ "$machines" = no ] || tools="$demo_tools $machine_tools"
 	[ "$arm" = no ] || tools="$tools qemu-system-aarch64=qemu-system-arm"
 	[ "$tests" = no ] || tools="$tools $test_tools"
-	[ "$job" != long ] || tools="$tools chromium=chromium debootstrap=debootstrap mmdebstrap=mmdebstrap faketime=faketime"
+	[ "$job" != long ] || tools="$tools chromium=chromium debootstrap=debootstrap mmdebstrap=mmdebstrap faketime=faketime mariadbd=mariadb-server-core mariadb=mariadb-client-core"
 	# shellcheck disable=SC2086 # lists of words
 	missing=$(missing_packages $tools)
 	missing=${missing% }

@@ -154,7 +154,7 @@ const since040: readonly Exchange[] = [
   ['replace.disks', {}, [{ disk: 'data', bytes: -1, isUsual: true }]],
   ['replace.volume', claim, { bytes: 0, files: 0, disk: 'data', freeBytes: -1 }],
   ['replace.copy', { replacement, index: 0 }, source],
-  ['handover.lastCommit', claim, 'commit 7'],
+  ['handover.askDatabase', { claim, question: 'schema' }, 'digest'],
   ['handover.finish', claim, null],
   ['handover.fingerprint', claim, 'one/boot/pvc-1/0123456789abcdef'],
   ['replace.fill', { replacement, index: 0 }, null],

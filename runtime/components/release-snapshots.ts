@@ -7,9 +7,11 @@ export interface SnapshotSet {
   readonly claims: readonly string[];
 }
 
+export type DatabaseQuestion = 'lastCommit' | 'schema';
+
 export interface FingerprintOptions {
-  /** Whether the last commit of a running database server may stand for its files. */
-  readonly asksServer?: boolean;
+  /** The answer of a running database server then stands for its files. Only such a server has a schema. */
+  readonly question?: DatabaseQuestion;
 }
 
 export interface ReleaseSnapshots {

@@ -73,6 +73,9 @@ export const backupCalls = new CallTable({
   'replace.read': { params: readJobSchema, result: z.array(savedVolumeSchema).readonly() },
   'handover.finish': { params: claimSchema, result: noResult },
   'handover.fingerprint': { params: claimSchema, result: z.string() },
-  'handover.lastCommit': { params: claimSchema, result: z.string().nullable() },
+  'handover.askDatabase': {
+    params: z.object({ claim: claimSchema, question: z.enum(['lastCommit', 'schema']) }),
+    result: z.string().nullable(),
+  },
   'replace.fill': { params: itemJobSchema, result: noResult },
 });

@@ -16,9 +16,9 @@ import { addonSettings } from '../../config/addons/list.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
 import type { ReleaseSnapshots } from '../release-snapshots.ts';
 import { backupCalls } from './calls.ts';
+import { askDatabase } from './copy/ask-database.ts';
 import { copyDirectly, copySources } from './copy/copy-sources.ts';
 import { finishCopy, giveUpCopy, readFingerprint } from './copy/handover.ts';
-import { readLastCommit } from './copy/last-commit.ts';
 import { removeIndexes } from './copy/volume-pair.ts';
 import { restoreImages } from './images/restore-images.ts';
 import { saveOwnImages } from './images/save-images.ts';
@@ -106,8 +106,8 @@ export function start(context: ComponentContext): RunningComponent & ReleaseSnap
       'handover.finish': asJob(finishCopy, oneAtATime()),
       'handover.fingerprint': (claim, caller) =>
         withQuorum(site, caller, (signal) => readFingerprint(site, claim, signal)),
-      'handover.lastCommit': (claim, caller) =>
-        withQuorum(site, caller, (signal) => readLastCommit(site, claim, signal)),
+      'handover.askDatabase': (asked, caller) =>
+        withQuorum(site, caller, (signal) => askDatabase(site, asked, signal)),
       'replace.fill': asJob(fillNewVolume),
       'backup.files': ({ root, request }) =>
         root.startsWith('relay/') ? relays.ask(root, request) : answerLocally(site.config(), root, request),

@@ -9,6 +9,24 @@ import { openCompose } from './testing/open-compose.ts';
 
 t.setTimeout(300_000);
 
+t.test('a client of a database stops before its successor can convert the data', async (t) => {
+  const { render } = openCompose(t);
+  const { find } = await render(`
+services:
+  db: { image: a:1, volumes: ["data:/data"] }
+  web: { image: a:1, depends_on: [db] }
+  workers: { image: a:1, depends_on: [db], scale: 2 }
+  proxy: { image: a:1, depends_on: [web] }
+volumes: { data: {} }
+`);
+  for (const [name, type] of Object.entries({
+    web: 'Recreate',
+    workers: 'RollingUpdate',
+    proxy: 'RollingUpdate',
+  }))
+    t.has(find(`Deployment ${name}`), { spec: { strategy: { type } } }, name);
+});
+
 t.test('a service is reached under all its names, and gets its values as text', async (t) => {
   const { find, pod, warnings, recipe } = await openCompose(t).render(`
 services:

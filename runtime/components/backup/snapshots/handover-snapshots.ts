@@ -18,7 +18,7 @@ import {
 } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
 import { claimSpecOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
 import { replacementIdOf } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
-import type { SnapshotSet } from '../../release-snapshots.ts';
+import type { FingerprintOptions, SnapshotSet } from '../../release-snapshots.ts';
 import { backupCalls } from '../calls.ts';
 import { refusal } from '../claims.ts';
 import { maxFingerprintSeconds } from '../copy/handover.ts';
@@ -93,7 +93,7 @@ export async function fingerprint(
   site: BackupContext,
   key: string,
   signal: AbortSignal,
-  { asksServer = false } = {},
+  { question }: FingerprintOptions = {},
 ): Promise<string | null> {
   try {
     const { claim, volume } = await requireBound(site, key);
@@ -102,10 +102,11 @@ export async function fingerprint(
     if (!hasDirectory || !site.members.isOnline(node) || !copiesDirectly(site, node)) return null;
     // The node also needs time to open the volume.
     const limit = AbortSignal.any([signal, timeoutSignal(2 * maxFingerprintSeconds * 1000)]);
-    const commit = asksServer
-      ? await backupCalls.send(site, node, 'handover.lastCommit', claim, limit)
+    const answer = question
+      ? await backupCalls.send(site, node, 'handover.askDatabase', { claim, question }, limit)
       : null;
-    return commit ?? (await backupCalls.send(site, node, 'handover.fingerprint', claim, limit));
+    if (answer !== null || question === 'schema') return answer;
+    return await backupCalls.send(site, node, 'handover.fingerprint', claim, limit);
   } catch (error) {
     signal.throwIfAborted();
     site.log.info({ claim: key, error: messageOf(error) }, 'the files of a PVC could not be listed');

@@ -34,6 +34,8 @@ export function releaseOf(version: number, web: string, migration?: string): rea
 
 export async function simulateData(t: Test, first = releaseOf(1, 'web'), changes: Partial<TrialSite> = {}) {
   const room = { isFull: false, copies: 0 };
+  /** Null while no database server answers. */
+  const server = { schema: null as string | null };
   const createVolume = (name: string, claim: string) =>
     site.client.create(resources.persistentVolumes, {
       ...objectOf('PersistentVolume', name),
@@ -68,7 +70,8 @@ export async function simulateData(t: Test, first = releaseOf(1, 'web'), changes
     takeSnapshots,
     beginSnapshots: async (set, owner, signal) => void (await takeSnapshots(set, owner, signal)),
     finishSnapshots: async ({ id }) => void files.set(copies.get(id)!, files.get(await volume()) ?? ''),
-    fingerprint: async () => `${await volume()} ${files.get(await volume())}`,
+    fingerprint: async (_claim, _signal, options) =>
+      options?.question === 'schema' ? server.schema : `${await volume()} ${files.get(await volume())}`,
   });
   const site = await simulateSite(t, first, { snapshots, ...changes });
   await createVolume('first', 'data');
@@ -76,6 +79,7 @@ export async function simulateData(t: Test, first = releaseOf(1, 'web'), changes
   await until('the claim is bound', async () => (await readClaim()).status?.phase === 'Bound');
   return Object.assign(site, {
     room,
+    server,
     /** Returns a further claim for a release, and creates its volume. */
     addClaim: async (name: string, more: object = {}): Promise<ApiObject> => {
       await createVolume(name, name);

@@ -2,7 +2,7 @@
  * The changes of the state by which a release begins its trial, passes, fails, or obeys an operator. Pure.
  */
 
-import { dataOf, passedData, type ReleaseData, setsOf } from './data/record.ts';
+import { dataOf, needsExamination, passedData, type ReleaseData, setsOf } from './data/record.ts';
 import type { ReleaseLook, TrialObservation } from './observation.ts';
 import { countedFindings, objectIn } from './observation.ts';
 import {
@@ -180,7 +180,7 @@ export function fail(
   if (withData && usableCopies(state).length > 0)
     return { ...state, dataReturn: { ...dataReturn, handovers: 'asked' } };
   const obstacle = withData ? 'it has no snapshots' : findObstacle(state, force);
-  if (obstacle === null && !force && appliedRelease(state).data?.handovers.some(({ done }) => done))
+  if (obstacle === null && !force && needsExamination(appliedRelease(state).data))
     return { ...state, dataReturn: { ...dataReturn, handovers: 'safely' } };
   return obstacle === null
     ? undo(state, release, outcome ?? 'undone', reason)

@@ -11,7 +11,8 @@ import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { isConfirmed } from '../../volumes/disks/requests.ts';
 import { fleetInventory, imageInventory, inventoryOf } from '../inventory.ts';
 import { listNameOf, reportedSources } from '../source-status.ts';
-import { examineHandovers } from './data/examine.ts';
+import { examineData } from './data/examine.ts';
+import { needsExamination } from './data/record.ts';
 import { findObstacle, returnableSets, usableSnapshots } from './outcomes.ts';
 import { adviseChoices, adviseKept } from './release-problems.ts';
 import { appliedRelease, type TrialState, unprovenOf, verdictsOf } from './state.ts';
@@ -102,10 +103,10 @@ async function findDataObstacle(
 ) {
   const set = hasConsent ? usableSnapshots(state) : null;
   if (set !== null) return await (await site.snapshots()).findObstacle(set);
-  const handovers = appliedRelease(state).data?.handovers ?? [];
-  if (handovers.length === 0) return null;
+  const { data } = appliedRelease(state);
+  if (!data || !needsExamination(data)) return null;
   const { items: pods } = await client.list({ ...resources.pods, namespace: '' });
-  return (await examineHandovers(site, site, handovers, { pods, hasConsent })).obstacle;
+  return (await examineData(site, site, data, { pods, hasConsent })).obstacle;
 }
 
 function describeDataPlan(state: TrialState): string {

@@ -28,7 +28,7 @@ import type { ManifestList } from '../manifest-list.ts';
 import type { KeeperOptions } from '../manifests-keeper.ts';
 import { parseKey } from '../object-key.ts';
 import { isTerminating } from '../plan-manifests.ts';
-import { examineHandovers, findStillOld } from './data/examine.ts';
+import { examineData, findStillOld } from './data/examine.ts';
 import type { DataOutcome } from './data/kept-objects.ts';
 import { type Handover, type ReleaseData, setsOf } from './data/record.ts';
 import { endWorkloads, workloadKinds } from './end-workloads.ts';
@@ -66,12 +66,13 @@ export async function returnData(
 export async function returnHandovers(
   context: ControllerContext,
   options: Options,
-  { handovers }: ReleaseData,
+  data: ReleaseData,
   { lists, hasConsent }: { readonly lists: Lists; readonly hasConsent: boolean },
 ): Promise<ReturnResult> {
   const { inventory, site } = options;
+  const { handovers } = data;
   const pods = context.informers.of(resources.pods).lister.all();
-  const examine = () => examineHandovers(context, site, handovers, { pods, hasConsent });
+  const examine = () => examineData(context, site, data, { pods, hasConsent });
   const first = await examine();
   if (first.obstacle !== null) return { kind: 'blocked', obstacle: first.obstacle };
   const stillOld = findStillOld(handovers, pods);

@@ -5,7 +5,7 @@ import { nameLabel } from './names.ts';
 import { orderOneTime, sharingOf } from './one-time-order.ts';
 import { reportOtherKeys } from './other-keys.ts';
 import { podOf, replicasOf } from './pod.ts';
-import { groupServices, type PodGroup } from './pod-groups.ts';
+import { dependenciesOf, groupServices, type PodGroup } from './pod-groups.ts';
 import type { PodInputs } from './pod-volumes.ts';
 import { addPolicies } from './policies.ts';
 import { addPublishing, isLoopback, publishedPorts } from './ports.ts';
@@ -43,7 +43,12 @@ export function convertProject(inputs: PodInputs): void {
       continue;
     }
     const common = { selector: { matchLabels: { [nameLabel]: name } }, template };
-    const strategy = { type: mustNotOverlap(group, inputs) ? 'Recreate' : 'RollingUpdate' };
+    // The new program may convert a database when it starts, which the old one must not see.
+    const usesDatabase = group.members
+      .flatMap(({ service }) => dependenciesOf(service).flatMap((key) => byService.get(key) ?? []))
+      .some((other) => claims.get(other)!.length > 0);
+    const stopsFirst = mustNotOverlap(group, inputs) || (usesDatabase && replicasOf(leader.service) === 1);
+    const strategy = { type: stopsFirst ? 'Recreate' : 'RollingUpdate' };
     if (leader.service.deploy?.mode === 'global')
       conversion.add(leader.at, 'apps/v1', 'DaemonSet', metadata, { spec: common });
     else

@@ -17,11 +17,11 @@ const engines = {
 export type Engine = keyof typeof engines;
 
 function conversionTo(format: number): string {
-  return `old=$(sql 'SELECT number FROM formats' || true)
+  return `old=$(sql 'SELECT number FROM migrations' || true)
 if [ -z "$old" ]; then
-  sql 'BEGIN; CREATE TABLE sales (id text PRIMARY KEY, amount bigint, data_key text); CREATE TABLE formats (number int); INSERT INTO formats VALUES (${format}); COMMIT'
+  sql 'BEGIN; CREATE TABLE sales (id text PRIMARY KEY, amount bigint, data_key text); CREATE TABLE migrations (number int); INSERT INTO migrations VALUES (${format}); COMMIT'
 elif [ "$old" -lt ${format} ]; then
-  sql "BEGIN; UPDATE sales SET amount = amount / $old * ${format}; UPDATE formats SET number = ${format}; COMMIT"
+  sql "BEGIN; UPDATE sales SET amount = amount / $old * ${format}; UPDATE migrations SET number = ${format}; COMMIT"
 fi`;
 }
 
@@ -53,7 +53,7 @@ wait
 
 /** For SQLite, it replaces the file by a converted copy, which loses whatever is written meanwhile. */
 export function migrationOf(engine: Engine, { version, format, crashes }: Program): string {
-  const onCopy = `[ "$(sql 'SELECT number FROM formats')" != ${format} ] || exit ${crashes ? 3 : 0}
+  const onCopy = `[ "$(sql 'SELECT number FROM migrations')" != ${format} ] || exit ${crashes ? 3 : 0}
 touch /books/db && cp /books/db /books/new
 ${engines.sqlite.replace('/books/db', '/books/new')}
 ${conversionTo(format)}

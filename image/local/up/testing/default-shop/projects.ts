@@ -18,11 +18,13 @@ export interface Project {
   readonly fault?: 'syntax' | 'till' | 'web' | 'sign' | 'books' | 'variable' | undefined;
   /** Whether a one-time service converts the till's files first. */
   readonly migratesBooks?: boolean | undefined;
+  /** Whether the web server converts PostgreSQL at its start, without a one-time service. */
+  readonly webConverts?: boolean;
 }
 
 /** Returns the files by their names. */
 export function composeProject(project: Project): Readonly<Record<string, string>> {
-  const { programs: version, fault, migratesBooks } = project;
+  const { programs: version, fault, migratesBooks, webConverts = false } = project;
   const crashesAt = (own: Project['fault']): Program['crashes'] =>
     fault === 'syntax' ? 'at once' : fault === own ? 'after converting' : undefined;
   const keys = Array.from({ length: project.keys }, (_, index) => `key${index + 1}`).join(' ');
@@ -35,14 +37,15 @@ export function composeProject(project: Project): Readonly<Record<string, string
   const after = (name: string) => ({
     depends_on: { [name]: { condition: 'service_completed_successfully' } },
   });
+  const afterDb = { depends_on: { db: { condition: 'service_healthy' } } };
   const services = {
     db: {
       ...service('db', ['pg:/data']),
       environment: {},
       healthcheck: { test: 'pg_isready', interval: '3s', timeout: '10s' },
     },
-    migrate: { ...service('migrate'), depends_on: { db: { condition: 'service_healthy' } } },
-    web: { ...service('web'), ...after('migrate'), ports: [`${ports.web}:8080`] },
+    ...(!webConverts && { migrate: { ...service('migrate'), ...afterDb } }),
+    web: { ...service('web'), ...(webConverts ? afterDb : after('migrate')), ports: [`${ports.web}:8080`] },
     ...(migratesBooks && { books: service('books', ['books:/books']) }),
     till: {
       ...service('till', ['books:/books']),
@@ -62,7 +65,7 @@ export function composeProject(project: Project): Readonly<Record<string, string
     'compose.yaml': JSON.stringify({ services, volumes: { pg: {}, books: {} } }),
     'db.sh': postgresScript,
     'migrate.sh': migrationOf('postgres', web),
-    'web.sh': serverOf('postgres', { ...web, crashes: crashesAt('web') }, false),
+    'web.sh': serverOf('postgres', { ...web, crashes: crashesAt('web') }, webConverts),
     'books.sh': migrationOf('sqlite', { ...till, crashes: crashesAt('books') }),
     'till.sh': serverOf('sqlite', { ...till, crashes: crashesAt('till') }, true),
   };

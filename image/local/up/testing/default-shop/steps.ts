@@ -27,7 +27,14 @@ export function stepsOf(shop: Shop, history: History, random: () => number): Rec
     during?: () => Promise<void>,
   ) => {
     const version = ++history.newest;
-    const project = { ...history.good, migratesBooks: false, version, programs: version, ...changes };
+    const project = {
+      ...history.good,
+      migratesBooks: false,
+      webConverts: false,
+      version,
+      programs: version,
+      ...changes,
+    };
     const { outcome, unrepaired, reason } = await shop.release(project, during);
     t.match(unrepaired ?? outcome, expected, `the verdict is ${outcome}. ${reason}`);
     if (outcome === 'passed') history.good = project;
@@ -37,7 +44,11 @@ export function stepsOf(shop: Shop, history: History, random: () => number): Rec
   };
   const till = () => ({ tillFormat: history.good.tillFormat + 1 });
   const web = () => ({ webFormat: history.good.webFormat + 1 });
-  const samePrograms = () => ({ programs: history.good.programs, migratesBooks: history.good.migratesBooks });
+  const samePrograms = () => ({
+    programs: history.good.programs,
+    migratesBooks: history.good.migratesBooks,
+    webConverts: history.good.webConverts ?? false,
+  });
   return {
     'a program converts at its start': (t) => release(t, till(), /^passed$/),
     'a program converts and crashes': (t) => release(t, { ...till(), fault: 'till' }, /^undone$/),
@@ -50,6 +61,8 @@ export function stepsOf(shop: Shop, history: History, random: () => number): Rec
       ),
     'PostgreSQL is migrated, and its program crashes': (t) =>
       release(t, { ...web(), fault: 'web' }, /^stopped$/),
+    'a program converts PostgreSQL at its start, and crashes': (t) =>
+      release(t, { ...web(), webConverts: true, fault: 'web' }, /^stopped$/),
     'a migration of SQLite fails after its work': (t) =>
       release(t, { ...till(), migratesBooks: true, fault: 'books' }, /^undone$/),
     'a new key, beside a program that crashes': async (t) => {

@@ -1,4 +1,4 @@
-/** Looks at the claims that a failed release has got, and at their copies. */
+/** Looks at the claims that a failed release has got, at their copies, and at the database servers. */
 import type { Pod } from '../../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { ControllerContext } from '../../../../kubernetes/client/controller-context.ts';
 import { hasEnded } from '../../../problems/application-problems.ts';
@@ -6,12 +6,12 @@ import type { TrialSite } from '../trial-site.ts';
 import { readFingerprints } from './fingerprints.ts';
 import { type DataVerdict, judgeData } from './judge-data.ts';
 import { claimsOfPod, isOld, isPlaced } from './plan-gate.ts';
-import { type Handover, setsOf } from './record.ts';
+import { type Handover, type ReleaseData, setsOf } from './record.ts';
 
-export async function examineHandovers(
+export async function examineData(
   context: Pick<ControllerContext, 'clock' | 'signal'>,
   site: Pick<TrialSite, 'snapshots'>,
-  handovers: readonly Handover[],
+  { handovers, schemas }: ReleaseData,
   { pods, hasConsent }: { readonly pods: readonly Pod[]; readonly hasConsent: boolean },
 ): Promise<DataVerdict> {
   const claims = handovers
@@ -20,6 +20,11 @@ export async function examineHandovers(
   const fingerprints = await readFingerprints(context, site, claims);
   const verdict = judgeData(handovers, { fingerprints, stillOld: findStillOld(handovers, pods) }, hasConsent);
   if (verdict.obstacle !== null) return verdict;
+  const servers = Object.keys(schemas).filter((claim) => !verdict.returns.some((one) => one.claim === claim));
+  // A server that the release has broken gives no answer, and that must not prevent its rollback.
+  for (const [claim, schema] of await readFingerprints(context, site, servers, { question: 'schema' }))
+    if (schema !== null && schema !== schemas[claim])
+      return { ...verdict, obstacle: `the database on the PVC ${claim} has been migrated since it began` };
   for (const set of setsOf(verdict.returns)) {
     const obstacle = await (await site.snapshots()).findObstacle(set);
     if (obstacle !== null) return { ...verdict, obstacle };

@@ -98,6 +98,29 @@ t.test('a release that has passed goes back only while its program has written n
   t.strictSame([site.outcome(3), site.serving()], ['passed', 'till:3']);
 });
 
+t.test('a program that migrates a database server at its start is not rolled back', async (t) => {
+  const { site, offer } = await openShop(t, [db, web('web:1')], []);
+  site.server.schema = 'euros';
+  const schemas: Record<string, string | null> = { 'crash:3': null, 'crash:4': 'cents', 'web:6': 'mills' };
+  site.pods.onStart = async (image) => {
+    if (image in schemas) site.server.schema = schemas[image] ?? null;
+  };
+  offer(2, [db, web('crash:2')]);
+  await site.write('sale');
+  await site.reaches(2, 'undone');
+  offer(3, [db, web('crash:3')]);
+  await site.reaches(3, 'undone');
+  site.server.schema = 'euros';
+  for (const version of [4, 5]) {
+    offer(version, [db, web(`crash:${version}`)]);
+    await site.reaches(version, 'stopped');
+    t.match(JSON.stringify(await site.problems()), /database on the PVC default.data has been migrated/);
+  }
+  offer(6, [db, web('web:6')]);
+  await site.reaches(6, 'passed');
+  await t.rejects(site.ask('rollback'), /has been migrated.*--force/);
+});
+
 t.test('a migration that fails halfway goes back, and the old program never sees its work', async (t) => {
   const { site, offer, metBy } = await openShop(t, [inCompose(till('till:1'))], ['crash:2']);
   const { volumes, containers } = writerOf('migrate', 'crash:2').template.spec;

@@ -77,7 +77,12 @@ export class DataGuard {
     const stops = release.rules.undo === 'always' ? [] : waitingServices(objects, watch.changed);
     const start = release.data.start ?? (await this.#start(objects, stops));
     if (start === null) return null;
-    const data = await this.pods.review({ ...release.data, start }, objects, state.dataReturn !== undefined);
+    // These rules have decided already what becomes of the data.
+    const isJudged = release.rules.undo === 'safe' && !release.rules.undoData;
+    const isNew = isJudged && release.data.start === null && watch.changed.length > 0;
+    const schemas = { ...(isNew && (await this.#readSchemas(objects))), ...release.data.schemas };
+    const begun = { ...release.data, start, schemas };
+    const data = await this.pods.review(begun, objects, state.dataReturn !== undefined);
     const handed = state.dataReturn ? data.handovers : await this.#handOver(data.handovers, start);
     const short = state.dataReturn ? new Set<string>() : this.#shortClaims();
     const handovers = handed.map((one) => withoutCopyIfShort(one, short));
@@ -110,8 +115,7 @@ export class DataGuard {
     if (!(await endWorkloads(this.#options, stops)) && clock.now() - this.#stoppingSince < stopMilliseconds)
       return null;
     this.#stoppingSince = null;
-    const namespaces = new Set(objects.map(({ metadata }) => metadata.namespace || 'default'));
-    const pods = await this.#listPods(namespaces);
+    const pods = await this.#listPods(namespacesOf(objects));
     const tasks = objects.filter(isTask);
     const reachable = new Set([...tasks.flatMap(writtenClaims), ...pods.flatMap(claimsOfPod)]);
     const claims = tasks.length > 0 ? [...reachable].slice(0, maxFingerprints) : [];
@@ -119,7 +123,7 @@ export class DataGuard {
     return {
       revisions: revisionsOf(pods),
       fingerprints: Object.fromEntries(
-        await readFingerprints(this.#context, this.#options.site, claims, { asksServer: true }),
+        await readFingerprints(this.#context, this.#options.site, claims, { question: 'lastCommit' }),
       ),
       earlier: [
         ...new Set(
@@ -127,6 +131,14 @@ export class DataGuard {
         ),
       ],
     };
+  }
+
+  /** A program without a claim can migrate a database server when it starts. */
+  async #readSchemas(objects: readonly ApiObject[]): Promise<ReleaseData['schemas']> {
+    const pods = await this.#listPods(namespacesOf(objects));
+    const claims = [...new Set(pods.flatMap(claimsOfPod))].slice(0, maxFingerprints);
+    const schemas = await readFingerprints(this.#context, this.#options.site, claims, { question: 'schema' });
+    return Object.fromEntries([...schemas].flatMap(([claim, schema]) => (schema ? [[claim, schema]] : [])));
   }
 
   /** Returns the same list if no handover is due. */
@@ -215,6 +227,10 @@ export class DataGuard {
       await client.patch(refIn(resources.persistentVolumeClaims, claim.metadata), { kind: 'merge', body });
     }
   }
+}
+
+function namespacesOf(objects: readonly ApiObject[]): ReadonlySet<string> {
+  return new Set(objects.map(({ metadata }) => metadata.namespace || 'default'));
 }
 
 function writersOf({ claim }: Handover, pods: readonly Pod[]): readonly Pod[] {

@@ -78,6 +78,6 @@ async function isHarmless(
       for (const claim of peers.flatMap(claimsOfPod)) reached.add(claim);
     }
   }
-  const fingerprints = await readFingerprints(context, site, [...reached], { asksServer: true });
+  const fingerprints = await readFingerprints(context, site, [...reached], { question: 'lastCommit' });
   return [...fingerprints].every(([claim, text]) => text !== null && text === start.fingerprints[claim]);
 }

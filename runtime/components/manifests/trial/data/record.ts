@@ -47,6 +47,8 @@ export const dataSchema = z.object({
       fingerprints: z.record(z.string(), z.string().nullable()),
     })
     .nullable(),
+  /** The fingerprints of the database servers' schemas before the release, by claim. */
+  schemas: z.record(z.string(), z.string()),
   /** The workloads whose new pods may have served. */
   served: z.array(z.string()),
   /** The tasks that have ended, and have changed nothing except claims with a handover. */
@@ -71,10 +73,11 @@ export function dataOf(planned: readonly Handover[], unproven: ReleaseData | und
     };
   });
   const fresh = planned.filter(({ claim }) => !done.some((one) => one.claim === claim));
-  const { served = [], obstacle } = unproven ?? {};
+  const { served = [], schemas = {}, obstacle } = unproven ?? {};
   return {
     handovers: [...inherited, ...fresh],
     start: null,
+    schemas,
     served,
     harmless: [],
     ...(obstacle && { obstacle }),
@@ -92,6 +95,13 @@ export function passedData(data: ReleaseData, changed: readonly string[]): Relea
     servedBy: one.servedBy ?? one.writers[0] ?? 'the release',
   }));
   return { ...data, handovers, start: null, served: [...new Set([...data.served, ...changed])] };
+}
+
+/** Whether a rollback must look at the data first. */
+export function needsExamination(data: ReleaseData | undefined): boolean {
+  return (
+    data !== undefined && (data.handovers.some(({ done }) => done) || Object.keys(data.schemas).length > 0)
+  );
 }
 
 /** Returns the finished copies. Each is a set of its own, so that it can fail alone. */
