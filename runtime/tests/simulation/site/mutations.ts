@@ -3,7 +3,8 @@
  * only the parts that a history needs. The seed still chooses every moment, machine and duration.
  */
 import type { Mutation } from '../mutations.ts';
-import { type Plan, planHistory } from './history/plan.ts';
+import { planHistory } from './history/choose-plan.ts';
+import type { Plan } from './history/plan.ts';
 
 interface SiteFault {
   readonly name: string;
@@ -172,8 +173,8 @@ const siteFaults: readonly SiteFault[] = [
     changes: [
       [
         'components/manifests/manifests-keeper.ts',
-        "mode === 'restored' ? !(lacksIngress",
-        'false ? !(lacksIngress',
+        "if (mode === 'restored') return !(lacksIngress",
+        'if (false) return !(lacksIngress',
       ],
     ],
   },
@@ -183,8 +184,8 @@ const siteFaults: readonly SiteFault[] = [
     changes: [
       [
         'components/manifests/manifests-keeper.ts',
-        "mode === 'restored' ? !(lacksIngress",
-        'false ? !(lacksIngress',
+        "if (mode === 'restored') return !(lacksIngress",
+        'if (false) return !(lacksIngress',
       ],
       ['components/manifests/trial/judge-undo.ts', 'findings.slice(0, maxNamed)', 'findings.slice(0, 0)'],
     ],

@@ -1,7 +1,8 @@
 import t from 'tap';
 import type { RunResult } from '../run-result.ts';
 import { runSeeds } from '../seed-pool.ts';
-import { type Plan, planHistory } from './history/plan.ts';
+import { planHistory } from './history/choose-plan.ts';
+import type { Plan } from './history/plan.ts';
 
 /** The first seed with such a plan, so that the choice outlasts a change of `plan.ts`. */
 function firstSeed(suits: (plan: Plan) => boolean): number {

@@ -12,10 +12,11 @@ import { watchTime } from '../promises/time.ts';
 import { keepWriting } from '../promises/writes.ts';
 import { Disk } from '../world/disk.ts';
 import { current, Program, World } from '../world/world.ts';
+import { planHistory } from './choose-plan.ts';
 import { faults, powerCut } from './faults.ts';
 import { Journal } from './journal.ts';
 import { createBystander, release } from './operator.ts';
-import { describePlan, type FaultKind, planHistory } from './plan.ts';
+import { describePlan, type FaultKind } from './plan.ts';
 
 const maxRestartCuts = 2;
 

@@ -1,5 +1,5 @@
 /**
- * What a history is about. A fault that needs a rare situation stays hidden among random plans, so some
+ * The subjects of histories. A fault that needs a rare situation stays hidden among random plans, so some
  * subjects narrow the general plan to one situation. Pure.
  */
 import type { OneOf, Plan, VersionKind } from './plan.ts';
@@ -50,7 +50,7 @@ const returns: Subject = {
   }),
 };
 
-/** Two to four releases follow each other, and most are bad. One machine is enough for most of their faults. */
+/** Two to four releases follow each other, and most are bad. One machine shows most of their faults. */
 function chain(layouts: readonly Plan['layout'][]): Subject {
   return {
     base: 'updates',

@@ -5,8 +5,9 @@
 import { breaksDatabase, isMigrating } from '../history/plan.ts';
 import { areConnected } from '../world/socket.ts';
 import { isMountedAt } from './drbd.ts';
+import type { Files, Holder } from './files.ts';
 import type { Container, Machine, Site } from './site.ts';
-import { type Files, type Holder, holdersOf } from './volume-files.ts';
+import { holdersOf } from './volume-files.ts';
 
 /** Pods cannot take this share of a disk. */
 const reservedShare = 0.02;

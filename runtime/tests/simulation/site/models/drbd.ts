@@ -8,8 +8,8 @@ import { connect } from '../host/sockets.ts';
 import type { Inode } from '../world/disk.ts';
 import { areConnected } from '../world/socket.ts';
 import { notSimulated, systemError } from '../world/system-error.ts';
+import { type Holder, noFiles } from './files.ts';
 import type { Machine } from './site.ts';
-import { type Holder, noFiles } from './volume-files.ts';
 
 export const drbdMajor = 147;
 const handler = '/usr/lib/trivet/drbd-handler';

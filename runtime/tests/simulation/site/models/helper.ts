@@ -88,7 +88,7 @@ async function perform(machine: Machine, request: HelperRequest): Promise<unknow
   }
 }
 
-/** Of the firewall, the models have only the record of contacts. */
+/** Models only the firewall's record of contacts. */
 function runNft(machine: Machine, input: string): HelperAnswer {
   const states = machine.kernel!.states;
   if (input === noContactRules) states.delete('contacts');

@@ -36,6 +36,7 @@ export function mountImage(machine: Machine): void {
     JSON.stringify(publisher.imageFacts(version, plan.delivery === 'source')),
   );
   disk.provide(manifestsFile, JSON.stringify({ items: manifestsOf(plan, version) }));
+  disk.provide('/etc/os-release', 'PRETTY_NAME="Trivet shop"\n');
   disk.provide('/proc/sys/kernel/random/boot_id', randomUUID());
   disk.provide('/proc/meminfo', 'MemTotal: 3900000 kB\nMemAvailable: 2900000 kB\n');
   disk.provide('/proc/net/route', version.kind === 'breaks the network' ? '' : router.route);

@@ -21,7 +21,8 @@ import { dateNow } from '../host/time.ts';
 import { areConnected } from '../world/socket.ts';
 import { isWarmingUp, startContainer, stateOf } from './application.ts';
 import { bindVolume, podDirectory, podsDirectory, publishVolume, releasePod } from './helper.ts';
-import { imageOf, isReportedReady, type PodState, type Run, statusOf } from './pod-status.ts';
+import { imageOf, isReportedReady, type PodState, statusOf } from './pod-status.ts';
+import type { Run } from './site.ts';
 import { type Container, type Machine, thisMachine } from './site.ts';
 
 const directories = { pods: podsDirectory, logs: '/var/log/pods', kubelet: '/var/lib/kubelet' };

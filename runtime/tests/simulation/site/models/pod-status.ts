@@ -3,13 +3,7 @@ import { timeOf } from '../../../../base/clock.ts';
 import type { Pod } from '../../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { dateNow } from '../host/time.ts';
 import type { ContainerState } from './application.ts';
-
-/** What the container engine remembers of a pod, also through power cuts. */
-export interface Run {
-  readonly address: string;
-  /** The date at which its last container has started; null before the first. */
-  startedAt: string | null;
-}
+import type { Run } from './site.ts';
 
 export type PodState = ContainerState | 'waiting' | 'stopped';
 

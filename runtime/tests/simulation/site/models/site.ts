@@ -10,10 +10,16 @@ import type { Plan } from '../history/plan.ts';
 import { sleep } from '../host/time.ts';
 import { Disk } from '../world/disk.ts';
 import { type Computer, current, Program, type World } from '../world/world.ts';
+import { type Holder, noFiles } from './files.ts';
 import { Pace } from './pace.ts';
-import type { Run } from './pod-status.ts';
 import { imageName, Publisher, type Version } from './publisher.ts';
-import { type Holder, noFiles } from './volume-files.ts';
+
+/** The container engine remembers this of a pod, also through power cuts. */
+export interface Run {
+  readonly address: string;
+  /** The date at which its last container has started; null before the first. */
+  startedAt: string | null;
+}
 
 export interface Container {
   readonly program: 'web' | 'database' | 'migration' | 'report' | 'bystander';

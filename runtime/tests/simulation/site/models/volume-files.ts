@@ -1,28 +1,10 @@
-/** The content of the volumes, and the helper's operations on it. A volume's files are one value. */
+/** The places that hold the files of volumes, and the helper's operations on them. */
 import { sleep } from '../host/time.ts';
 import type { Inode } from '../world/disk.ts';
 import { systemError } from '../world/system-error.ts';
 import { copiesToWrite, isMountedAt } from './drbd.ts';
+import { type Files, type Holder, noFiles } from './files.ts';
 import type { Machine } from './site.ts';
-
-export interface Files {
-  /** The number of the version whose migration has last written. No earlier program understands them. */
-  readonly schema: number;
-  /** Whether that migration has not ended. */
-  readonly isHalfway: boolean;
-  /** Each record has a new number, and is written only after its predecessor was found. */
-  readonly lastRecord: number;
-  readonly bytes: number;
-  /** Stands for the times of the files. */
-  readonly changes: number;
-}
-
-/** A directory, or one copy of a replicated volume. */
-export interface Holder {
-  files: Files;
-}
-
-export const noFiles: Files = { schema: 1, isHalfway: false, lastRecord: 0, bytes: 0, changes: 0 };
 
 const copyBytesPerSecond = 400e6;
 const directories = new WeakMap<Inode, Holder>();
