@@ -1,5 +1,6 @@
 import t from 'tap';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
+import { until } from '../../../kubernetes/controllers/testing/virtual-time.ts';
 import { objectOf, workloadOf, writerOf } from '../testing/releases.ts';
 import { simulateSite } from '../testing/simulated-site.ts';
 import { claimsToCopy } from './listed-claims.ts';
@@ -35,7 +36,10 @@ t.test('a renamed StatefulSet starts empty only with consent', async (t) => {
   const set = (name: string) => workloadOf('StatefulSet', name, `${name}:1`, { volumeClaimTemplates });
   const site = await simulateSite(t, [set('old')]);
   const claim = { ...resources.persistentVolumeClaims, namespace: 'default', name: 'data-old-0' };
-  await site.client.patch(claim, { kind: 'merge', body: { spec: { volumeName: 'disk' } } });
+  await until(
+    'the claim is bound',
+    async () => (await site.client.get(claim)).spec?.volumeName !== undefined,
+  );
   site.offer(2, [set('new')]);
   await site.reaches(2, 'undone');
   t.match(await site.problems(), [{ advice: /None of its.*empty \w+ default.data-new-0.*data-old-0/ }]);
@@ -85,8 +89,9 @@ t.test('the status names the claims that a release drops, until somebody decides
       { ...resources.persistentVolumeClaims, namespace: 'default', name },
       { kind: 'merge', body },
     );
-  for (const name of ['data-db-0', 'data-db-1', 'files', 'known'])
-    await change(name, { spec: { volumeName: name } });
+  for (const name of ['files', 'known']) await change(name, { spec: { volumeName: name } });
+  for (const name of ['data-db-0', 'data-db-1'])
+    await until(`${name} is bound`, async () => (await change(name, {})).spec?.volumeName !== undefined);
   const notices = async () => (await site.problems()).filter(({ code }) => code === 'ClaimDropped');
   site.offer(2, [workloadOf('Deployment', 'web', 'crash:2')]);
   await site.reaches(2, 'undone');
