@@ -183,14 +183,14 @@ class ReleaseFollower {
     const back = unprovenOf(state) ? state.good : (state.previous ?? state.good);
     const lists = { failed: applied.list, earlier: await this.#store.load(back.id, offer) };
     const release = appliedRelease(state);
-    const { handovers } = state.dataReturn ?? {};
+    const { handovers, subjects = [] } = state.dataReturn ?? {};
     const result =
       handovers && release.data
         ? await returnHandovers(this.#context, this.#options, release.data, {
             lists,
             hasConsent: handovers === 'asked',
           })
-        : await returnData(this.#options, release, lists);
+        : await returnData(this.#options, release, { lists, subjects });
     if (result.kind === 'pending') return busyMilliseconds / 2;
     const next = await this.#withKept(state, endDataReturn(state, result), applied, offer, result.outcome);
     await this.#labelDropped(applied, appliedRelease(next), offer);

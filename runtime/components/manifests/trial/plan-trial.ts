@@ -131,11 +131,12 @@ function prepare(before: TrialState, trial: PreparingTrial, look: TrialObservati
   if (look.awaitedBackup !== null) return wait(look.awaitedBackup);
   // If something has just broken, a missing machine may be the cause. That excuses only the first attempt,
   // unless a changed workload is down already: no release could pass then.
-  const broken = countedFindings({ ...state, baseline }, release, look.findings);
-  const isRepeated = state.failures.some(({ id }) => id === release.id);
-  const isExcusing = ({ subject, severity }: Finding): boolean =>
-    !isRepeated || (severity === 'critical' && look.changed.includes(objectIn(subject)));
-  const absent = trial.unproven === null && broken.some(isExcusing) ? [] : [...look.absent];
+  const isExcused = state.failures.some(({ id }) => id === release.id)
+    ? look.findings.some(
+        ({ subject, severity }) => severity === 'critical' && look.changed.includes(objectIn(subject)),
+      )
+    : countedFindings({ ...state, baseline }, release, look.findings).length > 0;
+  const absent = trial.unproven === null && isExcused ? [] : [...look.absent];
   const changed = [...new Set([...look.changed, ...(trial.unproven?.watch.changed ?? [])])];
   const wasInterrupted = trial.unproven?.watch.wasInterrupted ?? false;
   return enter(

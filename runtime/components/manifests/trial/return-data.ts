@@ -41,11 +41,14 @@ type Options = KeeperOptions & { readonly site: TrialSite };
 type Lists = Readonly<Record<'failed' | 'earlier', ManifestList>>;
 export type ReturnResult = { readonly kind: 'pending' } | (DataEnd & { readonly outcome?: DataOutcome });
 
-/** Takes one step. Every step can be repeated, also by another leader. */
+/**
+ * Takes one step. Every step can be repeated, also by another leader.
+ * @param subjects the objects that have made the release fail
+ */
 export async function returnData(
   options: Options,
   { snapshots: set }: ReleaseRecord,
-  lists: Lists,
+  { lists, subjects }: { readonly lists: Lists; readonly subjects: readonly string[] },
 ): Promise<ReturnResult> {
   const { inventory, site } = options;
   if (set === undefined) return { kind: 'blocked', obstacle: 'it has no snapshots' };
@@ -54,7 +57,10 @@ export async function returnData(
   if (obstacle !== null) return { kind: 'blocked', obstacle };
   const newer = await listNewerWorkloads(options, lists, set.claims);
   const steps = [await snapshots.holdClaims(set, inventory), await endWorkloads(options, newer)];
-  if (!steps.every(Boolean) || !(await snapshots.switchClaims(set))) return { kind: 'pending' };
+  // Files that have filled the disk would keep the earlier release from starting.
+  const isDisposable = set.claims.some((claim) => subjects.includes(`PersistentVolumeClaim ${claim}`));
+  if (!steps.every(Boolean) || !(await snapshots.switchClaims(set, { isDisposable })))
+    return { kind: 'pending' };
   await releaseAddedClaims(options, set, lists.failed);
   return { ...set, kind: 'done', outcome: { returned: 'all', kept: [] } };
 }

@@ -1,4 +1,4 @@
-/** Histories that have shown a fault. A seed keeps its plan, though not its timing, while `plan.ts` stays. */
+/** Histories that have shown a fault. A seed keeps its plan, though not its timing, while its choice stays. */
 import t from 'tap';
 import { runSeeds } from '../seed-pool.ts';
 
@@ -6,9 +6,11 @@ const faults = new Map([
   [78, 'a machine copies an update although one link is broken'],
   [127, 'a bystander that breaks during a machine’s turn does not fail a good version for good'],
   [291_570, 'an uploaded release that was stopped reaches all machines when it passes'],
+  [139_745_514, 'the files of a migration that has filled the disk give way to the earlier release'],
   [464_635_796, 'a machine that is lost just before a trial only postpones the release'],
   [464_635_983, 'a recovery during a migration starts no older program'],
   [464_636_231, 'a leader that has restarted quickly is no copy of itself'],
+  [712_746_273, 'a good release is not undone while the machine of its local volume is off'],
 ]);
 
 t.setTimeout(900_000);

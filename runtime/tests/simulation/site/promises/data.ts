@@ -5,9 +5,12 @@ import { recordOf } from '../../../../kubernetes/controllers/volumes/replicated-
 import { insist, withApi } from '../history/operator.ts';
 import { checkRecords } from '../models/database.ts';
 import { storedCopy } from '../models/drbd.ts';
+import type { Files } from '../models/files.ts';
 import { podsDirectory } from '../models/helper.ts';
 import type { Machine, Site } from '../models/site.ts';
 import { holdersOf } from '../models/volume-files.ts';
+
+const claimRef = { ...resources.persistentVolumeClaims, namespace: 'default', name: 'data' };
 
 export function watchData(site: Site): void {
   if (site.plan.layout === 'server' && site.plan.versions.length > 0) watchWebVersion(site);
@@ -23,16 +26,19 @@ function watchWebVersion(site: Site): void {
   const ref = { ...resources.deployments, namespace: 'default', name: 'web' };
   let newest = 1;
   void site.every(3, async () => {
-    const schema = application.remoteSchema;
-    const web = schema === 1 ? null : await withApi(site, (api) => api.get(ref)).catch(() => null);
-    if (web === null) return;
+    if (application.remoteSchema === 1) return;
+    const web = await withApi(site, (api) => api.get(ref)).catch(() => null);
+    // A claim can go back to its snapshot.
+    const claim = site.plan.claim && (await withApi(site, (api) => api.get(claimRef)).catch(() => null));
+    const schema = site.plan.claim ? claim && filesOf(site, claim)?.schema : application.remoteSchema;
+    if (web === null || !schema) return;
     const version = Number(web.spec?.template.spec?.containers[0]?.image?.split(':')[1]);
     if (version < schema && schema <= newest)
       journal.fail(
         '3: no older program gets the data',
         `the site goes back to web:${version} after migration ${schema}`,
       );
-    newest = Math.max(newest, version);
+    if (version >= schema) newest = version;
   });
 }
 
@@ -50,13 +56,17 @@ async function markDeposed(site: Site): Promise<void> {
 /** Finds the acknowledged records in the claim's volume, even if a stopped release leaves it unused. */
 export async function checkClaim(site: Site): Promise<void> {
   if (site.plan.claim === null) return;
-  const ref = { ...resources.persistentVolumeClaims, namespace: 'default', name: 'data' };
-  const name = stringAt(await insist(site, () => withApi(site, (api) => api.get(ref))), 'spec', 'volumeName');
+  const files = filesOf(site, await insist(site, () => withApi(site, (api) => api.get(claimRef))));
+  if (files === undefined) site.journal.fail('1: acknowledged writes survive', 'no machine has the claim');
+  else checkRecords(site, 'the last look at the claim', files);
+}
+
+function filesOf(site: Site, claim: unknown): Files | undefined {
+  const name = stringAt(claim, 'spec', 'volumeName');
   const holdersOn = (machine: Machine) => [
     ...holdersOf(machine, `${podsDirectory}/claims/${name}`),
     ...storedCopy(machine, `${podsDirectory}/replicas/${name}`),
   ];
   const [newest] = site.machines.flatMap(holdersOn).sort((a, b) => b.files.changes - a.files.changes);
-  if (newest === undefined) site.journal.fail('1: acknowledged writes survive', `no machine has ${name}`);
-  else checkRecords(site, 'the last look at the claim', newest.files);
+  return newest?.files;
 }
