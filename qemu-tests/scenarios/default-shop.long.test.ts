@@ -23,7 +23,7 @@ t.setTimeout(timeout);
 
 const limitSeconds = 5_400;
 const patiently = <Result>(what: string, look: () => Promise<Result | null>) =>
-  waitUntil({ what, limitSeconds, pauseMilliseconds: 20_000 }, () => look().catch(() => null)).finally(() =>
+  waitUntil({ what, limitSeconds, pauseMilliseconds: 30_000 }, () => look().catch(() => null)).finally(() =>
     note(what),
   );
 const read = (file: string) => parse(readFileSync(file, 'utf8'));
@@ -38,7 +38,7 @@ t.test('no confirmed sale is lost', { timeout }, async (t) => {
     env: { ...process.env, XDG_CONFIG_HOME: `${folder}/config` },
   }).output;
   const writeProject = (project: Project): void => {
-    for (const [name, text] of Object.entries(composeProject(project)))
+    for (const [name, text] of Object.entries(composeProject(project, 40)))
       writeFileSync(`${folder}/${name}`, text);
   };
   const first = { version: 1, programs: 1, tillFormat: 1, webFormat: 1, keys: 1 };
@@ -81,7 +81,7 @@ t.test('no confirmed sale is lost', { timeout }, async (t) => {
         gateway.forwards.map(({ publishedPorts }) => publishedPorts[index]!),
       ),
   );
-  for (const customer of customers) void customer.keepBuying(buying.signal, 10_000);
+  for (const customer of customers) void customer.keepBuying(buying.signal, 20_000);
   const expectSales = async (version: number, when: string): Promise<void> => {
     for (const customer of customers)
       t.strictSame(

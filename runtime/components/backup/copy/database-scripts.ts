@@ -1,6 +1,6 @@
 /**
- * Shell scripts for the container of a database server, whose claim is the folder `$1`. They fail in any other
- * container. The variables are those of the usual images.
+ * Shell scripts for the container of a database server, whose claim is the folder `$1`. They fail in any
+ * other container. The variables are those of the usual images.
  */
 import type { DatabaseQuestion } from '../../release-snapshots.ts';
 

@@ -1,4 +1,4 @@
-/** Histories that have shown a fault. A seed keeps its plan, though not its timing, while its choice stays. */
+/** Histories that have shown a fault. A seed keeps its plan, but not its timing, as the code changes. */
 import t from 'tap';
 import { runSeeds } from '../seed-pool.ts';
 

@@ -23,7 +23,7 @@ export interface Project {
 }
 
 /** Returns the files by their names. */
-export function composeProject(project: Project): Readonly<Record<string, string>> {
+export function composeProject(project: Project, checkSeconds = 3): Readonly<Record<string, string>> {
   const { programs: version, fault, migratesBooks, webConverts = false } = project;
   const crashesAt = (own: Project['fault']): Program['crashes'] =>
     fault === 'syntax' ? 'at once' : fault === own ? 'after converting' : undefined;
@@ -42,7 +42,7 @@ export function composeProject(project: Project): Readonly<Record<string, string
     db: {
       ...service('db', ['pg:/data']),
       environment: {},
-      healthcheck: { test: 'pg_isready', interval: '3s', timeout: '10s' },
+      healthcheck: { test: 'pg_isready', interval: `${checkSeconds}s`, timeout: `${checkSeconds + 7}s` },
     },
     ...(!webConverts && { migrate: { ...service('migrate'), ...afterDb } }),
     web: { ...service('web'), ...(webConverts ? afterDb : after('migrate')), ports: [`${ports.web}:8080`] },
