@@ -5,7 +5,7 @@ import path from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import t from 'tap';
 import type { HttpRequest } from '../../kubernetes/apiserver/http/exchange.ts';
-import { completeDownload, downloadUpdate } from './download.ts';
+import { completeDownload, downloadUpdate, roomForUpdate } from './download.ts';
 import { openFromAny, openSharedUpdate, serveSharedUpdate } from './shared-update.ts';
 import { openDownload } from './source-files.ts';
 import { serve } from './testing/serve.ts';
@@ -57,6 +57,12 @@ t.test('an update that does not fit on the disk is refused before the download',
   const huge = { ...file, sizeBytes: 2 ** 50 };
   const neverAsked = () => Promise.reject(new Error('asked the server'));
   await t.rejects(downloadUpdate(t.testdir(), huge, neverAsked), { message: /no room .* MB can be used/ });
+});
+
+t.test('a small update fits on a disk that the pods have filled, and spares the datastore', async (t) => {
+  const megabytesFor = (bavail: number): number =>
+    roomForUpdate({ bavail, bfree: bavail + 256, blocks: 30_000, bsize: 1e6 }) / 1e6;
+  t.strictSame([10_000, 4_000, 0].map(megabytesFor), [5_500, 300, 128]);
 });
 
 t.test('a machine can copy an update from another machine, beginning at any offset', async (t) => {

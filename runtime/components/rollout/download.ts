@@ -91,13 +91,18 @@ export function removeOldDownloads(directory: string, milliseconds: number): voi
   }
 }
 
+/** A small update also fits on a disk that is short of space: it may repair the program that fills it. */
+export function roomForUpdate(disk: Record<'bavail' | 'bfree' | 'blocks' | 'bsize', number>): number {
+  const { bavail, bfree, blocks, bsize } = disk;
+  return Math.max(bavail * bsize - spareBytesOf(blocks * bsize), Math.min(bfree / 2, blocks / 100) * bsize);
+}
+
 async function requireRoom(directory: string, neededBytes: number): Promise<void> {
-  const { bavail, blocks, bsize } = await statfs(directory);
-  const freeBytes = bavail * bsize - spareBytesOf(blocks * bsize);
+  const freeBytes = roomForUpdate(await statfs(directory));
   if (neededBytes <= freeBytes) return;
-  const megabytes = (bytes: number): number => Math.max(0, Math.ceil(bytes / 1_000_000));
+  const megabytes = (bytes: number): number => Math.ceil(bytes / 1_000_000);
   throw new TemporaryError(
-    `The data partition has no room for the update: it needs ${megabytes(neededBytes)} MB, and ${megabytes(freeBytes)} MB can be used. Delete data, or install the update from a disk or with trivet update install FILE --server ADDRESS.`,
+    `The data partition has no room for the update: it needs ${megabytes(neededBytes)} MB, and ${megabytes(freeBytes)} MB can be used. Delete data, or install the update from a USB stick.`,
   );
 }
 

@@ -10,6 +10,7 @@ const faults = new Map([
   [464_635_796, 'a machine that is lost just before a trial only postpones the release'],
   [464_635_983, 'a recovery during a migration starts no older program'],
   [464_636_231, 'a leader that has restarted quickly is no copy of itself'],
+  [672_364_011, 'a release can follow one that has filled the disk'],
   [712_746_273, 'a good release is not undone while the machine of its local volume is off'],
 ]);
 
