@@ -106,10 +106,6 @@ export const machineCodes = {
   CsiFailing: {
     help: "A node cannot report a CSI driver, or renew, grow or release its volume. See the log of the driver's pod.",
   },
-  CsiNotMounted: {
-    severity: 'critical',
-    help: "A CSI driver's mount does not reach the node. Correct the host paths in the driver's chart.",
-  },
   PodsAwaitQuorum: { help: 'Pods wait, because they may run elsewhere. Bring the quorum back.' },
   LocalCopyFault: {
     help: 'A node works from its local copy, lacks one, or cannot write it. Bring the quorum back, or free space.',

@@ -116,13 +116,14 @@ t.test('a container never gets the directory below a mount that has disappeared'
   t.ok(mounts.has(path));
 });
 
-t.test('a driver whose mounts do not reach the node is reported, and no file is erased', async (t) => {
+t.test('a driver whose mounts do not reach the node starts no writer, and no file is erased', async (t) => {
   const { provide, driver, at, gate } = await openCsi(t);
   driver.faults.set('Publish', 'nothing');
-  await t.rejects(provide('a', volumeOf()), /created nothing.*Bidirectional/);
-  mkdirSync(at('kubelet/pods/a/volumes/kubernetes.io~csi/pv/mount'));
-  writeFileSync(`${(await provide('a', volumeOf())).path}/file`, '');
-  t.has(gate().problems(), [{ code: 'CsiNotMounted' }]);
+  await t.rejects(provide('a', volumeOf()), /mounted nothing.*Bidirectional/);
+  const target = at('kubelet/pods/a/volumes/kubernetes.io~csi/pv/mount');
+  mkdirSync(target);
+  writeFileSync(`${target}/file`, '');
+  await t.rejects(provide('a', volumeOf()), /mounted nothing.*Bidirectional/);
   await gate().release('a');
   const found = at('kubelet/plugins/kubernetes.io/csi/lost+found');
   t.ok(existsSync(`${found}/${readdirSync(found)}/file`));

@@ -78,9 +78,11 @@ export class Mounts {
         volumeContext: { ...attributesOf(volume, spec), ...(inSecrets ? {} : tokens) },
       }),
     );
-    if (!this.#paths.isMounted(target) && !this.#paths.exists(target))
+    // In a plain directory, the pod would write to the node's own disk, and lose these files when it ends.
+    const needsMount = isNew && !record.isInline && !volume.isReadOnly && !volume.isBlock;
+    if (!this.#paths.isMounted(target) && !this.#paths[needsMount ? 'isLink' : 'exists'](target))
       throw new ConfigError(
-        `the driver ${driver.name} has created nothing at ${driver.pathOf(target)}: its pod must mount the node's ${driver.pathOf('pods')} with mountPropagation Bidirectional`,
+        `the driver ${driver.name} has mounted nothing at ${driver.pathOf(target)}: its pod must mount the node's ${driver.pathOf('pods')} with mountPropagation Bidirectional`,
       );
     // A driver that publishes again may have written new files, such as a renewed certificate.
     if (isNew || (spec?.requiresRepublish && record.isInline)) await this.#applyGroup(publication, record);

@@ -130,7 +130,7 @@ export class NodeCsi {
   }
 
   problems(): readonly Problem[] {
-    const { chores, records, nodeName } = this.#parts;
+    const { chores, nodeName } = this.#parts;
     const failing = chores.failures().map(([purpose, error]) =>
       problemOf('CsiFailing', thisNode, {
         key: `CsiFailing/${nodeName}/${purpose}`,
@@ -139,19 +139,7 @@ export class NodeCsi {
         redactedTitle: `This node cannot ${purpose}.`,
       }),
     );
-    const plain = [...this.#byTarget.values()]
-      .map(({ volume }) => volume)
-      .filter(
-        ({ persistent, isBlock, target }) => persistent && !isBlock && records.markOf(target) === 'plain',
-      )
-      .filter(({ target }) => !this.#paths.isMounted(target) && !this.#paths.isLink(target))
-      .map(({ name, source }) =>
-        problemOf('CsiNotMounted', `PersistentVolume ${name}`, {
-          title: `The CSI driver ${source.driver} has mounted nothing for the volume ${name}, so its pod writes to the node's own disk.`,
-          advice: `Let the driver's pod mount ${this.#paths.whole('pods')} with mountPropagation Bidirectional.`,
-        }),
-      );
-    return [...plain, ...failing].slice(0, maxProblems);
+    return failing.slice(0, maxProblems);
   }
 
   #catchUp(): void {
