@@ -57,9 +57,9 @@ export interface ElfFacts {
    */
   readonly relocations: {
     readonly absolute: number;
-    readonly copy: number;
     readonly globalData: number;
     readonly jumpSlot: number;
+    readonly relative: number;
     readonly threadOffset: number;
   };
   /**
@@ -85,7 +85,7 @@ const table: Readonly<Record<ArchitectureName, Architecture>> = {
     elf: {
       machine: 62,
       pageSize: 0x1000,
-      relocations: { absolute: 1, copy: 5, globalData: 6, jumpSlot: 7, threadOffset: 18 },
+      relocations: { absolute: 1, globalData: 6, jumpSlot: 7, relative: 8, threadOffset: 18 },
       threadLocalBlock: 'last',
       branchRangeBytes: 2 ** 31,
     },
@@ -111,7 +111,7 @@ const table: Readonly<Record<ArchitectureName, Architecture>> = {
     elf: {
       machine: 183,
       pageSize: 0x10000,
-      relocations: { absolute: 257, copy: 1024, globalData: 1025, jumpSlot: 1026, threadOffset: 1030 },
+      relocations: { absolute: 257, globalData: 1025, jumpSlot: 1026, relative: 1027, threadOffset: 1030 },
       threadLocalBlock: 'first',
       branchRangeBytes: 128 * 2 ** 20,
     },

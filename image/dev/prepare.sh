@@ -33,10 +33,6 @@ npm_packages() {
 	say "installing npm packages from $lock (once, about a minute)"
 	# `npm ci` would first delete all packages, even if only one has changed.
 	npm install --no-save --no-audit --no-fund --loglevel=error
-	# The packages of Node for all systems name this command, and npm 10 removes it with those that it leaves out.
-	for node in node_modules/node-*/bin/node; do
-		[ -x node_modules/.bin/node ] || ln -sf "../${node#node_modules/}" node_modules/.bin/node
-	done
 	cp "$lock" "$installed"
 }
 

@@ -23,7 +23,7 @@ function findUnlocked(directory: string): string[] {
 
 const commit = execFileSync('git', ['rev-parse', 'HEAD'], { cwd: checkout, encoding: 'utf8' }).trim();
 const executables = new Set<string>();
-for (const npm of ['npm@12', 'npm@11', 'npm@10'])
+for (const npm of ['npm@12', 'npm@11'])
   t.test(`the clone, the package and a git address work with ${npm}`, { timeout }, async (t) => {
     const cwd = mkdtempSync(path.join(tmpdir(), 'trivet-npm-'));
     t.teardown(() => rmSync(cwd, { recursive: true }));

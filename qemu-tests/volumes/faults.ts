@@ -86,7 +86,7 @@ export function planFaults(random: Random, counts: Counts, names = Object.keys(f
   const deck = names.flatMap((name) => Array<string>(faults[name]!.weight).fill(name));
   const left = { ...counts };
   const plan: string[] = [];
-  for (let before = -1; plan.length > before; ) {
+  for (let before = -1; plan.length > before;) {
     before = plan.length;
     for (const name of shuffle(deck)) {
       const { kind, count = 1 } = faults[name]!;

@@ -5,8 +5,7 @@ export const updatePieceBytes = 512 * 1024;
 
 /** `risk`: the restart would stop the cluster or a volume. `refused`: the version has failed at this site. */
 export type RestartAnswer =
-  | { readonly kind: 'now' }
-  | { readonly kind: 'wait' | 'risk' | 'refused'; readonly text: string };
+  { readonly kind: 'now' } | { readonly kind: 'wait' | 'risk' | 'refused'; readonly text: string };
 
 declare module './methods.ts' {
   interface AdminMethods {

@@ -5,7 +5,7 @@
  * The figure is an estimate from the number of collections. Node's `GCProfiler` would be exact, but a stopped
  * profiler keeps recording until the next full collection. So memory and pauses would grow with each call.
  */
-import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from 'node:perf_hooks';
+import { constants, PerformanceObserver } from 'node:perf_hooks';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { getHeapSpaceStatistics } from 'node:v8';
 
@@ -34,7 +34,7 @@ export async function isBusyDuring(seconds: number): Promise<boolean> {
 }
 
 function isDueCollection(entry: object): boolean {
-  const { kind, flags } = (entry as { detail: NodeGCPerformanceDetail }).detail;
+  const { kind, flags } = (entry as { detail: { kind: number; flags: number } }).detail;
   return (
     kind === constants.NODE_PERFORMANCE_GC_MINOR && !(flags & constants.NODE_PERFORMANCE_GC_FLAGS_FORCED)
   );

@@ -134,7 +134,7 @@ export class Joining {
     const { dataDirectory, node } = this.#options.loaded().config;
     const { id } = loadIdentity(dataDirectory, node.name);
     const endpoints = addresses.flatMap((address) => parseEndpoint(address, defaultPeerPort) ?? []);
-    for (let told = ''; ; ) {
+    for (let told = ''; ;) {
       const finding = await this.#options.find(endpoints, token, id);
       if (finding.kind === 'found') return finding;
       if (finding.kind === 'refused') throw new AdminRefusal('refused', `${finding.message} ${nothingDone}`);
@@ -179,7 +179,7 @@ export class Joining {
   async #follow({ introduction }: Found, deadline: number, tell: Tell): Promise<JoinAnswer> {
     const { status, formation } = this.#options;
     const { clusterName, clusterId } = introduction;
-    for (let told = ''; ; ) {
+    for (let told = ''; ;) {
       const { isMember, isRefused, reason } = await formation();
       if (isMember) return { clusterName, clusterId, nodeId: (await status()).self.id, already: false };
       if (isRefused) {

@@ -37,7 +37,7 @@ export async function settleAfterStart(thread = thisThread): Promise<void> {
   for (const seconds of delaysSeconds) {
     await thread.wait(seconds - observedSeconds);
     // The collection would delay a busy thread's requests, and free code that the thread soon compiles again.
-    for (let isBusy = true; isBusy; ) isBusy = await thread.isBusyDuring(observedSeconds);
+    for (let isBusy = true; isBusy;) isBusy = await thread.isBusyDuring(observedSeconds);
     thread.collect();
   }
 }

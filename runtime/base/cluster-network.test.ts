@@ -24,7 +24,7 @@ t.test('overlap is true exactly if an address is in both ranges', async () => {
     .map(([last, length]) => readAddressRange(`10.0.0.${last}/${length}`)!);
   const addressesOf = ({ first, size }: { first: number; size: number }): readonly string[] =>
     Array.from({ length: size }, (_, index) => addressText(first + index));
-  fc.assert(
+  await fc.assert(
     fc.property(range, range, (one, other) => {
       const common = addressesOf(one).some((address) => addressesOf(other).includes(address));
       return overlap(one, other) === common;

@@ -31,7 +31,7 @@ t.test('printable leaves no control character, and keeps the meaning of JSON and
       parse(printable(written, false)).text === parse(written).text
     );
   });
-  t.doesNotThrow(() => fc.assert(property, { numRuns: 1_000 }));
+  await t.resolves(fc.assert(property, { numRuns: 1_000 }));
 });
 
 t.test('textOfLines keeps foreign text from forging a line', async (t) => {

@@ -94,7 +94,7 @@ t.test('parseCheckedYaml reads any text or throws YamlFaultsError, and pollutes 
     '%YAML 1.1\n',
   ];
   const yamlLike = fc.array(fc.constantFrom(...words), { maxLength: 30 }).map((some) => some.join(''));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.string({ unit: 'binary' }), yamlLike), (text) => {
       try {
         parse(text);

@@ -132,7 +132,7 @@ t.test('parseSettings never throws, and its result can be applied and encoded ag
     fc.string(),
     fc.constantFrom('__proto__', 'constructor', ...Object.keys(settableFields)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.oneof(
         fc.string(),

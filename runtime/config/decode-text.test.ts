@@ -39,7 +39,7 @@ t.test('decodeText refuses other encodings and file formats, and names the line'
 
 t.test('decodeText returns well-formed text unchanged, and a result for any bytes', async () => {
   const encodings = fc.constantFrom('utf8', 'utf16le', 'utf16be');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: 'binary' }), encodings, (some, encoding) => {
       const decoded = decodeText(encodeText(`\uFEFF${some}`, encoding as 'utf8'));
       const isOddity = some.includes('\0') || (some.includes('\r') && !some.includes('\n'));
@@ -48,7 +48,7 @@ t.test('decodeText returns well-formed text unchanged, and a result for any byte
       );
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array(), (bytes) => ['text', 'undecodable'].includes(decodeText(bytes).kind)),
   );
 });

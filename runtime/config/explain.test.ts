@@ -118,7 +118,7 @@ t.test('stackSources uses the value with the highest priority, and reports unusa
     fc.constant<Sight>({ kind: 'away', note: 'no disk' }),
     fc.constant<Sight>({ kind: 'unreadable', problem: 'no answer' }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(sight, maybeKept), { minLength: 3, maxLength: 3 }), (sights) => {
       const sources = sights.map(([seen, kept], index) => source(names[index]!, seen, kept));
       const stacked = stackSources(readImageConfig(imageText, '/image.yaml'), sources);

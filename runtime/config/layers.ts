@@ -21,14 +21,7 @@ export type OpenConfig = z.infer<typeof openSchema>;
 
 /** From the lowest priority to the highest. */
 export type SourceName =
-  | 'image'
-  | 'tags'
-  | 'machine'
-  | 'bootPartition'
-  | 'platform'
-  | 'credential'
-  | 'join'
-  | 'cluster';
+  'image' | 'tags' | 'machine' | 'bootPartition' | 'platform' | 'credential' | 'join' | 'cluster';
 
 /** The result of reading a source. */
 export type Sight =

@@ -92,7 +92,7 @@ t.test('withoutSecrets never changes other values', async (t) => {
     (value) => stringify(value, { collectionStyle: 'flow' }),
     (value) => JSON.stringify(value, null, 1),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(others, hidden, plain, styles, (other, hiddenSecret, name, write) => {
       const text = write({ a: 1, cluster: { name, secret: hiddenSecret }, ...other });
       const outcome = withoutSecrets(text);

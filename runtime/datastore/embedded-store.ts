@@ -120,7 +120,7 @@ export class EmbeddedStore implements Store {
   async snapshot(onPiece: (piece: Uint8Array, remainingBytes: number) => Promise<void>): Promise<void> {
     const { id, sizeBytes } = await this.#core.openSnapshot();
     try {
-      for (let offset = 0; offset < sizeBytes; ) {
+      for (let offset = 0; offset < sizeBytes;) {
         const piece = await this.#core.snapshotPiece(id, offset);
         if (piece.length === 0) throw new StoreError('unavailable', 'the snapshot ended too early');
         offset += piece.length;

@@ -114,7 +114,7 @@ export class LeaderClient {
   async untilWritten<Result>(attempt: () => Promise<WriteAttempt<Result>>): Promise<Result> {
     const { clock, explainUnavailable, obstacle } = this.#options;
     const began = clock.now();
-    for (let isTaken = false; ; ) {
+    for (let isTaken = false; ;) {
       const outcome = await attempt();
       if (outcome.kind === 'done') return outcome.result;
       isTaken ||= outcome.kind === 'pending';

@@ -81,7 +81,7 @@ t.test('parseEndpoint reverses formatEndpoint', async () => {
     fc.ipV6().map((each) => `${each}%eth0`),
     fc.constant('nodes.example.net'),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(host, fc.integer({ min: 1, max: 65535 }), (name, port) => {
       const read = parseEndpoint(formatEndpoint({ host: name, port }), 1);
       return read?.host === name && read.port === port;

@@ -46,7 +46,7 @@ t.test('sourceOf treats all addresses of one IPv6 network as one source', async 
   t.equal(sourceOf('2001:db8::1'), sourceOf('2001:db8:0:0:ffff::2'));
   t.not(sourceOf('2001:db8:0:1::1'), sourceOf('2001:db8::1'));
   t.equal(sourceOf('fe80::1%eth0'), sourceOf('fe80::2%eth1'));
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.ipV6(),
       (address) => /^([0-9a-f]*:){4}/i.test(sourceOf(address)) || !address.includes(':'),

@@ -83,8 +83,8 @@ t.test(
         'a message with further bytes after its end is invalid',
       );
     }
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 80 }), (junk) => void decodeMessage(junk, from)));
-    fc.assert(
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 80 }), (junk) => void decodeMessage(junk, from)));
+    await fc.assert(
       fc.property(fc.nat(9), fc.uint8Array({ maxLength: 80 }), (type, junk) => {
         decodeMessage(new Uint8Array([1, type, ...junk]), from);
       }),

@@ -17,7 +17,7 @@ t.test('encodeConfiguration produces the expected bytes', async (t) => {
 
 t.test('decodeConfiguration reverses encodeConfiguration', async () => {
   const ids = fc.uniqueArray(fc.stringMatching(/^[0-9a-f]{16}$/), { minLength: 1, maxLength: 12 });
-  fc.assert(
+  await fc.assert(
     fc.property(ids, fc.nat(), fc.nat(), (all, one, two) => {
       const cut = 1 + (one % all.length);
       const configuration = {
@@ -43,7 +43,7 @@ t.test(
 );
 
 t.test('decodeConfiguration returns null or a valid configuration for any input', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
       const decoded = decodeConfiguration(bytes);
       return decoded === null || configurationFault(decoded, true) === null;

@@ -79,7 +79,7 @@ function cluster(asLeader: boolean): Network {
 
 t.test('Raft throws no error for any message, and its commit index never decreases', async (t) => {
   for (const asLeader of [true, false]) {
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyMessage, { maxLength: 30 }), (messages) => {
         const network = cluster(asLeader);
         const node = network.node('a');

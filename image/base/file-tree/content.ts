@@ -21,7 +21,7 @@ export async function* contentBytes(content: Content): AsyncGenerator<Uint8Array
   for (const { at, sizeBytes } of content.segments ?? [{ at: 0, sizeBytes: content.sizeBytes }]) {
     yield* zeros(at - end);
     const part = { file: content.file, offset, sizeBytes };
-    for (let done = 0; done < sizeBytes; ) done += yield* readPiece(file, part, done);
+    for (let done = 0; done < sizeBytes;) done += yield* readPiece(file, part, done);
     offset += sizeBytes;
     end = at + sizeBytes;
   }

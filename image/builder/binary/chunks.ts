@@ -20,7 +20,7 @@ const sharedOptions = {
   write: false,
   bundle: true,
   platform: 'node',
-  target: 'node24',
+  target: 'node26',
   outExtension: { '.js': '.cjs' },
   // Module paths become part of the output: keep them relative, even if node_modules is a symbolic link.
   preserveSymlinks: true,

@@ -22,7 +22,7 @@ export async function fitAddons<
     if (enabledAddons.includes(addon)) throw new BuildError('lock', `The lock file ${lack}.`);
     warn(`the lock file ${lack}`);
   }
-  for (let kept = images; ; ) {
+  for (let kept = images; ;) {
     const made = await make(kept);
     const optional = kept.findLast(({ addon }) => !enabledAddons.includes(addon));
     if (optional === undefined || fitsSlot(slotBytes, made.root.dataBytes)) return made;

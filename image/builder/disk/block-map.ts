@@ -89,7 +89,7 @@ async function digestRanges(raw: string, ranges: readonly ByteRange[]): Promise<
   const digested = [];
   for (const { from, to } of ranges) {
     const hash = createHash('sha256');
-    for (let at = from; at < to; ) {
+    for (let at = from; at < to;) {
       const { bytesRead } = await handle.read(buffer, 0, Math.min(pieceSize, to - at), at);
       if (bytesRead === 0) break;
       hash.update(buffer.subarray(0, bytesRead));

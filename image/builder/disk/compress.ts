@@ -50,7 +50,7 @@ export async function compressImage(
   await writeAtomically(output, async (target) => {
     const { size } = await source.stat();
     const pending: Promise<Uint8Array>[] = [];
-    for (let at = 0; at < size || pending.length > 0; ) {
+    for (let at = 0; at < size || pending.length > 0;) {
       while (at < size && pending.length < concurrency) {
         const piece = Buffer.alloc(frameSize - ((offset + at) % frameSize));
         const { bytesRead } = await source.read(piece, 0, piece.length, at);

@@ -10,7 +10,7 @@ export async function copyRange(input: string, from: number, size: number, outpu
   await using target = await open(output, 'w');
   await target.truncate(size);
   const buffer = Buffer.allocUnsafe(pieceSize);
-  for (let at = 0; at < size; ) {
+  for (let at = 0; at < size;) {
     const { bytesRead } = await source.read(buffer, 0, Math.min(pieceSize, size - at), from + at);
     if (bytesRead === 0) throw new Error(`the image ends at byte ${from + at}, within a partition`);
     const piece = buffer.subarray(0, bytesRead);

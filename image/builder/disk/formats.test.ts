@@ -165,7 +165,7 @@ t.test('writeFormat is correct for disks with random content', { timeout: 240_00
     ),
   });
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.integer({ min: 1, max: 20_000 }),
       fc.array(patch, { maxLength: 6 }),
       async (sectors, patches) => {

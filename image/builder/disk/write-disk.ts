@@ -50,7 +50,7 @@ export async function* pieces(file: string): AsyncGenerator<{ at: number; piece:
   // Large buffers for thousands of small files would keep the garbage collector busy. A device has the size
   // 0.
   const buffer = Buffer.allocUnsafe(Math.min((await handle.stat()).size || pieceSize, pieceSize));
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const { bytesRead } = await handle.read(buffer, 0, buffer.length, at);
     if (bytesRead === 0) return;
     yield { at, piece: buffer.subarray(0, bytesRead) };

@@ -43,7 +43,7 @@ export async function readInput(file: string, { what, code, from = '' }: InputOp
 async function readBounded(file: string): Promise<Buffer | null> {
   await using handle = await open(file);
   const pieces: Buffer[] = [];
-  for (let size = 0; size <= maxInputBytes; ) {
+  for (let size = 0; size <= maxInputBytes;) {
     const { bytesRead, buffer } = await handle.read(Buffer.alloc(pieceBytes), 0, pieceBytes, null);
     if (bytesRead === 0) return Buffer.concat(pieces);
     pieces.push(buffer.subarray(0, bytesRead));

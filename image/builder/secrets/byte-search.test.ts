@@ -19,7 +19,7 @@ t.test('ByteSearch finds a pattern at each position, however the stream is cut',
       return isFound === all.includes(wanted);
     },
   );
-  t.doesNotThrow(() => fc.assert(property, { numRuns: 3000 }));
+  await t.resolves(fc.assert(property, { numRuns: 3000 }));
 });
 
 t.test('patternsOfKey finds a key in other encodings, and not its public half', async (t) => {

@@ -74,7 +74,7 @@ t.test('readSerials returns printable serial numbers from random texts, or throw
     'ä',
     '1,2E+9',
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(pieces).map((some) => some.join('')),
       (text) => {

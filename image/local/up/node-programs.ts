@@ -52,6 +52,7 @@ const filesOf: Readonly<Record<string, readonly string[]>> = {
   iptables: ['usr/sbin/xtables-nft-multi', 'usr/sbin/*tables-nft*', library('xtables/*')],
   // The rest is for Node.
   'libstdc++6': [library('libstdc++.so.6')],
+  libatomic1: [library('libatomic.so.1')],
   libc6: [
     path.join('usr', hostArchitecture.loader),
     ...['libdl.so.2', 'libpthread.so.0', 'librt.so.1'].map(library),

@@ -25,7 +25,7 @@ const steps = { ...volumeSteps, ...machineSteps };
 function* deal(random: Run['random']): Generator<string, never> {
   const deck = only ?? Object.entries(steps).flatMap(([name, [weight]]) => Array<string>(weight).fill(name));
   for (;;)
-    for (const left = [...deck]; left.length > 0; ) yield* left.splice(Math.floor(random() * left.length), 1);
+    for (const left = [...deck]; left.length > 0;) yield* left.splice(Math.floor(random() * left.length), 1);
 }
 
 async function settle(run: Run): Promise<void> {
@@ -48,7 +48,7 @@ t.test(`no record is lost in ${count} steps with the seed ${seed}`, { ...withNod
   for (const claim of plainClaims) await write(run, claim);
   await settle(run);
   const names = deal(seededRandom(seed));
-  for (let taken = 0, idle = 0; taken < count && idle < count * 10; ) {
+  for (let taken = 0, idle = 0; taken < count && idle < count * 10;) {
     const [name, began] = [names.next().value, performance.now()];
     const attempt = async () => (await steps[name]![1](run)) !== false && settle(run);
     const result = await attempt().catch(async (error: Error) => {

@@ -103,7 +103,7 @@ async function* regroup(chunks: AsyncIterable<Buffer>): AsyncGenerator<Piece> {
   let at = 0;
   let filled = 0;
   for await (const chunk of chunks) {
-    for (let used = 0; used < chunk.length; ) {
+    for (let used = 0; used < chunk.length;) {
       const count = chunk.copy(buffer, filled, used);
       used += count;
       filled += count;

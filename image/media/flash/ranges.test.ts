@@ -49,7 +49,7 @@ t.test('cut returns every byte of the ranges exactly once, for pieces of any siz
   const bounds = fc
     .uniqueArray(fc.nat({ max: 1000 }), { maxLength: 12 })
     .map((numbers) => numbers.sort((a, b) => a - b));
-  fc.assert(
+  await fc.assert(
     fc.property(bounds, fc.integer({ min: 1, max: 300 }), (numbers, pieceSize) => {
       const ranges = [];
       for (let index = 0; index + 1 < numbers.length; index += 2)

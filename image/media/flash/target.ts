@@ -100,7 +100,7 @@ async function readFully(handle: Pick<FileHandle, 'read'>, buffer: Uint8Array, a
 }
 
 async function writeFully(handle: TargetHandle, bytes: Uint8Array, at: number): Promise<void> {
-  for (let done = 0; done < bytes.length; ) {
+  for (let done = 0; done < bytes.length;) {
     const { bytesWritten } = await handle.write(bytes, done, bytes.length - done, at + done);
     if (bytesWritten === 0) throw Object.assign(new Error('nothing was written'), { code: 'EIO' });
     done += bytesWritten;

@@ -122,7 +122,7 @@ class Writer {
    */
   async #putUnits(at: number, content: Buffer): Promise<void> {
     const unitIsZero = (from: number): boolean => isZero(content.subarray(from, from + unitSize));
-    for (let from = 0; from < content.length; ) {
+    for (let from = 0; from < content.length;) {
       const isRunOfZeros = unitIsZero(from);
       let to = from + unitSize;
       while (to < content.length && unitIsZero(to) === isRunOfZeros) to += unitSize;

@@ -7,7 +7,7 @@ const headBytes = 16;
 export function loseCache(disk: string): number {
   const log = readFileSync(`${disk}.undo`);
   const writes: [position: number, old: Buffer][] = [];
-  for (let at = 0; at + headBytes <= log.length; ) {
+  for (let at = 0; at + headBytes <= log.length;) {
     const end = at + headBytes + Number(log.readBigInt64LE(at + 8));
     writes.push([Number(log.readBigInt64LE(at)), log.subarray(at + headBytes, end)]);
     at = end;

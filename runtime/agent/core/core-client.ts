@@ -58,7 +58,7 @@ export class CoreClient {
     this.store = externalStore ?? new EmbeddedStore(new RemoteCore(port1), realDependencies.random);
     this.#worker = start({ role: 'core', config, storePort: port2 }, [port2]);
     this.#worker.on('message', (message: FromCore) => this.#onMessage(message));
-    this.#worker.on('error', (error) =>
+    this.#worker.on('error', (error: Error) =>
       events.onFatal(`The core thread failed: ${error.stack ?? error.message}`),
     );
     this.#worker.on('exit', (code) => this.#onExit(code));

@@ -217,7 +217,7 @@ export class Upkeep {
     const upload = this.#requireUpload();
     if (upload.written + data.length > upload.sizeBytes)
       throw new AdminRefusal('invalid', 'The upload has more bytes than were announced for the backup.');
-    for (let done = 0; done < data.length; ) done += writeSync(upload.handle, data, done);
+    for (let done = 0; done < data.length;) done += writeSync(upload.handle, data, done);
     upload.hash.update(data);
     upload.written += data.length;
     return { written: upload.written };

@@ -2,10 +2,10 @@ import t from 'tap';
 import { fc } from '../../testing/fast-check.ts';
 import { ByteReader, BytesError, ByteWriter } from './bytes.ts';
 
-t.test('ByteReader reads the numbers, bytes, texts and ids that ByteWriter wrote', (t) => {
+t.test('ByteReader reads the numbers, bytes, texts and ids that ByteWriter wrote', async (t) => {
   const whole = fc.maxSafeNat();
   const id = fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }).map((value) => value.toString(16).padStart(16, '0'));
-  fc.assert(
+  await fc.assert(
     fc.property(
       whole,
       fc.uint8Array(),
@@ -25,7 +25,6 @@ t.test('ByteReader reads the numbers, bytes, texts and ids that ByteWriter wrote
     ),
     { numRuns: 200 },
   );
-  t.end();
 });
 
 t.test('ByteWriter refuses invalid numbers, and ids that are not hexadecimal', (t) => {
@@ -35,8 +34,8 @@ t.test('ByteWriter refuses invalid numbers, and ids that are not hexadecimal', (
   t.end();
 });
 
-t.test('ByteReader reads any bytes or throws BytesError', (t) => {
-  fc.assert(
+t.test('ByteReader reads any bytes or throws BytesError', async (t) => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
       for (const read of [
         (reader: ByteReader) => reader.whole(),
@@ -57,5 +56,4 @@ t.test('ByteReader reads any bytes or throws BytesError', (t) => {
   t.pass('ByteReader throws no other error');
   t.throws(() => new ByteReader(new Uint8Array(9).fill(0xff)).whole(), BytesError);
   t.throws(() => new ByteReader(new Uint8Array([0xff, 0xff, 0xff, 0x0f])).list(() => 1), BytesError);
-  t.end();
 });

@@ -8,13 +8,13 @@ t.test('decodeEnvelope returns the value that was passed to encodeEnvelope', asy
     fc.string().filter((key) => key !== '$bytes' && key !== '__proto__'),
     fc.oneof(leaf, fc.array(leaf)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(value, (input) => t.same(plain(decodeEnvelope(encodeEnvelope(input))), plain(input))),
   );
 });
 
 t.test('decodeEnvelope throws EnvelopeError for bytes that are not an envelope', async (t) => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       try {
         decodeEnvelope(bytes);

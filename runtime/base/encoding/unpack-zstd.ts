@@ -44,7 +44,7 @@ async function* readFrame(magic: Buffer, { take }: Input): AsyncGenerator<Buffer
   const contentSizeBytes = [1 - windowBytes, 2, 4, 8][flags >> 6]!;
   const checksumBytes = (flags & 4) === 0 ? 0 : 4;
   yield Buffer.concat([magic, descriptor, await take(windowBytes + dictionaryBytes + contentSizeBytes)]);
-  for (let isLast = false; !isLast; ) {
+  for (let isLast = false; !isLast;) {
     const header = await take(3);
     const bits = header.readUIntLE(0, 3);
     isLast = (bits & 1) === 1;

@@ -29,7 +29,7 @@ export function writeFileDurably(file: string, content: string | Uint8Array, mod
   const handle = openSync(temporary, 'w', mode);
   try {
     const bytes = typeof content === 'string' ? Buffer.from(content, 'utf8') : content;
-    for (let written = 0; written < bytes.length; ) written += writeSync(handle, bytes, written);
+    for (let written = 0; written < bytes.length;) written += writeSync(handle, bytes, written);
     fsyncSync(handle);
   } finally {
     closeSync(handle);
@@ -76,7 +76,7 @@ async function syncedHandle(
 export function overwriteFile(file: string, bytes: Uint8Array): void {
   const handle = openSync(file, 'r+');
   try {
-    for (let written = 0; written < bytes.length; )
+    for (let written = 0; written < bytes.length;)
       written += writeSync(handle, bytes, written, bytes.length - written, written);
     fsyncSync(handle);
   } finally {

@@ -28,5 +28,5 @@ t.test('redact keeps the server of a URL, and the sentence around it', async (t)
 t.test('redact leaves JSON valid', async () => {
   const unit = fc.constantFrom('https://', 'a', '/', '?a=', '@', '"', '\\', '\n', '\0', ' ', ')', '.');
   const staysValid = (text: string) => void JSON.parse(redact(JSON.stringify([text, JSON.stringify(text)])));
-  fc.assert(fc.property(fc.string({ unit }), staysValid), { numRuns: 5_000 });
+  await fc.assert(fc.property(fc.string({ unit }), staysValid), { numRuns: 5_000 });
 });

@@ -69,7 +69,7 @@ export class JobThread<Known extends Jobs> {
       settle(waiting, outcome);
       if (waiting.size === 0 && this.#running === running) this.#beginRest();
     });
-    worker.on('error', (error) => this.#lost(running, error));
+    worker.on('error', (error: Error) => this.#lost(running, error));
     worker.on('exit', () => this.#lost(running, new Error(`${this.#options.title} ended`)));
     this.#running = running;
     return running;

@@ -73,7 +73,7 @@ async function uploadState(client: AdminClient, backup: OpenBackup, input: Input
   const { sizeBytes, digest, clusterName, apiKeys, madeAt } = header;
   const onProgress = percentOf(input, 'datastore', sizeBytes);
   const { root } = await client.request('restore.openUpload', { sizeBytes });
-  for (let offset = 0; offset < sizeBytes; ) {
+  for (let offset = 0; offset < sizeBytes;) {
     const piece = Buffer.from(await read(offset));
     const isLast = offset + piece.length >= sizeBytes;
     const request = { action: 'write', name: `state/${digest}`, offset, isLast } as const;

@@ -35,7 +35,7 @@ export async function sendImages(
   options: SendOptions,
 ): Promise<number> {
   const transfer: Transfer = { ...options, sentBytes: 0, hasBegun: false };
-  for (let failures = 0; ; ) {
+  for (let failures = 0; ;) {
     const before = transfer.sentBytes;
     try {
       await withAgent(agent, async (client) => {

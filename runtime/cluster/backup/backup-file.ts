@@ -105,7 +105,7 @@ export async function writeBackup(
       );
     await orSay(file, content.append(Buffer.from(head)));
     const hash = createHash('sha256');
-    for (let offset = 0; offset < header.sizeBytes; ) {
+    for (let offset = 0; offset < header.sizeBytes;) {
       const piece = await read(offset);
       if (piece.length === 0) break;
       hash.update(piece);

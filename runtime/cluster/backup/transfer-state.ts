@@ -34,7 +34,7 @@ export async function sendState(
 ): Promise<void> {
   const { sizeBytes, digest, apiKeys, clusterName: from } = header;
   await client.request('restore.begin', { ...choices, sizeBytes, digest, from, apiKeys, ...operatorKeys });
-  for (let offset = 0; offset < sizeBytes; ) {
+  for (let offset = 0; offset < sizeBytes;) {
     const piece = await read(offset);
     await client.request('restore.piece', { data: Buffer.from(piece).toString('base64') }, patience);
     offset += piece.length;

@@ -117,13 +117,13 @@ t.test('readPacket does not decode a packet that is too long or claims too many 
 t.test('readPacket never throws, whatever bytes arrive', async () => {
   const real = encodeAnnouncement(own, { ipv4: ['192.0.2.1'], ipv6: ['fe80::1'] });
   const flips = fc.array(fc.tuple(fc.nat(real.length - 1), fc.nat(255)), { maxLength: 20 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 1600 }), (bytes) => {
       readPacket(bytes);
     }),
     { numRuns: 3000 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(flips, fc.nat(real.length), (changes, length) => {
       const bytes = Uint8Array.from(real);
       for (const [at, value] of changes) bytes[at] = value;
@@ -165,7 +165,7 @@ t.test('readPacket returns only valid announcements, whatever the records contai
     fc.tuple(names, fc.ipV4()).map(([of, data]): Answer => ({ name: of, type: 'A', ttl, data })),
   );
   let found = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(record, { maxLength: 8 }),
       fc.array(record, { maxLength: 4 }),

@@ -82,7 +82,7 @@ t.test('Candidates limits the number of endpoints that are not configured', asyn
     id: fc.option(fc.nat(1_000).map(strangerId)),
     origin: fc.constantFrom<HintOrigin>('heard', 'lookedUp', 'proved'),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyHint, { minLength: 500, maxLength: 1_500 }), (hints) => {
       const candidates = new Candidates(isMember);
       for (const [at, each] of hints.entries()) candidates.offer(each, at);

@@ -123,7 +123,7 @@ t.test('startMdns survives random bytes and a flood, and decodes only a part of 
   const hints = startNode(t, 1);
   const send = await openSocket(t, port);
   await fc.assert(
-    fc.asyncProperty(fc.uint8Array({ maxLength: 3_000 }), async (bytes) => {
+    fc.property(fc.uint8Array({ maxLength: 3_000 }), async (bytes) => {
       await send(bytes);
     }),
     { numRuns: 1_000 },

@@ -78,7 +78,7 @@ t.test('validateIntroduction refuses any introduction without the right CA', asy
     }),
   );
   const token = createToken((await createCertificateAuthority('edge', '0'.repeat(16))).certificate);
-  fc.assert(
+  await fc.assert(
     fc.property(value, (said) => {
       const { data } = introductionSchema.safeParse(said);
       return data === undefined || validateIntroduction(data, token, at).kind === 'refused';

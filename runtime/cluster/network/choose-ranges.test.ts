@@ -64,7 +64,7 @@ t.test('chooseRanges chooses ranges that overlap neither each other nor a networ
   const network = fc
     .tuple(fc.constantFrom('10', '172', '192'), fc.nat(255), fc.nat(255), fc.integer({ min: 8, max: 30 }))
     .map(([a, b, c, length]) => readAddressRange(`${a}.${b}.${c}.0/${length}`)!.text);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(network, { maxLength: 8 }), (networks) => {
       const { pods, services, problem } = choose(networks);
       if (pods === null || services === null) return problem !== '';

@@ -60,7 +60,7 @@ export function followAuthority(
   if (crossCertificates === null || authorities === null) return null;
   const trusted = readCertificates(pinned) ?? [];
   // The loop ends after the first round that adds no trusted certificate.
-  for (let added = true; added; ) {
+  for (let added = true; added;) {
     const believed = crossCertificates.filter(
       (cross) => cross.ca && !trusted.includes(cross) && trusted.some((each) => isIssuedBy(cross, each)),
     );

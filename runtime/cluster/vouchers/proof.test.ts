@@ -52,7 +52,7 @@ t.test(
     const mine = nodeKey();
     const proof = proveVoucher(voucher, 'edge', mine);
     const text = fc.oneof(fc.string(), fc.constantFrom(...Object.values(proof)));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.record({ publicKey: text, voucher: text, signature: text }), (sent) => {
         const read = readProof(sent, 'edge', nodeIdOf(mine));
         return JSON.stringify(sent) === JSON.stringify(proof) ? read !== null : read === null;
@@ -62,7 +62,7 @@ t.test(
     const word = fc.oneof(text, fc.base64String());
     const signatures = fc.array(fc.record({ voucher: text, signature: word }));
     const authorities = fc.array(fc.record({ hash: fc.string(), signature: word }));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.record({ key: word, signatures, authorities }), (charter) => {
         return objectToCharter(charter, cluster, keys) !== null;
       }),

@@ -34,8 +34,7 @@ export interface Workload {
 }
 
 export type Recommendation =
-  | { readonly kind: 'replicas'; readonly replicas: number; readonly current: MetricValueStatus }
-  | Failure;
+  { readonly kind: 'replicas'; readonly replicas: number; readonly current: MetricValueStatus } | Failure;
 
 /** A metric within this fraction of its target changes nothing, unless the autoscaler sets its own. */
 export const tolerance = 0.1;

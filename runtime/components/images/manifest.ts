@@ -113,7 +113,7 @@ export async function chooseManifest(
   architecture: string = ownArchitecture,
 ) {
   const documents: Buffer[] = [];
-  for (let bytes = top; bytes !== null && documents.length < 4; ) {
+  for (let bytes = top; bytes !== null && documents.length < 4;) {
     documents.push(bytes);
     const manifest = parseManifest(bytes);
     if ('layers' in manifest) return { ...manifest, documents };

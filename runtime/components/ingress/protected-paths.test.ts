@@ -153,7 +153,7 @@ t.test('only a narrower route takes a request from a protected one', async (t) =
     const leak = findLeak(rules);
     if (leak) throw new Error(`${leak.host}${leak.path} reaches a pod without its protection`);
   };
-  fc.assert(fc.property(tables, isTight), { numRuns: isLongRun ? 2_000 : 200 });
+  await fc.assert(fc.property(tables, isTight), { numRuns: isLongRun ? 2_000 : 200 });
   t.pass();
 });
 
@@ -161,7 +161,7 @@ t.test('HAProxy routes as the model does', async (t) => {
   const { serve, get } = await openProxy(t);
   const seen = new Set<number>();
   // Each table gets a domain of its own, so that few reloads are needed. One has the rules without a host.
-  for (const batch of fc.sample(fc.array(tables, { minLength: 10, maxLength: 10 }), 2)) {
+  for (const batch of await fc.sample(fc.array(tables, { minLength: 10, maxLength: 10 }), { numRuns: 2 })) {
     const inDomain = (host: string, at: number) => host.replace('.w.', `.w${at}.`);
     const rules = batch.flatMap((table, at) =>
       table.filter(({ host }) => host || at === 0).map((one) => ({ ...one, host: inDomain(one.host, at) })),

@@ -55,7 +55,7 @@ t.test(
   'planManifests never deletes user data or objects that it did not create, and deletes nothing if the list is empty',
   async () => {
     const lists = fc.array(traits, { maxLength: 8 });
-    fc.assert(
+    await fc.assert(
       fc.property(lists, lists, (first, second) => {
         const wanted = first.map((one, index) => objectOf(one, `w${index}`));
         const left = second.map((one, index) => ({ ...objectOf(one, `l${index}`), traits: one }));

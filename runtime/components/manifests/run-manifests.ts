@@ -69,7 +69,7 @@ const maxSilentFailures = 4;
 export async function runManifests(context: ControllerContext, options: ManifestsOptions): Promise<void> {
   const { signal, clock, log } = context;
   const follower = new ReleaseFollower(context, options);
-  for (let failures = 0; !signal.aborted; ) {
+  for (let failures = 0; !signal.aborted;) {
     let problems: readonly Problem[] = [];
     const wake = AbortSignal.any([options.nextChange?.() ?? signal, follower.nextChange()]);
     const wanted = await follower.step().catch((error: unknown) => {

@@ -111,7 +111,7 @@ async function keepLabel(
 
 /** Resolves when a copy is ready, or when one should have been. */
 async function untilStarted({ server, clock, signal }: ComponentContext): Promise<void> {
-  for (const end = clock.now() + startMilliseconds; clock.now() < end && !signal.aborted; ) {
+  for (const end = clock.now() + startMilliseconds; clock.now() < end && !signal.aborted;) {
     const copies = await readCopies(clientOf(server)).catch(() => []);
     if (copies.some(({ isReady }) => isReady)) return;
     await pause(clock, 2_000, signal);

@@ -83,7 +83,7 @@ t.test('planRollout updates spares and standbys first, and the leader last', asy
     machine('d', { role: 'spare' }),
   ];
   const order: string[] = [];
-  for (let left = machines; left.length > 0; ) {
+  for (let left = machines; left.length > 0;) {
     const { turn } = plan({ machines: left, isHighlyAvailable: true, hasWindows: true }).state;
     order.push(turn?.node ?? '');
     left = left.filter(({ name }) => name !== turn?.node);
@@ -225,7 +225,7 @@ interface Simulated {
   isCordoned: boolean;
 }
 
-t.test('in a random cluster, planRollout restarts one machine at a time, and the update ends', (t) => {
+t.test('in a random cluster, planRollout restarts one machine at a time, and the update ends', async (t) => {
   const property = fc.property(
     fc.integer({ min: 3, max: 6 }),
     fc.boolean(),
@@ -280,8 +280,7 @@ t.test('in a random cluster, planRollout restarts one machine at a time, and the
       return true;
     },
   );
-  fc.assert(property, { numRuns: 100 });
-  t.end();
+  await t.resolves(fc.assert(property, { numRuns: 100 }));
 });
 
 /**

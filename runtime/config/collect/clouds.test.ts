@@ -45,7 +45,7 @@ t.test(
     );
     t.equal(findCloud({ product_serial: 'ec2e1916', product_uuid: '0c2e1916' }), null);
     t.equal(findCloud({ product_serial: 'PC-1', product_uuid: 'pc-1' }), null);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.record(Object.fromEntries(dmiFields.map((field) => [field, fc.string()]))), (dmi) => {
         return findCloud(dmi) === null;
       }),

@@ -40,8 +40,7 @@ export const collectPaths: CollectPaths = {
 };
 
 type Platform =
-  | { readonly kind: 'disk'; readonly disk: ConfigDisk }
-  | { readonly kind: 'cloud'; readonly cloud: Cloud };
+  { readonly kind: 'disk'; readonly disk: ConfigDisk } | { readonly kind: 'cloud'; readonly cloud: Cloud };
 
 const firstWaitMilliseconds = 250;
 const maxWaitMilliseconds = 4_000;

@@ -65,7 +65,7 @@ t.test('the metadata readers read any answer or throw a MetadataError', async ()
       zone: fc.anything(),
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.oneof(
         fc.uint8Array(),

@@ -43,7 +43,7 @@ t.test('askMetadata returns a body or null, or rejects with MetadataError, for a
   t.teardown(() => server.close());
   const base = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   await fc.assert(
-    fc.asyncProperty(answer, async (some) => {
+    fc.property(answer, async (some) => {
       bytes = some;
       try {
         const body = await askMetadata(

@@ -67,7 +67,7 @@ interface Frame {
 /** Unpacks frame by frame, because Node stops after the first frame without an error. */
 function unpackZstd(bytes: Uint8Array): Uint8Array {
   const parts: Buffer[] = [];
-  for (let at = 0, size = 0; at < bytes.length; ) {
+  for (let at = 0, size = 0; at < bytes.length;) {
     const { buffer, engine } = zstdDecompressSync(bytes.subarray(at), {
       ...options,
       info: true,

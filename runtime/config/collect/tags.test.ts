@@ -45,13 +45,13 @@ t.test(
   'tagsRecord.decode accepts every result of readTags, and returns null for any invalid text',
   async () => {
     const maybe = fc.option(fc.string({ maxLength: 300 }));
-    fc.assert(
+    await fc.assert(
       fc.property(maybe, maybe, maybe, (peers, cluster, zone) => {
         const tags = readTags({ peers, cluster, zone }, 'here');
         return tagsSchema.safeParse(tagsRecord.decode(JSON.stringify(tags))).success;
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.string(), fc.json()), (text) => {
         const tags = tagsRecord.decode(text);
         return tags === null || tagsSchema.safeParse(tags).success;

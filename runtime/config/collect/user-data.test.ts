@@ -217,7 +217,7 @@ t.test('readUserData returns a result for any input', async () => {
     )
     .map((words) => words.join(''));
   const rest = fc.oneof(fc.string({ unit: 'binary' }), yamlLike);
-  fc.assert(
+  await fc.assert(
     fc.property(start, rest, fc.boolean(), (head, tail, isForTrivet) => {
       const bytes = Buffer.concat([Buffer.from(head, 'latin1'), Buffer.from(tail)]);
       const { kind } = readUserData(bytes, isForTrivet);

@@ -79,7 +79,7 @@ export function encodeBranches(leaves: readonly Child[], firstId: number): reado
   let level = leaves;
   while (level.length > 1) {
     const above: Child[] = [];
-    for (let at = 0; at < level.length; ) {
+    for (let at = 0; at < level.length;) {
       let bytes = headerBytes;
       let end = at;
       while (end < level.length) {

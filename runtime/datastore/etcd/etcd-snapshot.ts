@@ -91,7 +91,7 @@ async function listKeys(
 ): Promise<{ readonly revision: number; readonly found: readonly Found[] }> {
   const found: Found[] = [];
   let revision = 0;
-  for (let key: Uint8Array = firstKey; ; ) {
+  for (let key: Uint8Array = firstKey; ;) {
     const page = await store.range({ key, end: everyKeyEnd, revision, limit: keysInAPage });
     if (revision === 0) revision = page.revision;
     for (const item of page.items) {

@@ -58,7 +58,7 @@ export function readFirstFrames(socket: Socket): Promise<void> {
 function findFrames(seen: Buffer): { readonly answered: number | null; readonly call: Buffer | null } {
   let answered: number | null = null;
   let call: Buffer | null = null;
-  for (let at = prefaceBytes; at + headerBytes <= seen.length; ) {
+  for (let at = prefaceBytes; at + headerBytes <= seen.length;) {
     const end = at + headerBytes + seen.readUIntBE(at, 3);
     const [type, flags] = [seen[at + 3], seen[at + 4] as number];
     if (end > seen.length) break;

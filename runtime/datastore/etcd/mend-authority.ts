@@ -86,7 +86,7 @@ function mendCoded(bytes: Buffer): boolean {
   const bitAt = (at: number): number => ((bytes[at >> 3] ?? 0xff) >> (7 - (at & 7))) & 1;
   const forbidden: { readonly at: number; readonly bits: number }[] = [];
   let hasSlash = false;
-  for (let at = 0; at < bytes.length * 8; ) {
+  for (let at = 0; at < bytes.length * 8;) {
     const found = symbolAt(bitAt, at);
     if (found === null || at + found.bits > bytes.length * 8) break;
     const isSlash = found.bits === 6 && found.code === slash;

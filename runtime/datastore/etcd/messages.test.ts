@@ -58,14 +58,14 @@ t.test('decode refuses invalid bytes and messages that are nested too deeply', a
 t.test(
   'ids are converted exactly, oversized lease ids become null, and other numbers are clamped',
   async (t) => {
-    fc.assert(
+    await fc.assert(
       fc.property(fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }), (id) => {
         const text = id.toString(16).padStart(16, '0');
         const message = codec('Member').decode(codec('Member').encode({ id: fromHexId(text) }));
         return toHexId(message.id) === text;
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.maxSafeInteger(), (number) => {
         const message = codec('RangeRequest').decode(codec('RangeRequest').encode({ revision: number }));
         return toNumber(message.revision) === number;

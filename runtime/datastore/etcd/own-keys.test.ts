@@ -12,7 +12,7 @@ function holds(range: KeyRange, key: Uint8Array): boolean {
 }
 
 t.test('hideOwnKeys removes exactly the keys that begin with a zero byte', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(ranges, keys, (range, key) => {
       const expected = key[0] !== 0 && holds(range, key);
       return holds(hideOwnKeys(range), key) === expected;

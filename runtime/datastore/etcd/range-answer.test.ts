@@ -26,7 +26,7 @@ const answers = fc.record({
 });
 
 t.test('encodeRangeAnswer writes the same bytes as the general encoder', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(answers, (answer) => {
       const { header, more, count } = answer;
       const general = codec('RangeResponse').encodeFramed({

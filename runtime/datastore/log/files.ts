@@ -97,7 +97,7 @@ class SyncedWriter {
     // If the file is open, the write begins in this call, so that the disk works while the caller continues.
     const descriptor = this.#descriptor ?? (await this.#opening);
     this.#descriptor = descriptor;
-    for (let done = 0; done < bytes.length; )
+    for (let done = 0; done < bytes.length;)
       done += await writeSome(descriptor, bytes.subarray(done), offset + done);
   }
 

@@ -87,7 +87,7 @@ class LogReader {
     this.#highestIndex = 0;
     let end = SEGMENT_HEADER_BYTES;
     let lastFrameStart = 0;
-    for (let frame = decodeFrame(segment, header.nonce, end); frame !== null; ) {
+    for (let frame = decodeFrame(segment, header.nonce, end); frame !== null;) {
       this.#play(path, frame);
       lastFrameStart = end === SEGMENT_HEADER_BYTES ? 0 : end;
       end = frame.end;

@@ -302,7 +302,7 @@ function walk(observation: RoleObservation): { before: RoleObservation; plan: Ro
 t.test(
   'planRoles keeps the leader, keeps the number of voters odd, never reduces that number, and terminates',
   async (_t) => {
-    fc.assert(
+    await fc.assert(
       fc.property(anyObservation, (observation) => {
         for (const { before, plan } of walk(observation)) {
           if (plan.voters.length % 2 === 0) throw new Error('an even number of voters');
@@ -319,7 +319,7 @@ t.test(
 t.test(
   'planRoles makes a node a voter only if it is a standby, online, caught up and not about to stop',
   async (_t) => {
-    fc.assert(
+    await fc.assert(
       fc.property(anyObservation, (observation) => {
         for (const { before, plan } of walk(observation)) {
           const promoted = plan.voters.filter((id) => !before.configuration.voters.includes(id));
@@ -339,7 +339,7 @@ t.test(
 t.test(
   'planRoles demotes one healthy voter at a time, and only while all voters and standbys are healthy',
   async (_t) => {
-    fc.assert(
+    await fc.assert(
       fc.property(anyObservation, (observation) => {
         const isUp = (id: NodeId): boolean =>
           before.nodes.some((node) => node.id === id && node.online && !node.leaving);
@@ -360,7 +360,7 @@ t.test(
 );
 
 t.test('planRoles takes all roles from removed nodes, and keeps an odd number of voters', async (_t) => {
-  fc.assert(
+  await fc.assert(
     fc.property(anyObservation, fc.array(fc.boolean(), { maxLength: 8 }), (well, removed) => {
       const nodes = well.nodes.map((node, i) => ({ ...node, removing: removed[i - 1] ?? false }));
       const observation = { ...well, nodes };
@@ -384,7 +384,7 @@ t.test('planRoles takes all roles from removed nodes, and keeps an odd number of
 t.test(
   'planRoles spreads the voters over as many failure domains as possible if all nodes are healthy',
   async (t) => {
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.constantFrom('1', '2', '3'), { minLength: 2, maxLength: 8 }), (others) => {
         const present = { online: true, steady: true, caughtUp: true, leaving: false, removing: false };
         const well = { ...present, weight: 0, cost: 5 };

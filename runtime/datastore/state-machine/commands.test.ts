@@ -117,7 +117,7 @@ const plain = (value: unknown): unknown =>
   );
 
 t.test('commands are unchanged after encoding and decoding', async (t) => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(arbitraryComparison), fc.array(arbitraryOperation), (compare, operations) => {
       const nested: Operation = { operation: 'transaction', compare, success: operations, failure: [] };
       const command = conditional(compare, [...operations, nested], operations);
@@ -142,8 +142,8 @@ t.test('decodeCommand returns null for invalid bytes and never throws', async (t
   const good = encodeCommand(transaction(put('a', '1'), del('b')));
   for (let length = 0; length < good.length; length += 1)
     t.equal(decodeCommand(good.subarray(0, length)), null);
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 100 }), (junk) => void decodeCommand(junk)));
-  fc.assert(
+  await fc.assert(fc.property(fc.uint8Array({ maxLength: 100 }), (junk) => void decodeCommand(junk)));
+  await fc.assert(
     fc.property(
       fc.uint8Array({ maxLength: 100 }),
       (junk) => void decodeCommand(new Uint8Array([1, ...junk])),

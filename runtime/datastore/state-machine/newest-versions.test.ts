@@ -28,7 +28,7 @@ t.test('a state returns the same versions and changes as a copy with empty cache
     value: fc.option(fc.string({ maxLength: 3 })),
     isReadFirst: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 20 }), (changes) => {
       const machine = openStateMachine(':memory:');
       for (const { key, value, isReadFirst } of changes) {

@@ -8,7 +8,7 @@ const names = ['\0a', '\0ab', '\0b', '\x01', 'a'] as const;
 
 t.test('view.get and view.items always return the newest values, even for cached keys', async () => {
   const change = fc.record({ key: fc.constantFrom(...names), value: fc.option(fc.string({ maxLength: 3 })) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.array(change, { minLength: 1, maxLength: 3 }), { maxLength: 20 }), (commands) => {
       const machine = openStateMachine(':memory:');
       const model = new Map<string, string>();

@@ -26,7 +26,7 @@ t.test('RangeReader returns keys and values with any bytes unchanged, in order o
     maxLength: 40,
     selector: ([key]) => Buffer.from(key).toString('hex'),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(entries, fc.integer({ min: 1, max: 50 }), (pairs, most) => {
       const inRange = pairs.filter(([key]) => Buffer.compare(key, everything.end) < 0);
       const expected = inRange.toSorted(([a], [b]) => Buffer.compare(a, b)).slice(0, most);
@@ -70,7 +70,7 @@ t.test('RangeReader returns shorter pages for large values, but not if only keys
 /** Returns the keys of all pages as text. */
 function searchAll(reader: RangeReader, revision: number | null, most: number, search: TextSearch) {
   const pages: string[][] = [];
-  for (let key: Uint8Array | null = everything.key; key !== null; ) {
+  for (let key: Uint8Array | null = everything.key; key !== null;) {
     const { items, next } = reader.search({ ...everything, key }, revision, most, search);
     pages.push(items.map((item) => Buffer.from(item.key).toString()));
     key = next;
@@ -83,7 +83,7 @@ t.test('RangeReader.search keeps every value that contains one of the texts', as
   const text = (maxLength: number) =>
     fc.array(byte, { maxLength, size: 'max' }).map((all) => Buffer.from(all));
   const dependencies = fc.array(fc.tuple(text(4), fc.constantFrom(0, 1), text(4)), { maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.tuple(text(20), text(3)), dependencies, (search, values) => {
       const keys = values.map((_, index) => `k${index}`);
       const reader = readerOver(

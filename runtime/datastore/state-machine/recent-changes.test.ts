@@ -7,7 +7,7 @@ import { applyAll, del, put, text, transaction } from './testing/machine.ts';
 /** All changes from this revision on, in a form that is the same for `Buffer` and `Uint8Array`. */
 function changesOf({ view }: StateMachine, first: number): unknown[] {
   const all: unknown[] = [];
-  for (let from = first; from <= view.number('revision'); ) {
+  for (let from = first; from <= view.number('revision');) {
     const page = view.changes(from, 500, true);
     if (page.kind !== 'changes') throw new Error('nothing was compacted');
     for (const { key, value, previous, ...numbers } of page.changes)

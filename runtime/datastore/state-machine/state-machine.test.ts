@@ -334,7 +334,7 @@ t.test(
       fc.record({ kind: fc.constant('del' as const), key }),
     );
     const cuts = fc.array(fc.integer({ min: 1, max: 4 }), { minLength: 20, maxLength: 20 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 20 }), cuts, (steps, sizes) => {
         const commands = steps.map((each) =>
           transaction(each.kind === 'put' ? put(each.key, each.value) : del(each.key)),

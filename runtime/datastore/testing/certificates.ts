@@ -29,7 +29,6 @@ export class Authority {
   }
 
   static async make(directory: string, name: string): Promise<Authority> {
-    x509.cryptoProvider.set(webcrypto as unknown as Parameters<typeof x509.cryptoProvider.set>[0]);
     const keys = await newKeys();
     const certificate = await x509.X509CertificateGenerator.createSelfSigned({
       ...validity(),

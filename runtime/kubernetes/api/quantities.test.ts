@@ -55,5 +55,5 @@ t.test('the canonical form of a quantity has the same value', async () => {
     const quantity = `${whole}.${part}${suffix}`;
     return compareQuantities(quantity, canonicalQuantity(quantity)) === 0;
   });
-  fc.assert(property);
+  await fc.assert(property);
 });

@@ -152,7 +152,7 @@ t.test('renderScreen shows enrolment, updates, warnings, and the reason for poor
 
 t.test('renderScreen writes only printable characters and keeps to its size, for any input', async (t) => {
   const text = fc.oneof(fc.string({ unit: 'binary', maxLength: 300 }), fc.lorem({ maxCount: 100 }));
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 80 }),
       fc.integer({ min: 1, max: 24 }),

@@ -67,7 +67,7 @@ export async function describeContent(file: string, start = 0, maxBytes = Infini
 export async function* readPieces(file: string, start: number, maxBytes: number): AsyncGenerator<Buffer> {
   await using handle = await open(file);
   const buffer = Buffer.allocUnsafe(4 * 2 ** 20);
-  for (let done = 0; done < maxBytes; ) {
+  for (let done = 0; done < maxBytes;) {
     const { bytesRead } = await handle.read(
       buffer,
       0,

@@ -53,11 +53,11 @@ t.test('openSealedKey reports random and changed texts as damaged', async (t) =>
   const damaged = (text: string): boolean => openSealedKey(text, ada.privateKey).kind === 'damaged';
   for (const text of ['', 'null', '[]', '{}', '{"format":2}', ' '.repeat(100_000)])
     t.ok(damaged(text), JSON.stringify(text.slice(0, 20)));
-  fc.assert(fc.property(fc.string(), damaged));
-  fc.assert(fc.property(fc.json(), damaged));
+  await fc.assert(fc.property(fc.string(), damaged));
+  await fc.assert(fc.property(fc.json(), damaged));
   const whole = JSON.parse(sealKey(key, ada, origin)) as Record<string, string>;
   const fields = ['machine', 'volume', 'operator', 'ephemeralKey', 'nonce', 'sealed'];
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...fields), fc.oneof(fc.string(), fc.base64String()), (field, value) => {
       fc.pre(whole[field] !== value);
       return damaged(JSON.stringify({ ...whole, [field]: value }));

@@ -196,7 +196,7 @@ export async function writeBootFile(file: string, content: AsyncIterable<Uint8Ar
   const descriptor = openSync(file, 'w');
   try {
     for await (const piece of content) {
-      for (let written = 0; written < piece.length; ) written += writeSync(descriptor, piece, written);
+      for (let written = 0; written < piece.length;) written += writeSync(descriptor, piece, written);
     }
     fsyncSync(descriptor);
   } finally {

@@ -84,10 +84,10 @@ t.test('decodeHead and decodeManifest throw only UpdateError, whatever the bytes
       return (error as Error).name === 'UpdateError';
     }
   };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 2 * headBytes }), (bytes) => refuses(() => decodeHead(bytes))),
   );
-  fc.assert(fc.property(fc.json(), (text) => refuses(() => decodeManifest(Buffer.from(text)))));
+  await fc.assert(fc.property(fc.json(), (text) => refuses(() => decodeManifest(Buffer.from(text)))));
   t.pass();
 });
 
@@ -101,7 +101,7 @@ t.test(
     writeFileSync(file, kernel);
     t.equal(readImageVersion(file), '4.5');
     t.equal(readImageVersion(path.join(directory, 'missing')), null);
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.nat(200),
         fc.uint8Array({ minLength: 1, maxLength: 8 }),

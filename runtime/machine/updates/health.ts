@@ -41,8 +41,7 @@ export interface HealthBefore {
 
 /** The agent's answer to `containers.check`. `off`: the configuration has switched containers off. */
 export type ContainerCheck =
-  | { readonly kind: 'started' | 'off' }
-  | { readonly kind: 'failed'; readonly problem: string };
+  { readonly kind: 'started' | 'off' } | { readonly kind: 'failed'; readonly problem: string };
 
 /** An agent that has run this long without a restart has opened its data and its ports. */
 export const stableSeconds = 15;

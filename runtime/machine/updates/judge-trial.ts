@@ -25,8 +25,7 @@ export interface TrialProbes extends ContactProbe {
 
 /** `why` is a clause. `isRefusal`: the agent has found an obstacle, which each try would find again. */
 export type TrialVerdict =
-  | { readonly kind: 'good'; readonly why: string }
-  | (TrialFailure & { readonly isRefusal?: true });
+  { readonly kind: 'good'; readonly why: string } | (TrialFailure & { readonly isRefusal?: true });
 
 const pauseSeconds = 1;
 /**

@@ -170,7 +170,7 @@ class ByteReader {
 
   async take(length: number): Promise<Buffer> {
     const all = Buffer.allocUnsafe(length);
-    for (let filled = 0; filled < length; ) {
+    for (let filled = 0; filled < length;) {
       if (this.#pending.length === 0) this.#pending = await this.#next();
       const count = this.#pending.copy(all, filled);
       this.#pending = this.#pending.subarray(count);

@@ -50,7 +50,7 @@ t.test('decodeDescription refuses values that would fill the memory', async (t) 
 
 t.test('reading a patch throws only UpdateError, whatever was changed', async (t) => {
   const bytes = encodePatchStart(description, updateStart);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(bytes.length - 1), fc.integer({ min: 1, max: 255 }), (at, change) => {
       const damaged = Uint8Array.from(bytes);
       damaged[at]! ^= change;

@@ -54,7 +54,7 @@ export async function sha256OfStart(file: string, sizeBytes: number): Promise<st
   await using source = await openUncached(file, 'O_RDONLY');
   const hash = createHash('sha256');
   const buffer = alignedBuffer(blockBytes);
-  for (let at = 0; at < sizeBytes; ) {
+  for (let at = 0; at < sizeBytes;) {
     const bytesRead = await source.transfer('read', buffer.subarray(0, sizeBytes - at), at);
     if (bytesRead === 0) break;
     hash.update(buffer.subarray(0, bytesRead));
@@ -79,7 +79,7 @@ export async function* inBlocks(content: AsyncIterable<Uint8Array>, size: number
   const block = Buffer.alloc(size);
   let filled = 0;
   for await (const piece of content) {
-    for (let at = 0; at < piece.length; ) {
+    for (let at = 0; at < piece.length;) {
       const taken = Math.min(size - filled, piece.length - at);
       block.set(piece.subarray(at, at + taken), filled);
       filled += taken;
@@ -93,7 +93,7 @@ export async function* inBlocks(content: AsyncIterable<Uint8Array>, size: number
 }
 
 async function writeAll(target: UncachedFile, block: Buffer, offset: number): Promise<void> {
-  for (let at = 0; at < block.length; ) {
+  for (let at = 0; at < block.length;) {
     at += await target.transfer('write', block.subarray(at), offset + at);
   }
 }

@@ -69,7 +69,7 @@ const almostTls = fc
 
 await t.test('an agent survives invalid bytes in place of a TLS handshake', async (t) => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.oneof(fc.uint8Array({ maxLength: 4_000 }), almostTls), { minLength: 1, maxLength: 8 }),
       async (all) => {
         await Promise.all(all.map((bytes) => send(net.connect(node.apiPort, '127.0.0.1'), bytes)));
@@ -95,16 +95,12 @@ await t.test('an agent survives invalid HTTP/1.1 and HTTP/2 requests in TLS', as
     return tls.connect({ host: '127.0.0.1', port: node.apiPort, ...options });
   };
   await fc.assert(
-    fc.asyncProperty(
-      fc.array(http, { maxLength: 5 }),
-      fc.array(frames, { maxLength: 5 }),
-      async (one, two) => {
-        await Promise.all([
-          ...one.map((bytes) => send(dial('http/1.1'), bytes)),
-          ...two.map((bytes) => send(dial('h2'), bytes)),
-        ]);
-      },
-    ),
+    fc.property(fc.array(http, { maxLength: 5 }), fc.array(frames, { maxLength: 5 }), async (one, two) => {
+      await Promise.all([
+        ...one.map((bytes) => send(dial('http/1.1'), bytes)),
+        ...two.map((bytes) => send(dial('h2'), bytes)),
+      ]);
+    }),
     { numRuns: 30 },
   );
   await checkAlive(t as Test);

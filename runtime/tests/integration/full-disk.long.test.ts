@@ -39,7 +39,7 @@ async function hasWholeBackup(node: TestNode): Promise<boolean> {
     header: { sizeBytes: number; digest: string };
   };
   const hash = createHash('sha256');
-  for (let offset = 0; offset < header.sizeBytes; ) {
+  for (let offset = 0; offset < header.sizeBytes;) {
     const { data } = (await node.request('backup.piece', { id, offset })) as { data: string };
     const piece = Buffer.from(data, 'base64');
     hash.update(piece);

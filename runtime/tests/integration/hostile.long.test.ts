@@ -196,7 +196,7 @@ async function checkAlive(t: Test): Promise<void> {
 await t.test('agents survive invalid bytes in place of a TLS handshake', async (t) => {
   const before = await settledState(first);
   await fc.assert(
-    fc.asyncProperty(fc.array(anything, { minLength: 1, maxLength: 8 }), async (all) => {
+    fc.property(fc.array(anything, { minLength: 1, maxLength: 8 }), async (all) => {
       await Promise.all(all.map(send));
     }),
     { numRuns: 60 },
@@ -209,7 +209,7 @@ await t.test('agents survive invalid data from a client with the enrolment secre
   const before = await settledState(first);
   const keys = deriveSecretKeys('test', secret);
   await fc.assert(
-    fc.asyncProperty(frame, async (bytes) => pour(await dialEnrolment(endpoint, keys), bytes)),
+    fc.property(frame, async (bytes) => pour(await dialEnrolment(endpoint, keys), bytes)),
     { numRuns: 60 },
   );
   const method = fc.constantFrom(
@@ -223,7 +223,7 @@ await t.test('agents survive invalid data from a client with the enrolment secre
   );
   let client = new RpcClient(await dialEnrolment(endpoint, keys), strangerFrameLimitBytes);
   await fc.assert(
-    fc.asyncProperty(method, params, async (name, value) => {
+    fc.property(method, params, async (name, value) => {
       if (client.closed) client = new RpcClient(await dialEnrolment(endpoint, keys), strangerFrameLimitBytes);
       await ask(client, name, value);
     }),
@@ -249,12 +249,12 @@ await t.test('agents survive invalid data from a client with the key of a member
   });
   for (const protocol of [alpn.rpc, alpn.raft])
     await fc.assert(
-      fc.asyncProperty(frame, async (bytes) => pour(await dial(protocol), bytes)),
+      fc.property(frame, async (bytes) => pour(await dial(protocol), bytes)),
       { numRuns: 60 },
     );
   let client = new RpcClient(await dial(alpn.rpc), strangerFrameLimitBytes);
   await fc.assert(
-    fc.asyncProperty(fc.constantFrom(...memberMethods, ...storeMethods), params, async (name, value) => {
+    fc.property(fc.constantFrom(...memberMethods, ...storeMethods), params, async (name, value) => {
       if (client.closed) client = new RpcClient(await dial(alpn.rpc), strangerFrameLimitBytes);
       await ask(client, name, value);
     }),

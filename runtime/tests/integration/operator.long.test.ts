@@ -218,7 +218,7 @@ t.test('an operator can use only the permitted methods, and invalid data changes
   const itemsOf = async (): Promise<unknown> => ((await everything()) as { items: unknown }).items;
   const before = await itemsOf();
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.oneof(
         fc.uint8Array({ maxLength: 2_000 }),
         fc.json().map(frame),

@@ -145,7 +145,7 @@ t.test('explainDialed and explainAccepted return a text for every error code of 
     'aborted the TLS handshake (internal error).',
   );
   t.equal(explainAccepted(''), 'aborted the TLS handshake (no reason given)');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string(), fc.boolean(), (code, isEnrolment) => {
       const words = explainDialed(`ERR_SSL_${code}`, isEnrolment);
       return words !== null && words.length > 10 && explainAccepted(code).length > 5;

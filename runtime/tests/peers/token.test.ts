@@ -13,7 +13,7 @@ t.test('parseToken reverses formatToken, and the token pins the CA', async (t) =
 });
 
 t.test('parseToken returns null for anything but a token', async (t) => {
-  fc.assert(fc.property(fc.string(), (text) => parseToken(text) === null));
+  await fc.assert(fc.property(fc.string(), (text) => parseToken(text) === null));
   const good = `t1-${'a'.repeat(8)}-${'b'.repeat(32)}-${'c'.repeat(32)}`;
   t.ok(parseToken(good));
   for (const bad of [` ${good}`, `${good}0`, good.toUpperCase(), good.replace('t1', 't2')])

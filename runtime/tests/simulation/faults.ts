@@ -349,7 +349,7 @@ function flipBitInLog(node: VirtualNode, random: Random, inNewest = false): bool
   if (header.kind !== 'ok') return false;
   let lastStart = SEGMENT_HEADER_BYTES;
   let end = SEGMENT_HEADER_BYTES;
-  for (let frame = decodeFrame(bytes, header.header.nonce, end); frame !== null; ) {
+  for (let frame = decodeFrame(bytes, header.header.nonce, end); frame !== null;) {
     lastStart = end;
     end = frame.end;
     frame = decodeFrame(bytes, header.header.nonce, end);

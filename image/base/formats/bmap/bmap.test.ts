@@ -38,7 +38,7 @@ t.test('decodeBmap reads what encodeBmap wrote', async () => {
         sha256: sha256(String(index)),
       })),
     );
-  fc.assert(
+  await fc.assert(
     fc.property(ranges, (some) => {
       const one = { imageBytes: 1001 * 4096, blockSize: 4096, ranges: some };
       t.same(decodeBmap(encodeBmap(one, sha256), sha256), one);

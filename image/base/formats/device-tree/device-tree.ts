@@ -18,7 +18,7 @@ export function decodeDeviceTree(bytes: Buffer): DeviceTree {
   const textAt = (offset: number): string => bytes.toString('latin1', offset, bytes.indexOf(0, offset));
   const tree = new Map<string, Map<string, Buffer>>();
   const names: string[] = [];
-  for (let at = bytes.readUInt32BE(8); ; ) {
+  for (let at = bytes.readUInt32BE(8); ;) {
     const kind = bytes.readUInt32BE(at);
     at += 4;
     if (kind === token.end) return tree;

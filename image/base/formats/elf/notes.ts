@@ -19,7 +19,7 @@ export function encodeNote(name: string, content: Uint8Array): Uint8Array {
 export function findNote(file: ElfFile, name: string): Uint8Array | null {
   for (const segment of segmentsOf(file, 'note')) {
     const end = segment.fileOffset + segment.fileSize;
-    for (let at = segment.fileOffset; at + layout.noteHeaderSize <= end; ) {
+    for (let at = segment.fileOffset; at + layout.noteHeaderSize <= end;) {
       const header = decodeRecord(layout.noteHeader, file.bytes, at);
       const nameStart = at + layout.noteHeaderSize;
       const contentStart = nameStart + padded(header.nameSize);

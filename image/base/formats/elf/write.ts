@@ -1,6 +1,6 @@
 /**
- * Changes an ELF file in place: replaces the segment table and the entry point, and removes the section
- * table.
+ * Makes an ELF file a program at fixed addresses, in place: replaces the segment table and the entry point,
+ * and removes the section table.
  */
 import { decodeRecord, encodeRecord } from '../../../../runtime/base/formats/struct.ts';
 import type { Segment } from './file.ts';
@@ -39,6 +39,7 @@ export function rewriteHeaders(bytes: Uint8Array, change: HeaderChange): void {
   const header = decodeRecord(layout.fileHeader, bytes);
   const changed = encodeRecord(layout.fileHeader, layout.fileHeaderSize, {
     ...header,
+    type: layout.fileType.fixedProgram,
     entry: BigInt(change.entry),
     programHeaderCount: change.segments.length,
     sectionHeaderOffset: 0n,

@@ -39,7 +39,6 @@ const licenses: Readonly<Record<string, string | null>> = {
   'gypi_to_gn.py': null,
   gtest: null,
   nghttp2: 'MIT',
-  large_pages: 'MIT',
   caja: 'Apache-2.0',
   brotli: 'MIT',
   zstd: 'BSD-3-Clause',

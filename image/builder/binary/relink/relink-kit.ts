@@ -65,7 +65,7 @@ async function bundleMerge(outfile: string): Promise<void> {
     outfile,
     bundle: true,
     platform: 'node',
-    target: 'node24',
+    target: 'node26',
     format: 'cjs',
     charset: 'utf8',
     logLevel: 'silent',

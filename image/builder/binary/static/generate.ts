@@ -3,8 +3,8 @@
  * Node's addresses as a linker script. glue/glue.h declares the symbols that are defined here.
  */
 import type { Architecture } from '../../../base/architecture.ts';
-import { knownCopies, knownWeakImports, replacedImports } from './known-imports.ts';
-import type { NodeFacts, Slot } from './node-facts.ts';
+import { knownWeakImports } from './known-imports.ts';
+import type { NodeFacts } from './node-facts.ts';
 
 /**
  * The largest alignment of thread-local data in the libraries. On x86_64, Node's block comes after the
@@ -15,47 +15,18 @@ export const threadBlockSymbol = 'node_thread_block';
 
 const noExecutableStack = '.section .note.GNU-stack,"",%progbits';
 
-/**
- * relocations.S: the value for each slot, the data to copy, and the symbols that the linker puts at the
- * addresses of Node's copies.
- */
+/** relocations.S: the value for each slot. */
 export function relocationsAssembly(facts: NodeFacts): string {
-  const copied = facts.copies.filter(({ name }) => knownCopies.get(name)?.way === 'copy');
-  const aliases = facts.copies.flatMap(({ name, address }) => {
-    const copying = knownCopies.get(name);
-    return copying?.way === 'alias' ? [name, ...copying.alsoKnownAs].map((alias) => [alias, address]) : [];
-  });
   return lines([
     noExecutableStack,
     ...facts.weakImports.map((name) => `.weak ${name}`),
-    ...aliases.map(([name, address]) => `.globl ${name}\n.set ${name}, ${address}`),
     '.section .rodata.glue,"a"',
     '.balign 8',
-    ...table(
-      'glue_slots',
-      facts.slots.map(({ address, value }) => `${address}, ${slotValue(value)}`),
-    ),
-    ...table(
-      'glue_copies',
-      copied.map(({ address, name, sizeBytes }) => `${address}, ${name}, ${sizeBytes}`),
-    ),
+    '.globl glue_slots, glue_slots_end',
+    'glue_slots:',
+    ...facts.slots.map(({ address, symbol, addend }) => `.quad ${address}, ${symbol} + ${addend}`),
+    'glue_slots_end:',
   ]);
-}
-
-function slotValue(value: Slot['value']): string {
-  if ('address' in value) return String(value.address);
-  const name = replacedImports.get(value.symbol) ?? value.symbol;
-  return value.addend === 0 ? name : `${name} + ${value.addend}`;
-}
-
-function table(name: string, rows: readonly string[]): string[] {
-  return [
-    `.globl ${name}`,
-    `${name}:`,
-    ...rows.map((row) => `.quad ${row}`),
-    `.globl ${name}_end`,
-    `${name}_end:`,
-  ];
 }
 
 /**
@@ -88,7 +59,6 @@ export function threadBlockBytes(facts: NodeFacts): number {
 
 /** node-symbols.ld: addresses in Node's program, by the names that the glue and the addon use. */
 export function nodeSymbolsScript(facts: NodeFacts): string {
-  const places = new Map(facts.copies.map(({ name, address }) => [name, address]));
   const symbols: [string, number | undefined][] = [
     ['node_main', facts.functions.get('main')],
     ['node_init_array', facts.initArray.start],
@@ -102,8 +72,6 @@ export function nodeSymbolsScript(facts: NodeFacts): string {
     ['node_read_only_end', facts.readOnlyAfterStart.end],
     ['node_once_callable_offset', facts.threadSlots.get('_ZSt15__once_callable')],
     ['node_once_call_offset', facts.threadSlots.get('_ZSt11__once_call')],
-    ['node_time_zone_names', places.get('__tzname')],
-    ['node_time_zone_offset', places.get('__timezone')],
   ];
   const functions = [...facts.functions].filter(([name]) => name !== 'main').sort();
   return lines([

@@ -36,7 +36,7 @@ export interface LinkedPart {
 }
 
 const glueDirectory = path.join(import.meta.dirname, 'glue');
-const glueFlags = ['-O2', '-std=gnu11', '-fno-pie', '-Wall', '-Wextra', '-Werror', '-ffunction-sections'];
+const glueFlags = ['-O2', '-std=gnu23', '-fno-pie', '-Wall', '-Wextra', '-Werror', '-ffunction-sections'];
 
 export async function linkBesideNode(options: LinkOptions): Promise<LinkedPart> {
   const { facts, architecture, toolchain } = options;
@@ -111,7 +111,7 @@ exec "$cxx" -static -no-pie -nostdlib \\
 ${linkerFlags.map((flag) => `  -Wl,${flag} \\`).join('\n')}
   "$(found crt1.o)" "$(found crti.o)" "$(found crtbeginT.o)" \\
   ${[...(isFirst ? [threadLocal] : []), ...glueObjectNames, ...sqliteObjectNames].join(' ')} node-symbols.ld \\
-  -Wl,--start-group -lstdc++ -lm -lgcc -lgcc_eh -lc -Wl,--end-group \\
+  -Wl,--start-group -lstdc++ -latomic -lm -lgcc -lgcc_eh -lc -Wl,--end-group \\
   ${isFirst ? '' : `${threadLocal} `}"$(found crtend.o)" "$(found crtn.o)" -o "$1"
 `;
 }

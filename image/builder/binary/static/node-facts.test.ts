@@ -8,7 +8,7 @@ import t from 'tap';
 import { architectureOf } from '../../../base/architecture.ts';
 import { openCache } from '../../../base/cache/cache.ts';
 import { checkout } from '../../../base/checkout.ts';
-import { readElf, readSections, segmentsOf } from '../../../base/formats/elf/file.ts';
+import { fileOffsetOf, readElf, readSections, segmentsOf } from '../../../base/formats/elf/file.ts';
 import * as layout from '../../../base/formats/elf/layout.ts';
 import { provideNode } from '../node-package.ts';
 import { nodeSymbolsScript, relocationsAssembly, threadLocalAssembly, wantedSymbols } from './generate.ts';
@@ -68,8 +68,8 @@ t.test(
   'readNodeFacts refuses damaged programs, other file types, and programs for other processors',
   async (t) => {
     t.throws(
-      () => readWith(layout.fileHeader.type.offset, Buffer.from([3])),
-      message(/its ELF type is 3, not 2 \(ET_EXEC\).*See fill_slots/),
+      () => readWith(layout.fileHeader.type.offset, Buffer.from([2])),
+      message(/its ELF type is 2, not 3 \(ET_DYN\).*relocate-node/),
     );
     t.throws(
       () => readWith(layout.fileHeader.machine.offset, Buffer.from([183])),
@@ -84,14 +84,8 @@ t.test(
 t.test('readNodeFacts refuses unknown relocations and imports', async (t) => {
   const type = sectionOffset('.rela.dyn') + layout.relocation.type.offset;
   t.throws(
-    () => readWith(type, Buffer.from([8])),
-    message(/it has a relocation of type 8 .*See "relocations" in/),
-  );
-  t.throws(
-    () => readWith(nameOffset('__libc_stack_end'), Buffer.from('__libc_stack_new')),
-    message(
-      /it has copy relocations for unknown symbols: __libc_stack_new\. See image\/builder\/binary\/static\/known-imports/,
-    ),
+    () => readWith(type, Buffer.from([5])),
+    message(/it has a relocation of type 5 .*See "relocations" in/),
   );
   t.throws(
     () => readWith(nameOffset('getentropy'), Buffer.from('newentropy')),
@@ -112,7 +106,7 @@ t.test('readNodeFacts refuses a Node whose segments are missing or do not fit th
   );
   t.throws(
     () => readWith(headerOffset(load, memorySize, true), number64(linkedAddress)),
-    message(/it ends at 0x[0-9a-f]+, beyond the address 0x7000000 .*Raise linkedAddress/),
+    message(/it ends at 0x[0-9a-f]+, beyond the address 0x7800000 .*Raise linkedAddress/),
   );
   t.throws(
     () => readWith(headerOffset(readOnlyAfterStart, type), Buffer.from([0, 0, 0, 0])),
@@ -138,15 +132,19 @@ t.test('readNodeFacts reads both architectures, and relocationsAssembly fills ev
     const facts = readNodeFacts(readFileSync(path.join(node.directory, 'bin/node')), one, 'Node');
     const assembly = relocationsAssembly(facts);
     t.ok(facts.slots.length > 500);
-    const filled = [...assembly.matchAll(/^\.quad (\d+), [^,\n]+$/gm)].map((match) => Number(match[1]));
+    const filled = [...assembly.matchAll(/^\.quad (\d+), \S+ \+ \d+$/gm)].map((match) => Number(match[1]));
     t.same(
       filled,
       facts.slots.map((slot) => slot.address),
     );
     t.equal(new Set(filled).size, filled.length);
-    t.match(assembly, /\.quad \d+, glue_tzset\n/, 'Node calls glue_tzset instead of tzset');
-    t.notMatch(assembly, /, tzset\n/);
-    t.match(assembly, /\.set environ, \d+\n/, 'Node and the linked part share one `environ`');
+    const { start, end } = facts.initArray;
+    for (let place = start; place < end; place += 8) {
+      const target = Number(
+        Buffer.from(facts.file.bytes.buffer).readBigUInt64LE(fileOffsetOf(facts.file, place)),
+      );
+      t.ok(target >= facts.text.start && target < facts.text.end, 'a constructor has its fixed address');
+    }
     t.match(nodeSymbolsScript(facts), /^node_main = 0x[0-9a-f]+;\n/);
     t.match(nodeSymbolsScript(facts), /^PROVIDE\(napi_throw = 0x[0-9a-f]+\);$/m);
     t.ok(wantedSymbols(facts).includes('getentropy'));

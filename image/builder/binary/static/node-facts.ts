@@ -4,30 +4,21 @@
  */
 import type { Architecture } from '../../../base/architecture.ts';
 import { BuildError } from '../../../base/build-error.ts';
-import {
-  type DynamicTable,
-  dynamicSymbols,
-  dynamicValue,
-  readDynamicTable,
-  readRelocations,
-} from '../../../base/formats/elf/dynamic.ts';
+import { type DynamicTable, dynamicValue, readDynamicTable } from '../../../base/formats/elf/dynamic.ts';
 import { type ElfFile, endOf, readElf, type Segment, segmentsOf } from '../../../base/formats/elf/file.ts';
 import * as layout from '../../../base/formats/elf/layout.ts';
 import { type ElfSymbol, findSymbols } from '../../../base/formats/elf/symbols.ts';
-import { changingCopies, knownCopies, knownThreadObjects, knownWeakImports } from './known-imports.ts';
+import { knownThreadObjects, knownWeakImports } from './known-imports.ts';
+import { nodeAddress, type OpenRelocation, relocateNode } from './relocate-node.ts';
 
 /** The address at which the linked part begins; see README.md. */
-export const linkedAddress = 0x7000000;
+export const linkedAddress = 0x7800000;
 
 export interface NodeFacts {
+  /** The program at its fixed address. */
   readonly file: ElfFile;
-  /**
-   * Node's slots: the places in its memory that a dynamic loader would fill. Each gets an address in Node, or
-   * the address of an imported symbol.
-   */
+  /** Node's slots: the places in its memory that a dynamic loader would fill with an imported symbol. */
   readonly slots: readonly Slot[];
-  /** Objects of libraries for which Node reserves memory of its own (copy relocations). */
-  readonly copies: readonly Copy[];
   /** Slots that hold the distance of a thread-local object from the thread pointer, by the object's name. */
   readonly threadSlots: ReadonlyMap<string, number>;
   /**
@@ -47,13 +38,8 @@ export interface NodeFacts {
 
 export interface Slot {
   readonly address: number;
-  readonly value: { readonly address: number } | { readonly symbol: string; readonly addend: number };
-}
-
-export interface Copy {
-  readonly address: number;
-  readonly name: string;
-  readonly sizeBytes: number;
+  readonly symbol: string;
+  readonly addend: number;
 }
 
 export interface Range {
@@ -88,79 +74,64 @@ function checkedFacts(bytes: Uint8Array, architecture: Architecture, refuse: Ref
       'See image/base/architecture.ts.',
     );
   }
-  if (file.type !== layout.fileType.fixedProgram) {
+  if (file.type !== layout.fileType.shared) {
     refuse(
-      `its ELF type is ${file.type}, not ${layout.fileType.fixedProgram} (ET_EXEC): the relative relocations of a position-independent program are not supported`,
-      'See fill_slots in image/builder/binary/static/glue/start.c.',
+      `its ELF type is ${file.type}, not ${layout.fileType.shared} (ET_DYN)`,
+      'See image/builder/binary/static/relocate-node.ts.',
     );
   }
   const table = readDynamicTable(file) ?? refuse('it has no dynamic table', 'It may be static already.');
-  const one = (type: keyof typeof layout.segmentType): Segment =>
-    segmentsOf(file, type)[0] ??
+  const one = (type: keyof typeof layout.segmentType, of: ElfFile): Segment =>
+    segmentsOf(of, type)[0] ??
     refuse(`it has no segment "${type}"`, 'See image/builder/binary/static/node-facts.ts.');
-  const code = segmentsOf(file, 'load').filter(({ flags }) => flags & layout.segmentFlag.execute);
+  const threadLocal = checkedThreadLocal(one('threadLocal', file), refuse);
+  const { file: fixed, open } = relocateNode(file, table, architecture, threadLocal);
+  const code = segmentsOf(fixed, 'load').filter(({ flags }) => flags & layout.segmentFlag.execute);
   const facts: NodeFacts = {
-    file,
-    ...readImports(file, table, architecture, refuse),
-    threadLocal: checkedThreadLocal(one('threadLocal'), refuse),
+    file: fixed,
+    ...readImports(open, architecture, refuse),
+    threadLocal: one('threadLocal', fixed),
     functions: readFunctions(file, refuse),
     text: { start: Math.min(...code.map(startOf)), end: Math.max(...code.map(endOf)) },
-    readOnlyAfterStart: rangeOf(one('readOnlyAfterStart')),
+    readOnlyAfterStart: rangeOf(one('readOnlyAfterStart', fixed)),
     initArray: arrayOf(table, 'initArray', 'initArraySize', refuse),
     finiArray: arrayOf(table, 'finiArray', 'finiArraySize', refuse),
-    exceptionFrames: one('exceptionFrames').address,
+    exceptionFrames: one('exceptionFrames', fixed).address,
   };
   checkPlacement(facts, refuse);
   return facts;
 }
 
-type Imports = Pick<NodeFacts, 'slots' | 'copies' | 'threadSlots' | 'weakImports'>;
+type Imports = Pick<NodeFacts, 'slots' | 'threadSlots' | 'weakImports'>;
 
-function readImports(
-  file: ElfFile,
-  table: DynamicTable,
-  architecture: Architecture,
-  refuse: Refuse,
-): Imports {
+function readImports(open: readonly OpenRelocation[], architecture: Architecture, refuse: Refuse): Imports {
   const { relocations } = architecture.elf;
-  const symbolAt = dynamicSymbols(file, table);
   const slots: Slot[] = [];
-  const copies: Copy[] = [];
   const threadSlots = new Map<string, number>();
   const weakImports = new Set<string>();
-  for (const { address, type, symbolIndex, addend } of readRelocations(file, table)) {
-    const symbol = symbolAt(symbolIndex);
+  for (const { address, type, symbol, addend } of open) {
     const { name } = symbol;
-    if (type === relocations.copy) copies.push({ address, name, sizeBytes: symbol.sizeBytes });
-    else if (type === relocations.threadOffset) threadSlots.set(name, address);
+    if (type === relocations.threadOffset) threadSlots.set(name, address);
     else if (![relocations.absolute, relocations.globalData, relocations.jumpSlot].includes(type)) {
       refuse(
         `it has a relocation of type ${type} (for ${name || 'no symbol'}), which is not supported`,
-        'See "relocations" in image/base/architecture.ts and fill_slots in image/builder/binary/static/glue/start.c.',
+        'See "relocations" in image/base/architecture.ts and image/builder/binary/static/relocate-node.ts.',
       );
-    } else if (symbol.isDefined) slots.push({ address, value: { address: symbol.value + addend } });
-    else {
-      slots.push({ address, value: { symbol: name, addend } });
+    } else {
+      slots.push({ address, symbol: name, addend });
       if (symbol.isWeak) weakImports.add(name);
     }
   }
   const known = 'See image/builder/binary/static/known-imports.ts.';
-  const unknownCopies = copies.map(({ name }) => name).filter((name) => !knownCopies.has(name));
   const unknownWeak = [...weakImports].filter((name) => !knownWeakImports.has(name));
   const threadObjects = [...threadSlots.keys()].sort();
-  if (unknownCopies.length > 0)
-    refuse(`it has copy relocations for unknown symbols: ${unknownCopies.join(', ')}`, known);
-  for (const name of changingCopies) {
-    if (!copies.some((copy) => copy.name === name))
-      refuse(`it has no copy of ${name}`, 'See glue_tzset in image/builder/binary/static/glue/libc.c.');
-  }
   if (unknownWeak.length > 0) refuse(`it has unknown weak imports: ${unknownWeak.join(', ')}`, known);
   if (threadObjects.join() !== [...knownThreadObjects].sort().join())
     refuse(
       `it uses the thread-local objects ${threadObjects.join(', ') || '(none)'} of its libraries instead of ${knownThreadObjects.join(', ')}`,
       known,
     );
-  return { slots, copies, threadSlots, weakImports: [...weakImports].sort() };
+  return { slots, threadSlots, weakImports: [...weakImports].sort() };
 }
 
 /**
@@ -181,7 +152,7 @@ function checkedThreadLocal(segment: Segment, refuse: Refuse): Segment {
 function readFunctions(file: ElfFile, refuse: Refuse): ReadonlyMap<string, number> {
   const wanted = (name: string): boolean => name === 'main' || /^(napi|node_api)_/.test(name);
   const defined = findSymbols(file, 'dynamic', wanted).filter((symbol: ElfSymbol) => symbol.isDefined);
-  const functions = new Map(defined.map(({ name, value }) => [name, value]));
+  const functions = new Map(defined.map(({ name, value }) => [name, nodeAddress + value]));
   for (const name of ['main', 'napi_create_function', 'napi_throw']) {
     if (!functions.has(name))
       refuse(`it exports no ${name}`, 'See image/builder/binary/static/node-facts.ts.');
@@ -210,7 +181,7 @@ function arrayOf(
   if (address === undefined || sizeBytes === undefined) {
     return refuse(`its dynamic table has no ${start}`, 'See image/builder/binary/static/glue/start.c.');
   }
-  return { start: address, end: address + sizeBytes };
+  return { start: nodeAddress + address, end: nodeAddress + address + sizeBytes };
 }
 
 function startOf(segment: Segment): number {

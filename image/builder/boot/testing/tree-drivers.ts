@@ -30,7 +30,7 @@ export function devicesFor(tree: DeviceTree, names: RegExp): readonly string[] {
     found.add(parentOf(node) ?? node);
     for (const [name, value] of tree.get(node)!) {
       const counter = references.find(([pattern]) => pattern.test(name))?.[1];
-      for (let at = 0; counter !== undefined && at < value.length; ) {
+      for (let at = 0; counter !== undefined && at < value.length;) {
         const supplier = byHandle.get(value.readUInt32BE(at))!;
         found.add(supplier);
         at += 4 + 4 * (tree.get(supplier)!.get(counter)?.readUInt32BE() ?? 0);

@@ -35,7 +35,7 @@ export async function extractDeb(file: string, directory: string): Promise<void>
 
 function findMember(bytes: Buffer, prefix: string): [name: string, content: Buffer] {
   if (bytes.toString('latin1', 0, magic.length) !== magic) throw new Error('it is not a Debian package');
-  for (let at = magic.length; at < bytes.length; ) {
+  for (let at = magic.length; at < bytes.length;) {
     const fields = bytes.toString('latin1', at, at + header.size);
     const name = fields.slice(...header.name).replace(/\/? *$/, '');
     const size = Number.parseInt(fields.slice(...header.sizeBytes), 10);

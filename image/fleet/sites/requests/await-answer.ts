@@ -38,7 +38,7 @@ export async function awaitAnswer(files: SiteFiles, options: WaitOptions): Promi
   const schedule = `Waiting for ${name}. It has reported at ${timeOf(time)}, and looks for requests every ${intervalSeconds} seconds.${denial}`;
   let sending = options;
   let id = newRequestId();
-  for (let overwritten = 0; overwritten < maxFailures; ) {
+  for (let overwritten = 0; overwritten < maxFailures;) {
     const attempt = await tryToSend(files, sending, { id, isAwaited: true });
     if (attempt.kind === 'busy') {
       const text = `${name} has not answered ${titleOf(attempt.request)} yet`;
@@ -68,7 +68,7 @@ async function follow(files: SiteFiles, request: SiteRequest, waiting: Waiting, 
   const { name } = files.site;
   const late = `${name} has not finished request ${request.number} in time. It stays valid until ${timeOf(request.expiresAt)}: see "trivet fleet requests ${name}".`;
   let progress = 'open' as Progress;
-  for (let failures = 0; progress === 'open' || progress === 'running'; ) {
+  for (let failures = 0; progress === 'open' || progress === 'running';) {
     await waiting.pause(progress === 'open' ? schedule : `${name} is working on the request.`, late);
     try {
       progress = await look(files, request);

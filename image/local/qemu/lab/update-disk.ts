@@ -39,7 +39,7 @@ export async function makeUpdateDisk(updateFile: string, diskFile: string): Prom
 
 async function copy(source: FileHandle, target: FileHandle, offset: number): Promise<void> {
   const buffer = Buffer.alloc(pieceBytes);
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const { bytesRead } = await source.read(buffer, 0, pieceBytes, at);
     if (bytesRead === 0) return;
     await target.write(buffer, 0, bytesRead, offset + at);

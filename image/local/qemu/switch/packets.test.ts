@@ -41,7 +41,7 @@ t.test('decodePacket reads ARP requests, ARP answers, and messages about closed 
 });
 
 t.test('decodePacket never throws, and returns null for a frame that is too short', async (t) => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       decodePacket(Buffer.from(bytes));
     }),

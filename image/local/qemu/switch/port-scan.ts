@@ -132,7 +132,7 @@ export class PortScan {
     what: string,
   ): Promise<void> {
     let left: readonly number[] = ports;
-    for (let silent = 0; silent < silentRounds && left.length > 0; ) {
+    for (let silent = 0; silent < silentRounds && left.length > 0;) {
       const remaining = await this.#askOnce(left, encode, answered, tcpPace);
       silent = remaining.size < left.length ? 0 : silent + 1;
       left = [...remaining];

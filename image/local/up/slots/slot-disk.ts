@@ -67,7 +67,7 @@ export class SlotDisk {
       formatCursor({ b: id.replaceAll('-', ''), ...Object.fromEntries(sizes) }),
     );
     if (fs.existsSync(devicePaths.factoryReset.replace('/var', () => this.#disk))) this.#reset();
-    for (const damaged = new Set<string>(); ; ) {
+    for (const damaged = new Set<string>(); ;) {
       const entry = this.#list().find(({ slot }) => !damaged.has(slot));
       if (entry === undefined) throw new Error(`No slot can start: see ${this.logFile}`);
       const { name, nextName, slot, version, triesLeft } = entry;

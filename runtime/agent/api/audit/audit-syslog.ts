@@ -48,7 +48,7 @@ async function* followEvents(
   signal: AbortSignal,
   maxBytes: number,
 ): AsyncGenerator<JournalEntry> {
-  for (let before = after; ; ) {
+  for (let before = after; ;) {
     const { text, cursor, hasMore } = await readAuditAfter(file, before);
     const lines = text.split('\n').filter((line) => line !== '');
     for (const [index, line] of lines.entries())

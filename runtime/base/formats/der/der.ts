@@ -75,7 +75,7 @@ export function decodeDer(bytes: Uint8Array): DerElement {
 /** Decodes the elements in another element's content, one after the other. */
 export function decodeChildren(content: Uint8Array): readonly DerElement[] {
   const children: DerElement[] = [];
-  for (let at = 0; at < content.length; ) {
+  for (let at = 0; at < content.length;) {
     const child = decodeDer(content.subarray(at));
     children.push(child);
     at += child.whole.length;

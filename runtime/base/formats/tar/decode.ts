@@ -30,7 +30,7 @@ export class TarError extends Error {
 /** Yields the entries in the order of the archive. Throws `TarError`. */
 export function* decodeEntries(read: ReadBytes): Generator<StoredEntry> {
   let extension = new Map<string, Uint8Array>();
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const block = read(at, layout.blockSize);
     if (block.length === 0 || block.every((byte) => byte === 0)) return;
     if (block.length < layout.blockSize) throw new TarError('the archive ends within a header');
@@ -171,7 +171,7 @@ function kindOf(type: string): StoredEntry['kind'] {
 function decodeExtension(content: Uint8Array): Records {
   const records: [string, Uint8Array][] = [];
   const bytes = Buffer.from(content);
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const space = bytes.indexOf(' ', at);
     const length = Number(bytes.toString('latin1', at, space));
     const equals = bytes.indexOf('=', space);

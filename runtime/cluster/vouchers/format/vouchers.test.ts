@@ -38,7 +38,7 @@ t.test(
 t.test('parseVoucher refuses a text in which one character was replaced, inserted or removed', async (t) => {
   const { secretText } = issueVoucher(batchKey, { ...fields, serial: 'SN 17' });
   const alphabet = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_.';
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.nat(secretText.length - 1),
       fc.constantFrom(...alphabet),
@@ -55,9 +55,9 @@ t.test('parseVoucher refuses a text in which one character was replaced, inserte
 });
 
 t.test('parsePublicVoucher and parseVoucher return null for random texts', async () => {
-  fc.assert(fc.property(fc.string(), (text) => parsePublicVoucher(text) === null));
+  await fc.assert(fc.property(fc.string(), (text) => parsePublicVoucher(text) === null));
   const parts = fc.array(fc.base64String(), { maxLength: 4 });
-  fc.assert(fc.property(parts, (some) => parseVoucher(['v1', ...some].join('.')) === null));
+  await fc.assert(fc.property(parts, (some) => parseVoucher(['v1', ...some].join('.')) === null));
 });
 
 t.test('parseVoucher refuses a voucher that was not signed by the key that it names', async (t) => {
@@ -110,7 +110,7 @@ t.test('readClaim accepts only an unchanged claim with a voucher of the kind `cl
   t.match(readClaim(claim.replace('pos-0001', 'pos-0002')), { fault: /it was changed/ });
   t.match(readClaim(encodeClaim(text, signature, device.secretText)), { fault: /belongs to another batch/ });
   t.match(readClaim('{}'), { fault: /not the claim of a batch/ });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(claim.length - 2), fc.constantFrom(...'aZ09{":\\-'), (at, character) => {
       const changed = claim.slice(0, at) + character + claim.slice(at + 1);
       const read = readClaim(changed);

@@ -126,7 +126,7 @@ async function readFromRepository(
 
 async function copyState({ header, read }: OpenBackup, file: string): Promise<void> {
   await using handle = await open(file, 'w', 0o600);
-  for (let offset = 0; offset < header.sizeBytes; ) {
+  for (let offset = 0; offset < header.sizeBytes;) {
     const piece = await read(offset);
     await handle.writeFile(piece);
     offset += piece.length;

@@ -22,7 +22,7 @@ export async function reclaimSpace(open: () => Promise<Session>): Promise<void> 
   };
   let packs = await prune(0);
   let growth = 2;
-  for (let step = firstStepMebibytes; step >= minStepMebibytes; ) {
+  for (let step = firstStepMebibytes; step >= minStepMebibytes;) {
     const before = packs;
     try {
       packs = await prune(step);

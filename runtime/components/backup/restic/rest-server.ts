@@ -55,7 +55,7 @@ async function receive(files: RepositoryFiles, name: string, body: AsyncIterable
     [offset, used] = [offset + used, 0];
   };
   for await (const chunk of body)
-    for (let done = 0; done < chunk.length; ) {
+    for (let done = 0; done < chunk.length;) {
       if (used === piece.length) await write(false);
       const copied = chunk.copy(piece, used, done);
       [used, done] = [used + copied, done + copied];

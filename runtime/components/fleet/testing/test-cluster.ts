@@ -69,7 +69,7 @@ export class TestCluster {
     const leader = machines[0]!;
     const source = new ConfigurationSource(this.client, this.contextOf(this.running[0]!));
     let problem: string | null = null;
-    for (let before: unknown; before !== leader.site; ) {
+    for (let before: unknown; before !== leader.site;) {
       before = leader.site;
       if (this.hasQuorum) problem = await source.poll(leader.site!).then(() => null, messageOf);
       for (const one of machines) await one.refresh().then(() => one.follow(one.site!));

@@ -128,7 +128,7 @@ async function listSlot({ config, signal }: ImageSite, slot: VeritySlot, version
       error.code === 'ENOENT' && error.message.startsWith(folder) ? '' : Promise.reject(error),
   );
   const images = new Map<string, SlotImage>();
-  for (const fields = listing.split('\0'); fields.length > 3; ) {
+  for (const fields = listing.split('\0'); fields.length > 3;) {
     const [entry = '', described = '', config = ''] = fields.splice(0, 3);
     const description = parseJson(described, descriptionSchema);
     if (description === null) continue;

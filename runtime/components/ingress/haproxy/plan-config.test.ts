@@ -117,7 +117,7 @@ t.test('HAProxy accepts the plan with any text in any field, and the text forms 
     unit: fc.constantFrom(...pieces, '\n', '\0', 'ü', '\ud800', ' INJECTED '),
     maxLength: 3,
   });
-  const property = fc.asyncProperty(texts, fc.boolean(), async (text, appends) => {
+  const property = fc.property(texts, fc.boolean(), async (text, appends) => {
     const config = planConfig(
       tableWith((old) => (appends ? old + text : text)),
       options,
@@ -139,7 +139,11 @@ t.test('HAProxy accepts the plan with any text in any field, and the text forms 
     ['', false],
     ['0', false],
   ];
-  await fc.assert(property, { numRuns: 20, examples, includeErrorInReport: true });
+  await fc.assert(property, {
+    numRuns: 20,
+    examples,
+    plugins: [fc.defaultReporter({ includeErrorInReport: true })],
+  });
   t.pass();
 });
 

@@ -115,7 +115,7 @@ interface TreeEntry {
 /** Each entry is a mode, a space, a name, a zero byte, and an id of 20 bytes. */
 function parseTree(tree: Buffer): TreeEntry[] {
   const entries: TreeEntry[] = [];
-  for (let at = 0; at < tree.length; ) {
+  for (let at = 0; at < tree.length;) {
     const [space, zero] = [tree.indexOf(' ', at), tree.indexOf(0, at)];
     if (space < 0 || zero < space)
       throw new SourceError('A folder of the commit is damaged: run "git fsck".');

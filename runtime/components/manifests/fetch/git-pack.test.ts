@@ -33,7 +33,7 @@ t.test('readPack finds the same objects as Git, with both kinds of deltas', asyn
 t.test('readPack throws only SourceError for a damaged pack', async (t) => {
   const pack = packOf(small, '--delta-base-offset');
   const place = fc.nat(pack.length - 1);
-  fc.assert(
+  await fc.assert(
     fc.property(place, fc.nat(255), fc.option(place), (at, byte, end) => {
       try {
         return readPack(Buffer.from(pack.with(at, byte)).subarray(0, end ?? pack.length)) instanceof Map;

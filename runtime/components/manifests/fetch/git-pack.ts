@@ -95,7 +95,7 @@ function applyDelta(base: Buffer, delta: Buffer, reserve: Reserve): Buffer {
   const sizeBytes = cursor.size();
   reserve(sizeBytes);
   const result = Buffer.alloc(sizeBytes);
-  for (let length = 0; cursor.at < delta.length; ) {
+  for (let length = 0; cursor.at < delta.length;) {
     const command = cursor.byte();
     const isCopy = (command & 0x80) !== 0;
     const from = isCopy ? cursor.sparse(command & 0x0f) : 0;
@@ -139,7 +139,7 @@ class Cursor {
 
   /** Reads seven bits from each byte, the highest first. As in Git, one is added before each shift. */
   distance(): number {
-    for (let value = -1; ; ) {
+    for (let value = -1; ;) {
       const byte = this.byte();
       value = (value + 1) * 128 + (byte & 0x7f);
       if (byte < 0x80) return value;

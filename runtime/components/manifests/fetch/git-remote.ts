@@ -112,7 +112,7 @@ function packIn(answer: Buffer): Buffer {
 
 /** Yields the payload of each packet that is not empty. If a pack follows the packets, yields it last. */
 function* packetsIn(bytes: Buffer): Generator<Buffer> {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const head = bytes.toString('latin1', at, at + 4);
     if (head === 'PACK') return yield bytes.subarray(at);
     // The length includes its own four digits. A length below 4 marks a separator between sections.

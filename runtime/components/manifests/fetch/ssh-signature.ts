@@ -89,7 +89,7 @@ const maxFields = 5;
 /** Splits bytes into SSH strings: a length of four bytes, then the content. Leaves out a truncated string. */
 function fieldsOf(bytes: Buffer): readonly Buffer[] {
   const fields: Buffer[] = [];
-  for (let at = 0; at + 4 <= bytes.length && fields.length < maxFields; ) {
+  for (let at = 0; at + 4 <= bytes.length && fields.length < maxFields;) {
     const end = at + 4 + bytes.readUInt32BE(at);
     if (end <= bytes.length) fields.push(bytes.subarray(at + 4, end));
     at = end;

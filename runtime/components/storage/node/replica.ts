@@ -77,7 +77,7 @@ export class Replica {
     if (!this.#isWanted()) this.#wantedSince = clock.now();
     this.#holders.add(holder);
     try {
-      for (const end = clock.now() + openMilliseconds; clock.now() < end && !signal.aborted; ) {
+      for (const end = clock.now() + openMilliseconds; clock.now() < end && !signal.aborted;) {
         if (this.#isReady()) {
           if (!this.#detachesAtOpen.has(holder)) this.#detachesAtOpen.set(holder, this.actor.ownDetaches);
           return this.actor.mount.dataDirectory();

@@ -76,7 +76,7 @@ async function anyMayOffer(services: NodeServices, term: ControllerContext): Pro
   const limited = AbortSignal.any([signal, timeoutSignal(askingMilliseconds)]);
   const ask = (name: string) =>
     offerCalls.send(services, name, 'volumes.mayOffer', {}, limited).catch(() => null);
-  for (const end = clock.now() + askingMilliseconds; clock.now() < end && !signal.aborted; ) {
+  for (const end = clock.now() + askingMilliseconds; clock.now() < end && !signal.aborted;) {
     if (!(await isNew(term).catch(() => true))) return false;
     const others = (members.known() ?? []).filter(({ name }) => name !== nodeName());
     const answers = await Promise.all(others.filter(({ isOnline }) => isOnline).map(({ name }) => ask(name)));

@@ -31,7 +31,7 @@ const limitMilliseconds = 120_000;
 export async function giveToClaim(node: DiskNode, gift: Gift): Promise<void> {
   const { client, clock, signal } = node;
   let former: ApiObject | null = null;
-  for (const end = clock.now() + limitMilliseconds; clock.now() < end && !signal.aborted; ) {
+  for (const end = clock.now() + limitMilliseconds; clock.now() < end && !signal.aborted;) {
     try {
       const claim = await client.find({ ...claims, ...gift.claim });
       former ??= claim;

@@ -35,7 +35,7 @@ class Inode {
 
   crash(survives: Survival): void {
     for (const { bytes, offset } of this.unsynced) {
-      for (let at = 0; at < bytes.length; ) {
+      for (let at = 0; at < bytes.length;) {
         const sectorEnd = Math.min(bytes.length, at + SECTOR_BYTES - ((offset + at) % SECTOR_BYTES));
         if (survives())
           this.durable = patch(this.durable, { bytes: bytes.subarray(at, sectorEnd), offset: offset + at });

@@ -28,7 +28,7 @@ t.test('duplicateFields lists the paths of duplicate fields', async (t) => {
 });
 
 t.test('duplicateFields finds none in the output of JSON.stringify', async (t) => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.jsonValue(), fc.constantFrom(undefined, 2), (value, indent) => {
       t.same(duplicatesIn(JSON.stringify(JSON.parse(JSON.stringify(value)), null, indent)), []);
     }),

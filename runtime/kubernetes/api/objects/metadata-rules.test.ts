@@ -119,7 +119,7 @@ t.test('checkMetadata does not throw or hang, whatever strings the metadata cont
     annotations: map,
     finalizers: fc.array(text),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(metadata, (given) => void checkMetadata(given, { isNamespaced: true, name: dnsSubdomain })),
   );
 });

@@ -62,7 +62,7 @@ t.test('servedPieces reproduces any object that encodeForStore has written', asy
     metadata: fc.record({ name: fc.string(), labels: fc.dictionary(fc.string(), fc.string()) }),
     data: fc.jsonValue(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(any, (value) => {
       const expected = JSON.parse(JSON.stringify(value)) as ApiObject;
       const stored = encodeForStore(value);
@@ -77,7 +77,7 @@ t.test('metadataPieces returns only the metadata, whatever its strings contain',
   const maps = fc.dictionary(texts, fc.oneof(texts, fc.array(fc.dictionary(texts, texts))), {
     noNullPrototype: true,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(maps, maps, (metadata, data) => {
       const pieces = metadataPieces(encodeForStore({ ...object, metadata, data }), head, 17) ?? [];
       // Compare texts, because `JSON.parse` can confuse names with backslashes (docs/kubernetes.md).

@@ -21,13 +21,13 @@ t.test('64-bit integers stay exact in parseJson and stringifyJson; incomplete te
 });
 
 t.test('parseJson and stringifyJson work like `JSON`, but keep large integers exactly', async (t) => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.jsonValue(), (value) => {
       const text = JSON.stringify(value);
       t.equal(stringifyJson(parseJson(text)), JSON.stringify(JSON.parse(text)));
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.bigInt({ min: 2n ** 60n, max: 2n ** 63n - 1n })), (values) => {
       t.strictSame(parseJson(stringifyJson(values as JsonValue)), values);
     }),

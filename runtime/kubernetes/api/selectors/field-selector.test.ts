@@ -44,13 +44,13 @@ t.test('parseFieldSelector names the part that is invalid, and accepts escaped c
 });
 
 t.test('parseFieldSelector unescapes values, and throws nothing but SelectorError', async (t) => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string(), (value) => {
       const escaped = value.replace(/[\\,=]/g, '\\$&');
       t.same(parseFieldSelector(`f=${escaped}`), [{ field: 'f', equal: true, value }]);
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.constantFrom('a', '=', '!', ',', '\\', '=='), { maxLength: 12 }), (pieces) => {
       try {
         parseFieldSelector(pieces.join(''));

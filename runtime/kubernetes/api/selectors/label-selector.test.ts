@@ -84,7 +84,7 @@ t.test('parseLabelSelector parses any text or throws a SelectorError', async () 
     '%',
     '\n',
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece, { maxLength: 12 }), fc.string(), (pieces, tail) => {
       try {
         matchesLabels(parseLabelSelector(pieces.join('') + tail), { a: '1', in: 'x' });

@@ -47,7 +47,7 @@ function textOf({ tag, content }: Element): string {
 /** Reads consecutive DER elements. Returns null if they do not fill the bytes exactly. */
 function readElements(bytes: Uint8Array): readonly Element[] | null {
   const found: Element[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const [tag = 0, first = 0] = bytes.subarray(at, at + 2);
     const longBytes = first < 0x80 ? 0 : first & 0x7f;
     if (at + 2 + longBytes > bytes.length || longBytes > 4 || first === 0x80) return null;

@@ -46,7 +46,7 @@ t.test('readProxyHeaders reads what writeProxyHeaders writes', async (t) => {
     groups: fc.array(text),
     extra: fc.dictionary(key, fc.array(fc.string(), { minLength: 1 }), { noNullPrototype: true }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(users, (user) => {
       const headers = readHeaders(writeProxyHeaders(user).flat());
       t.same(readProxyHeaders(headers, usualProxyHeaders), user);

@@ -100,7 +100,7 @@ t.test('readToken never throws', async (t) => {
     fc.string(),
     fc.json().map((text) => Buffer.from(text).toString('base64url')),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(part, { maxLength: 4 }), (parts) => {
       const found = readToken(parts.join('.'));
       if (found !== null) t.notOk(hasSignatureOf(found, key.verification.key));

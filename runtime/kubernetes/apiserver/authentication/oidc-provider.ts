@@ -2,7 +2,7 @@
  * Fetches the keys of an OpenID Connect provider through its discovery document, and caches them. For a token
  * with an unknown key, the keys are fetched again, but at most every ten seconds.
  */
-import { createPublicKey, type JsonWebKey, type KeyObject } from 'node:crypto';
+import { createPublicKey, type KeyObject, type webcrypto } from 'node:crypto';
 import { follow } from '../../../base/http/follow.ts';
 import { codeOf, reasonOf, remedyOf } from '../../../base/http/http-error.ts';
 import { messageOf } from '../../../base/message-of.ts';
@@ -137,7 +137,7 @@ function readKey(value: unknown): readonly ProviderKey[] {
   const use = stringAt(value, 'use');
   if (use !== '' && use !== 'sig') return [];
   try {
-    const key = createPublicKey({ key: value as JsonWebKey, format: 'jwk' });
+    const key = createPublicKey({ key: value as webcrypto.JsonWebKey, format: 'jwk' });
     return [{ key, keyId: stringAt(value, 'kid') }];
   } catch {
     return [];

@@ -139,7 +139,7 @@ t.test('missingRules returns an empty list only if every wanted right is allowed
     ),
     ...['/a', '/a/b', '/b'].flatMap((path) => ['get', 'post'].map((verb) => asksPath(jane, verb, path))),
   ];
-  fc.assert(
+  await fc.assert(
     fc.property(rules, rules, (owned, wanted) => {
       t.same(missingRules(owned, owned), []);
       if (missingRules(owned, wanted).length > 0) return;

@@ -196,7 +196,7 @@ t.test('createNodeGraph gives the same answers as a search through all pods', as
     secrets,
     isRemoved: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 20 }), (changes) => {
       const graph = createNodeGraph();
       const there = new Map<string, { node: string; secrets: readonly string[] }>();

@@ -9,13 +9,7 @@ import { isSet, stringAt } from '../../api/objects/read-path.ts';
 import { podReferences, volumeSecretRefs } from './pod-references.ts';
 
 export type RelatedKind =
-  | 'secret'
-  | 'configMap'
-  | 'claim'
-  | 'serviceAccount'
-  | 'pod'
-  | 'persistentVolume'
-  | 'volumeAttachment';
+  'secret' | 'configMap' | 'claim' | 'serviceAccount' | 'pod' | 'persistentVolume' | 'volumeAttachment';
 
 /** @param namespace '' for cluster-scoped objects */
 export type IsRelated = (node: string, kind: RelatedKind, namespace: string, name: string) => boolean;

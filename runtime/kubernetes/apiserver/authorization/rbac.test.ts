@@ -134,7 +134,7 @@ t.test('createRbacIndex finds the same bindings as a search through all of them'
       fc.array(names, { maxLength: 3 }),
     ),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(bindings, (list) => {
       const index = indexOf(
         ...list.map(([namespace, name, subjects]) =>

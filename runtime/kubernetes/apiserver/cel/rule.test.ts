@@ -270,7 +270,7 @@ t.test('compileRule and evaluate never throw, whatever the text', async (_t) => 
     fc.string({ maxLength: 60 }),
     fc.array(words, { maxLength: 20 }).map((all) => all.join('')),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(texts, (text) => {
       run(text, { self: [dyn, { a: [1, 'x'] }] });
     }),

@@ -51,14 +51,7 @@ export type Node =
     });
 
 export type FoldMacro =
-  | 'all'
-  | 'exists'
-  | 'existsOne'
-  | 'map'
-  | 'filter'
-  | 'sortBy'
-  | 'transformMap'
-  | 'transformMapEntry';
+  'all' | 'exists' | 'existsOne' | 'map' | 'filter' | 'sortBy' | 'transformMap' | 'transformMapEntry';
 
 export interface OptionalNode {
   readonly value: Node;

@@ -28,8 +28,7 @@ export interface FieldType {
  * items does not matter. Other lists are compared item by item.
  */
 export type ListIdentity =
-  | { readonly kind: 'set' }
-  | { readonly kind: 'keys'; readonly keys: readonly string[] };
+  { readonly kind: 'set' } | { readonly kind: 'keys'; readonly keys: readonly string[] };
 
 const scalars = [
   'dyn',

@@ -227,7 +227,7 @@ t.test('seatsOf depends on the number of listed objects', async (t) => {
 });
 
 t.test('dealHand gives each flow distinct queues, and many flows use all queues', async (t) => {
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.string(),
       fc.integer({ min: 1, max: 128 }),
@@ -249,7 +249,7 @@ t.test('dealHand gives each flow distinct queues, and many flows use all queues'
 });
 
 t.test('createFairQueues serves every request exactly once', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.record({ flow: fc.nat(9), seats: fc.integer({ min: 1, max: 3 }) }), { maxLength: 60 }),
       (requests) => {

@@ -125,7 +125,7 @@ t.test('readBody reads any input, or refuses it with an ApiError', async () => {
   );
   const text = fc.array(piece, { maxLength: 30 }).map((pieces) => Buffer.from(pieces.join('')));
   const body = fc.oneof(text, fc.uint8Array({ maxLength: 60 }));
-  fc.assert(
+  await fc.assert(
     fc.property(body, fc.constantFrom('json', 'yaml', 'protobuf'), (bytes, encoding) => {
       try {
         readBody(registry, bodyKind, bytes, encoding as Encoding, 'Warn');

@@ -59,20 +59,20 @@ t.test('FrameReader finds the same frames however the bytes are split', async (t
     for (let at = 0; at < bytes.length; at += size) reader.read(bytes.subarray(at, at + size));
     return encodeFrames(found).equals(sent);
   });
-  t.doesNotThrow(() => fc.assert(property, { numRuns: 1_000 }));
+  await t.resolves(fc.assert(property, { numRuns: 1_000 }));
 });
 
 t.test('no sequence of frames causes a fault of the server', async (t) => {
   const frames = fc.array(fc.oneof(wellFormed, wellFormed, anyFrame));
-  const property = fc.asyncProperty(ending, frames, async (...values) =>
-    (await converse(...values)).errors.every((error) => !/^goAway \d+ internal/.test(error)),
+  const property = fc.property(ending, frames, async (end, sent) =>
+    (await converse(end, sent)).errors.every((error) => !/^goAway \d+ internal/.test(error)),
   );
   await t.resolves(fc.assert(property, { numRuns: 1_000 }));
 });
 
 t.test('a connection that stays open gives back all memory of its closed streams', async (t) => {
-  const property = fc.asyncProperty(ending, fc.array(wellFormed), async (...values) => {
-    const { errors, chargedBytes } = await converse(...values);
+  const property = fc.property(ending, fc.array(wellFormed), async (end, sent) => {
+    const { errors, chargedBytes } = await converse(end, sent);
     fc.pre(!errors.some((error) => error.startsWith('goAway')));
     return chargedBytes === 0;
   });

@@ -19,13 +19,13 @@ function arbitrary(of: typeof v1): fc.Arbitrary<ApiObject> {
 }
 
 t.test('convertStored converts events between their groups without loss', async (t) => {
-  fc.assert(
+  await fc.assert(
     fc.property(arbitrary(coreEvent), (object) => {
       const there = normalize(convertStored(object, event));
       assert.deepEqual(normalize(convertStored(there, coreEvent)), object);
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(arbitrary(event), (object) => {
       const there = normalize(convertStored(object, coreEvent));
       assert.deepEqual(normalize(convertStored(there, event)), object);
@@ -127,7 +127,7 @@ t.test('convertStored uses annotations for autoscaler fields that v1 lacks, and 
 });
 
 t.test('convertStored converts autoscalers from v1 to v2 and back without loss', async (_t) => {
-  fc.assert(
+  await fc.assert(
     fc.property(arbitrary(v1), fc.nat(100), (object, target) => {
       const spec = { ...(object.spec as object), targetCPUUtilizationPercentage: target };
       const sent = normalize({ ...object, spec });
@@ -163,7 +163,7 @@ t.test('convertStored removes the annotations of autoscaling/v1, even invalid on
     fc.constant('{"ScaleUp":[]}'),
     fc.constant('['.repeat(200_000)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(texts, (text) => {
       const names = ['metrics', 'behavior', 'current-metrics', 'conditions'];
       const annotations = Object.fromEntries(names.map((name) => [`${prefix}/${name}`, text]));

@@ -26,7 +26,7 @@ for (const resource of stored) {
     `${resource.group}/${resource.version} ${resource.resource}: the strategy never throws, and setDefaults changes nothing the second time`,
     async (t) => {
       const objects = arbitrary(resource);
-      fc.assert(
+      await fc.assert(
         fc.property(objects, (object) => {
           const { setDefaults = (same: ApiObject) => same } = strategy;
           const once = normalize(setDefaults(normalize(object)));
@@ -34,7 +34,7 @@ for (const resource of stored) {
         }),
         { numRuns: 30 },
       );
-      fc.assert(
+      await fc.assert(
         fc.property(objects, objects, (next, old) => callAll(strategy, next, old)),
         { numRuns: 30 },
       );

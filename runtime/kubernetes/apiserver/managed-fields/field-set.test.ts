@@ -27,7 +27,7 @@ const set = fc.array(fc.array(element, { minLength: 1, maxLength: 4 }), { maxLen
 const texts = (of: FieldSet): string[] => [...pathsOf(of)].map((path) => path.join('\n'));
 
 t.test('operations on field sets give the same results as on plain sets of paths', async (t) => {
-  fc.assert(
+  await fc.assert(
     fc.property(set, set, (a, b) => {
       const [left, right] = [new Set(texts(a)), new Set(texts(b))];
       const both = texts(intersection(a, b));
@@ -45,7 +45,7 @@ t.test('operations on field sets give the same results as on plain sets of paths
 });
 
 t.test('readFieldsV1 reads back any set that formatFieldsV1 has written', async (t) => {
-  fc.assert(
+  await fc.assert(
     fc.property(set, (fields) => {
       const json = JSON.stringify(formatFieldsV1(fields));
       const back = readFieldsV1(JSON.parse(json));

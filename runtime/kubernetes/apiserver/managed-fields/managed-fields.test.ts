@@ -457,7 +457,7 @@ const some = fc
   .map((parts) => configMap(parts.data, parts.labels && Object.fromEntries(parts.labels)));
 
 t.test('repeating an apply changes nothing, and an apply that omits a field removes it', async (t) => {
-  fc.assert(
+  await fc.assert(
     fc.property(some, some, (first, second) => {
       const one = apply(configMaps, null, first, 'one');
       t.strictSame(apply(configMaps, one, first, 'one', { second: 9 }), one);
@@ -474,7 +474,7 @@ t.test('after any writes, each field has an owner, and nobody owns a missing fie
     isApply: fc.boolean(),
     object: some,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(write, { minLength: 1, maxLength: 6 }), (writes) => {
       let live: JsonObject | null = null;
       for (const { manager, isApply, object } of writes) {

@@ -137,7 +137,7 @@ t.test('applyJsonPatch applies any patch or throws a PatchError', async () => {
     { requiredKeys: ['op', 'path'] },
   );
   const document = fc.record({ a: fc.jsonValue(), b: fc.array(fc.jsonValue()) });
-  fc.assert(
+  await fc.assert(
     fc.property(document, fc.array(operation, { maxLength: 6 }), (value, patch) => {
       try {
         JSON.stringify(applyJsonPatch(value as JsonValue, patch));

@@ -34,13 +34,7 @@ export class PatchError extends Error {
 const operationsLimit = 10_000;
 
 type MutableJson =
-  | null
-  | boolean
-  | number
-  | bigint
-  | string
-  | MutableJson[]
-  | { [name: string]: MutableJson };
+  null | boolean | number | bigint | string | MutableJson[] | { [name: string]: MutableJson };
 
 /** Applies the operations in order. If one fails, throws `PatchError`, and no operation has any effect. */
 export function applyJsonPatch(document: JsonValue, patch: unknown): JsonValue {

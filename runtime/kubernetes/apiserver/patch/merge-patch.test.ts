@@ -32,7 +32,7 @@ t.test('applyMergePatch passes the examples in the appendix of RFC 7396', async 
 t.test(
   'a repeated merge patch changes nothing, and a merge patch cannot change inherited properties',
   async (t) => {
-    fc.assert(
+    await fc.assert(
       fc.property(fc.jsonValue(), fc.jsonValue(), (document, patch) => {
         const once = applyMergePatch(document as JsonValue, patch as JsonValue);
         t.strictSame(applyMergePatch(once, patch as JsonValue), once);

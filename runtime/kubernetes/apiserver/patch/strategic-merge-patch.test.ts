@@ -221,7 +221,7 @@ function withKeys(type: ApiType, object: JsonObject): JsonObject {
 
 t.test('a repeated patch changes nothing', async (t) => {
   const some = arbitraryObject(pod, 2).map((object) => withKeys(pod, object));
-  fc.assert(
+  await fc.assert(
     fc.property(some, some, (object, patch) => {
       const once = ofPod(object, patch);
       t.strictSame(ofPod(once, patch), once);
@@ -246,7 +246,7 @@ t.test('patches of different items can be applied in either order', async (t) =>
   const before = fc.subarray(names).map((some) => some.map((name) => container(name)));
   const sorted = (object: JsonObject): unknown =>
     (object.containers as JsonObject[]).toSorted((a, b) => (String(a.name) < String(b.name) ? -1 : 1));
-  fc.assert(
+  await fc.assert(
     fc.property(before, items(names.slice(0, 3)), items(names.slice(3)), (containers, left, right) => {
       const [a, b] = [{ containers: left }, { containers: right }];
       const object = { containers };

@@ -79,5 +79,5 @@ t.test('chooseForm never throws, whatever the header', async () => {
     '*/',
   );
   const header = fc.tuple(fc.array(piece, { maxLength: 20 }), fc.string());
-  fc.assert(fc.property(header, ([pieces, tail]) => void chooseForm(pieces.join('') + tail, builtIn)));
+  await fc.assert(fc.property(header, ([pieces, tail]) => void chooseForm(pieces.join('') + tail, builtIn)));
 });

@@ -67,7 +67,7 @@ t.test('readRequest recognises requests without a resource, and undecodable path
 
 t.test('readRequest never throws, whatever the path', async () => {
   const piece = fc.constantFrom('api', 'apis', 'v1', 'namespaces', 'watch', 'pods', '', '%2F', '%', 'x');
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom('GET', 'POST', 'DELETE', 'TRACE', ''),
       fc.array(piece, { maxLength: 9 }),

@@ -92,7 +92,7 @@ t.test('planList returns a plan or throws an ApiError for any input', async () =
     continue: word,
     limit: word,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(options, (given) => {
       try {
         planList(given);

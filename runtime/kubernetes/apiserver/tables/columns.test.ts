@@ -87,7 +87,7 @@ const objects = fc.dictionary(
 t.test('every printer fills every column of any object with a string, number or boolean', async (t) => {
   for (const resource of listed) {
     const { columns, cells } = printerOf(resource);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.constant(null), objects), (object) => {
         const made = cells(object, 0);
         const kinds = ['string', 'number', 'boolean'];

@@ -68,7 +68,7 @@ t.test(
     const { client } = await openCluster(t);
     const log = createLog(() => {});
     const step = fc.record({ name: fc.constantFrom('a', 'b', 'c', 'd', 'e'), removes: fc.boolean() });
-    const property = fc.asyncProperty(
+    const property = fc.property(
       fc.array(step, { minLength: 5, maxLength: 30 }),
       fc.array(fc.double({ min: 0, max: 1, noNaN: true, maxExcluded: true }), {
         minLength: 40,

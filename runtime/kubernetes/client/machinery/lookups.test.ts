@@ -34,5 +34,5 @@ t.test('lookups find what a scan finds, after any changes', async (t) => {
       check(claimableBy(lister, asked), (one) => (controllerOf(one)?.uid ?? uid) === uid);
     }
   });
-  t.doesNotThrow(() => fc.assert(agrees));
+  await t.resolves(fc.assert(agrees));
 });

@@ -107,36 +107,32 @@ t.test('openWorkQueue loses no change, for any order of changes and failures', a
     turns: fc.integer({ min: 0, max: 3 }),
   });
   await fc.assert(
-    fc.asyncProperty(
-      fc.array(step, { maxLength: 30 }),
-      fc.integer({ min: 1, max: 3 }),
-      async (steps, workers) => {
-        const { signal } = new AbortController();
-        const clock = fakeClock();
-        const wanted = new Map<string, number>();
-        const done = new Map<string, number>();
-        const busy = new Set<string>();
-        let failing = steps.filter(({ fails }) => fails).length;
-        const work = async (key: string): Promise<void> => {
-          if (busy.has(key)) throw new Error('the key is worked on twice at the same time');
-          busy.add(key);
-          const seen = wanted.get(key) as number;
-          await new Promise((resolve) => setImmediate(resolve));
-          busy.delete(key);
-          failing -= 1;
-          if (failing >= 0) throw new Error('a failure');
-          done.set(key, seen);
-        };
-        const queue = openWorkQueue({ clock, workers, work, onFailure: () => {}, signal });
-        for (const [index, { key, turns }] of steps.entries()) {
-          wanted.set(key, index);
-          queue.add(key);
-          for (let turn = 0; turn < turns; turn += 1) await new Promise((resolve) => setImmediate(resolve));
-        }
-        await clock.advance(1e9);
-        t.same(done, wanted);
-      },
-    ),
+    fc.property(fc.array(step, { maxLength: 30 }), fc.integer({ min: 1, max: 3 }), async (steps, workers) => {
+      const { signal } = new AbortController();
+      const clock = fakeClock();
+      const wanted = new Map<string, number>();
+      const done = new Map<string, number>();
+      const busy = new Set<string>();
+      let failing = steps.filter(({ fails }) => fails).length;
+      const work = async (key: string): Promise<void> => {
+        if (busy.has(key)) throw new Error('the key is worked on twice at the same time');
+        busy.add(key);
+        const seen = wanted.get(key) as number;
+        await new Promise((resolve) => setImmediate(resolve));
+        busy.delete(key);
+        failing -= 1;
+        if (failing >= 0) throw new Error('a failure');
+        done.set(key, seen);
+      };
+      const queue = openWorkQueue({ clock, workers, work, onFailure: () => {}, signal });
+      for (const [index, { key, turns }] of steps.entries()) {
+        wanted.set(key, index);
+        queue.add(key);
+        for (let turn = 0; turn < turns; turn += 1) await new Promise((resolve) => setImmediate(resolve));
+      }
+      await clock.advance(1e9);
+      t.same(done, wanted);
+    }),
     { numRuns: 25 },
   );
 });

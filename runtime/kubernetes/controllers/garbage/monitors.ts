@@ -72,7 +72,7 @@ export function openMonitors(
     isComplete: () => [...monitors.values()].every(({ informer }) => informer.hasSynced()),
     // Informers may be added during the wait, so wait for them, too.
     synced: async () => {
-      for (let count = -1; count !== monitors.size; ) {
+      for (let count = -1; count !== monitors.size;) {
         count = monitors.size;
         await Promise.all([...monitors.values()].map(({ settled }) => settled));
       }

@@ -5,7 +5,7 @@ import { IndexSet } from './index-set.ts';
 t.test('IndexSet computes like a set of single indexes', async (t) => {
   const indexes = fc.array(fc.nat(15), { maxLength: 20 });
   const setOf = (all: number[]) => IndexSet.read(String(IndexSet.read('').with(all)));
-  fc.assert(
+  await fc.assert(
     fc.property(indexes, indexes, (a, b) => {
       const [rest, wanted] = [setOf(a).without(setOf(b)), new Set(a.filter((index) => !b.includes(index)))];
       const missing = [...Array(16).keys()].filter((index) => !wanted.has(index));

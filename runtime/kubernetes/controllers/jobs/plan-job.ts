@@ -28,8 +28,7 @@ export interface ObservedJob {
 }
 
 export type JobAction =
-  | PodAction
-  | { readonly kind: 'event'; readonly owner: ApiObject; readonly event: EventText };
+  PodAction | { readonly kind: 'event'; readonly owner: ApiObject; readonly event: EventText };
 
 /** At most this many pods are created or deleted before the controller observes the state again. */
 const maxPodsAtOnce = 500;

@@ -67,7 +67,7 @@ function askOverTcp(
     const giveUp = (): void => finish(null);
     signal.addEventListener('abort', giveUp);
     socket.on('error', () => finish(null)).on('end', () => finish(null));
-    socket.on('data', (bytes) => {
+    socket.on('data', (bytes: Buffer) => {
       received = Buffer.concat([received, bytes]);
       if (received.length < 2 || received.length < 2 + received.readUInt16BE(0)) return;
       const answer = received.subarray(2, 2 + received.readUInt16BE(0));

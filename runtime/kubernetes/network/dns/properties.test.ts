@@ -45,7 +45,7 @@ function damaged(messages: fc.Arbitrary<Buffer>): fc.Arbitrary<Buffer> {
 }
 
 t.test('a valid question gets a readable answer that repeats it, and fits', async (t) => {
-  const property = fc.asyncProperty(question, fc.boolean(), async (message, isTcp) => {
+  const property = fc.property(question, fc.boolean(), async (message, isTcp) => {
     const bytes = (await answer(message, isTcp)) as Buffer;
     const [asked, answered] = [decode(message), decode(bytes)];
     assert.deepEqual([answered.id, answered.questions], [asked.id, asked.questions]);
@@ -59,7 +59,7 @@ t.test('a damaged or overlong question gets a small answer, which is never answe
     .nat(3_000)
     .map((count) => encode({ questions: [{ name: 'a.'.repeat(count), type: 'A' }] }));
   const messages = damaged(fc.oneof({ arbitrary: question, weight: 30 }, overlong));
-  const property = fc.asyncProperty(messages, async (message) => {
+  const property = fc.property(messages, async (message) => {
     const bytes = await answer(message, false);
     return bytes === null || (bytes.length <= 1232 && (await answer(bytes, false)) === null);
   });
@@ -72,12 +72,12 @@ t.test('agedCopy changes only the TTLs', async (t) => {
     const aged = responseOf(all.map((record) => ({ ...record, ttl: Math.max(0, record.ttl - seconds) })));
     return agedCopy(message, findTimes(message) ?? [], 0, seconds).equals(aged);
   });
-  t.doesNotThrow(() => fc.assert(property, { numRuns: 1_000 }));
+  await t.resolves(fc.assert(property, { numRuns: 1_000 }));
 });
 
 t.test('a damaged answer of another server causes no error', async (t) => {
   const alias = encode({ questions: [{ name: 'out.db.svc.cluster.local', type: 'A' }] });
-  const property = fc.asyncProperty(damaged(records.map(responseOf)), async (message) => {
+  const property = fc.property(damaged(records.map(responseOf)), async (message) => {
     assert.ok((findTimes(message) ?? []).every((at) => at + 4 <= message.length));
     const bytes = await answerFrom(cluster, { ask: async () => message })(alias, false);
     assert.ok(bytes !== null && bytes.length <= 512);

@@ -79,7 +79,7 @@ t.test(
       });
     let written: Ruleset | null = null;
     const counts = { passed: 0, dropped: 0 };
-    const property = fc.asyncProperty(worlds, async (world) => {
+    const property = fc.property(worlds, async (world) => {
       const pods = world.pods.map((one, index) => ({
         ...one,
         ...running[index]!,
@@ -128,7 +128,7 @@ t.test(
     await fc.assert(property, {
       numRuns: isLongRun ? 500 : 50,
       endOnFailure: true,
-      includeErrorInReport: true,
+      plugins: [fc.defaultReporter({ includeErrorInReport: true })],
     });
     t.ok(counts.passed > 500 && counts.dropped > 500, JSON.stringify(counts));
   },

@@ -37,7 +37,9 @@ t.test('AddressOwners gives a port to the strongest claim, in any order of arriv
     b: from(2021, naming(floating)),
     a: from(2022, naming(floating)),
   });
-  for (const order of fc.sample(fc.shuffledSubarray(ranked, { minLength: ranked.length }), 5)) {
+  for (const order of await fc.sample(fc.shuffledSubarray(ranked, { minLength: ranked.length }), {
+    numRuns: 5,
+  })) {
     const owners = openOwners();
     for (const change of order) owners.update([change]);
     for (const [index, [key]] of ranked.entries()) {

@@ -106,7 +106,7 @@ t.test('each port leads to one of its claimants, in any order, and all others ar
   const cases = claims.chain((all) =>
     fc.tuple(fc.constant(all), fc.shuffledSubarray(all, { minLength: all.length }), fc.subarray(all)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(cases, ([all, arrivals, removed]) => {
       const left = all.filter((one) => !removed.includes(one));
       const { owners, elements } = finish(arrivals, removed);

@@ -72,7 +72,7 @@ t.test('HtmlLinks gives the same result for pieces of any size, and keeps the re
     '</style>',
     ' é',
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(part, { maxLength: 30 }), fc.integer({ min: 1, max: 9 }), (parts, size) => {
       const page = parts.join('');
       const whole = rewrite(page);

@@ -9,7 +9,7 @@ t.test('expand replaces references like one regular expression over the whole te
       name === undefined ? '$' : (variables.get(name) ?? all),
     );
   const texts = fc.string({ unit: fc.constantFrom('$', '(', ')', 'A', '$(A)') });
-  t.doesNotThrow(() =>
+  await t.resolves(
     fc.assert(
       fc.property(texts, (text) => expand(text, variables) === plainly(text)),
       { numRuns: 2_000 },

@@ -59,7 +59,7 @@ export async function isSilent({
   clock,
   signal,
 }: Pick<WatchedPull, 'measure' | 'clock' | 'signal'>): Promise<boolean> {
-  for (let bytes = 0; ; ) {
+  for (let bytes = 0; ;) {
     await pause(clock, patienceSeconds * 1000, signal);
     const now = signal.aborted ? null : await measure().catch(() => null);
     if (signal.aborted) return false;

@@ -50,7 +50,7 @@ export async function streamLog(
     let rest: Buffer = Buffer.alloc(0);
     // Call `hasEnded` before reading. If it returns true, the following read is sure to get the container's
     // whole output.
-    for (let isLast = !follow || (await hasEnded()); !signal.aborted && !writer.isFull; ) {
+    for (let isLast = !follow || (await hasEnded()); !signal.aborted && !writer.isFull;) {
       const length = await reader.read(block);
       const text = Buffer.concat([rest, block.subarray(0, length)]);
       const end = text.lastIndexOf(newline) + 1;

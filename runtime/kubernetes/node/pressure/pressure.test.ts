@@ -21,7 +21,7 @@ t.test('chooseVictim first chooses pods that exceed their requests, and never cr
     use('critical', 2_000_000_000, 5000, 0),
   ];
   const order: string[] = [];
-  for (let left = pods; ; ) {
+  for (let left = pods; ;) {
     const victim = chooseVictim(left, { minBytes: 1, minTotalBytes: 0 });
     if (victim === null) break;
     order.push(victim.uid);

@@ -87,7 +87,7 @@ t.test('a probe with a command is skipped if the engine itself has failed', asyn
 t.test('a gRPC probe asks for the health of the service that it names', async (t) => {
   const asked: Buffer[] = [];
   const server = http2.createServer();
-  server.on('stream', (stream) => {
+  server.on('stream', (stream: http2.ServerHttp2Stream) => {
     stream.on('data', (part: Buffer) => asked.push(part));
     stream.on('end', () => {
       stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });

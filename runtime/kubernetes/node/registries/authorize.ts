@@ -31,7 +31,7 @@ export class RegistrySession {
    * asked for an anonymous token, because the login belongs to the first server.
    */
   async get(url: URL, headers: Readonly<Record<string, string>>, method?: 'HEAD'): Promise<Answer> {
-    for (const answered = new Set<string>(); ; ) {
+    for (const answered = new Set<string>(); ;) {
       const answer = await get(this.#connection, url, headers, method, this.#authorizations);
       const { origin } = answer.url;
       if (answer.response.statusCode !== 401 || answered.has(origin) || answered.size === maxChallenges)

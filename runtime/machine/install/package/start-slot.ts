@@ -45,7 +45,7 @@ export async function startSlot(options: StartOptions): Promise<void> {
 async function startBestEntry(options: StartOptions, isRunning: boolean): Promise<FileEntry> {
   const { paths, tell } = options;
   const reasons: string[] = [];
-  for (const broken = new Set<string>(); ; ) {
+  for (const broken = new Set<string>(); ;) {
     const entries = listFileEntries(paths);
     tidy(options, entries);
     const entry = entries.find(({ slot }) => !broken.has(slot));

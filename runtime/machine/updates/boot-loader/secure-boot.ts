@@ -130,7 +130,7 @@ function dataOf(list: readonly Signature[], type: string): readonly Buffer[] {
 /** @throws RangeError if the bytes are not a sequence of signature lists. */
 function decodeLists(bytes: Buffer): readonly Signature[] {
   const signatures: Signature[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const { type, listSize, headerSize, signatureSize } = decodeRecord(listHeader, bytes, at);
     const [start, end] = [at + listHeaderBytes + headerSize, at + listSize];
     if (

@@ -45,7 +45,7 @@ function openNode(): net.Server {
   const settings = { maxConcurrentStreams: maxStreams, maxHeaderListSize: maxHeaderBytes };
   return http2
     .createServer({ settings, maxHeaderListPairs: maxHeaderFields })
-    .on('stream', (stream, head) => {
+    .on('stream', (stream: http2.ServerHttp2Stream, head) => {
       stream.on('error', () => {}).respond({ ':status': 200, ...headers });
       answer(head[':path'], stream);
     });

@@ -66,7 +66,7 @@ export class PodClient implements Disposable {
 
   async #watch(): Promise<void> {
     // kube-apiserver ends the watch of a client that falls behind.
-    for (let version = ''; ; ) {
+    for (let version = ''; ;) {
       const { code, content } = await this.#transport.send(
         'GET',
         `${pathOf('pods')}?watch=1&resourceVersion=${version}`,

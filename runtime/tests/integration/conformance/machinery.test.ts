@@ -76,7 +76,7 @@ await t.test('lists can be read in parts, also as tables', async (t) => {
   for (const limit of [7, 33, 100]) {
     const names: string[] = [];
     let version = '';
-    for (let token = ''; ; ) {
+    for (let token = ''; ;) {
       const { object } = await ask('GET', `${place}?limit=${limit}&continue=${encodeURIComponent(token)}`);
       const { resourceVersion, continue: next, remainingItemCount } = object.metadata;
       version ||= resourceVersion;
@@ -121,7 +121,7 @@ await t.test(
     t.ok(token, 'the error contains a token with which the list continues');
     const names: string[] = first.items.map((one: Json) => one.metadata.name);
     const versions = new Set<string>();
-    for (; token; ) {
+    for (; token;) {
       const { object } = await next(token);
       names.push(...object.items.map((one: Json) => one.metadata.name));
       versions.add(object.metadata.resourceVersion);

@@ -1,8 +1,7 @@
 /** Knows the absolute paths that mean a part of the machine, and not a place for data. Pure. */
 
 export type HostPath =
-  | { readonly kind: 'machine' }
-  | { readonly kind: 'refused' | 'leftOut'; readonly text: string };
+  { readonly kind: 'machine' } | { readonly kind: 'refused' | 'leftOut'; readonly text: string };
 
 const ofMachine =
   /^\/($|(dev|sys|proc|run\/udev|(usr\/)?lib\/(modules|firmware)|etc\/(machine-id|os-release|hostname))(\/|$))/;

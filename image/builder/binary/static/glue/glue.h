@@ -1,6 +1,6 @@
 /*
  * Addresses in Node's program, and tables that the build generates for the glue. Node was linked for a
- * dynamic loader, at fixed addresses. The glue and the static libraries are a second program, at addresses
+ * dynamic loader, and the build fixes its addresses. The glue and the static libraries are a second program, at addresses
  * above Node's, which does the loader's work.
  */
 #ifndef GLUE_H
@@ -15,17 +15,8 @@ struct slot {
   uintptr_t value;
 };
 
-/* An object of a library that must be copied into Node's memory ("copy relocation"). relocations.S lists them. */
-struct copied_object {
-  uintptr_t place;
-  uintptr_t original;
-  size_t size;
-};
-
 extern const struct slot glue_slots[];
 extern const struct slot glue_slots_end[];
-extern const struct copied_object glue_copies[];
-extern const struct copied_object glue_copies_end[];
 
 /* Addresses in Node's program, defined in node-symbols.ld. */
 extern int node_main(int argc, char **argv, char **environment);
@@ -40,7 +31,5 @@ extern char node_read_only_start[];
 extern char node_read_only_end[];
 extern intptr_t node_once_callable_offset[1];
 extern intptr_t node_once_call_offset[1];
-extern char *node_time_zone_names[2];
-extern long node_time_zone_offset[1];
 
 #endif

@@ -1,24 +1,7 @@
-/*
- * Replaces functions that Node imports from the C library: tzset(), which needs an extra step in this
- * executable, and old functions that the static library lacks.
- */
+/* Old functions that Node imports from the C library, and that the static library lacks. */
 #define _GNU_SOURCE
+#include <stdlib.h>
 #include <sys/stat.h>
-#include <time.h>
-
-#include "glue.h"
-
-/*
- * Node calls this function instead of tzset(). Node has its own copies of tzname and timezone, which must be
- * updated. Node and the C library cannot share these variables, because on arm64 parts of the library access them
- * by section anchors, not by symbol.
- */
-void glue_tzset(void) {
-  tzset();
-  node_time_zone_names[0] = __tzname[0];
-  node_time_zone_names[1] = __tzname[1];
-  node_time_zone_offset[0] = __timezone;
-}
 
 /*
  * Older C libraries had these names for stat(), lstat() and fstat(), and Node still imports them. Today, only
@@ -52,4 +35,15 @@ int __lxstat64(int version, const char *path, struct stat64 *status) {
 int __fxstat64(int version, int file, struct stat64 *status) {
   (void)version;
   return fstat64(file, status);
+}
+
+int __fxstatat64(int version, int directory, const char *path, struct stat64 *status, int flags) {
+  (void)version;
+  return fstatat64(directory, path, status, flags);
+}
+
+/* Node has a slot for this function, but none of the relocations that a call would need. */
+void *__tls_get_addr(void *index) {
+  (void)index;
+  abort();
 }

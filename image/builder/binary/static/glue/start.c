@@ -18,8 +18,6 @@ extern __thread void (*_ZSt11__once_call)(void);
 static void fill_slots(void) {
   for (const struct slot *slot = glue_slots; slot < glue_slots_end; slot++)
     *(uintptr_t *)slot->place = slot->value;
-  for (const struct copied_object *object = glue_copies; object < glue_copies_end; object++)
-    memcpy((void *)object->place, (const void *)object->original, object->size);
   char *thread = __builtin_thread_pointer();
   *node_once_callable_offset = (char *)&_ZSt15__once_callable - thread;
   *node_once_call_offset = (char *)&_ZSt11__once_call - thread;

@@ -37,7 +37,7 @@ t.test(
   async (t) => {
     for (const { apiVersion, kind, type } of kinds) {
       const objects = arbitraryObject(type, 4).map((object) => ({ kind, apiVersion, ...object }));
-      fc.assert(
+      await fc.assert(
         fc.property(objects, (object) => {
           const bytes = encodeObject(registry, object);
           const read = decodeObject(registry, bytes);
@@ -83,13 +83,13 @@ t.test('decodeObject returns an object or throws a CodecError for any bytes', as
     }
     return true;
   };
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 300 }), decodable), { numRuns: 500 });
+  await fc.assert(fc.property(fc.uint8Array({ maxLength: 300 }), decodable), { numRuns: 500 });
   for (const { apiVersion, kind, type } of kinds) {
     // Tests a valid envelope around random bytes, and a valid object with some bytes changed.
     const empty = encodeAs(registry, type, {}, { apiVersion, kind });
     const around = fc.uint8Array({ maxLength: 200 }).map((bytes) => withMessage(empty, bytes));
-    fc.assert(fc.property(around, decodable), { numRuns: 100 });
-    const whole = fc.sample(arbitraryObject(type, 4), { numRuns: 1 })[0]!;
+    await fc.assert(fc.property(around, decodable), { numRuns: 100 });
+    const whole = (await fc.sample(arbitraryObject(type, 4), { numRuns: 1 }))[0]!;
     const good = encodeObject(registry, { apiVersion, kind, ...whole });
     const changed = fc
       .array(fc.tuple(fc.nat(good.length - 1), fc.nat(255)), { minLength: 1, maxLength: 4 })
@@ -98,7 +98,7 @@ t.test('decodeObject returns an object or throws a CodecError for any bytes', as
         for (const [at, byte] of changes) bytes[at] = byte;
         return bytes;
       });
-    fc.assert(fc.property(changed, decodable), { numRuns: 200 });
+    await fc.assert(fc.property(changed, decodable), { numRuns: 200 });
   }
   t.pass();
 });

@@ -47,9 +47,9 @@ function replaced(value: JsonValue, [step, ...steps]: readonly number[], by: Jso
 }
 
 t.test('roundTrip gives the same result as the codec for objects of every kind', async (t) => {
-  t.doesNotThrow(() => {
-    for (const objects of objectsOfKinds) fc.assert(fc.property(objects, assertSameAsCodec), { numRuns: 10 });
-  });
+  for (const objects of objectsOfKinds)
+    await fc.assert(fc.property(objects, assertSameAsCodec), { numRuns: 10 });
+  t.pass();
 });
 
 t.test('roundTrip gives the same result or error as the codec for unusual values', async (t) => {
@@ -60,7 +60,7 @@ t.test('roundTrip gives the same result or error as the codec for unusual values
   const steps = fc.array(fc.nat(), { minLength: 1, maxLength: 6 });
   const check = (object: JsonObject, path: number[], by: JsonValue): void =>
     assertSameAsCodec(replaced(object, path, by) as JsonObject);
-  t.doesNotThrow(() =>
+  await t.resolves(
     fc.assert(fc.property(fc.oneof(...objectsOfKinds), steps, unusual, check), { numRuns: 5_000 }),
   );
 });

@@ -24,7 +24,7 @@ t.test('parseTime accepts the same RFC 3339 times as Go', async (t) => {
 
 t.test('parseTime reverses formatTime, which returns null for years outside 1 to 9999', async (t) => {
   const seconds = fc.integer({ min: -62_135_596_800, max: 253_402_300_799 });
-  fc.assert(
+  await fc.assert(
     fc.property(seconds, fc.nat(999_999), (value, micro) => {
       const instant = { seconds: value, nanoseconds: micro * 1000 };
       return JSON.stringify(parseTime(formatTime(instant, 6)!)) === JSON.stringify(instant);
@@ -57,5 +57,7 @@ t.test('formatDuration and parseDuration use the format of Go, and other text is
 
 t.test('parseDuration reads back any duration that formatDuration has written', async () => {
   const all = fc.bigInt(-(2n ** 62n), 2n ** 62n);
-  fc.assert(fc.property(all, (nanoseconds) => parseDuration(formatDuration(nanoseconds)) === nanoseconds));
+  await fc.assert(
+    fc.property(all, (nanoseconds) => parseDuration(formatDuration(nanoseconds)) === nanoseconds),
+  );
 });

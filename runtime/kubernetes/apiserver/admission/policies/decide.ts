@@ -66,8 +66,7 @@ export function decide(
 }
 
 type Attempt =
-  | { readonly kind: 'value'; readonly value: unknown }
-  | { readonly kind: 'failed'; readonly why: string };
+  { readonly kind: 'value'; readonly value: unknown } | { readonly kind: 'failed'; readonly why: string };
 
 function attemptAt(
   expressions: Expressions,

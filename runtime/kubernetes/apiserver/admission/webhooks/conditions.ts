@@ -6,9 +6,7 @@ import type { Asked } from '../plugin.ts';
 export type EvaluateCondition = (expression: string, asked: Asked) => Promise<boolean> | boolean;
 
 export type Outcome =
-  | { readonly kind: 'all' }
-  | { readonly kind: 'not' }
-  | { readonly kind: 'failed'; readonly why: string };
+  { readonly kind: 'all' } | { readonly kind: 'not' } | { readonly kind: 'failed'; readonly why: string };
 
 /** If one condition is false, the webhook is not called, even if other conditions cannot be evaluated. */
 export async function checkConditions(

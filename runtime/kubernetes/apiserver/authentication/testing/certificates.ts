@@ -6,8 +6,6 @@ import * as x509 from '@peculiar/x509';
 const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
 const dayMilliseconds = 24 * 60 * 60 * 1_000;
 
-x509.cryptoProvider.set(webcrypto as unknown as Parameters<typeof x509.cryptoProvider.set>[0]);
-
 export interface Issued {
   readonly certificate: X509Certificate;
   readonly pem: string;

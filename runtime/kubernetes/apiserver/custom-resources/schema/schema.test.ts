@@ -121,7 +121,7 @@ const schemas: fc.Arbitrary<Schema> = fc.letrec<{ schema: Schema }>((tie) => {
 const values = fc.jsonValue({ maxDepth: 5 }) as fc.Arbitrary<JsonValue>;
 
 t.test('prune and fillDefaults change nothing when they are repeated', async (_t) => {
-  fc.assert(
+  await fc.assert(
     fc.property(schemas, values, (schema, value) => {
       const once = prune(value, schema).value;
       assert.equal(prune(once, schema).value, once);
@@ -132,7 +132,7 @@ t.test('prune and fillDefaults change nothing when they are repeated', async (_t
 });
 
 t.test('all checks terminate for any schema and value, and an unchanged value has no errors', async (_t) => {
-  fc.assert(
+  await fc.assert(
     fc.property(schemas, values, values, (schema, value, old) => {
       const errors = validateValue(value, schema, '');
       assert.ok(errors.every(({ message }) => message !== ''));

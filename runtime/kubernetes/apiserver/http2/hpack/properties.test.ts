@@ -22,7 +22,7 @@ t.test('HeaderDecoder reads what encodeHeaders has written', async (t) => {
       Object.entries(sent),
     );
   });
-  t.doesNotThrow(() => fc.assert(property, { numRuns: 1_000 }));
+  await t.resolves(fc.assert(property, { numRuns: 1_000 }));
 });
 
 t.test('the table holds exactly the newest fields that fit', async (t) => {
@@ -38,7 +38,7 @@ t.test('the table holds exactly the newest fields that fit', async (t) => {
       else assert.throws(read, Http2Error);
     }
   });
-  t.doesNotThrow(() => fc.assert(property, { numRuns: 500 }));
+  await t.resolves(fc.assert(property, { numRuns: 500 }));
 });
 
 t.test('any blocks yield fields within the limits, or a compression error', async (t) => {
@@ -63,6 +63,6 @@ t.test('any blocks yield fields within the limits, or a compression error', asyn
       outcomes.add(error.code);
     }
   });
-  fc.assert(property, { numRuns: 5_000 });
+  await fc.assert(property, { numRuns: 5_000 });
   t.same([...outcomes].sort(), ['compression', 'decoded', 'too large']);
 });

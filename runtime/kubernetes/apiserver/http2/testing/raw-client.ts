@@ -136,7 +136,7 @@ export class RawClient {
   }
 
   #split(bytes: Buffer): void {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const end = at + frameHeaderBytes + bytes.readUIntBE(at, 3);
       const [type, flags] = [bytes.readUInt8(at + 3), bytes.readUInt8(at + 4)];
       const payload = bytes.subarray(at + frameHeaderBytes, end);

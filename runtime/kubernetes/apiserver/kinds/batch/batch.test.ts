@@ -219,7 +219,7 @@ t.test(
     t.match(countIndexes('1-2-3', 8), /at most two parts/);
     t.equal(commonIndex('0-3', '3-5', 8), 3);
     t.equal(commonIndex('0-2,x', '3-5', 8), null);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uniqueArray(fc.nat(50)), (indexes) => {
         const text = indexes.toSorted((a, b) => a - b).join(',');
         return (

@@ -51,7 +51,7 @@ for (const resource of stored) {
       const once = withDefaults(strategy, object);
       return isSameJson(withDefaults(strategy, once) as JsonObject, once as JsonObject);
     });
-    fc.assert(property, { numRuns: 60 });
+    await fc.assert(property, { numRuns: 60 });
   });
 
   t.test(`${resource.resource}: the checks never throw, whatever the object`, async () => {
@@ -69,7 +69,7 @@ for (const resource of stored) {
       strategy.warn?.(next, null);
       strategy.warn?.(updated, old);
     });
-    fc.assert(property, { numRuns: 60 });
+    await fc.assert(property, { numRuns: 60 });
   });
 
   t.test(`${resource.resource}: checkUpdate finds no forbidden change if nothing changes`, async () => {
@@ -83,6 +83,6 @@ for (const resource of stored) {
       );
       return isSame && changes.length === 0;
     });
-    fc.assert(property, { numRuns: 60 });
+    await fc.assert(property, { numRuns: 60 });
   });
 }

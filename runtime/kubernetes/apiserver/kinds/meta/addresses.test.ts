@@ -29,9 +29,9 @@ t.test('readAddress accepts the same addresses as Kubernetes', async (t) => {
 });
 
 t.test('readAddress accepts the same IPv6 addresses as Node.js', async () => {
-  fc.assert(fc.property(fc.ipV6(), (text) => isIP(text) === 0 || readAddress(text) !== null));
+  await fc.assert(fc.property(fc.ipV6(), (text) => isIP(text) === 0 || readAddress(text) !== null));
   const garbage = fc.string({ unit: fc.constantFrom(':', '.', '1', 'f', 'g'), maxLength: 20 });
-  fc.assert(
+  await fc.assert(
     fc.property(garbage, (text) => isIP(text) !== 0 || !text.includes(':') || readAddress(text) === null),
   );
 });

@@ -33,7 +33,7 @@ t.test('addQuantities uses a binary unit only if the first nonzero quantity has 
   const quantity = fc
     .tuple(fc.nat(5000), fc.constantFrom('', 'm', 'k', 'Ki', 'Mi', 'G'))
     .map(([n, unit]) => `${n}${unit}`);
-  fc.assert(
+  await fc.assert(
     fc.property(quantity, quantity, (a, b) => {
       t.equal(nanosOf(addQuantities({ x: a }, { x: b }).x), nanosOf(a) + nanosOf(b));
     }),

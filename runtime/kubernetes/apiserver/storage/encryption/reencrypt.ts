@@ -35,7 +35,7 @@ export async function reencrypt(
   for (const prefix of prefixes) {
     let key: Uint8Array = Buffer.from(prefix);
     const end = prefixEnd(key);
-    for (let more = true; more && !signal.aborted; ) {
+    for (let more = true; more && !signal.aborted;) {
       const page = await store.range({ key, end, limit: itemsAtATime });
       for (const item of page.items) {
         if (!signal.aborted && !cipher.isCurrent(item.value)) done[await renew(store, item, cipher)] += 1;

@@ -25,7 +25,7 @@ t.test('a value is decrypted only at its own path, whatever the order of the enc
       return true;
     },
   );
-  fc.assert(property, { numRuns: 300 });
+  await fc.assert(property, { numRuns: 300 });
 });
 
 t.test('changed and truncated values are refused', async (t) => {

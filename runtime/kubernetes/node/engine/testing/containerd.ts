@@ -72,7 +72,7 @@ export async function startContainerd({ root, pauseImage }: ContainerdOptions): 
     connect(port) {
       const { stdin, stdout } = host.spawn('nc', ['127.0.0.1', port]);
       // Ignore errors, because the streams of `nc` may close in any order.
-      return Duplex.from({ writable: stdin!, readable: stdout! }).on('error', () => {});
+      return Duplex.from({ writable: stdin!, readable: stdout! } as never).on('error', () => {});
     },
     async kill() {
       if (program !== null) await killInside(program);

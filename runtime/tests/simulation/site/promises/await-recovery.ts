@@ -12,7 +12,7 @@ const restMilliseconds = 40 * 60_000;
 export async function awaitRecovery(site: Site, lasting: ReadonlySet<unknown>): Promise<void> {
   const { world, journal, publisher, pace } = site;
   let lackedAt = pace.now();
-  for (let waited = 0; ; ) {
+  for (let waited = 0; ;) {
     const pauseSeconds = Math.min(8, 2 + waited / 10);
     const before = world.now;
     await site.sleep(pauseSeconds);

@@ -56,7 +56,7 @@ t.test('allocateService allocates the addresses and ports that the type needs', 
 
 t.test('allocateService allocates only valid addresses and ports, whatever the random numbers', async () => {
   const chance = fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true });
-  fc.assert(
+  await fc.assert(
     fc.property(chance, fc.array(chance, { minLength: 1 }), (first, others) => {
       let at = 0;
       const random = (): number => [first, ...others][at++ % (others.length + 1)] as number;
