@@ -61,14 +61,15 @@ export function changedWorkloads(
     .map(subjectOf);
 }
 
-/** Whether no pod of the newest template is ready. While the workload has none, an old pod counts. */
+/** Whether no pod of the newest template is ready. Old pods count while a set keeps them all. */
 export function isUnproven(kind: string, workload: Workload, pods: readonly Pod[]): boolean {
   const count = (name: string): number => numberAt(workload, 'status', name);
   const wanted = numberAt(workload, 'spec', 'replicas') + count('desiredNumberScheduled');
   if (wanted === 0 || booleanAt(workload, 'spec', 'paused')) return false;
+  if (count('observedGeneration') < numberAt(workload, 'metadata', 'generation')) return true;
+  if (kind === 'Deployment') return count('readyReplicas') <= count('replicas') - count('updatedReplicas');
   const ready = pods.filter(isReady);
   if (count('updatedReplicas') + count('updatedNumberScheduled') === 0) return ready.length === 0;
-  if (kind === 'Deployment') return count('readyReplicas') <= count('replicas') - count('updatedReplicas');
   const labelOf = (pod: Pod, name: string): string => stringAt(pod, 'metadata', 'labels', name);
   if (kind === 'StatefulSet')
     return !ready.some(
