@@ -26,7 +26,7 @@ function checkoutWith(installed: string) {
 t.test('provideNode returns program and headers for both architectures', async (t) => {
   for (const name of ['x86_64', 'arm64'] as const) {
     const node = await provideNode(checkout, openCache(), architectureOf(name));
-    t.match(node.version, /^24\./);
+    t.match(node.version, /^26\./);
     t.ok(existsSync(path.join(node.directory, 'bin/node')), name);
     t.ok(existsSync(path.join(node.directory, 'include/node/node_api.h')), name);
   }

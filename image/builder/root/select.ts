@@ -1,5 +1,5 @@
 /** Selects paths of an unpacked tree with the patterns of `contents.txt`. */
-import { readdir } from 'node:fs/promises';
+import { opendir } from 'node:fs/promises';
 import path from 'node:path';
 import type { Architecture } from '../../base/architecture.ts';
 import { BuildError } from '../../base/build-error.ts';
@@ -7,7 +7,8 @@ import type { ListLine } from './list-file.ts';
 
 /** Returns all files and links of a tree as relative paths, sorted. */
 export async function listTree(tree: string): Promise<readonly string[]> {
-  const entries = await readdir(tree, { recursive: true, withFileTypes: true });
+  // `readdir` would follow links to directories.
+  const entries = await Array.fromAsync(await opendir(tree, { recursive: true }));
   return entries
     .filter((entry) => !entry.isDirectory())
     .map((entry) => path.relative(tree, path.join(entry.parentPath, entry.name)))

@@ -1,7 +1,7 @@
 /** Provides the programs of a local node: containerd and other tools from Debian, and Trivet's C programs. */
 
 import { globSync, lstatSync } from 'node:fs';
-import { readdir } from 'node:fs/promises';
+import { opendir } from 'node:fs/promises';
 import path from 'node:path';
 import { addonNeeds } from '../../../runtime/components/needs.ts';
 import { type Cache, cached, cacheKey } from '../../base/cache/cache.ts';
@@ -87,7 +87,7 @@ export async function placeNodePrograms(
 
 /** Links or copies a result of the cache, because the cache may delete it while a cluster runs. */
 export async function placeTree(target: string, source: string): Promise<void> {
-  for (const entry of await readdir(source, { recursive: true, withFileTypes: true })) {
+  for await (const entry of await opendir(source, { recursive: true })) {
     const file = path.join(entry.parentPath, entry.name);
     if (!entry.isDirectory()) await placeCopy(target, path.relative(source, file), file, { shared: true });
   }

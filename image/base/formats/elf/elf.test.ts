@@ -39,7 +39,7 @@ function asHex(segment: Segment): number[] {
 }
 
 t.test('readElf finds the segments that readelf finds', async (t) => {
-  t.equal(file.type, layout.fileType.fixedProgram);
+  t.equal(file.type, layout.fileType.shared);
   t.equal(file.machine, 62);
   const expected = segmentsAsReadelf(program).map((words) => words.map(Number));
   t.ok(expected.length > 8);
@@ -80,8 +80,8 @@ t.test('readRelocations and dynamicSymbols agree with readelf in every entry', a
   });
   const expected = readelf('-rW', program)
     .filter((words) => /^[0-9a-f]{16}$/.test(words[0] ?? ''))
-    .map(([address, info, , , symbol, , addend]) => {
-      const name = symbol!.replace(/@.*$/, '').slice(0, 200);
+    .map(([address, info, , base, symbol = '', , addend = base]) => {
+      const name = symbol.replace(/@.*$/, '').slice(0, 200);
       return `${BigInt(`0x${address}`).toString(16)} ${Number(`0x${info!.slice(8)}`)} ${name} ${Number(`0x${addend}`)}`;
     });
   t.ok(expected.length > 500);
@@ -99,8 +99,8 @@ t.test('findSymbols finds the functions of the Node-API, as readelf does', async
 });
 
 t.test('fileOffsetOf refuses an address that no segment holds', async (t) => {
-  t.equal(fileOffsetOf(file, 0x400000), 0);
-  t.throws(() => fileOffsetOf(file, 0x10), /address 0x10, which no segment holds/);
+  t.equal(fileOffsetOf(file, 0), 0);
+  t.throws(() => fileOffsetOf(file, 0x10000000), /address 0x10000000, which no segment holds/);
 });
 
 t.test('rewriteHeaders writes segments that readelf reads, and no sections', async (t) => {
@@ -118,7 +118,8 @@ t.test('rewriteHeaders writes segments that readelf reads, and no sections', asy
   const header = execFileSync('readelf', ['-hW', name], { encoding: 'utf8' });
   t.match(header, /Entry point address: +0x1234567\n/);
   t.match(header, /Number of section headers: +0\n/);
-  t.match(header, /OS\/ABI: +UNIX - GNU\n/, 'the other header fields are unchanged');
+  t.match(header, /Type: +EXEC /);
+  t.match(header, /Machine: +Advanced Micro Devices X86-64\n/, 'the other header fields are unchanged');
 });
 
 t.test('findNote finds what encodeNote wrote, and what readelf shows', async (t) => {

@@ -68,7 +68,7 @@ t.test(
     const sectionTable = { ...facts.file.sectionTable, count: 0 };
     t.throws(
       () => merge({ file: { ...facts.file, sectionTable } }),
-      refusal(/program header table has room for 0 entries, and 14 are needed/),
+      refusal(/program header table has room for 0 entries, and 12 are needed/),
     );
     const bytes = Buffer.from(facts.file.bytes);
     bytes.write(`${fuse}0`, 0x1000);

@@ -19,7 +19,7 @@ export interface OpenRelocation {
   readonly addend: number;
 }
 
-/** Returns a copy of the program at `nodeAddress`. Only `file.segments` has the new addresses of its parts. */
+/** Returns a copy of the program at `nodeAddress`. Its tables keep the old addresses. */
 export function relocateNode(
   original: ElfFile,
   table: DynamicTable,

@@ -3,7 +3,7 @@
  * chain is verified here and not by TLS, because clients and proxies are verified against different CAs.
  * (k8s.io/apiserver/pkg/authentication/request/x509)
  */
-// If `toLegacyObject` is the first to load this module, Node 24 leaves it without `createSecureContext`.
+// If `toLegacyObject` is the first to load this module, Node 26 leaves it without `createSecureContext`.
 import 'node:tls';
 import type { X509Certificate } from 'node:crypto';
 import { credentialKey, type UserInfo } from '../../api/user.ts';

@@ -2,7 +2,7 @@
  * Recognizes a random value in the samples of a text. Two builds must agree, so the classes are those that
  * chance does not confuse: for example, letters serve for both `randAlpha` and `randAlphaNum`.
  */
-// If `toLegacyObject` is the first to load this module, Node 24 leaves it without `createSecureContext`.
+// If `toLegacyObject` is the first to load this module, Node 26 leaves it without `createSecureContext`.
 import 'node:tls';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { hostsOf } from '../../../../../runtime/components/manifests/generated/certificate-facts.ts';
