@@ -4,6 +4,8 @@
  * certain that etcd did not carry it out.
  */
 import { readFileSync } from 'node:fs';
+import { isIP } from 'node:net';
+import { checkServerIdentity } from 'node:tls';
 import * as grpc from '@grpc/grpc-js';
 import { pause, type StoreClock } from '../clock.ts';
 import { OutcomeUnknownError } from '../commands-in-flight.ts';
@@ -94,16 +96,7 @@ export class EtcdClient {
         'datastore.etcd.endpoints is empty: name at least one endpoint of the etcd cluster',
       );
     }
-    const credentials = options.tls
-      ? grpc.credentials.createSsl(
-          readFileSync(options.tls.ca),
-          readFileSync(options.tls.key),
-          readFileSync(options.tls.certificate),
-        )
-      : grpc.credentials.createInsecure();
-    this.#clients = options.endpoints.map(
-      (endpoint) => new grpc.Client(endpoint.replace(/^https?:\/\//, ''), credentials, channelOptions),
-    );
+    this.#clients = options.endpoints.map((endpoint) => clientOf(endpoint, options.tls));
   }
 
   /**
@@ -248,4 +241,17 @@ function wasNotSent(error: grpc.ServiceError): boolean {
     (/^No connection established|^Name resolution failed/.test(error.details) ||
       error.details === etcdText.noLeader)
   );
+}
+
+function clientOf(endpoint: string, tls: EtcdTlsFiles | undefined): grpc.Client {
+  const target = endpoint.replace(/^https?:\/\//, '');
+  if (tls === undefined) return new grpc.Client(target, grpc.credentials.createInsecure(), channelOptions);
+  const host = target.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1');
+  const [ca, key, certificate] = [tls.ca, tls.key, tls.certificate].map((file) => readFileSync(file));
+  const credentials = grpc.credentials.createSsl(ca, key, certificate, {
+    checkServerIdentity: (_, shown) => checkServerIdentity(host, shown),
+  });
+  // grpc-js would send an address as the server's name, which Node refuses.
+  const name = isIP(host) ? { 'grpc.ssl_target_name_override': 'etcd' } : {};
+  return new grpc.Client(target, credentials, { ...channelOptions, ...name });
 }

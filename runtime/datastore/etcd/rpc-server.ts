@@ -171,7 +171,8 @@ function statusOf(error: GrpcError): { 'grpc-status': string; 'grpc-message': st
 function fail(stream: ServerHttp2Stream, error: GrpcError): void {
   if (stream.destroyed || stream.headersSent) return;
   stream.respond({ ...responseHeaders, ...statusOf(error) }, { endStream: true });
-  if (!stream.readableEnded) stream.close(constants.NGHTTP2_NO_ERROR);
+  // A reset in the same turn would cancel the headers.
+  if (!stream.readableEnded) setImmediate(() => stream.close(constants.NGHTTP2_NO_ERROR));
 }
 
 /** @param lost when this signal aborts, the call ends with the error "no leader" */

@@ -162,6 +162,6 @@ t.test(
     const codes = [...said.matchAll(/HTTP\/1\.1 (\d+)/g)].map(([, code]) => code);
     t.same(codes, ['404', '400']);
     t.match(said, /configmaps \\"missing\\" not found/);
-    t.same(seen, ['DELETE 1'], 'the handler gets one client certificate');
+    t.same(seen, ['DELETE 2'], 'the handler gets the client’s certificate and its CA');
   },
 );
