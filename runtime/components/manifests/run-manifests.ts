@@ -98,6 +98,7 @@ class ReleaseFollower {
   #applied: AppliedList | null = null;
   #preparation: Preparation | null = null;
   #differences: Differences = new Map();
+  #unready: readonly string[] = [];
   #lookedAt: number | null = null;
   #ledSeconds = 0;
   /** For how long the release has been at work without a break. */
@@ -136,6 +137,7 @@ class ReleaseFollower {
     if (state.dataReturn !== undefined) return await this.#returnData(state, offer, applied);
     const assessment = await applied.step(state);
     if (assessment === null || signal.aborted) return busyMilliseconds;
+    this.#unready = assessment.unready;
     await settleSnapshots(this.#context, this.#options, this.#keptSnapshots(state));
     const evidence = { context: this.#context, site: this.#options.site, pods: this.#guard.pods };
     const { judged, ...tasks } = await judgeTasks(evidence, state, applied.objects, assessment);
@@ -175,7 +177,12 @@ class ReleaseFollower {
     const data = release.data && (await this.#guard.pods.review(release.data, applied.objects, true));
     const failed = { ...release, ...(data && { data }) };
     const { objects: earlier } = await this.#store.loadApplied(next.good, offer);
-    const objects = planKept({ earlier, failed: applied.objects }, failed, outcome ?? unseenOutcome(failed));
+    const objects = planKept(
+      { earlier, failed: applied.objects },
+      failed,
+      outcome ?? unseenOutcome(failed),
+      this.#unready,
+    );
     return { ...next, good: await this.#store.keep(next.good, objects) };
   }
 

@@ -10,6 +10,7 @@ import { usedClaims, writtenClaims } from '../../../kubernetes/controllers/write
 import { isKept, pruneAnnotation } from '../plan-manifests.ts';
 import { subjectOf } from '../trial/workloads.ts';
 import { claimsIn } from './listed-claims.ts';
+import { findMovedMounts } from './moved-mounts.ts';
 
 export interface Abandonment {
   /** Such as `PersistentVolumeClaim shop/data-db-0`. */
@@ -34,7 +35,8 @@ export function findAbandoned(
     .flatMap((successor) =>
       claimsOf(successor).flatMap((claim) => (known.has(claim) ? [] : { successor, claim })),
     );
-  if (fresh === undefined) return [];
+  const moved = findMovedMounts(before, after).filter(({ subject }) => bound.has(subject));
+  if (fresh === undefined) return moved;
   // A Job that mounts the old claim can copy its data.
   const settled = new Set([
     ...[...after, ...before.filter(isKept)].flatMap(claimsOf),
@@ -43,7 +45,7 @@ export function findAbandoned(
       .map(subjectOf),
   ]);
   const { successor, claim } = fresh;
-  return [...earlier]
+  const left = [...earlier]
     .filter((subject) => bound.has(subject) && !settled.has(subject))
     .map((subject) => ({
       subject,
@@ -51,6 +53,7 @@ export function findAbandoned(
       title: `${subjectOf(successor)} would start with the empty ${claim}, while nothing uses ${subject} any more.`,
       advice: `Keep the earlier names. To leave the data behind, add "${subject}" to the release’s rule "ignore".`,
     }));
+  return [...left, ...moved];
 }
 
 /**

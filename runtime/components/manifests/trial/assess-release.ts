@@ -48,6 +48,8 @@ export interface ReleaseFacts {
 
 export interface Assessment extends ReleaseLook {
   readonly foreign: Watch['foreign'];
+  /** The changed workloads without a ready new pod. */
+  readonly unready: readonly string[];
   /** The tasks that have finished at least one attempt. */
   readonly ranTasks: readonly Readonly<{ subject: string; hasSucceeded: boolean; hasEnded: boolean }>[];
   readonly runningTasks: readonly string[];
@@ -82,17 +84,18 @@ export function assessRelease(facts: ReleaseFacts): Assessment {
   );
   const foreign = foreignWorkloads(all, workloads, subjects);
   const isExcused = excuses(facts, foreign);
+  const unready = own
+    .filter(
+      ({ subject, manifest, live, pods }) =>
+        facts.changed.includes(subject) && isUnproven(manifest.kind, live, pods),
+    )
+    .map(({ subject }) => subject);
   const findings = [
     ...facts.health.filter((problem) => !isExcused(problem)),
     ...objectFindings(round, new Set(facts.tasks.map(({ task }) => task.key))),
     ...tasks.flatMap(taskFindings),
     ...own.flatMap(podFindings),
-    ...own
-      .filter(
-        ({ subject, manifest, live, pods }) =>
-          facts.changed.includes(subject) && isUnproven(manifest.kind, live, pods),
-      )
-      .map(({ subject }) => warning(aspectOf(subject, 'template'), `No new pod of ${subject} is ready.`)),
+    ...unready.map((subject) => warning(aspectOf(subject, 'template'), `No new pod of ${subject} is ready.`)),
     ...facts.restarted
       .map((pod) => idOf(ownerOf(pod)))
       .filter((subject) => subjects.has(subject))
@@ -103,6 +106,7 @@ export function assessRelease(facts: ReleaseFacts): Assessment {
   const isUnknown = round.tasks === null && objects.some(isTask);
   return {
     findings,
+    unready,
     progress: own.reduce((sum, { live }) => sum + progressOf(live), 0),
     bystanders: facts.health
       .filter(({ code, subject }) => code !== 'CheckFailed' && !subjects.has(subject))

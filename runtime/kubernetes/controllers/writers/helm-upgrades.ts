@@ -17,7 +17,7 @@ export async function awaitsHelm(
   { workload, pod }: { readonly workload: ApiObject; readonly pod: ApiObject },
   around: Neighbourhood,
 ): Promise<boolean> {
-  for await (const { record, action } of pendingInHelm(client, workload)) {
+  for await (const { record, action, hasFailed } of pendingInHelm(client, workload)) {
     const namespace = stringAt(record, 'namespace');
     const read = (text: string): unknown => {
       try {
@@ -34,7 +34,9 @@ export async function awaitsHelm(
     );
     const inOrder = (some: readonly unknown[]) =>
       some.toSorted(compareHooks).map((hook) => read(stringAt(hook, 'manifest')));
-    if (!hooksHaveTaken({ begun: inOrder(begun), later: inOrder(later) }, workload, around)) continue;
+    const tasks = { begun: inOrder(begun), later: hasFailed ? [] : inOrder(later) };
+    if (hasFailed) tasks.begun = await withoutFailedJobs(client, tasks.begun);
+    if (!hooksHaveTaken(tasks, workload, around)) continue;
     const wanted = stringAt(record, 'manifest')
       .split(/^---$/m)
       .filter((text) => text.includes(workload.kind) && text.includes(workload.metadata.name ?? ''))
@@ -45,7 +47,26 @@ export async function awaitsHelm(
   return false;
 }
 
-/** Yields the newest revision of the workload's release, unless Helm has finished it. */
+/** Helm also gives up on a slow hook, which then finishes its migration. Only the Job knows its result. */
+async function withoutFailedJobs(client: ApiClient, hooks: readonly unknown[]): Promise<unknown[]> {
+  const hasFailed = async (hook: unknown): Promise<boolean> => {
+    const [namespace, name] = [stringAt(hook, 'metadata', 'namespace'), stringAt(hook, 'metadata', 'name')];
+    if (stringAt(hook, 'kind') !== 'Job') return false;
+    // The controllers may list Jobs, but not get one.
+    const { items } = await client.list({
+      ...resources.jobs,
+      namespace,
+      fieldSelector: `metadata.name=${name}`,
+    });
+    return listAt(items[0], 'status', 'conditions').some(
+      (one) => stringAt(one, 'type') === 'Failed' && stringAt(one, 'status') === 'True',
+    );
+  };
+  const failed = await Promise.all(hooks.map(hasFailed));
+  return hooks.filter((_, index) => !failed[index]);
+}
+
+/** Yields the newest revision of the workload's release, unless it has succeeded. */
 async function* pendingInHelm(client: ApiClient, workload: ApiObject) {
   const annotation = (name: string) => stringAt(workload, 'metadata', 'annotations', `meta.helm.sh/${name}`);
   if (!/^[a-z0-9]([a-z0-9.-]{0,51}[a-z0-9])?$/.test(annotation('release-name'))) return;
@@ -60,9 +81,13 @@ async function* pendingInHelm(client: ApiClient, workload: ApiObject) {
   for (const [namespace, revisions] of Map.groupBy(items, ({ metadata }) => metadata.namespace)) {
     if (namespace !== annotation('release-namespace') && namespace !== fluxNamespaceOf(workload)) continue;
     const newest = revisions.reduce((a, b) => (+labelOf(a, 'version') > +labelOf(b, 'version') ? a : b));
-    const [, action] = /^pending-(\w+)$/.exec(labelOf(newest, 'status')) ?? [];
+    const hasFailed = labelOf(newest, 'status') === 'failed';
+    const [, action] = hasFailed
+      ? ['', 'upgrade']
+      : (/^pending-(\w+)$/.exec(labelOf(newest, 'status')) ?? []);
     if (action === undefined) continue;
-    yield { action, record: unpack(await client.find(refIn(resources.secrets, newest.metadata))) };
+    const record = unpack(await client.find(refIn(resources.secrets, newest.metadata)));
+    yield { action, hasFailed, record };
   }
 }
 

@@ -34,6 +34,6 @@ export async function explainPendingUpgrade(
   if (release === '') return null;
   const { awaitsHelm } = await import('./helm-upgrades.ts');
   return (await awaitsHelm(client, { workload, pod }, around))
-    ? `${reason}. If Helm was interrupted, run "helm rollback ${release}".`
+    ? `${reason}. If Helm has failed or was interrupted, repeat the upgrade. "helm rollback ${release}" gives the changed data to the old program.`
     : null;
 }

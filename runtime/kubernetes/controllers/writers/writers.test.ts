@@ -178,32 +178,59 @@ t.test('a Pod that is a hook is scheduled only after the writer has ended', asyn
   t.match(await events(), 'nodes are available', 'only now does the scheduler look for a node');
 });
 
+async function beginHelmUpgrade(t: Test, kind: 'Deployment' | 'StatefulSet', image: string) {
+  const annotations = { 'meta.helm.sh/release-name': 'shop', 'meta.helm.sh/release-namespace': 'd' };
+  const test = await openTest(t, workload(kind, 'db:1', annotations));
+  const { client, settle, endDeleted } = test;
+  const [next, migrate] = [workload(kind, image, annotations), job(hook('pre-upgrade'))];
+  const hooks = [
+    { events: ['pre-upgrade'], last_run: { phase: 'Running' }, manifest: JSON.stringify(migrate) },
+  ];
+  const record = { name: 'shop', namespace: 'd', hooks, manifest: `---\n${JSON.stringify(next)}\n` };
+  const data = { release: btoa(gzipSync(JSON.stringify(record)).toString('base64')) };
+  const labels = { owner: 'helm', name: 'shop', version: '2', status: 'pending-upgrade' };
+  const secret = await client.create(
+    resources.secrets,
+    objectOf('v1', 'Secret', 'sh.helm.release.v1.shop.v2', { data }, { labels }),
+  );
+  await client.create(resources.jobs, migrate);
+  await settle();
+  await endDeleted();
+  t.equal(await settle(), 'migrate');
+  const setStatus = (status: string) =>
+    client.patch(refIn(resources.secrets, secret.metadata), {
+      kind: 'merge',
+      body: { metadata: { labels: { status } } },
+    });
+  return { ...test, next, migrate, setStatus };
+}
+
+t.test('the old program stays stopped after a hook that was too slow for Helm', async (t) => {
+  const { settle, finish, setStatus } = await beginHelmUpgrade(t, 'Deployment', 'db:2');
+  await setStatus('failed');
+  await finish('Succeeded');
+  t.equal(await settle(), '');
+  await setStatus('deployed');
+  t.equal(await settle(), 'db:1');
+});
+
+t.test('the old program starts after a hook of Helm whose Job has failed', async (t) => {
+  const { settle, finish, setStatus } = await beginHelmUpgrade(t, 'Deployment', 'db:2');
+  await finish('Failed');
+  await settle(30);
+  await finish('Failed');
+  await settle(30);
+  await setStatus('failed');
+  t.equal(await settle(), 'db:1');
+});
+
 for (const [kind, image] of [
   ['Deployment', 'db:2'],
   ['StatefulSet', 'db:2'],
   ['Deployment', 'db:1'],
 ] as const)
   t.test(`after a hook of Helm, a ${kind} starts only with the program ${image}`, async (t) => {
-    const annotations = { 'meta.helm.sh/release-name': 'shop', 'meta.helm.sh/release-namespace': 'd' };
-    const { client, ref, settle, endDeleted, finish } = await openTest(
-      t,
-      workload(kind, 'db:1', annotations),
-    );
-    const [next, migrate] = [workload(kind, image, annotations), job(hook('pre-upgrade'))];
-    const hooks = [
-      { events: ['pre-upgrade'], last_run: { phase: 'Running' }, manifest: JSON.stringify(migrate) },
-    ];
-    const record = { name: 'shop', namespace: 'd', hooks, manifest: `---\n${JSON.stringify(next)}\n` };
-    const data = { release: btoa(gzipSync(JSON.stringify(record)).toString('base64')) };
-    const labels = { owner: 'helm', name: 'shop', version: '2', status: 'pending-upgrade' };
-    await client.create(
-      resources.secrets,
-      objectOf('v1', 'Secret', 'sh.helm.release.v1.shop.v2', { data }, { labels }),
-    );
-    await client.create(resources.jobs, migrate);
-    await settle();
-    await endDeleted();
-    t.equal(await settle(), 'migrate');
+    const { client, ref, settle, finish, next, migrate } = await beginHelmUpgrade(t, kind, image);
     await finish('Succeeded');
     await settle();
     await client.remove(refIn(resources.jobs, migrate.metadata), { propagation: 'Background' });

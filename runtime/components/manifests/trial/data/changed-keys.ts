@@ -3,19 +3,10 @@
  * unreadable without the new key, and the old password may be known to the wrong people. Pure.
  */
 import type { ApiObject } from '../../../../kubernetes/api/objects/object-bytes.ts';
-import { listAt, objectAt, stringAt, textEntriesAt } from '../../../../kubernetes/api/objects/read-path.ts';
-import { podSpecOf, templatePathOf } from '../../../../kubernetes/controllers/writers/claim-use.ts';
-import { isSecret, type Path, withField, withoutStringData } from '../../edit-object.ts';
+import { stringAt } from '../../../../kubernetes/api/objects/read-path.ts';
+import { isSecret, withField } from '../../edit-object.ts';
 import { titleOf } from '../../parse/references.ts';
-import { subjectOf } from '../workloads.ts';
-
-/** A text in a manifest. */
-interface Value {
-  readonly object: ApiObject;
-  readonly path: Path;
-  /** As the object stores it. */
-  readonly stored: string;
-}
+import { textOf, type Value, valuesIn } from './manifest-values.ts';
 
 export interface ChangedKey {
   /** The name of its variable or file. */
@@ -28,6 +19,10 @@ export interface ChangedKey {
 
 const keyWord =
   /(keys?|key.?base|secrets?|pass(word|wd|phrase)?|pwd|token|salt|pepper|credentials?|(\b|_)(auth|pin))$/i;
+/** The name of a key for stored data, as opposed to a login. */
+export const dataKeyWord =
+  /crypt(?:ion)?.*(key|secret|pass)|pepper|fernet|key.?(ring|base)|(^|[\W_])(salt|(app|data|master).?keys?|previous.?keys?)([\W_]|$)/i;
+export const passwordInUrl = /:\/\/[^/@\s]*:([^/@\s]+)@/;
 const labelWord = /(sha|commit|version|revision|release|digest|hash|id)$/i;
 /** The site needs a Secret of these types to work, and no data depends on it. */
 const plumbingType = /^kubernetes\.io\/(tls|docker)/;
@@ -61,11 +56,6 @@ export function withNewKeys(keys: readonly ChangedKey[]): readonly ApiObject[] {
   );
 }
 
-/** Has one character for each byte, because a key need not be text. */
-function textOf({ object, stored }: Value): string {
-  return Buffer.from(stored, isSecret(object) ? 'base64' : 'utf8').toString('latin1');
-}
-
 /** A mistyped address or switch is no key, even in a Secret. In a file, only the changed lines count. */
 function isKeyChange(name: string, old: Value, next: Value): boolean {
   const [before, after] = [old, next].map((one) => new Set(textOf(one).split('\n'))) as [
@@ -76,10 +66,10 @@ function isKeyChange(name: string, old: Value, next: Value): boolean {
     [...before].filter((one) => !after.has(one)),
     [...after].filter((one) => !before.has(one)),
   ];
+  if (dataKeyWord.test(name) && lost.length + gained.length > 0) return true;
   if (lost.length === 0) return false;
   if (keyWord.test(name)) return true;
-  const loginsIn = (lines: string[]) =>
-    lines.flatMap((line) => /:\/\/[^/@\s]*:([^/@\s]+)@/.exec(line)?.[1] ?? []);
+  const loginsIn = (lines: string[]) => lines.flatMap((line) => passwordInUrl.exec(line)?.[1] ?? []);
   if (loginsIn(lost).some((one) => !loginsIn(gained).includes(one))) return true;
   const mayBeRandom = isSecret(old.object) && !labelWord.test(name);
   return lost.some(
@@ -88,69 +78,4 @@ function isKeyChange(name: string, old: Value, next: Value): boolean {
       (mayBeRandom &&
         (/[^\t\r -~\x80-\xff]/.test(line) || /^(?=.*\d)(?=.*[a-z])[\w+=-][\w+/=-]{19,}$/i.test(line))),
   );
-}
-
-/** Returns each value by the place where a program meets it, so that a renamed Secret is still compared. */
-function valuesIn(manifests: readonly ApiObject[]) {
-  const objects = manifests.map(withoutStringData);
-  const byTitle = new Map(objects.map((one) => [titleOf(one), one]));
-  const found = new Map<string, { name: string; user: string | null; value: Value }>();
-  const entriesOf = (object: ApiObject | undefined): readonly (readonly [string, Value])[] =>
-    textEntriesAt(object, 'data').map(([key, stored]) => [
-      key,
-      { object: object!, path: ['data', key], stored },
-    ]);
-  for (const object of objects) {
-    if (isSecret(object))
-      for (const [name, value] of entriesOf(object))
-        found.set(`${titleOf(object)} ${name}`, { name, user: null, value });
-    const user = subjectOf(object);
-    const spec = podSpecOf(object);
-    const add = (place: string, name: string, value: Value) =>
-      found.set(`${user} ${place} ${name}`, { name, user, value });
-    const source = (kind: string, name: string) =>
-      entriesOf(byTitle.get(titleOf({ kind, metadata: { ...object.metadata, name } })));
-    for (const volume of listAt(spec, 'volumes'))
-      for (const part of [volume, ...listAt(volume, 'projected', 'sources')]) {
-        const secret = stringAt(part, 'secret', 'secretName') || stringAt(part, 'secret', 'name');
-        const files = [
-          ...source('Secret', secret),
-          ...source('ConfigMap', stringAt(part, 'configMap', 'name')),
-        ];
-        for (const [name, value] of files) add(`volume ${stringAt(volume, 'name')}`, name, value);
-      }
-    for (const field of ['initContainers', 'containers'])
-      for (const [index, container] of listAt(spec, field).entries()) {
-        const place = stringAt(container, 'name');
-        for (const from of listAt(container, 'envFrom'))
-          for (const [kind, ref] of [
-            ['Secret', 'secretRef'],
-            ['ConfigMap', 'configMapRef'],
-          ] as const)
-            for (const [name, value] of source(kind, stringAt(from, ref, 'name')))
-              add(place, stringAt(from, 'prefix') + name, value);
-        for (const [position, variable] of listAt(container, 'env').entries()) {
-          const [name, stored] = [stringAt(variable, 'name'), stringAt(variable, 'value')];
-          const path = [
-            ...templatePathOf(object),
-            'spec',
-            field,
-            String(index),
-            'env',
-            String(position),
-            'value',
-          ];
-          if (stored !== '') add(place, name, { object, path, stored });
-          for (const [kind, ref] of [
-            ['Secret', 'secretKeyRef'],
-            ['ConfigMap', 'configMapKeyRef'],
-          ] as const) {
-            const { key, name: from } = objectAt(variable, 'valueFrom', ref);
-            const value = source(kind, String(from)).find(([one]) => one === key)?.[1];
-            if (value) add(place, name, value);
-          }
-        }
-      }
-  }
-  return found;
 }

@@ -1,7 +1,10 @@
 import t from 'tap';
 import { withField } from '../../edit-object.ts';
 import { objectOf, workloadOf } from '../../testing/releases.ts';
+import type { ReleaseRecord } from '../state.ts';
 import { changedKeys, withNewKeys } from './changed-keys.ts';
+import { planKept, withKept } from './kept-objects.ts';
+import { textOf, valuesIn } from './manifest-values.ts';
 import { withoutWithdrawnRights } from './withdrawn-rights.ts';
 
 const web = (field: string, value: unknown) =>
@@ -26,6 +29,7 @@ t.test('keys are told from other values', async (t) => {
     ['DATABASE_URL', 'postgres://shop:a@db/x', 'postgres://shop:a@bd/x', false],
     ['KEYCLOAK_URL', 'http://a', 'htp://a', false],
     ['GIT_SHA', '3b86bf0b991e90fa3b86bf0b991e90fa', 'b', false],
+    ['keyring', 'a', 'a\nb', true],
     ['LOG_LEVEL', 'info', 'inof', false],
   ] as const)
     t.equal(
@@ -42,6 +46,59 @@ t.test('a key gets its new value where the earlier release has it', async (t) =>
   ]);
   const literal = (value: string) => [web('env', [{ name: 'DATA_KEY', value }])];
   t.strictSame(withNewKeys(changedKeys(literal('old'), later)), literal('neu ü'));
+});
+
+t.test('an undo keeps the added keys under which data may have been written', async (t) => {
+  const literals = (values: object) => [
+    web(
+      'env',
+      Object.entries(values).map(([name, value]) => ({ name, value })),
+    ),
+  ];
+  const forms = [
+    literals,
+    (values: object) => usingSecret('env', values),
+    (values: object) => usingSecret(`env-${Object.keys(values).length}`, values),
+  ];
+  for (const form of forms) {
+    const undo = (before: object, after: object, returned: 'all' | [] = []) => {
+      const lists = { earlier: form(before), failed: form(after) };
+      const kept = planKept(lists, { barrier: null } as ReleaseRecord, { returned, kept: [] }, []);
+      const values = [...valuesIn(withKept(lists.earlier, kept)).values()].filter(({ user }) => user);
+      return Object.fromEntries(values.map(({ name, value }) => [name, textOf(value)]));
+    };
+    const rotated = { SECRET_KEY: 'new', SECRET_KEY_OLD: 'old' };
+    t.strictSame(undo({ SECRET_KEY: 'old' }, rotated), rotated);
+    t.strictSame(undo({ SECRET_KEY: 'old' }, rotated, 'all'), { SECRET_KEY: 'old' });
+    const first = { LOG: 'inof', ENCRYPTION_KEY: 'k', REDIS_PASSWORD: 'p' };
+    t.strictSame(undo({ LOG: 'info' }, first), { LOG: 'info', ENCRYPTION_KEY: 'k' });
+  }
+});
+
+t.test('a server and its clients keep one password: the new one, if a client works with it', async (t) => {
+  const release = (password: string) => {
+    const using = (name: string, image: string, variable: object) =>
+      withField(
+        workloadOf('Deployment', name, image),
+        ['spec', 'template', 'spec', 'containers', '0', 'env'],
+        [variable],
+      );
+    const url = { name: 'STORE', value: `postgres://shop:${password}@store/shop` };
+    return [
+      using('store', 'postgres:17', { name: 'POSTGRES_PASSWORD', value: password }),
+      using('web', 'web:1', url),
+      using('worker', 'web:1', url),
+    ];
+  };
+  const keptWithout = (...names: string[]) =>
+    planKept(
+      { earlier: release('old'), failed: release('new') },
+      { barrier: null } as ReleaseRecord,
+      { returned: [], kept: [] },
+      names.map((name) => `Deployment default/${name}`),
+    ).map(({ metadata }) => metadata.name);
+  t.strictSame(keptWithout('web', 'worker'), []);
+  t.strictSame(keptWithout('worker'), ['store', 'web', 'worker']);
 });
 
 t.test('people lose withdrawn rights, and the earlier pods get theirs back', async (t) => {

@@ -5,7 +5,9 @@ import { isTask } from '../../hooks/plan-hook.ts';
 import { titleOf } from '../../parse/references.ts';
 import type { ReleaseRecord } from '../state.ts';
 import { subjectOf } from '../workloads.ts';
+import { addedKeys, withAddedKeys } from './added-keys.ts';
 import { changedKeys, withNewKeys } from './changed-keys.ts';
+import { judgeLogins } from './server-logins.ts';
 import { withoutWithdrawnRights } from './withdrawn-rights.ts';
 
 /** The workloads whose data is what it was before the release, and those that have kept new data. */
@@ -22,10 +24,12 @@ export function unseenOutcome({ data }: ReleaseRecord): DataOutcome {
   };
 }
 
+/** @param unready the workloads without a ready pod of the failed release */
 export function planKept(
   lists: Readonly<Record<'earlier' | 'failed', readonly ApiObject[]>>,
   { data, barrier }: ReleaseRecord,
   { returned, kept }: DataOutcome,
+  unready: readonly string[],
 ): readonly ApiObject[] {
   const [earlier, failed] = [asUpgrade(lists.earlier), asUpgrade(lists.failed)];
   const tasks = barrier === null ? [] : failed.filter(isTask).map(subjectOf);
@@ -34,13 +38,25 @@ export function planKept(
     const hasRun = tasks.includes(user) && !data?.harmless.includes(user);
     return hasRun || kept.includes(user) || data === undefined || data.served.includes(user);
   };
-  const keys = changedKeys(earlier, failed).filter(
-    ({ users }) => users.length === 0 || users.some(mayHaveUsed),
+  const changed = changedKeys(earlier, failed);
+  const logins = judgeLogins(changed, failed, (user) => mayHaveUsed(user) && !unready.includes(user));
+  const keys = changed.filter(
+    (key) => logins.get(key) ?? (key.users.length === 0 || key.users.some(mayHaveUsed)),
   );
-  return [...withNewKeys(keys), ...withoutWithdrawnRights(earlier, failed)];
+  const rekeyed = withNewKeys(keys);
+  const added = addedKeys(earlier, failed).filter(({ user }) => mayHaveUsed(user));
+  return [
+    ...withKept(rekeyed, withAddedKeys(withKept(earlier, rekeyed), added)),
+    ...withoutWithdrawnRights(earlier, failed),
+  ];
 }
 
+/** An object without a namesake holds an added key, and comes before its users. */
 export function withKept(objects: readonly ApiObject[], kept: readonly ApiObject[]): readonly ApiObject[] {
   const byTitle = new Map(kept.map((one) => [titleOf(one), one]));
-  return objects.map((one) => byTitle.get(titleOf(one)) ?? one);
+  const titles = new Set(objects.map(titleOf));
+  return [
+    ...kept.filter((one) => !titles.has(titleOf(one))),
+    ...objects.map((one) => byTitle.get(titleOf(one)) ?? one),
+  ];
 }

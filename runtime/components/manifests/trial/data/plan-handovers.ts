@@ -9,6 +9,7 @@ import { isTask } from '../../hooks/plan-hook.ts';
 import { hashOf } from '../../job-runs.ts';
 import { referencesOf, titleOf } from '../../parse/references.ts';
 import { subjectOf } from '../workloads.ts';
+import { addedKeys } from './added-keys.ts';
 import { changedKeys } from './changed-keys.ts';
 import type { Handover } from './record.ts';
 
@@ -24,7 +25,10 @@ export function planHandovers(
   claims: readonly ApiObject[],
 ): readonly Handover[] {
   const [earlier, later] = [writersIn(before), writersIn(after)];
-  const rekeyed = new Set(changedKeys(before, after).flatMap(({ users }) => users));
+  const rekeyed = new Set([
+    ...changedKeys(before, after).flatMap(({ users }) => users),
+    ...addedKeys(before, after).map(({ user }) => user),
+  ]);
   return claims.flatMap((object): Handover[] => {
     const claim = keyOf(object);
     const programs = earlier.filter(({ writes }) => writes(claim)).map(({ program }) => program);

@@ -1,0 +1,25 @@
+import t from 'tap';
+import { objectOf } from '../testing/releases.ts';
+import { findAbandoned } from './abandoned-claims.ts';
+
+const claim = { persistentVolumeClaim: { claimName: 'data' } };
+function writer(volume: object, subPath?: string, kind = 'Deployment') {
+  const containers = [{ name: 'c', image: 'a', volumeMounts: [{ name: 'v', mountPath: '/data', subPath }] }];
+  const template = { spec: { containers, volumes: [{ name: 'v', ...volume }] } };
+  return objectOf(kind, 'shop', { spec: { template } }, kind === 'Job' ? 'batch/v1' : 'apps/v1');
+}
+
+t.test('a program does not get an empty folder in place of its data', async (t) => {
+  const titles = (...after: ReturnType<typeof writer>[]) =>
+    findAbandoned([writer(claim)], after)
+      .map(({ title }) => title)
+      .join();
+  t.match(
+    titles(writer({ emptyDir: {} })),
+    /an emptyDir at \/data, and not its data in Pers.* default\/data/,
+  );
+  t.match(titles(writer(claim, 'new')), /another subPath/);
+  t.equal(titles(writer(claim, 'new'), writer(claim, undefined, 'Job')), '', 'a Job can move the data');
+  t.equal(titles(writer(claim)), '');
+  t.equal(titles(), '');
+});
