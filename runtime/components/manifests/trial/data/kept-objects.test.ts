@@ -1,4 +1,6 @@
 import t from 'tap';
+import { stringAt } from '../../../../kubernetes/api/objects/read-path.ts';
+import { checksumField } from '../../defaults/restart-on-change.ts';
 import { withField } from '../../edit-object.ts';
 import { objectOf, workloadOf } from '../../testing/releases.ts';
 import type { ReleaseRecord } from '../state.ts';
@@ -99,6 +101,16 @@ t.test('a server and its clients keep one password: the new one, if a client wor
     ).map(({ metadata }) => metadata.name);
   t.strictSame(keptWithout('web', 'worker'), []);
   t.strictSame(keptWithout('worker'), ['store', 'web', 'worker']);
+});
+
+t.test('a workload with a kept key has another template than with the old key', async (t) => {
+  const release = (key: string) => {
+    const [secret, workload] = usingSecret('env', { DATA_KEY: key });
+    return [secret!, withField(workload!, checksumField, key)];
+  };
+  const lists = { earlier: release('old'), failed: release('new') };
+  const kept = planKept(lists, { barrier: null } as ReleaseRecord, { returned: [], kept: [] }, []);
+  t.notMatch(stringAt(withKept(lists.earlier, kept)[1], ...checksumField), /^(old|new|)$/);
 });
 
 t.test('people lose withdrawn rights, and the earlier pods get theirs back', async (t) => {

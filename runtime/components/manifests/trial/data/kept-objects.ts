@@ -1,8 +1,12 @@
 /** Keys and rights only move forward. These objects take the place of their namesakes after an undo. Pure. */
 import type { ApiObject } from '../../../../kubernetes/api/objects/object-bytes.ts';
+import { stringAt } from '../../../../kubernetes/api/objects/read-path.ts';
+import { checksumField } from '../../defaults/restart-on-change.ts';
+import { withField } from '../../edit-object.ts';
 import { asUpgrade } from '../../hooks/forms.ts';
 import { isTask } from '../../hooks/plan-hook.ts';
-import { titleOf } from '../../parse/references.ts';
+import { hashOf } from '../../job-runs.ts';
+import { referencesOf, titleOf } from '../../parse/references.ts';
 import type { ReleaseRecord } from '../state.ts';
 import { subjectOf } from '../workloads.ts';
 import { addedKeys, withAddedKeys } from './added-keys.ts';
@@ -45,10 +49,19 @@ export function planKept(
   );
   const rekeyed = withNewKeys(keys);
   const added = addedKeys(earlier, failed).filter(({ user }) => mayHaveUsed(user));
-  return [
-    ...withKept(rekeyed, withAddedKeys(withKept(earlier, rekeyed), added)),
-    ...withoutWithdrawnRights(earlier, failed),
-  ];
+  const all = withKept(rekeyed, withAddedKeys(withKept(earlier, rekeyed), added));
+  return [...withKept(all, withNewChecksums(earlier, all)), ...withoutWithdrawnRights(earlier, failed)];
+}
+
+/** The users of kept keys get another checksum, so that they restart when these keys go back too. */
+function withNewChecksums(earlier: readonly ApiObject[], kept: readonly ApiObject[]): readonly ApiObject[] {
+  const titles = new Set(kept.map(titleOf));
+  return withKept(earlier, kept).flatMap((one) => {
+    const checksum = stringAt(one, ...checksumField);
+    const isUser =
+      checksum !== '' && !isTask(one) && referencesOf(one).some(({ title }) => titles.has(title));
+    return isUser ? withField(one, checksumField, hashOf(checksum)) : [];
+  });
 }
 
 /** An object without a namesake holds an added key, and comes before its users. */
