@@ -1,7 +1,8 @@
 /** Runs the command `trivet` of this or another checkout, as a user would. */
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
-import { builderCommand, trivetFrom } from '../runtime/testing/commands.ts';
+import { Command } from '../runtime/testing/command.ts';
+import { builderCommand } from '../runtime/testing/commands.ts';
 
 const ownCheckout = path.resolve(import.meta.dirname, '..');
 
@@ -47,7 +48,9 @@ export async function buildRecipe(recipe: string, options: BuildOptions = {}): P
     ...(architecture === undefined ? [] : ['--arch', architecture]),
   ];
   const shown = quiet ? 'pipe' : 'inherit';
-  const builder = trivetFrom('image/main.ts').with({ cwd: checkout, stdio: ['ignore', shown, shown] });
+  // Each version runs only on the Node of its own lock file.
+  const program = [path.resolve(checkout, 'node_modules/.bin/node'), 'image/main.ts'] as const;
+  const builder = new Command('trivet', program, { cwd: checkout, stdio: ['ignore', shown, shown] });
   await builder.output(['build', recipe, ...more]);
   const out = outputDirectory ?? path.join('out', path.basename(recipe).replace(/\.ya?ml$/, ''));
   const ofArchitecture = path.resolve(checkout, out, architecture ?? '');
