@@ -34,7 +34,7 @@ export const releaseSchema = z
       .enum(['safe', 'always', 'never'])
       .default('safe')
       .describe(
-        'Whether the site returns to the previous release if this one fails. `safe`: only while none of its Jobs or hooks has succeeded. `always`: also then, because the previous release can use the changed data.',
+        'Whether the site returns to the previous release if this one fails. `safe`: only if the previous program then meets no newer data. `always`: in any case, because that program can use such data.',
       ),
     backupFirst: z
       .boolean()
