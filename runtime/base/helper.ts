@@ -116,8 +116,14 @@ export type HelperRequest =
   | { readonly operation: 'forgetStaleConnections'; readonly input: string }
   /** Makes the kernel forget all connections from and to this address. */
   | { readonly operation: 'forgetAddress'; readonly address: string }
-  /** `input` has the lines for `ip -batch -`, or the rules for `nft -f -`. */
-  | { readonly operation: 'ip' | 'nft'; readonly input: string }
+  /** `input` has the lines for `ip -batch -`. */
+  | { readonly operation: 'ip'; readonly input: string }
+  /** `input` has the rules for `nft -f -`. `namespace` is the path of a pod's network. */
+  | { readonly operation: 'nft'; readonly input: string; readonly namespace?: string }
+  /** Makes the directory the writable layer of a new container. `snapshot` is containerd's directory. */
+  | { readonly operation: 'keepLayer'; readonly path: string; readonly snapshot: string }
+  /** The text has a line `AGE /PATH` for each file that was written within this time. Ages are seconds. */
+  | { readonly operation: 'listWritten'; readonly path: string; readonly seconds: number }
   /** The text has a line `FAMILY NAME HANDLE` for each of Trivet's tables that has rules. */
   | { readonly operation: 'listTables' }
   /**

@@ -76,6 +76,7 @@ export function hasOnlyComments(text: string): boolean {
  * @param noMap the message for a text that is not a map, with an example of a field
  * @param below the values that the text overrides. Maps are merged, other values are replaced, and the result
  *   is checked.
+ * @param verbatim the place of a map whose values are texts, also if they look like numbers
  */
 export function parseCheckedYaml<Schema extends z.ZodType>(
   text: string,
@@ -84,6 +85,7 @@ export function parseCheckedYaml<Schema extends z.ZodType>(
   noMap: string,
   below: Readonly<Record<string, unknown>> = {},
   unknownFields: UnknownFields = 'refused',
+  verbatim: FieldPath | null = null,
 ): CheckedYaml<z.infer<Schema>> {
   const lines = new LineCounter();
   const { document, traps, blocks } = readDocument(text, file, lines);
@@ -99,6 +101,7 @@ export function parseCheckedYaml<Schema extends z.ZodType>(
   if (document.errors.length > 0) throw refuse(() => refuseSyntax(file, document.errors, lines));
   if (traps.length > 0) throw refuseTraps(file, traps, lines);
   if (!isMap(document.contents)) throw refuse(() => refuseText(file, noMap));
+  if (verbatim !== null) keepAsTyped(document.getIn(verbatim, true));
   const own = plainValue(document, file);
   let known = { own, written: mergeOver(below, own) };
   let result = schema.safeParse(known.written);
@@ -132,6 +135,10 @@ export function parseCheckedYaml<Schema extends z.ZodType>(
 }
 
 const maxRounds = 4;
+
+function keepAsTyped(map: unknown): void {
+  for (const { value } of isMap(map) ? map.items : []) if (isScalar(value)) value.value = value.source ?? '';
+}
 
 function saysNothing(value: unknown): boolean {
   return isPlainMap(value) && Object.values(value).every(saysNothing);

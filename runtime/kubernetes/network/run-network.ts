@@ -38,6 +38,7 @@ export interface NetworkOptions
     /** The name servers for names outside of the cluster. Default: those of this machine. */
     readonly nameServers?: () => readonly NameServer[];
     readonly isInternal?: InternalPods['has'];
+    readonly namespaceOf?: InternalPods['namespaceOf'];
     /** Default: UDP sockets. */
     readonly backup?: BackupTransport;
     /** Called once, when the server is ready, with the port of each socket. */

@@ -1,5 +1,5 @@
 /**
- * Names that users write into objects for the network. Two annotations let a Service stand for a host, as
+ * Names that users write into objects for the network. Some annotations let a Service stand for a host, as
  * programs from outside of Kubernetes expect (docs/decisions/compose.md). The builder uses this file too.
  * Pure.
  */
@@ -10,6 +10,14 @@ export const allPortsAnnotation = 'trivet/all-ports';
 /** Lists further DNS names in the Service's namespace, which may have underscores and dots. */
 export const aliasesAnnotation = 'trivet/aliases';
 
+/**
+ * With `true`, the connections of the Service's only pod come from the cluster address, if they go to a pod
+ * of a Service with this annotation, whatever its value. A server can then admit its clients by their names.
+ */
+export const sourceAddressAnnotation = 'trivet/source-address';
+/** With `true`, pods that are not ready get the connections while no pod is ready. */
+export const unreadyAnnotation = 'trivet/use-unready';
+
 /** A label of pods. With `true`, the cluster's DNS server asks nobody else on their behalf. */
 export const internalDnsLabel = 'trivet/internal-dns';
 /** The `loadBalancerClass` of the addon `load-balancer`. */
@@ -18,8 +26,8 @@ export const balancerClass = 'trivet/load-balancer';
 /** Further aliases of a Service have no effect. */
 export const maxAliases = 64;
 
-export function hasAllPorts({ metadata }: Service): boolean {
-  return metadata?.annotations?.[allPortsAnnotation] === 'true';
+export function hasFlag({ metadata }: Pick<Service, 'metadata'>, annotation: string): boolean {
+  return metadata?.annotations?.[annotation] === 'true';
 }
 
 export function aliasesOf({ metadata }: Service): readonly string[] {

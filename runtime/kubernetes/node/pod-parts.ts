@@ -155,6 +155,7 @@ function openActor(options: RunPodsOptions, shared: SharedParts): PodActorParts 
   return {
     ...shared,
     engine,
+    engineSocket: options.engineSocket,
     tell,
     directories,
     node,

@@ -14,6 +14,7 @@ import type { Informer } from '../client/machinery/informer.ts';
 import type { Informers } from '../client/machinery/informers.ts';
 import { openWorkQueue } from '../client/machinery/work-queue.ts';
 import { resources } from '../client/object-ref.ts';
+import { watchUnkeptData } from './docker/unkept-data.ts';
 import { CriError } from './engine/cri-error.ts';
 import { keepRoom } from './keep-room.ts';
 import { makeLogDirectory } from './logs/log-directory.ts';
@@ -76,11 +77,13 @@ export function runPods(options: RunPodsOptions): RunningPods {
   const all = () => meters.relist(podEngine.all());
   void followEngine({ engine, podEngine: { ...podEngine, all }, clock, signal }, onChange);
   const { use, diskWarnings } = keepRoom(options, parts);
+  const unkeptData = watchUnkeptData({ pods: parts.activePods, directories, ask, clock, signal });
   return {
     problems: () => [
       ...diskWarnings().map((text) => problemOf('DiskFull', thisNode, text)),
       ...listedProblems('PodStuck', thisNode, stuck.warnings()),
       ...(csi?.problems() ?? []),
+      ...unkeptData(),
       ...parts.held.warnings().map((text) => problemOf('PodsAwaitQuorum', thisNode, text)),
     ],
     use,

@@ -439,7 +439,11 @@ async function connect(
     proxyHealthAddress: options.proxyHealthAddress,
     managementPorts: options.managementPorts,
     dataDirectory: path.dirname(paths.pods),
-    dns: { sockets: inheritedSockets(process.env, process.pid), isInternal: internalPods.has },
+    dns: {
+      sockets: inheritedSockets(process.env, process.pid),
+      isInternal: internalPods.has,
+      namespaceOf: internalPods.namespaceOf,
+    },
     clock,
     log,
     signal,

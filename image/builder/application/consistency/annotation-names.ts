@@ -12,12 +12,12 @@ const ofUsers = wordsOf(`
   backup-on-error backup-timeout device external fast-failover generate grow ignore-protections internal-dns
   issuer keep monitoring-reader patch prune release-rules
   renew replace-first restart-on-change run-each-version shared-address shared-with
-  shares-claims snapshot source-ranges start-without-quorum values
+  shares-claims snapshot source-ranges source-address start-without-quorum use-unready values
 `);
 /** Trivet writes these itself, so objects that were exported from a cluster have them. */
 const ofTrivet = wordsOf(`
   acme-order addon at-upgrade certificate-digest checksum class-choice compose copies-claims cordoned-for-update
-  dropped evacuating expires exposed-ca-key filled fixed-amounts freeze-overrun gateway generated grace-seconds
+  docker dropped evacuating expires exposed-ca-key filled fixed-amounts freeze-overrun gateway generated grace-seconds
   handover held-by-restore hosts image ingress ingress-boot issued-by leaving leftover link load-balancer
   manifests manifests-source monitoring monitoring-port namespace-restore needed-bytes only-at privileged-files
   rebound release released-objects replacement replaces replaces-volumes restore restore-awaits-nodes

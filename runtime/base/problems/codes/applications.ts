@@ -120,6 +120,10 @@ export const applicationCodes = {
     command: 'trivet volumes',
     help: 'A node has data that no PVC uses. [Bring it back or erase it](volumes.md#the-trash).',
   },
+  DataOutsideVolumes: {
+    severity: 'info',
+    help: 'A Compose service writes files that its next version will not find. [Mount a volume](compose.md#volumes) if they must last.',
+  },
   VolumesReleased: {
     severity: 'info',
     command: 'trivet volumes',

@@ -2,6 +2,7 @@
 
 import { backoff } from '../../../base/backoff.ts';
 import type { HttpCheck } from '../../../config/release-schema.ts';
+import { hasEndedByDesign } from '../../../kubernetes/api/docker-rules.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
@@ -117,7 +118,9 @@ export class AppliedList {
     const count = (pod: Pod): number =>
       containersOf(pod).reduce((sum, one) => sum + (one.restartCount ?? 0), 0);
     this.#restarts = new Map(pods.map((pod) => [pod.metadata?.uid, count(pod)]));
-    return pods.filter((pod) => count(pod) > (before.get(pod.metadata?.uid) ?? Infinity));
+    const hasCrashed = (pod: Pod): boolean =>
+      containersOf(pod).some((one) => one.restartCount > 0 && !hasEndedByDesign(pod, one));
+    return pods.filter((pod) => count(pod) > (before.get(pod.metadata?.uid) ?? Infinity) && hasCrashed(pod));
   }
 
   async #deleteStuck(pods: readonly Pod[]): Promise<void> {

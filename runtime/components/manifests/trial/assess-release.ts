@@ -16,6 +16,7 @@ import { hashOf } from '../job-runs.ts';
 import type { Round } from '../manifests-keeper.ts';
 import { isAboutSecret } from '../object-key.ts';
 import { aspectOf, type Finding, type ReleaseLook } from './observation.ts';
+import { servingFindings } from './serving.ts';
 import type { Watch } from './state.ts';
 import { type ListedTask, type TaskState, taskState } from './tasks.ts';
 import {
@@ -100,6 +101,9 @@ export function assessRelease(facts: ReleaseFacts): Assessment {
       .map((pod) => idOf(ownerOf(pod)))
       .filter((subject) => subjects.has(subject))
       .map((subject) => warning(aspectOf(subject, 'pods'), `A container of ${subject} keeps restarting.`)),
+    ...own.flatMap(({ manifest, subject, pods }) =>
+      servingFindings(manifest, pods, facts.changed.includes(subject)),
+    ),
   ];
   const awaited = new Set(findings.map(({ subject }) => subject));
   const isAtWork = (pod: Pod): boolean => isPulling(pod) || isStarting(pod);

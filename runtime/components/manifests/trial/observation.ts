@@ -56,6 +56,8 @@ export interface TrialObservation extends ReleaseLook {
   readonly refusals: readonly Finding[] | null;
   /** In the phase `prepare`: the workloads whose template differs from the applied release's. */
   readonly changed: readonly string[];
+  /** In the phase `prepare`: the findings that must not count (`serving.ts`). */
+  readonly incomparable?: readonly string[];
   /** In the phase `prepare`: a sentence about an image that a machine still lacks. */
   readonly awaitedImage: string | null;
   /** In the phase `prepare`: a sentence about the backup or the snapshots that the release waits for. */
@@ -67,12 +69,15 @@ export interface TrialObservation extends ReleaseLook {
 }
 
 /** A subject is an object, such as `Job shop/x`, or one aspect of it, such as `Job shop/x (manifest)`. */
-export function aspectOf(object: string, aspect: 'manifest' | 'run' | 'pods' | 'template'): string {
+export function aspectOf(
+  object: string,
+  aspect: 'manifest' | 'run' | 'pods' | 'template' | 'ports' | 'end',
+): string {
   return `${object} (${aspect})`;
 }
 
 export function objectIn(subject: string): string {
-  return subject.replace(/ \((manifest|run|pods|template)\)$/, '');
+  return subject.replace(/ \((manifest|run|pods|template|ports|end)\)$/, '');
 }
 
 /** Returns a part of the running release that gets time to start, before `release` is applied. */

@@ -139,8 +139,11 @@ function prepare(before: TrialState, trial: PreparingTrial, look: TrialObservati
   const absent = trial.unproven === null && isExcused ? [] : [...look.absent];
   const changed = [...new Set([...look.changed, ...(trial.unproven?.watch.changed ?? [])])];
   const wasInterrupted = trial.unproven?.watch.wasInterrupted ?? false;
+  const excused = Object.fromEntries(
+    (look.incomparable ?? []).map((subject) => [subject, 'warning'] as const),
+  );
   return enter(
-    { ...state, baseline },
+    { ...state, baseline: { ...baseline, ...excused } },
     {
       phase: 'watch',
       release: successorOf(state, release, look),

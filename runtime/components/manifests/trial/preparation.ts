@@ -28,6 +28,7 @@ import { planHandovers } from './data/plan-handovers.ts';
 import type { Handover } from './data/record.ts';
 import type { Finding, TrialObservation } from './observation.ts';
 import { readRules } from './read-rules.ts';
+import { incomparableAspects } from './serving.ts';
 import type { ReleaseRecord } from './state.ts';
 import type { TrialSite } from './trial-site.ts';
 import { changedWorkloads } from './workloads.ts';
@@ -91,6 +92,12 @@ export class Preparation {
       refusals: this.#refusals,
       awaitedImage,
       changed: changedWorkloads(this.#applied, objects),
+      incomparable: incomparableAspects(
+        this.#applied,
+        objects,
+        this.#context.informers.of(resources.pods).lister.all(),
+        this.#context.clock.wallNow(),
+      ),
       awaitedBackup: rules.backupFirst ? this.#backup.wait : null,
     };
     if (prepared.awaitedBackup !== null) return prepared;

@@ -1,7 +1,7 @@
 /** Answers DNS questions about the cluster's own names, and forwards all others. */
 
 import { decode, encode, type Answer as ReadRecord } from 'dns-packet';
-import { type ClusterNames, type Found, findName } from './cluster-names.ts';
+import { type ClusterNames, type Found, findName, findNameFor } from './cluster-names.ts';
 import {
   type Answer,
   codes,
@@ -41,7 +41,7 @@ export function answerFrom(
     const question = readQuestion(message);
     if (question === null) return null;
     if (typeof question === 'number') return writeError(message, question);
-    const found = findName(question.name, question.type, cluster);
+    const found = findNameFor(client, question.name, question.type, cluster);
     const maxBytes = isTcp ? maxTcpBytes : question.maxBytes;
     const write = (answer: Answer): Buffer => writeAnswer(question, answer, maxBytes);
     if (question.extensionVersion !== 0) return write({ code: codes.badVersion, records: [] });

@@ -22,6 +22,8 @@ export interface ClusterNames {
   readonly servicesAt: (address: string) => readonly string[];
   /** The keys of the Services that have this alias, `NAMESPACE/ALIAS`. Default: none. */
   readonly servicesNamed?: (alias: string) => readonly string[];
+  /** The namespace whose Services the client finds without a search list. Default: none. */
+  readonly namespaceOf?: (client: string) => string | null;
   readonly isLost: (nodeName: string, address: string) => boolean;
   /** The addresses of the site's `.local` names. Default: none. */
   readonly siteNames?: ReadonlyMap<string, readonly string[]> | undefined;
@@ -43,6 +45,14 @@ export type Found =
   | { readonly kind: 'foreign'; readonly fallback?: readonly DnsRecord[] };
 
 const missing: Found = { kind: 'missing' };
+
+/** Like `findName`. Programs such as nginx ignore the search list, which Docker's names do not need. */
+export function findNameFor(client: string, name: string, type: number, cluster: ClusterNames): Found {
+  const found = findName(name, type, cluster);
+  const namespace = found.kind === 'foreign' && cluster.namespaceOf?.(client);
+  const near = namespace ? findName(`${name}.${namespace}.svc.${zone}`, type, cluster) : missing;
+  return near.kind === 'missing' ? found : near;
+}
 
 /** @param name in lower case, without the dot at the end */
 export function findName(name: string, type: number, cluster: ClusterNames): Found {

@@ -9,7 +9,7 @@ import { normalAddress, normalRange } from '../addresses.ts';
 import type { NetworkContext } from '../context.ts';
 import { lostMachines } from '../lost-machines.ts';
 import { dnsAddressesOf, dnsListener, dnsPort } from '../node-network.ts';
-import { aliasesOf } from '../service-annotations.ts';
+import { aliasesOf, allPortsAnnotation, hasFlag } from '../service-annotations.ts';
 import type { ServiceIndex } from '../service-index.ts';
 import { serviceNetworks } from '../service-networks.ts';
 import { type AnswerQuestion, answerFrom } from './answer-questions.ts';
@@ -26,6 +26,8 @@ export interface DnsOptions extends Omit<NetworkContext, 'tables'>, Pick<Cluster
   readonly nameServers?: () => readonly NameServer[];
   /** Whether the pod at this address gets only the cluster's own names. Default: no pod. */
   readonly isInternal?: (address: string) => Promise<boolean>;
+  /** See `InternalPods`. Default: this agent has started no pod. */
+  readonly namespaceOf?: (address: string) => string | null | undefined;
   readonly onPorts?: (ports: readonly number[]) => void;
 }
 
@@ -103,7 +105,14 @@ function clusterNames(options: DnsOptions): ClusterNames {
   const byAlias = followServices(services, (key) =>
     aliasesOf(services.service(key) ?? {}).map((alias) => `${key.split('/')[0]}/${alias}`),
   );
+  const byEndpoint = followServices(services, (key) =>
+    hasFlag(services.service(key) ?? {}, allPortsAnnotation) ? endpointsOf(key, services) : [],
+  );
   return {
+    namespaceOf: (client) => {
+      const known = options.namespaceOf?.(client);
+      return known === undefined ? ([...(byEndpoint.get(client) ?? [])][0]?.split('/')[0] ?? null) : known;
+    },
     serverAddresses: dnsAddressesOf(options.serviceRanges).filter((address) => !address.includes(':')),
     siteNames: options.siteNames,
     service: services.service,
@@ -140,9 +149,17 @@ function followServices(
 function addressesOf(key: string, index: ServiceIndex): readonly string[] {
   const spec = index.service(key)?.spec;
   if (spec === undefined) return [];
-  const texts =
-    spec.clusterIP === 'None'
-      ? index.slices(key).flatMap(({ endpoints }) => (endpoints ?? []).flatMap(({ addresses }) => addresses))
-      : (spec.clusterIPs ?? [spec.clusterIP ?? '']);
+  return spec.clusterIP === 'None'
+    ? endpointsOf(key, index)
+    : normalTexts(spec.clusterIPs ?? [spec.clusterIP ?? '']);
+}
+
+function endpointsOf(key: string, index: ServiceIndex): readonly string[] {
+  return normalTexts(
+    index.slices(key).flatMap(({ endpoints }) => (endpoints ?? []).flatMap(({ addresses }) => addresses)),
+  );
+}
+
+function normalTexts(texts: readonly string[]): readonly string[] {
   return texts.flatMap((text) => normalAddress(text)?.text ?? []);
 }

@@ -7,11 +7,18 @@
 import type { Service, ServicePort } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { EndpointSlice } from '../../api/schemas/generated/types/api-discovery-v1.ts';
 import { type Family, isInRanges, normalAddress, normalRange, type Range } from '../addresses.ts';
-import { hasAllPorts } from '../service-annotations.ts';
 import {
+  allPortsAnnotation,
+  hasFlag,
+  sourceAddressAnnotation,
+  unreadyAnnotation,
+} from '../service-annotations.ts';
+import {
+  type Candidate,
   candidatesOf,
   chooseAnywhere,
   chooseLocal,
+  chooseServing,
   type Target,
   type Viewpoint,
 } from './choose-endpoints.ts';
@@ -40,6 +47,9 @@ export const firstOutsidePosition = 65_536;
  */
 const firstRememberedPosition = 2 ** 31;
 
+/** The number of places for the ports that a Service does not list. Most numbers of replicas divide it. */
+export const spreadPositions = 60;
+
 const defaultAffinitySeconds = 10_800;
 
 export function serviceElements(
@@ -60,26 +70,50 @@ export function serviceElements(
   const own = slices.filter((slice) => slice.addressType === addressType && !hasOptOutLabel(slice));
   return new Map([
     ...(spec.ports ?? []).flatMap((port) => elementsOfPort(service, port, own, family, view)),
-    ...(hasAllPorts(service) ? otherPorts(service, own, family, view) : []),
+    ...(hasFlag(service, allPortsAnnotation) ? otherPorts(service, own, family, view) : []),
+    ...sourceAddresses(service, own, family),
   ]);
 }
 
-/** All ports that the Service does not list lead to one endpoint, if possible on this node. */
+/** The ports that the Service does not list lead to the same port of an endpoint. */
 function otherPorts(
-  { spec = {} }: Service,
+  service: Service,
   slices: readonly EndpointSlice[],
   family: Family,
   view: Viewpoint,
 ): readonly Entry[] {
+  const { spec = {} } = service;
   const { name = '', protocol = 'TCP' } = spec.ports?.[0] ?? {};
-  const all = candidatesOf(slices, name, protocol, view);
+  const all = withFallback(service, candidatesOf(slices, name, protocol, view));
   const serving = spec.internalTrafficPolicy === 'Local' ? chooseLocal(all) : chooseAnywhere(all, view.zone);
-  const target = serving.find(({ isLocal }) => isLocal) ?? serving[0];
-  if (target === undefined) return [];
-  return addressesIn(family, spec.clusterIPs ?? [spec.clusterIP ?? '']).map((address) => [
-    `other-ports ${address}`,
-    target.address,
+  return addressesIn(family, spec.clusterIPs ?? [spec.clusterIP ?? '']).flatMap((address): Entry[] => {
+    if (serving.length <= 1) return serving.map((only) => [`other-ports ${address}`, only.address]);
+    const places = Array.from({ length: spreadPositions }, (_, index): Entry => {
+      return [`spread-ports ${address} . ${index}`, serving[index % serving.length]!.address];
+    });
+    return [[`spread ${address}`, ''], ...places];
+  });
+}
+
+/** During a rolling update, the old and the new pod both stand for the Service. */
+function sourceAddresses(
+  service: Service,
+  slices: readonly EndpointSlice[],
+  family: Family,
+): readonly Entry[] {
+  if (service.metadata?.annotations?.[sourceAddressAnnotation] === undefined) return [];
+  const { clusterIP = '', clusterIPs = [clusterIP] } = service.spec ?? {};
+  const own = hasFlag(service, sourceAddressAnnotation) ? addressesIn(family, clusterIPs) : [];
+  const endpoints = slices.flatMap((slice) => slice.endpoints ?? []).flatMap(({ addresses }) => addresses);
+  return addressesIn(family, endpoints).flatMap((address): Entry[] => [
+    [`named-targets ${address}`, ''],
+    ...own.map((source): Entry => [`named-sources ${address}`, source]),
   ]);
+}
+
+function withFallback(service: Service, all: readonly Candidate[]): readonly Candidate[] {
+  if (!hasFlag(service, unreadyAnnotation) || chooseServing(all).length > 0) return all;
+  return all.map((one) => ({ ...one, isReady: true }));
 }
 
 /** Ports, addresses and endpoints multiply. A Service that needs more elements in one family gets none. */
@@ -164,7 +198,7 @@ function elementsOfPort(
   view: Viewpoint,
 ): readonly Entry[] {
   const { spec = {} } = service;
-  const all = candidatesOf(slices, name ?? '', protocol, view);
+  const all = withFallback(service, candidatesOf(slices, name ?? '', protocol, view));
   const anywhere = chooseAnywhere(all, view.zone);
   const local = chooseLocal(all);
   const inside = spec.internalTrafficPolicy === 'Local' ? local : anywhere;

@@ -12,7 +12,12 @@ import type { Family } from '../addresses.ts';
 import { forOutside, fromPod, toPod } from '../link-matches.ts';
 import { routedMark, toIngressMark } from '../node-network.ts';
 import { type DnsAddresses, dnsRules } from './dns-rules.ts';
-import { firstOutsidePosition, maxSinglePositions, sharedPositions } from './service-elements.ts';
+import {
+  firstOutsidePosition,
+  maxSinglePositions,
+  sharedPositions,
+  spreadPositions,
+} from './service-elements.ts';
 
 export interface ServiceFacts {
   readonly family: Family;
@@ -49,6 +54,8 @@ const sets = [
   'allowed-sources',
   'dns-with-backup',
   'ingress-ports',
+  'spread',
+  'named-targets',
 ];
 const maps = [
   'links',
@@ -58,6 +65,8 @@ const maps = [
   'services-outside',
   'endpoints',
   'other-ports',
+  'spread-ports',
+  'named-sources',
   'affinities',
   'node-services',
   'node-services-outside',
@@ -132,6 +141,10 @@ function declarations(family: Family): string {
   map services-outside { type ${service} : verdict; }
   map endpoints { type ${service} . mark : ${address} . inet_service; }
   map other-ports { type ${address} : ${address}; }
+  set spread { type ${address}; }
+  map spread-ports { type ${address} . mark : ${address}; }
+  set named-targets { type ${address}; }
+  map named-sources { type ${address} : ${address}; }
   map affinities { type ${service} : verdict; }
   map node-services { type ${nodePort} : verdict; }
   map node-services-outside { type ${nodePort} : verdict; }
@@ -201,7 +214,11 @@ ${dns.translated}
     ${service} vmap @services
     ${isNodePort} ${isOutside} meta l4proto . th dport vmap @node-services-outside
     ${isNodePort} meta l4proto . th dport vmap @node-services
+    goto unlisted
+  }
+  chain unlisted {
     dnat to ${family} daddr map @other-ports
+    ${family} daddr @spread meta mark set numgen random mod ${spreadPositions} dnat ${family} to ${family} daddr . meta mark map @spread-ports
   }
   chain outgoing {
     ${spareOwnPorts}
@@ -209,7 +226,7 @@ ${dns.translated}
     ${recall}
     ${service} vmap @services
     ${isNodePort} meta l4proto . th dport vmap @node-services
-    dnat to ${family} daddr map @other-ports
+    goto unlisted
   }
   chain from-outside {
     ${family} daddr { ${nodeAddress}, ${ingressSource} } drop
@@ -257,6 +274,7 @@ ${dns.translated}
     ct status dnat ${family} saddr . ${family} daddr @local-pairs snat to ${nodeAddress}
     oifname "${tunnel}" ${isOutside} snat to ${nodeAddress}
     oifname { "lo", "${tunnel}" } return
+    ${toPod} ${family} daddr @named-targets snat to ${family} saddr map @named-sources
     ${toPod} return
     ct status dnat ${isOutside} goto own-address
     ${family} saddr @pod-ranges ${family} daddr != @pod-ranges goto own-address

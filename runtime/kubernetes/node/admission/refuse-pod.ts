@@ -1,4 +1,5 @@
 /** Finds pods that this node must not run. (pkg/kubelet/sysctl, pkg/kubelet/lifecycle) Pure. */
+import { dockerAnnotation, dockerRulesOf } from '../../api/docker-rules.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { hostPortsOf, isSamePort } from '../../apiserver/kinds/core/pods/host-ports.ts';
 import { allContainersOf, type PodEnd } from '../plan/observed.ts';
@@ -36,12 +37,20 @@ export function refusePod(
       'AppArmor',
       `the AppArmor profile "${profile.localhostProfile}" cannot be enforced, because this node has no AppArmor profiles of its own`,
     );
-  for (const { name: written } of securityContext?.sysctls ?? []) {
-    const name = dottedSysctl(written);
+  if (pod.metadata?.annotations?.[dockerAnnotation] !== undefined && dockerRulesOf(pod) === null)
+    return refusal(
+      'InvalidAnnotation',
+      `${dockerAnnotation} is invalid. Take it from "trivet recipe render"`,
+    );
+  const ofDocker = Object.keys(dockerRulesOf(pod)?.sysctls ?? {});
+  for (const name of [
+    ...(securityContext?.sysctls ?? []).map((one) => dottedSysctl(one.name)),
+    ...ofDocker,
+  ]) {
     const isAllowed = allowedSysctls.some((one) =>
       one.endsWith('*') ? name.startsWith(one.slice(0, -1)) : one === name,
     );
-    if (!safeSysctls.has(name) && !isAllowed)
+    if (!safeSysctls.has(name) && !isAllowed && !ofDocker.includes(name))
       return refusal(
         'SysctlForbidden',
         `the sysctl "${name}" can harm other pods. To allow it, add it to the setting node.allowedSysctls`,

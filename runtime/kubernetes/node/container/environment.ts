@@ -3,6 +3,7 @@
  * later variable replaces an earlier one with the same name. (pkg/kubelet: makeEnvironmentVariables) Pure.
  */
 
+import { dockerRulesOf } from '../../api/docker-rules.ts';
 import type {
   ConfigMap,
   Container,
@@ -39,7 +40,8 @@ export function environmentOf(
     pod.metadata?.namespace ?? '',
     pod.spec?.enableServiceLinks ?? true,
   );
-  const result = new Map(links);
+  // Some programs take these variables as a sign that they must use the API.
+  const result = new Map(dockerRulesOf(pod) ? [] : links);
   const budget = new TextBudget();
   const set = (name: string, value: string): void => void result.set(budget.spend(name), budget.spend(value));
   for (const { prefix = '', configMapRef, secretRef } of container.envFrom ?? []) {

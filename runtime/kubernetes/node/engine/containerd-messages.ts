@@ -1,6 +1,6 @@
 /**
  * The messages of containerd's own API (containerd 1.7) that the node agent needs: images, content,
- * snapshots and leases. Unused fields are left out.
+ * snapshots, containers and leases. Unused fields are left out.
  */
 import * as messages from '../../../base/encoding/message-table.ts';
 
@@ -48,6 +48,13 @@ const table = {
   SnapshotKey: { snapshotter: 'string 1', key: 'string 2' },
   StatSnapshotResponse: { info: 'SnapshotInfo 1' },
   SnapshotInfo: { labels: 'map<string,string> 6' },
+
+  GetContainerRequest: { id: 'string 1' },
+  GetContainerResponse: { container: 'Container 1' },
+  UpdateContainerRequest: { container: 'Container 1', updateMask: 'FieldMask 2' },
+  /** `spec` has the OCI configuration as JSON. */
+  Container: { id: 'string 1', spec: 'Any 5' },
+  Any: { typeUrl: 'string 1', value: 'bytes 2' },
 
   CreateLeaseRequest: { id: 'string 1' },
   /** With `sync`, the call ends after containerd has deleted all unused data. */

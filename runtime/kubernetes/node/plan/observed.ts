@@ -45,6 +45,8 @@ export interface ObservedContainer {
   readonly wantedImage: string;
   /** Whether the node ended this run in order to start a new one. The exit code then does not count. */
   readonly mustRestart?: boolean;
+  /** Whether the program has done its work, and never runs again in this pod (`docker/finished-runs.ts`). */
+  readonly isFinished?: boolean;
   /** Whether this run began before the last restart of all containers (`plan-restart-all.ts`). */
   readonly isSuperseded?: boolean;
   /** The `fixedAmounts` with which the container was created. */
@@ -60,6 +62,8 @@ export interface ProbeResults {
   readonly started: boolean;
   readonly alive: boolean;
   readonly ready: boolean;
+  /** Only for a port check: whether it has passed. */
+  readonly isListening?: boolean;
 }
 
 /** The state of a container's `postStart` hook. */

@@ -59,7 +59,9 @@ export function phaseOf(seen: ObservedPod): Phase {
     if (policy === 'Never' && started.length > 0 && !restartsByOwnRule) return result;
   }
   if (!isComplete) return 'Pending';
-  const isRunning = ended.length < started.length || ended.some((run) => mayRestart(pod, run));
+  // A finished service keeps its pod, because a controller would replace a pod that has ended.
+  const isRunning =
+    ended.length < started.length || ended.some((run) => run.isFinished || mayRestart(pod, run));
   return isRunning ? 'Running' : result;
 }
 

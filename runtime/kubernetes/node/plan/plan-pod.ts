@@ -156,7 +156,7 @@ function planContainer(seen: ObservedPod, container: Container, sandboxId: strin
   if (run === null || run.state === 'created') return planStart(seen, container, sandboxId);
   if (run.state === 'running') return planRunning(seen, container, run);
   if (!mayRestart(seen.pod, run)) return nothing;
-  const left = backOffLeft(run, container);
+  const left = backOffLeft(seen.pod, run);
   return left > 0 ? { actions: [], againInMilliseconds: left } : planStart(seen, container, sandboxId);
 }
 
@@ -181,7 +181,7 @@ function planStart(seen: ObservedPod, container: Container, sandboxId: string): 
         container,
         sandboxId,
         restarts: before === null ? 0 : before.restarts + 1,
-        shortRuns: before === null || isNewSandbox ? 0 : shortRunsBefore(before, container),
+        shortRuns: before === null || isNewSandbox ? 0 : shortRunsBefore(seen.pod, before),
       },
     ],
     againInMilliseconds: null,

@@ -40,9 +40,6 @@ export function planRestartAll(
       ({ id, name }) =>
         ({ kind: 'endContainer', containerId: id, name, cause: 'allRestart', mustRestart: true }) as const,
     );
-  const left = Math.max(
-    0,
-    ...causes.map((run) => backOffLeft(run, declared.find(({ name }) => name === run.name)!)),
-  );
+  const left = Math.max(0, ...causes.map((run) => backOffLeft(pod, run)));
   return actions.length === 0 && left === 0 ? null : { actions, againInMilliseconds: left || null };
 }

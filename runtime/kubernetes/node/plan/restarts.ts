@@ -1,16 +1,17 @@
 /** Decides whether and when an ended container restarts. (pkg/kubelet/container) Pure. */
 
 import { backoff } from '../../../base/backoff.ts';
+import { containerRulesOf, longRunMilliseconds } from '../../api/docker-rules.ts';
 import type { Container, Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { allContainersOf, type ObservedContainer, roleOf } from './observed.ts';
 
-const firstBackOffMilliseconds = 10_000;
-const maxBackOffMilliseconds = 300_000;
-/** If a container runs for at least this long, its back-off is reset. */
-const longRunMilliseconds = 600_000;
+/** In milliseconds. If a container runs for `longRun`, its back-off is reset. */
+const kubeletPauses = { first: 10_000, max: 300_000, longRun: 600_000 };
+const dockerPauses = { first: 200, max: 60_000, longRun: longRunMilliseconds };
 
 export function mayRestart(pod: Pod, run: ObservedContainer): boolean {
   const { name, exitCode, mustRestart = false } = run;
+  if (run.isFinished) return false;
   if (ruleFor(pod, run) !== undefined) return true;
   const policy = restartPolicyOf(pod, name);
   return mustRestart || policy === 'Always' || (policy === 'OnFailure' && exitCode !== 0);
@@ -38,19 +39,27 @@ export function restartPolicyOf(pod: Pod, name: string): string {
  * Returns the `shortRuns` value for the next run of an ended container: the number of consecutive short runs
  * before it. Runs of another image do not count.
  */
-export function shortRunsBefore(ended: ObservedContainer, { image = '' }: Container): number {
-  return ended.ranMilliseconds >= longRunMilliseconds || ended.wantedImage !== image
+export function shortRunsBefore(pod: Pod, ended: ObservedContainer): number {
+  const { image = '' } = declaredAs(pod, ended.name) ?? {};
+  return ended.ranMilliseconds >= pausesOf(pod, ended.name).longRun || ended.wantedImage !== image
     ? 0
     : ended.shortRuns + 1;
 }
 
-/** Returns the milliseconds until an ended container may restart. The first restart is immediate. */
-export function backOffLeft(ended: ObservedContainer, container: Container): number {
-  return Math.max(0, backOffOf(shortRunsBefore(ended, container)) - ended.endedForMilliseconds);
+/** Returns the pause before an ended container may restart, in milliseconds. */
+export function backOffAfter(pod: Pod, ended: ObservedContainer): number {
+  return backOffOf(shortRunsBefore(pod, ended), pausesOf(pod, ended.name));
 }
 
-/** Returns the back-off pause after the given number of consecutive short runs. */
-export function backOffOf(shortRuns: number): number {
-  if (shortRuns <= 1) return 0;
-  return backoff(shortRuns - 2, { first: firstBackOffMilliseconds, max: maxBackOffMilliseconds });
+export function backOffLeft(pod: Pod, ended: ObservedContainer): number {
+  return Math.max(0, backOffAfter(pod, ended) - ended.endedForMilliseconds);
+}
+
+/** Returns the pause after the given number of consecutive short runs. The first restart is immediate. */
+export function backOffOf(shortRuns: number, pauses = kubeletPauses): number {
+  return shortRuns <= 1 ? 0 : backoff(shortRuns - 2, pauses);
+}
+
+function pausesOf(pod: Pod, name: string): typeof kubeletPauses {
+  return containerRulesOf(pod, name) === undefined ? kubeletPauses : dockerPauses;
 }

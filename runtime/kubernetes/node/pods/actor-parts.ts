@@ -26,6 +26,8 @@ import type { StartSources } from './start-sources.ts';
 
 export interface PodActorParts {
   readonly engine: CriClient;
+  /** For containerd's own API. */
+  readonly engineSocket: string;
   readonly podEngine: PodEngine;
   readonly exits: ExitCodes;
   readonly api: ApiClient;

@@ -1,4 +1,5 @@
 /** The host name of a pod, and the text of its `/etc/hosts`. (pkg/kubelet: managedHostsFileContent) Pure. */
+import { dockerRulesOf } from '../../api/docker-rules.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { zone } from '../../network/dns/zone.ts';
 
@@ -33,14 +34,21 @@ export function wantedHostname(pod: Pod): string {
 }
 
 /** @param ofNode the node's own file, for a pod with `hostNetwork` */
-export function hostsFile(pod: Pod, addresses: readonly string[], ofNode: string): string {
+export function hostsFile(
+  pod: Pod,
+  addresses: readonly string[],
+  ofNode: string,
+  [nodeAddress]: readonly string[],
+): string {
   const { spec } = pod;
   const { short, full } = hostnamesOf(pod);
-  const names = full === short ? short : `${full}\t${short}`;
+  const { ownNames = [], nodeNames } = dockerRulesOf(pod) ?? {};
+  const names = [...new Set([...ownNames, full, short])].join('\t');
+  const ofGateway = nodeNames && nodeAddress ? [{ ip: nodeAddress, hostnames: nodeNames }] : [];
   const own = spec?.hostNetwork
     ? ['# Kubernetes-managed hosts file (host network).\n', ofNode]
     : [start, ...addresses.map((address) => `${address}\t${names}\n`)];
-  const aliases = (spec?.hostAliases ?? []).map(
+  const aliases = [...(spec?.hostAliases ?? []), ...ofGateway].map(
     ({ ip, hostnames = [] }) => `${ip}\t${hostnames.join('\t')}\n`,
   );
   const added = aliases.length === 0 ? [] : ['\n# Entries added by HostAliases.\n', ...aliases];

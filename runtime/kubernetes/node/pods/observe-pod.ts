@@ -6,6 +6,7 @@ import { existsSync } from 'node:fs';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { PodAdmission } from '../admission/pod-admission.ts';
 import type { NamedDevices } from '../devices/named/named-devices.ts';
+import { isFinishedRun } from '../docker/finished-runs.ts';
 import type { StartHooks } from '../hooks/start-hooks.ts';
 import { addressOf, allContainersOf, type ObservedPod } from '../plan/observed.ts';
 import type { PodEnds } from '../pressure/pod-ends.ts';
@@ -52,6 +53,7 @@ export async function observePod(parts: PodObserverParts, uid: string): Promise<
   const sizing = inApi === null ? undefined : parts.sizes.observe(inApi);
   const pod = inApi === null ? found.lostPod : parts.sizes.sized(inApi);
   if (pod === null) return null;
+  const { sandboxes } = found;
   const paths = podPathsOf(directories, pod);
   const declared = allContainersOf(pod);
   const hasRules = declared.some(({ restartPolicyRules }) => restartPolicyRules);
@@ -68,9 +70,9 @@ export async function observePod(parts: PodObserverParts, uid: string): Promise<
       return { ...one, hasLostDevice: true };
     if (one.state !== 'exited') return one;
     const mustRestart = isSuperseded || existsSync(paths.restartMark(one.name, one.restarts));
-    return { ...one, mustRestart, message: terminationMessage(one, container, paths) };
+    const ended = { ...one, mustRestart, message: terminationMessage(one, container, paths) };
+    return isFinishedRun({ pod, sandboxes }, ended, paths) ? { ...ended, isFinished: true } : ended;
   });
-  const { sandboxes } = found;
   const hasFiles = existsSync(paths.directory);
   const refused = await parts.admission.decide(pod, hasFiles || sandboxes.length > 0);
   const host = () =>

@@ -3,6 +3,7 @@
 import { chmodSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { messageOf } from '../../../base/message-of.ts';
+import { containerRulesOf, dockerRulesOf } from '../../api/docker-rules.ts';
 import type { Container, FileKeySelector } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { ApiError } from '../../api/status.ts';
 import { ConfigError } from '../container/config-error.ts';
@@ -10,6 +11,9 @@ import { readFileKey } from '../container/env-file.ts';
 import { environmentOf } from '../container/environment.ts';
 import { withTimeZone } from '../container/time-zone.ts';
 import { withDevices } from '../devices/device-grant.ts';
+import { keepLayer } from '../docker/kept-layers.ts';
+import { addResolver } from '../docker/resolver.ts';
+import { setUlimits } from '../docker/ulimits.ts';
 import { CriError } from '../engine/cri-error.ts';
 import type { CriDraft } from '../engine/cri-messages.ts';
 import type { Image } from '../images/provide-image.ts';
@@ -101,8 +105,12 @@ async function configure(
   image: Image,
 ): Promise<CriDraft<'ContainerConfig'>> {
   const { pod, container, paths } = context;
-  const { machine, allocatable } = node();
-  putFile(paths.hostsFile, hostsFile(pod, sandbox.addresses, textOf('/etc/hosts') ?? ''), 0o644);
+  const { machine, allocatable, hostAddresses } = node();
+  putFile(
+    paths.hostsFile,
+    hostsFile(pod, sandbox.addresses, textOf('/etc/hosts') ?? '', hostAddresses),
+    0o644,
+  );
   putFile(paths.terminationMessage(container.name, restarts), '', 0o666);
   if (container.lifecycle?.postStart !== undefined)
     writeFileSync(paths.hookMark(container.name, restarts), '');
@@ -120,11 +128,8 @@ async function configure(
   });
 }
 
-async function run(
-  parts: PodActorParts,
-  { seen, sandbox, container, restarts }: Start,
-  config: CriDraft<'ContainerConfig'>,
-): Promise<void> {
+async function run(parts: PodActorParts, start: Start, config: CriDraft<'ContainerConfig'>): Promise<void> {
+  const { seen, sandbox, container, restarts } = start;
   const { engine, tell, directories } = parts;
   const { pod } = seen;
   const { dnsAddress, hostAddresses } = parts.node();
@@ -134,6 +139,11 @@ async function run(
   const sandboxConfig = sandboxOnThisMachine(pod, sandbox, paths.logs, dnsAddress);
   const { containerId } = await engine
     .createContainer({ podSandboxId: sandbox.id, config, sandboxConfig })
+    .then(async (created) => {
+      if (dockerRulesOf(pod))
+        await makeLikeDocker(parts, start, created.containerId, config.image?.image ?? '');
+      return created;
+    })
     .catch((error: unknown) => {
       throw new StartError('CreateContainerError', messageOf(error));
     });
@@ -155,6 +165,27 @@ async function run(
     // The container may run even if the engine has died during the call.
     parts.exits.follow(pod, name, containerId);
   }
+}
+
+/** After a failure, the container stays created, and the next plan replaces it. */
+async function makeLikeDocker(
+  parts: PodActorParts,
+  { seen: { pod, containers }, sandbox, container }: Start,
+  containerId: string,
+  imageId: string,
+): Promise<void> {
+  const { name, securityContext } = container;
+  const isFirst = !containers.some(({ sandboxId, state }) => sandboxId === sandbox.id && state !== 'created');
+  // Few services need this address, so the others start without it.
+  if (isFirst && !pod.spec?.hostNetwork)
+    await addResolver(parts, sandbox.id).catch((error: unknown) => {
+      const message = `127.0.0.11 resolves no names in this pod: ${messageOf(error)}`;
+      parts.tell(pod, { type: 'Warning', reason: 'DNSConfigForming', message });
+    });
+  const rules = containerRulesOf(pod, name);
+  if (rules?.ulimits) await setUlimits(parts.engineSocket, containerId, rules.ulimits);
+  if (rules && !securityContext?.readOnlyRootFilesystem)
+    await keepLayer(parts, podPathsOf(parts.directories, pod), { containerId, name, imageId });
 }
 
 /** Returns the ID of the container that `kubectl debug --target` names; '' if there is no target. */

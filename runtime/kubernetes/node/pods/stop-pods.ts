@@ -8,8 +8,10 @@ import path from 'node:path';
 import { type Clock, pause } from '../../../base/clock.ts';
 import type { Log } from '../../../base/logging/log.ts';
 import { within } from '../../../base/within.ts';
+import { containerRulesOf } from '../../api/docker-rules.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { CsiGate } from '../csi/gate.ts';
+import { tryToMark } from '../docker/finished-runs.ts';
 import type { CriClient } from '../engine/cri-client.ts';
 import { cri } from '../engine/cri-messages.ts';
 import { ContainerEnds } from '../hooks/end-containers.ts';
@@ -117,11 +119,13 @@ export async function beginEnds(
   const { containers } = await engine.listContainers({ filter: { state } });
   const running = containers.flatMap((one) => {
     const pod = pods.find(({ metadata }) => metadata?.uid === one.labels[podUidLabel]);
-    return pod === undefined ? [] : [{ pod, id: one.id, name: one.metadata?.name ?? '' }];
+    const { name = '', attempt = 0 } = one.metadata ?? {};
+    return pod === undefined ? [] : [{ pod, id: one.id, name, attempt }];
   });
   running.sort((a, b) => endRank(a.pod, a.name) - endRank(b.pod, b.name));
-  for (const { pod, id, name } of running) {
+  for (const { pod, id, name, attempt } of running) {
     if (pod.spec?.restartPolicy !== 'Always') rememberStop(directories, pod);
+    else if (containerRulesOf(pod, name)) tryToMark(podPathsOf(directories, pod).restartMark(name, attempt));
     const graceSeconds = Number(pod.spec?.terminationGracePeriodSeconds ?? defaultGraceSeconds);
     ends.end({
       pod,

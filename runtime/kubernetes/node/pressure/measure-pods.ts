@@ -1,6 +1,7 @@
 /** Measures the memory and the disk space that pods use. All results are by the pod's UID. */
 
 import type { AskHelper } from '../../../base/helper.ts';
+import { containerRulesOf } from '../../api/docker-rules.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { cgroupOf } from '../container/pod-groups.ts';
 import type { CriClient } from '../engine/cri-client.ts';
@@ -66,7 +67,8 @@ export async function diskOfPods(
     for (const { name } of allContainersOf(pod)) {
       const own = stats.find((one) => one.uid === uid && one.attributes?.metadata?.name === name);
       const layer = own?.writableLayer?.usedBytes?.value ?? 0;
-      containers.set(name, layer + (await diskUse(`${paths.logs}/${name}`)));
+      const kept = await keptLayerOf(options, pod, name);
+      containers.set(name, layer + kept + (await diskUse(`${paths.logs}/${name}`)));
     }
     uses.set(uid, { containers, volumes: await volumesOf(options, pod) });
   }
@@ -83,12 +85,27 @@ export async function freeableDisk(
   inodeBytes: number,
 ): Promise<ReadonlyMap<string, number>> {
   const used = new Map<string, number>();
-  for (const pod of pods) used.set(pod.metadata?.uid ?? '', sumOf(await volumesOf(options, pod)));
+  for (const pod of pods) {
+    let bytes = sumOf(await volumesOf(options, pod));
+    for (const { name } of allContainersOf(pod)) bytes += await keptLayerOf(options, pod, name, inodeBytes);
+    used.set(pod.metadata?.uid ?? '', bytes);
+  }
   for (const { uid, writableLayer: layer } of await statsOf(options.engine)) {
     const bytes = (layer?.usedBytes?.value ?? 0) + (layer?.inodesUsed?.value ?? 0) * inodeBytes;
     used.set(uid, (used.get(uid) ?? 0) + bytes);
   }
   return used;
+}
+
+/** The engine does not count the layers that are in the pod's directory. */
+async function keptLayerOf(
+  { directories, ask }: MeasureOptions,
+  pod: Pod,
+  name: string,
+  inodeBytes = 0,
+): Promise<number> {
+  if (containerRulesOf(pod, name) === undefined) return 0;
+  return await measurePath(ask, `${podPathsOf(directories, pod).layers}/${name}`, inodeBytes);
 }
 
 async function volumesOf(
@@ -105,9 +122,9 @@ async function volumesOf(
 }
 
 /** Returns 0 if the path cannot be measured, so that one pod's files cannot prevent all evictions. */
-export function measurePath(ask: AskHelper, path: string): Promise<number> {
+export function measurePath(ask: AskHelper, path: string, inodeBytes = 0): Promise<number> {
   return ask({ operation: 'measure', path }).then(
-    ({ bytes = 0 }) => bytes,
+    ({ bytes = 0, files = 0 }) => bytes + files * inodeBytes,
     () => 0,
   );
 }

@@ -3,7 +3,9 @@
  * startup probe has succeeded. (pkg/kubelet/prober)
  */
 
+import { backoff } from '../../../base/backoff.ts';
 import { type Clock, pause } from '../../../base/clock.ts';
+import { containerRulesOf, portsCondition } from '../../api/docker-rules.ts';
 import type { Container, Pod, Probe } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { CriClient } from '../engine/cri-client.ts';
 import type { TellEvent } from '../events.ts';
@@ -65,6 +67,9 @@ const earlyMilliseconds = 1_000;
 /** Passing probes run together at this beat, because waking the thread costs more than one probe. */
 const beatMilliseconds = 250;
 
+/** A container with a port check is ready after this time in any case, because its port may be optional. */
+const portCheckMilliseconds = 30_000;
+
 export class Probes {
   readonly #options: ProbesOptions;
   readonly #byContainer = new Map<string, Followed>();
@@ -116,12 +121,17 @@ export class Probes {
       ({ name }) => name === container.name,
     );
     const isKnown = before?.containerID === `containerd://${containerId}`;
+    const hasPortCheck = containerRulesOf(pod, container.name)?.hasPortCheck;
+    const wereOpen = pod.status?.conditions?.some(
+      (one) => one.type === portsCondition && one.status === 'True',
+    );
     const followed: Followed = {
       uid: pod.metadata?.uid ?? '',
       results: {
         started: startupProbe === undefined || (isKnown && before.started === true),
         alive: true,
         ready: readinessProbe === undefined || (isKnown && before.ready),
+        ...(hasPortCheck && { isListening: isKnown && wereOpen === true }),
       },
       ending: new AbortController(),
       restartProbes: new AbortController(),
@@ -145,7 +155,12 @@ export class Probes {
     };
     const runOthers = (): void => {
       run('Liveness', livenessProbe, true, (alive) => change({ alive }));
-      run('Readiness', readinessProbe, followed.results.ready, (ready) => change({ ready }));
+      if (!hasPortCheck)
+        run('Readiness', readinessProbe, followed.results.ready, (ready) => change({ ready }));
+      else if (!followed.results.isListening && readinessProbe !== undefined)
+        void this.#checkPorts(readinessProbe, probed, beganMilliseconds, ending.signal, (results) => {
+          if (results.isListening || !followed.results.ready) change(results);
+        });
     };
     if (followed.results.started) runOthers();
     // The startup probe ends with its first success. If it fails too often, the container is not alive.
@@ -154,6 +169,24 @@ export class Probes {
         change(alive ? { started: true } : { alive });
         if (alive) runOthers();
       });
+  }
+
+  /** The check ends with its first success, so it never makes a ready container unready. */
+  async #checkPorts(
+    probe: Probe,
+    probed: () => Probed,
+    beganMilliseconds: number,
+    signal: AbortSignal,
+    report: (results: Partial<ProbeResults>) => void,
+  ): Promise<void> {
+    const { engine, clock } = this.#options;
+    for (let tries = 0; !signal.aborted; tries += 1) {
+      const isListening = (await askProbe(engine, probe, probed())).kind === 'passed';
+      if (signal.aborted) return;
+      if (isListening) return report({ ready: true, isListening });
+      if (clock.now() - beganMilliseconds >= portCheckMilliseconds) report({ ready: true });
+      await pause(clock, backoff(tries, { first: 500, max: (probe.periodSeconds ?? 10) * 1000 }), signal);
+    }
   }
 
   async #repeat({

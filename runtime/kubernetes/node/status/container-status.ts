@@ -1,6 +1,7 @@
 /** Creates the status of a container for the API. (pkg/kubelet: convertToAPIContainerStatuses) Pure. */
 
 import { timeOf } from '../../../base/clock.ts';
+import { hasEndedByDesign } from '../../api/docker-rules.ts';
 import type {
   Container,
   ContainerState,
@@ -10,7 +11,7 @@ import type {
 } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { hasStarted, lastRun, type ObservedContainer, type ObservedPod, roleOf } from '../plan/observed.ts';
 import { isFinal, isInitialized, isOver, reportedPhase } from '../plan/phase.ts';
-import { backOffLeft, backOffOf, mayRestart, shortRunsBefore } from '../plan/restarts.ts';
+import { backOffAfter, backOffLeft, mayRestart } from '../plan/restarts.ts';
 
 export function containerStatus(seen: ObservedPod, container: Container): ContainerStatus {
   const run = lastRun(seen.containers, container.name);
@@ -18,10 +19,18 @@ export function containerStatus(seen: ObservedPod, container: Container): Contai
   const started = run?.state === 'running' && hasStarted(seen, run);
   const isServing = started && (seen.probes.get(run.id)?.ready ?? true);
   const hasSucceeded = run?.state === 'exited' && run.exitCode === 0;
+  const states = { name: container.name, ...statesOf(seen, container, run) };
+  const isBetweenTurns =
+    run?.state !== 'running' &&
+    !run?.mustRestart &&
+    seen.sandboxes.some(({ id, isReady }) => isReady && id === run?.sandboxId) &&
+    container.readinessProbe === undefined &&
+    !seen.problems.has(container.name) &&
+    hasEndedByDesign(seen.pod, states);
+  const isResting = !isOver(seen) && (run?.isFinished === true || isBetweenTurns);
   return {
-    name: container.name,
-    ...statesOf(seen, container, run),
-    ready: { main: isServing, sidecar: isServing, init: hasSucceeded, ephemeral: false }[role],
+    ...states,
+    ready: { main: isServing || isResting, sidecar: isServing, init: hasSucceeded, ephemeral: false }[role],
     restartCount: run?.restarts ?? 0,
     image: run?.image || (container.image ?? ''),
     imageID: run?.imageId ?? '',
@@ -70,8 +79,8 @@ function statesOf(
       state: waiting(seen, container),
       lastState: { terminated: terminated(run) },
     };
-  if (willRestart && backOffLeft(run, container) > 0) {
-    const seconds = backOffOf(shortRunsBefore(run, container)) / 1000;
+  if (willRestart && backOffLeft(seen.pod, run) > 0) {
+    const seconds = backOffAfter(seen.pod, run) / 1000;
     const { name = '', namespace = '', uid = '' } = seen.pod.metadata ?? {};
     return {
       state: {

@@ -1,7 +1,8 @@
 /** Creates the conditions in the status of a pod. (pkg/kubelet/status) Pure. */
 
+import { containerRulesOf, portsCondition } from '../../api/docker-rules.ts';
 import type { ContainerStatus, Pod, PodCondition } from '../../api/schemas/generated/types/api-core-v1.ts';
-import { allContainersOf, isSidecar, newestSandbox, type ObservedPod } from '../plan/observed.ts';
+import { allContainersOf, isSidecar, lastRun, newestSandbox, type ObservedPod } from '../plan/observed.ts';
 import { isFinal, isInitDone, isInitialized, isOver, type Phase } from '../plan/phase.ts';
 import { planRestartAll } from '../plan/plan-restart-all.ts';
 
@@ -32,6 +33,7 @@ export function podConditions(
       : []),
     ...resizeConditions(seen),
     ...restartConditions(seen),
+    ...portConditions(seen),
   ];
   const others = before.filter(
     ({ type }) =>
@@ -57,6 +59,13 @@ function restartConditions(seen: ObservedPod): readonly PodCondition[] {
   const isRestarting = !isOver(seen) && planRestartAll(seen, newestSandbox(seen)?.id ?? '') !== null;
   const verdict = isRestarting ? { ...holds, reason: 'RestartAllContainersStarted' } : { status: 'False' };
   return [{ type: 'AllContainersRestarting', ...verdict }];
+}
+
+function portConditions({ pod, containers, probes }: ObservedPod): readonly PodCondition[] {
+  const checked = allContainersOf(pod).filter(({ name }) => containerRulesOf(pod, name)?.hasPortCheck);
+  if (checked.length === 0) return [];
+  const areOpen = checked.every(({ name }) => probes.get(lastRun(containers, name)?.id ?? '')?.isListening);
+  return [{ type: portsCondition, status: areOpen ? 'True' : 'False' }];
 }
 
 function containersReady({ spec }: Pod, phase: Phase, statuses: readonly ContainerStatus[]): Verdict {

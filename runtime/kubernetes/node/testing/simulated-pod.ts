@@ -20,6 +20,7 @@ const maxRounds = 100;
 
 export class SimulatedPod {
   #spec: PodSpec;
+  readonly #annotations: Readonly<Record<string, string>> | undefined;
   readonly #sandboxes = new Map<string, ObservedSandbox>();
   readonly #containers = new Map<string, ObservedContainer>();
   readonly probes = new Map<string, ProbeResults>();
@@ -37,8 +38,9 @@ export class SimulatedPod {
   /** Whether the pod was removed from the API. */
   isGone = false;
 
-  constructor(spec: PodSpec) {
+  constructor(spec: PodSpec, annotations?: Readonly<Record<string, string>>) {
     this.#spec = spec;
+    this.#annotations = annotations;
   }
 
   get seen(): ObservedPod {
@@ -47,7 +49,13 @@ export class SimulatedPod {
     );
     return {
       pod: {
-        metadata: { name: 'p', namespace: 'd', uid: 'u', deletionTimestamp: this.#deletedAt },
+        metadata: {
+          name: 'p',
+          namespace: 'd',
+          uid: 'u',
+          annotations: this.#annotations,
+          deletionTimestamp: this.#deletedAt,
+        },
         spec: this.#spec,
         status: this.status,
       },

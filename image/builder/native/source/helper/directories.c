@@ -123,14 +123,6 @@ static bool add_size(const struct visited *visited, const void *context, struct 
   return true;
 }
 
-static bool skip(int parent, const char *name, const void *context, struct problem *problem) {
-  (void)parent;
-  (void)name;
-  (void)context;
-  (void)problem;
-  return true;
-}
-
 /* The disk space of a file or a tree. Very deep directories and other mounts do not count. */
 bool measure(json_t *request, struct problem *problem) {
   struct place place;
@@ -139,6 +131,6 @@ bool measure(json_t *request, struct problem *problem) {
   if (!find_place(string_field(request, "path"), &place, problem)) return false;
   int file = open_place(&place, problem);
   if (file < 0) return problem->code == ENOENT;
-  const struct visitor visitor = {.visit = add_size, .skips_mounts = true, .visit_deep = skip};
+  const struct visitor visitor = {.visit = add_size, .skips_mounts = true, .visit_deep = skip_deep};
   return walk_opened(file, place.name, &visitor, problem);
 }

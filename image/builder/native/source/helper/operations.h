@@ -40,6 +40,8 @@ bool measure(json_t *request, struct problem *problem);
 bool copy_tree(json_t *request, struct problem *problem);
 bool sync_tree(json_t *request, struct problem *problem);
 bool fingerprint(json_t *request, struct problem *problem);
+bool keep_layer(json_t *request, struct problem *problem);
+bool list_written(json_t *request, struct problem *problem);
 bool check_host_path(json_t *request, struct problem *problem);
 bool set_owner(json_t *request, struct problem *problem);
 bool share_with_group(json_t *request, struct problem *problem);

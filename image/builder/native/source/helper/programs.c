@@ -3,7 +3,9 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <linux/capability.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -28,7 +30,9 @@ _Noreturn static void start(const struct program *program, int input, int output
   dup2(input, STDIN_FILENO);
   dup2(output, STDOUT_FILENO);
   dup2(output, STDERR_FILENO);
-  bool is_limited = prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0;
+  const bool has_entered =
+      program->namespace == NULL || setns(open(program->namespace, O_RDONLY | O_CLOEXEC), CLONE_NEWNET) == 0;
+  bool is_limited = has_entered && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0;
   for (int capability = 0; is_limited && prctl(PR_CAPBSET_READ, capability, 0, 0, 0) >= 0; capability += 1) {
     const bool is_kept = capability == CAP_NET_ADMIN || (program->is_for_disks && capability == CAP_SYS_ADMIN);
     if (!is_kept) is_limited = prctl(PR_CAPBSET_DROP, capability, 0, 0, 0) == 0;
@@ -142,8 +146,10 @@ static bool check_nft_text(const char *text, struct problem *problem) {
 bool run_nft(json_t *request, struct problem *problem) {
   static char *const arguments[] = {"nft", "-f", "-", NULL};
   /* The host's own `nft` comes first: versions before 1.1.2 crash on the sets that later ones create. */
-  static const struct program nft = {"nft", {"/usr/sbin/nft", "/usr/bin/nft", INSTALLED "nft"}, arguments,
-                                     .answers_with_output = true};
+  const struct program nft = {"nft", {"/usr/sbin/nft", "/usr/bin/nft", INSTALLED "nft"}, arguments,
+                              .answers_with_output = true, .namespace = string_field(request, "namespace")};
+  if (nft.namespace != NULL && fnmatch("/var/run/netns/cni-*", nft.namespace, FNM_PATHNAME) != 0)
+    return fail(problem, EINVAL, "nft: \"namespace\" must be that of a pod, /var/run/netns/cni-ID");
   const char *text = string_field(request, "input");
   return check_nft_text(text, problem) && run_program(&nft, text, problem);
 }

@@ -13,6 +13,8 @@ struct program {
   int max_code;
   /* Whether the answer gets the exit code, a line break, and the beginning of the output. */
   bool answers_with_output;
+  /* The path of the network namespace in which it runs. NULL: the helper's own. */
+  const char *namespace;
 };
 
 bool run_program(const struct program *program, const char *input, struct problem *problem);

@@ -75,3 +75,11 @@ bool walk_opened(int root, const char *name, const struct visitor *visitor, stru
   struct visited visited = {.parent = -1, .name = name, .file = root};
   return finish(&visited, visitor, 0, problem);
 }
+
+bool skip_deep(int parent, const char *name, const void *context, struct problem *problem) {
+  (void)parent;
+  (void)name;
+  (void)context;
+  (void)problem;
+  return true;
+}

@@ -27,6 +27,9 @@ struct visitor {
   bool (*visit_deep)(int parent, const char *name, const void *context, struct problem *problem);
 };
 
+/* A `visit_deep` that leaves the directory out. */
+bool skip_deep(int parent, const char *name, const void *context, struct problem *problem);
+
 /* Files that disappear during the walk are skipped. Stops at the first problem. */
 bool walk(int parent, const char *name, const struct visitor *visitor, struct problem *problem);
 

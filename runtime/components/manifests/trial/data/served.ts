@@ -1,4 +1,5 @@
 /** Judges whether a pod may have told a client that something is stored. In doubt, it has. Pure. */
+import { containerRulesOf } from '../../../../kubernetes/api/docker-rules.ts';
 import type {
   ContainerStateTerminated,
   ContainerStatus,
@@ -25,7 +26,7 @@ export function hasShownService(pod: Pod, now: number): boolean {
  * @param isOpen whether clients can reach the pod while it is not ready
  */
 export function mayHaveServed(pod: Pod, contacts: Contacts | null, isOpen: boolean, now: number): boolean {
-  if (!pod.status?.containerStatuses?.some((one) => runsOf(one).length > 0)) return false;
+  if (!serversOf(pod).some((one) => runsOf(one).length > 0)) return false;
   if (hasShownService(pod, now) || contacts?.wasCalled) return true;
   // The ingress cannot be told from a probe.
   if (isOpen && (contacts === null || hasLongRun(pod, now))) return true;
@@ -44,10 +45,18 @@ function wasReady(pod: Pod): boolean {
   return isReady(pod) || Date.parse(changed) > Date.parse(pod.status?.startTime ?? '') + 1_000;
 }
 
-function hasLongRun({ status }: Pod, now: number): boolean {
-  return (status?.containerStatuses ?? []).flatMap(runsOf).some(({ startedAt = '', finishedAt }) => {
-    return (finishedAt ? Date.parse(finishedAt) : now) - Date.parse(startedAt) >= startSeconds * 1_000;
-  });
+/** A Compose service becomes a sidecar if another one of its pod waits for it. */
+function serversOf(pod: Pod): readonly ContainerStatus[] {
+  const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
+  return [...initContainerStatuses.filter(({ name }) => containerRulesOf(pod, name)), ...containerStatuses];
+}
+
+function hasLongRun(pod: Pod, now: number): boolean {
+  return serversOf(pod)
+    .flatMap(runsOf)
+    .some(({ startedAt = '', finishedAt }) => {
+      return (finishedAt ? Date.parse(finishedAt) : now) - Date.parse(startedAt) >= startSeconds * 1_000;
+    });
 }
 
 function runsOf({ state, lastState }: ContainerStatus): Partial<ContainerStateTerminated>[] {

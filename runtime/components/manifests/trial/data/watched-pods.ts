@@ -4,6 +4,7 @@ import { booleanAt, textEntriesAt } from '../../../../kubernetes/api/objects/rea
 import type { Pod } from '../../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { ControllerContext } from '../../../../kubernetes/client/controller-context.ts';
 import { resources } from '../../../../kubernetes/client/object-ref.ts';
+import { hasFlag, unreadyAnnotation } from '../../../../kubernetes/network/service-annotations.ts';
 import { isTask } from '../../hooks/plan-hook.ts';
 import type { TrialSite } from '../trial-site.ts';
 import { subjectOf } from '../workloads.ts';
@@ -108,7 +109,10 @@ function isReachableUnready({ metadata, spec }: Pod, objects: readonly ApiObject
     spec?.hostNetwork === true ||
     spec?.containers.some(({ ports }) => ports?.some(({ hostPort }) => hostPort)) ||
     objects.some(
-      (one) => one.kind === 'Service' && booleanAt(one, 'spec', 'publishNotReadyAddresses') && selects(one),
+      (one) =>
+        one.kind === 'Service' &&
+        (booleanAt(one, 'spec', 'publishNotReadyAddresses') || hasFlag(one, unreadyAnnotation)) &&
+        selects(one),
     )
   );
 }

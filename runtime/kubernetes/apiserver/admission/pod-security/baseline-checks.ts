@@ -1,5 +1,6 @@
 /** The checks of the baseline level. (k8s.io/pod-security-admission/policy) Pure. */
 
+import { dockerRulesOf } from '../../../api/docker-rules.ts';
 import type { PodSpec, SELinuxOptions } from '../../../api/schemas/generated/types/api-core-v1.ts';
 import type { Check } from './checks.ts';
 import { checkProbeHosts } from './probe-hosts.ts';
@@ -26,7 +27,8 @@ export const baselineChecks: readonly Check[] = [
     check: ({ spec, annotations }, version) =>
       version < 19 ? checkSeccompAnnotations(spec, annotations) : checkSeccomp(spec),
   },
-  { id: 'sysctls', since: 0, check: ({ spec }, version) => checkSysctls(spec, version) },
+  { id: 'sysctls', since: 0, check: (pod, version) => checkSysctls(pod.spec, pod.annotations, version) },
+  { id: 'ulimits', since: 0, check: ({ annotations }) => checkUlimits(annotations) },
   { id: 'windowsHostProcess', since: 0, check: ({ spec }) => checkHostProcess(spec) },
 ];
 
@@ -216,11 +218,25 @@ const safeSysctls: Readonly<Record<string, number>> = {
   'net.ipv4.tcp_wmem': 32,
 };
 
-function checkSysctls({ securityContext }: PodSpec, version: number): Violation | null {
-  const names = (securityContext?.sysctls ?? []).map(({ name }) => name ?? '');
+function checkSysctls(
+  { securityContext }: PodSpec,
+  annotations: Annotations,
+  version: number,
+): Violation | null {
+  const names = [
+    ...(securityContext?.sysctls ?? []).map(({ name }) => name ?? ''),
+    ...Object.keys(dockerRulesOf({ metadata: { annotations } })?.sysctls ?? {}),
+  ];
   const isSafe = (name: string): boolean => Object.hasOwn(safeSysctls, name) && safeSysctls[name]! <= version;
   const bad = names.filter((name) => !isSafe(name));
   return bad.length === 0 ? null : { reason: 'forbidden sysctls', detail: bad.join(', ') };
+}
+
+/** These limits give a program priority over others, as the forbidden capability SYS_NICE does. */
+function checkUlimits(annotations: Annotations): Violation | null {
+  const containers = Object.values(dockerRulesOf({ metadata: { annotations } })?.containers ?? {});
+  const bad = ['nice', 'rtprio'].filter((name) => containers.some(({ ulimits }) => ulimits?.[name]));
+  return bad.length === 0 ? null : { reason: 'forbidden ulimits', detail: bad.join(', ') };
 }
 
 function checkHostProcess(spec: PodSpec): Violation | null {

@@ -2,6 +2,7 @@
  * Decides whether an updated pod must be checked again, because it may now violate the level of its
  * namespace. (k8s.io/pod-security-admission/admission) Pure.
  */
+import { dockerAnnotation } from '../../../api/docker-rules.ts';
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
 import { listAt, objectAt, stringAt } from '../../../api/objects/read-path.ts';
 
@@ -10,7 +11,7 @@ const ofPod = 'seccomp.security.alpha.kubernetes.io/pod';
 
 export function isSignificantChange(next: ApiObject, old: ApiObject): boolean {
   const changesAnnotation = (key: string): boolean => annotation(next, key) !== annotation(old, key);
-  if (changesAnnotation(ofPod)) return true;
+  if (changesAnnotation(ofPod) || changesAnnotation(dockerAnnotation)) return true;
   const changesContainer = (container: unknown, last: unknown): boolean =>
     stringAt(container, 'image') !== stringAt(last, 'image') ||
     changesAnnotation(`${prefix}${stringAt(container, 'name')}`);

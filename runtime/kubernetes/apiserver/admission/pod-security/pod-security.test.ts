@@ -244,3 +244,11 @@ t.test('isNoStricter compares levels within one version; privileged is never str
   t.notOk(isNoStricter(at('restricted', 25), at('baseline', 25)));
   t.ok(isNoStricter(at('privileged', 25), at('restricted', 20)));
 });
+
+t.test('the baseline level also checks what the annotation for Docker asks for', async (t) => {
+  const check = (rules: object) => said('baseline', {}, latest, { 'trivet/docker': JSON.stringify(rules) });
+  const ulimit = (name: string) => ({ containers: { c: { ulimits: { [name]: { soft: 9, hard: 9 } } } } });
+  t.equal(check(ulimit('nofile')), '');
+  t.equal(check(ulimit('rtprio')), 'forbidden ulimits (rtprio)');
+  t.equal(check({ containers: {}, sysctls: { 'kernel.msgmax': '9' } }), 'forbidden sysctls (kernel.msgmax)');
+});
