@@ -1,8 +1,10 @@
 /** `trivet recipe check`: finds the faults of recipes without building them. */
 
+import { alignColumns } from '../../runtime/cli/align-columns.ts';
 import { BuildError } from '../base/build-error.ts';
 import { openCache } from '../base/cache/cache.ts';
 import { version as builderVersion } from '../base/checkout.ts';
+import type { ComposeSummary } from '../builder/application/compose/convert/summary.ts';
 import {
   describeMemory,
   type MemoryNeeds,
@@ -31,6 +33,7 @@ interface Passed {
   /** The fields of the recipe that only a build can check, because checking them needs Debian's packages. */
   readonly unchecked: readonly string[];
   readonly memory: MemoryNeeds;
+  readonly compose?: ComposeSummary | undefined;
   /** Only with `--previous`. */
   readonly update?: Removals | undefined;
 }
@@ -85,7 +88,11 @@ async function checkRecipe(file: string, previous: string | undefined): Promise<
   // A check needs no keys, so that it can run for a change that nobody has reviewed yet.
   if (keys === null && recipe.keyFingerprint !== undefined) warnings.push(explainMissingKeys(recipe, file));
   const access = { cache: openCache(), offline: false, environment: process.env };
-  const { removals, recipe: resolved } = await resolveApplication(parsed, file, {
+  const {
+    removals,
+    compose,
+    recipe: resolved,
+  } = await resolveApplication(parsed, file, {
     ...access,
     previous: previous === undefined ? undefined : await readPrevious(previous, access),
     architecture: null,
@@ -102,7 +109,7 @@ async function checkRecipe(file: string, previous: string | undefined): Promise<
   ];
   const memory = memoryNeedsOf(resolved);
   warnings.push(...warnAboutMemory(recipe, memory));
-  return { ok: true, recipe: file, images, warnings, unchecked, memory, update: removals };
+  return { ok: true, recipe: file, images, warnings, unchecked, memory, compose, update: removals };
 }
 
 function failureOf(recipe: string, error: BuildError): Failed {
@@ -111,7 +118,7 @@ function failureOf(recipe: string, error: BuildError): Failed {
   return { ok: false, recipe, faults };
 }
 
-function printReport({ recipe, images, warnings, unchecked, memory, update }: Passed): void {
+function printReport({ recipe, images, warnings, unchecked, memory, compose, update }: Passed): void {
   for (const warning of warnings) process.stderr.write(`warning: ${warning}\n`);
   const lines = images.map((image) => `  ${image.file} (${image.target}, ${image.architecture})\n`);
   lines.push(...describeMemory(memory).map((line) => `${line}\n`));
@@ -120,5 +127,18 @@ function printReport({ recipe, images, warnings, unchecked, memory, update }: Pa
       `Not checked before the build: whether Debian has the packages and units for ${unchecked.join(', ')}\n`,
     );
   if (update !== undefined) lines.push(`${describeRemovals(update)}\n`);
+  if (compose !== undefined) lines.push(...describeProject(compose).map((line) => `${line}\n`));
   process.stdout.write(`${recipe} is in order; it builds\n${lines.join('')}`);
+}
+
+/** A check pulls and builds nothing, so it does not know the volumes and health checks of such images. */
+function describeProject({ ports, volumes, unjudged }: ComposeSummary): readonly string[] {
+  const table = (titles: readonly string[], rows: readonly object[]) =>
+    rows.length === 0 ? [] : ['', ...alignColumns([titles, ...rows.map(Object.values)])];
+  const limit = `A trial notices only a crash of these services, unless their images have a HEALTHCHECK: ${unjudged.join(', ')}`;
+  return [
+    ...(ports.length === 0 ? ['', 'No port is published.'] : table(['PORT', 'SERVICE'], ports)),
+    ...table(['VOLUME', 'SIZE', 'COPIES', 'FIRST CONTENT'], volumes),
+    ...(unjudged.length === 0 ? [] : ['', limit]),
+  ];
 }

@@ -17,6 +17,9 @@ export interface RunOptions {
   readonly shownAs?: string;
 }
 
+/** A compiler in a Dockerfile prints its errors to standard output, so a failure shows both outputs. */
+const maxShownCharacters = 65_536;
+
 export interface RunResult {
   readonly stdout: string;
   readonly stderr: string;
@@ -50,16 +53,19 @@ export function run(
     });
     let stdout = '';
     let stderr = '';
+    let both = '';
     child.stdout.setEncoding('utf8').on('data', (text: string) => {
       stdout += text;
+      both = `${both}${text}`.slice(-maxShownCharacters);
     });
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
       stderr += text;
+      both = `${both}${text}`.slice(-maxShownCharacters);
     });
     child.on('error', (cause) => reject(startFailure(shown, options.cwd, cause)));
     child.on('close', (code, signal) => {
       if (code === 0) resolve({ stdout, stderr });
-      else reject(runFailure([shown, ...commandArguments], signal ?? `exit code ${code}`, stderr || stdout));
+      else reject(runFailure([shown, ...commandArguments], signal ?? `exit code ${code}`, both));
     });
   });
 }

@@ -128,10 +128,10 @@ async function libcOf(
   return (await inspectImage({ name: from, digest: digest!, architecture, cache })).readLibc();
 }
 
-async function provideBuilt(
+export async function provideBuilt(
   image: RecipeImage,
   source: BuildSource,
-  { made: architecture, project }: Targets,
+  { made: architecture, project }: Pick<Targets, 'made' | 'project'>,
   { directory, environment, cache, warn, onStep }: ApplicationContext,
 ): Promise<RecipeImage> {
   const build = { ...source, context: path.resolve(directory, source.context) };
@@ -159,9 +159,9 @@ async function requireNoKeys(archive: string, { keys }: PrivateContext, project:
     throw new BuildError('recipe', `${project.findKeys([file], 'Leave that out with ".dockerignore"')}.`);
 }
 
-async function withBase(
+export async function withBase(
   image: RecipeImage,
-  { made, ofRecipe }: Targets,
+  { made, ofRecipe }: Pick<Targets, 'made' | 'ofRecipe'>,
   context: ApplicationContext,
 ): Promise<RecipeImage> {
   const { from: pull, digest: required } = image;

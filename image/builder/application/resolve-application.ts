@@ -62,6 +62,7 @@ export interface ResolvedApplication extends ParsedRecipe {
   readonly pins: ApplicationLock;
   /** Undefined without a previous version. */
   readonly removals: Removals | undefined;
+  readonly compose: Composed['summary'];
 }
 
 /** @throws BuildError that names the line of the recipe or of a manifest */
@@ -134,6 +135,7 @@ export async function resolveApplication(
   return {
     ...withManifests(withImages(resolved, tagged.images), tagged.manifests),
     removals,
+    compose: composed.summary,
     pins: { ...rendered.pins, ...pinsOf(images) },
   };
 }

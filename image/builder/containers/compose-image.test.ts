@@ -90,3 +90,19 @@ await t.test('the schema refuses sources that do not fit together', async (t) =>
   ] as const)
     await t.rejects(check(`images: [{ name: a, ${fields} }]`), { message }, fields);
 });
+
+await t.test(
+  'a changed file of the same size gets another date, and an unchanged one keeps it',
+  async (t) => {
+    const { make, push, write } = await openImages(t);
+    const recipe = `images: [{ name: a, from: "${push('1', entries, { config })}", folders: [{ path: /srv, source: site }] }]`;
+    const datesWith = async (page: string) => {
+      write({ 'site/index.html': page, 'site/logo': 'logo' });
+      const { root } = await make(recipe);
+      return ['/srv/index.html', '/srv/logo'].map((file) => nodeAt(root, file)?.modifiedAt);
+    };
+    const [first, second] = [await datesWith('app-aaaa.js'), await datesWith('app-bbbb.js')];
+    t.not(first[0], second[0]);
+    t.equal(first[1], second[1]);
+  },
+);

@@ -1,7 +1,9 @@
 /** Adds the user's Node project, folders, files and settings to a base from Debian or from a registry. */
+import { createHash } from 'node:crypto';
 import path from 'node:path';
 import type { Cache } from '../../base/cache/cache.ts';
-import { type DirectoryNode, directoryAt, namesOf } from '../../base/file-tree/file-tree.ts';
+import { contentBytes } from '../../base/file-tree/content.ts';
+import { type DirectoryNode, directoryAt, namesOf, walk } from '../../base/file-tree/file-tree.ts';
 import { contentOf } from '../recipe/file-schema.ts';
 import type { RecipeImage } from '../recipe/images-schema.ts';
 import { placeFile } from './debian-image.ts';
@@ -11,6 +13,9 @@ import { nodeAt } from './read-tree.ts';
 import { changeSettings } from './run-settings.ts';
 import { addAccount } from './users.ts';
 import type { ImageContent } from './write-image.ts';
+
+/** The dates of the user's files lie in the 194 days after this one, in seconds since 1970. */
+const firstDate = Date.UTC(2026, 0, 1) / 1000;
 
 export interface ComposeOptions {
   readonly cache: Cache;
@@ -36,9 +41,23 @@ export async function composeImage(
     );
   for (const file of image.files ?? [])
     placeFile(root, file.path, contentOf(file), Number.parseInt(file.mode, 8));
+  await dateByContent(root);
   if (user !== undefined) await addAccount(root, user);
   if (workingDirectory !== undefined) provideDirectory(root, workingDirectory);
   return { ...base, settings: changeSettings(defaults, image) };
+}
+
+/**
+ * Web servers tell browsers by its date and size whether a file has changed. The date comes from the content,
+ * so that builds stay reproducible. The base's files have dates, and those of npm packages need none.
+ */
+async function dateByContent(root: DirectoryNode): Promise<void> {
+  for (const { path: name, node } of walk(root)) {
+    if (node.kind !== 'file' || node.modifiedAt !== undefined || name.includes('node_modules/')) continue;
+    const hash = createHash('sha256');
+    for await (const bytes of contentBytes(node.content)) hash.update(bytes);
+    node.modifiedAt = firstDate + hash.digest().readUIntBE(0, 3);
+  }
 }
 
 /** A file at this path stays, and `checkCommand` reports it. */

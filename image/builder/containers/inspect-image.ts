@@ -1,5 +1,5 @@
-/** Answers questions about a pulled image whose parts are in the cache, such as its volumes and its users. */
-import { readFile } from 'node:fs/promises';
+/** Answers questions about a pulled image or an archive, such as its volumes and its users. */
+import { mkdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import * as z from 'zod';
 import type { Architecture } from '../../base/architecture.ts';
@@ -9,7 +9,7 @@ import { temporaryDirectory } from '../../base/cache/temporary.ts';
 import type { DirectoryNode } from '../../base/file-tree/file-tree.ts';
 import { mergeLayers } from './archive-image.ts';
 import { chooseImage } from './choose-image.ts';
-import { readDocument } from './oci-layout.ts';
+import { type OciLayout, readDocument } from './oci-layout.ts';
 import { openPulledImage } from './pulled-image.ts';
 import { nodeAt, readTextAt } from './read-tree.ts';
 import type { RunSettings } from './write-image.ts';
@@ -46,19 +46,25 @@ const usualQuestions: Readonly<Record<string, Question>> = {
 /** Reads only the configuration. The layers are merged when the cache lacks the answer to a question. */
 export async function inspectImage(image: ImageToInspect): Promise<InspectedImage> {
   const { name, digest, architecture, cache } = image;
-  const { layout, digests } = await openPulledImage(name, digest, { cache, architecture });
-  const { config } = await readDocument(
-    layout,
-    (await chooseImage(layout, architecture)).config,
-    configSchema,
-  );
+  const { layout } = await openPulledImage(name, digest, { cache, architecture });
+  return inspectLayout(layout, image);
+}
+
+/** The layout must stay open until the last question is answered. */
+export async function inspectLayout(
+  layout: OciLayout,
+  { architecture, cache }: Pick<ImageToInspect, 'architecture' | 'cache'>,
+): Promise<InspectedImage> {
+  const manifest = await chooseImage(layout, architecture);
+  const { config } = await readDocument(layout, manifest.config, configSchema);
   const fileOf = (key: string) =>
-    path.join(cache.directory, 'pulled', `fact-${cacheKey([digests.at(-1), key])}`);
+    path.join(cache.directory, 'pulled', `fact-${cacheKey([manifest.config.digest, key])}`);
   const ask = async (key: string, question: Question): Promise<string | null> => {
     const known = await readFile(fileOf(key), 'utf8').catch(() => null);
     if (known !== null) return JSON.parse(known);
     await using work = await temporaryDirectory(cache, 'inspecting');
     const { root } = await mergeLayers(layout, { architecture, workDirectory: work.directory });
+    await mkdir(path.dirname(fileOf(key)), { recursive: true });
     for (const [other, answer] of Object.entries({ ...usualQuestions, [key]: question }))
       await replaceFile(fileOf(other), JSON.stringify(await answer(root)));
     return await question(root);

@@ -55,7 +55,7 @@ export interface MadeImage {
 }
 
 /** Part of the cache key. Increase it if a code change produces a different image from the same inputs. */
-const format = 3;
+const format = 4;
 
 /** Returns the built-in image and those of the recipe. */
 export async function makeImages(options: MakeImagesOptions): Promise<readonly MadeImage[]> {

@@ -86,8 +86,14 @@ export const shipSchema = z
 
 export type NodeSource = z.infer<typeof nodeSchema>;
 export type BuildSource = z.infer<typeof buildSchema> & {
-  /** The absolute paths of a Compose project's secrets and env files. It is no field of a recipe. */
+  /** The absolute paths of a Compose project's secrets and env files. Only Compose sets this and the rest. */
   readonly privateFiles?: readonly string[];
+  /** For `RUN --mount=type=secret`, by their IDs. */
+  readonly secrets?: Readonly<Record<string, { readonly file?: string; readonly content?: string }>>;
+  /** By their names in the Dockerfile: an absolute path, a URL, or an image that has just been built. */
+  readonly contexts?: Readonly<
+    Record<string, string | { readonly name: string; readonly build: BuildSource }>
+  >;
 };
 
 /** The facts that resolving adds to an image. They are not fields of a recipe. */

@@ -93,7 +93,15 @@ export function parseRecipe(
 ): LocatedRecipe {
   try {
     const what = 'a recipe is a map of fields, such as "name: edge"';
-    const { value, written, own, lineOf } = parseCheckedYaml(text, file, recipeSchema, what, below);
+    const { value, written, own, lineOf } = parseCheckedYaml(
+      text,
+      file,
+      recipeSchema,
+      what,
+      below,
+      'refused',
+      ['compose', 'variables'],
+    );
     const placeOf: LocatedRecipe['placeOf'] = (field, index) =>
       field in own || parent === undefined
         ? `${file}, line ${lineOf([field, index])}: ${field}[${index}]`

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { isRecipe, isSecretFolder } from '../../secrets/private-files.ts';
 import { isInside, type Project } from '../../secrets/project.ts';
 import { surveyFolder } from '../../secrets/survey-folder.ts';
-import type { LocalFile } from './convert/shipped.ts';
+import { isPrivateMode, type LocalFile } from './convert/shipped.ts';
 import type { LocalKind } from './convert/sources.ts';
 
 /** A ConfigMap has a key and an item for each file. */
@@ -79,16 +79,16 @@ export function readSmall(
         files.push({
           path: [...steps, '.keep'].join('/'),
           bytes: Buffer.alloc(0),
-          isExecutable: false,
-          isPrivate: false,
+          mode: 0o644,
         });
       return names.sort().every((name) => read([...steps, name]));
     }
     if (!stats.isFile()) return true;
     leftBytes -= stats.size;
     if (leftBytes < 0) return false;
-    const [isExecutable, isPrivate] = [(stats.mode & 0o100) !== 0, (stats.mode & 0o044) === 0];
-    files.push({ path: steps.join('/'), bytes: readFileSync(place), isExecutable, isPrivate });
+    // The other bits depend on the umask of a checkout, and would make builds differ.
+    const mode = isPrivateMode(stats.mode) ? stats.mode & 0o700 : stats.mode & 0o100 ? 0o755 : 0o644;
+    files.push({ path: steps.join('/'), bytes: readFileSync(place), mode });
     return true;
   };
   return read([]) ? files : null;

@@ -6,13 +6,23 @@ import {
   isReference,
   nameWithDigest,
 } from '../../../../runtime/kubernetes/node/registries/reference.ts';
-import type { Architecture } from '../../../base/architecture.ts';
-import { inspectImage } from '../../containers/inspect-image.ts';
+import { type Architecture, architectureOf } from '../../../base/architecture.ts';
+import { BuildError } from '../../../base/build-error.ts';
+import { inspectImage, inspectLayout } from '../../containers/inspect-image.ts';
 import { withoutOwnFiles } from '../../containers/node/project-files.ts';
-import { imageSchema, localReference, type RecipeImage } from '../../recipe/images-schema.ts';
+import { openLayout } from '../../containers/oci-layout.ts';
+import {
+  type BuildSource,
+  imageSchema,
+  localReference,
+  type RecipeImage,
+} from '../../recipe/images-schema.ts';
 import type { LocatedRecipe } from '../../recipe/parse.ts';
+import { isInside, Project } from '../../secrets/project.ts';
 import { type ApplicationContext, atPlace } from '../context.ts';
+import { provideBuilt, withBase } from '../provide-own-image.ts';
 import { pullImage } from '../pull-image.ts';
+import { contextsOf } from './build-links.ts';
 import type { Conversion } from './convert/conversion.ts';
 import { objectName, shortHash } from './convert/names.ts';
 import { reportIgnored } from './convert/other-keys.ts';
@@ -24,13 +34,22 @@ import type { ImageSupply } from './render-compose.ts';
 
 const tools = { name: 'compose-tools', debian: ['busybox-static'], command: ['/usr/bin/busybox'] };
 
+interface Entry {
+  image: RecipeImage;
+  readonly place: string;
+  /** The service whose `build` this is. */
+  readonly key?: string | undefined;
+  /** The inputs that the engine has got. */
+  built?: BuildSource;
+}
+
 export class RecipeImages implements ImageSupply {
   readonly toolsImage = localReference(tools.name);
   readonly buildsImages = true;
   /** The manifests of an image should stay below 1 MB (docs/manifests.md). */
   readonly inlineBytes = 512 * 1024;
   /** The recipe's own images come first. */
-  readonly entries: { image: RecipeImage; readonly place: string }[];
+  readonly entries: Entry[];
   readonly #located: LocatedRecipe;
   readonly #architecture: Architecture | null;
   readonly #context: ApplicationContext;
@@ -58,23 +77,18 @@ export class RecipeImages implements ImageSupply {
     }
     this.#checkPlatform(conversion, key, service);
     const reference = completeName(name);
-    const entry =
-      this.entries.find(({ image }) => image.reference === reference) ??
-      this.#entryOf(conversion, key, reference);
+    const entry = this.#entryFor(conversion, key);
     if (entry?.image.user) service = { user: entry.image.user, ...service };
     if (entry?.image.node) {
       const node = withoutOwnFiles(entry.image.node, this.#context.directory, privateFiles(conversion));
       entry.image = { ...entry.image, node };
       // The start script is the image's entrypoint, which a `command` would otherwise not replace.
-      if (service.command?.length) return { entrypoint: [], ...service, image: reference };
+      if (service.command?.length) service = { entrypoint: [], ...service };
     }
-    if (entry?.image.build)
-      entry.image = {
-        ...entry.image,
-        build: { ...entry.image.build, privateFiles: secretFiles(conversion) },
-      };
-    const pull = entry?.image.pull;
-    if (entry === null || pull === undefined) return { ...service, image: reference };
+    if (entry === null) return { ...service, image: reference };
+    const { pull } = entry.image;
+    if (pull === undefined)
+      return { ...(await this.#withOwnImage(conversion, entry, service)), image: reference };
     const architecture = this.#architecture;
     if (architecture === null) return { ...withoutAccountNames(service), image: reference };
     const [digest = ''] = await atPlace(`${entry.place}: ${pull}`, this.#context, (own) =>
@@ -84,6 +98,101 @@ export class RecipeImages implements ImageSupply {
     const inspected = await inspectImage({ name: pull, digest, architecture, cache: this.#context.cache });
     const pinned = reference.includes('@') ? nameWithDigest(reference, digest) : `${reference}@${digest}`;
     return { ...(await withImageSettings(service, inspected)), image: pinned };
+  }
+
+  /** Builds the image now, because its volumes, user and health check decide the service's objects. */
+  async #withOwnImage(
+    conversion: Conversion,
+    entry: Entry,
+    service: ComposeService,
+  ): Promise<ComposeService> {
+    const { directory, cache } = this.#context;
+    const { build, from } = entry.image;
+    if (this.#architecture === null && (build ?? from) !== undefined) return withoutAccountNames(service);
+    if (build !== undefined) await this.#build(conversion, entry, []);
+    const ofRecipe = this.#located.recipe.architecture.map(architectureOf);
+    const target = { architecture: this.#architecture ?? ofRecipe[0]!, cache };
+    return await atPlace(entry.place, this.#context, async (context) => {
+      const { archive, digest } = await withBase(
+        entry.image,
+        { made: this.#architecture, ofRecipe },
+        context,
+      );
+      if (from !== undefined)
+        return await withImageSettings(
+          service,
+          await inspectImage({ ...target, name: from, digest: digest! }),
+        );
+      if (archive === undefined) return service;
+      await using stack = new AsyncDisposableStack();
+      const layout = await openLayout(path.resolve(directory, archive), stack);
+      return await withImageSettings(service, await inspectLayout(layout, target));
+    });
+  }
+
+  /** Builds each image once, after its bases. @param waiting the images that build on this one */
+  async #build(conversion: Conversion, entry: Entry, waiting: readonly Entry[]): Promise<BuildSource> {
+    if (entry.built !== undefined) return entry.built;
+    const { directory } = this.#context;
+    const { key, image, place } = entry;
+    const project = new Project(directory, this.#located.recipe.ship);
+    const own = { ...image.build!, context: path.resolve(directory, image.build!.context) };
+    // A path of the recipe that leaves its folder by itself says so, unlike a link.
+    const outside =
+      key === undefined && isInside(own.context, directory) ? project.findOutside(own.context) : null;
+    if (outside !== null) throw new BuildError('recipe', `${place}: ${outside}.`);
+    conversion.requireNoRefusal();
+    const inputs = key === undefined ? {} : await this.#inputsOf(conversion, key, own, [...waiting, entry]);
+    entry.built = { ...image.build!, ...inputs, privateFiles: secretFiles(conversion) };
+    const build = entry.built;
+    const targets = { made: this.#architecture, project };
+    entry.image = await atPlace(place, this.#context, (context) =>
+      provideBuilt(image, build, targets, context),
+    );
+    return build;
+  }
+
+  async #inputsOf(conversion: Conversion, key: string, build: BuildSource, waiting: readonly Entry[]) {
+    const { project, loaded } = conversion;
+    const at = ['services', key, 'build'];
+    const contexts: Record<string, NonNullable<BuildSource['contexts']>[string]> = {};
+    const links = await atPlace(loaded.placeOf(at), this.#context, async () =>
+      contextsOf(project, key, build),
+    );
+    for (const [name, source] of links) {
+      const [, other] = /^service:(.+)$/.exec(source) ?? [];
+      const base =
+        other !== undefined && project.services[other]?.build ? this.#entryFor(conversion, other) : null;
+      if (other === undefined) contexts[name] = source;
+      else if (base?.image.build && !waiting.includes(base))
+        contexts[name] = { name: base.image.name, build: await this.#build(conversion, base, waiting) };
+      else
+        conversion.refuse(
+          at,
+          `it builds on ${other}, which needs an active service with a Dockerfile that does not build on ${key}.`,
+        );
+    }
+    const uses = project.services[key]?.build?.secrets ?? [];
+    if (uses.some(({ source }) => project.secrets[source]?.external))
+      conversion.refuse(
+        [...at, 'secrets'],
+        'a build cannot read an external secret. Give it "file" or "environment".',
+      );
+    conversion.requireNoRefusal();
+    const secrets = Object.fromEntries(
+      uses.map(({ source, target = source }) => [target, project.secrets[source]!]),
+    );
+    return { contexts, secrets };
+  }
+
+  #entryFor(conversion: Conversion, key: string): Entry | null {
+    const reference = completeName(
+      conversion.project.services[key]?.image ?? localReference(objectName(key)),
+    );
+    return (
+      this.entries.find(({ image }) => image.reference === reference) ??
+      this.#entryOf(conversion, key, reference)
+    );
   }
 
   ofContent(place: string, source: string, isFolder: boolean): string {
@@ -111,19 +220,24 @@ export class RecipeImages implements ImageSupply {
       const place = conversion.loaded.placeOf(['services', builder, 'build']);
       return (
         source &&
-        this.#add({ name: objectName(builder), reference: reference.split('@')[0], ...source }, place)
+        this.#add(
+          { name: objectName(builder), reference: reference.split('@')[0], ...source },
+          place,
+          builder,
+        )
       );
     }
     if (this.#located.written.pullImages === false || reference.startsWith('trivet.local/')) return null;
     return this.#add({ pull: reference }, conversion.loaded.placeOf(['services', key, 'image']));
   }
 
-  #add(written: object, place: string) {
+  #add(written: object, place: string, key?: string): Entry {
     const image = imageSchema.parse(written);
     const isTaken = this.entries.some((one) => one.image.name === image.name);
     const entry = {
       image: isTaken ? { ...image, name: `${image.name}-${shortHash(image.reference)}` } : image,
       place,
+      key,
     };
     this.entries.push(entry);
     return entry;
@@ -132,7 +246,7 @@ export class RecipeImages implements ImageSupply {
   #checkPlatform(conversion: Conversion, key: string, { platform }: ComposeService): void {
     const names = { x86_64: /amd64|x86_64/, arm64: /arm64|aarch64/ };
     const other = this.#located.recipe.architecture.find((one) => !names[one].test(String(platform)));
-    if (platform !== undefined && other !== undefined)
+    if (platform && other !== undefined)
       conversion.refuse(
         ['services', key, 'platform'],
         `the recipe is for ${other}. Remove this key to use the image for ${other}.`,
@@ -173,7 +287,13 @@ function sourceOf(conversion: Conversion, key: string, build: ComposeBuild): obj
     return null;
   }
   const advice = 'Build the image yourself, and name its archive under "images" in the recipe.';
-  reportIgnored(conversion, at, build, 'context dockerfile dockerfile_inline args target', advice);
+  reportIgnored(
+    conversion,
+    at,
+    build,
+    'context dockerfile dockerfile_inline args target secrets additional_contexts',
+    advice,
+  );
   const has = (name: string) => existsSync(path.resolve(context, name));
   const isDefault = dockerfile === 'Dockerfile' && dockerfileInline === undefined;
   if (isDefault && !has(dockerfile) && !has('Containerfile') && has('package.json')) return { node: context };

@@ -12,6 +12,7 @@ import { type ComposeSite, Conversion } from './convert/conversion.ts';
 import { convertProject } from './convert/convert-project.ts';
 import { type LocalContent, Shipping } from './convert/shipped.ts';
 import { type Mount, planMounts } from './convert/sources.ts';
+import { type ComposeSummary, summarize } from './convert/summary.ts';
 import { findComposeFiles, loadProject } from './load/load-project.ts';
 import type { ComposeService, KeyPath } from './load/model.ts';
 import { findPrivate, kindOf, readSmall } from './local-files.ts';
@@ -57,7 +58,9 @@ export interface ComposeRendering {
 }
 
 /** @throws BuildError that names each key that cannot work */
-export async function renderCompose(rendering: ComposeRendering): Promise<readonly ParsedManifest[]> {
+export async function renderCompose(
+  rendering: ComposeRendering,
+): Promise<{ readonly manifests: readonly ParsedManifest[]; readonly summary: ComposeSummary }> {
   const { place, name, images, shell, warn } = rendering;
   const options = composeOptionsOf(rendering.compose, (one) => path.resolve(rendering.directory, one));
   const { profiles = [], variables = {}, namespace = 'default', envFiles } = options;
@@ -86,7 +89,12 @@ export async function renderCompose(rendering: ComposeRendering): Promise<readon
     if (fault !== null) conversion.refuse(at, `${fault}.`);
   };
   for (const [key, { build }] of services)
-    if (build && images.buildsImages) refuseOutside(['services', key, 'build'], build.context);
+    if (build && images.buildsImages)
+      for (const folder of [
+        build.context,
+        ...Object.values(build.additional_contexts ?? {}).filter(path.isAbsolute),
+      ])
+        refuseOutside(['services', key, 'build'], folder);
   for (const { file, service } of loaded.envFiles) if (service) refuseOutside(['services', service], file);
   if (services.length === 0)
     conversion.refuse(['services'], 'no service would run. Add one, or name a profile under "profiles".');
@@ -95,15 +103,17 @@ export async function renderCompose(rendering: ComposeRendering): Promise<readon
   const mounts = planMounts(conversion, { kindOf, home: shell.HOME ?? homedir() });
   const privatePaths = [...rendering.privatePaths, ...loaded.envFiles.map(({ file }) => file)];
   const contents = readContents(conversion, [...mounts.values()].flat(), { images, privatePaths, allowed });
-  convertProject({
+  const inputs = {
     conversion,
     mounts,
     fillers: fillersOf(mounts),
     shipping: new Shipping(conversion, contents),
     toolsImage: images.toolsImage,
-  });
+  };
+  const groups = convertProject(inputs);
   conversion.requireNoRefusal();
-  return [...missingNamespaces([{ namespace }], []), ...conversion.manifests];
+  const manifests = [...missingNamespaces([{ namespace }], []), ...conversion.manifests];
+  return { manifests, summary: summarize(groups, inputs) };
 }
 
 async function filesAt(localPath: string, place: string): Promise<readonly string[]> {

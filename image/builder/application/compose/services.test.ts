@@ -5,6 +5,7 @@ import { listAt, stringsAt } from '../../../../runtime/kubernetes/api/objects/re
 import type { NetworkPolicy } from '../../../../runtime/kubernetes/api/schemas/generated/types/api-networking-v1.ts';
 import { contestedClaim } from '../../../../runtime/kubernetes/controllers/writers/one-writer.ts';
 import { expandAll } from '../../../../runtime/kubernetes/node/container/expansion.ts';
+import { listensOnAny } from './convert/scripts.ts';
 import { openCompose } from './testing/open-compose.ts';
 
 t.setTimeout(300_000);
@@ -43,7 +44,12 @@ services:
 `);
   t.strictSame(warnings, []);
   t.has(find('Service my-db'), {
-    metadata: { annotations: { 'trivet/all-ports': 'true', 'trivet/aliases': 'my_db, db.main, sql, store' } },
+    metadata: {
+      annotations: {
+        'trivet/all-ports': 'true',
+        'trivet/aliases': 'my_db, db.main, sql, store, my_db.r_default, db.main.r_default',
+      },
+    },
   });
   const [container] = listAt(pod('my-db'), 'containers');
   const variables = new Map([['X', 'expanded']]);
@@ -78,7 +84,7 @@ services:
     spec: { type: 'LoadBalancer', ports: [{ port: 8080, targetPort: 80 }] },
   });
   t.equal(listAt(find('Service web-published'), 'spec', 'ports').length, 1);
-  t.has(pod('dns'), { containers: [{ readinessProbe: { tcpSocket: { port: 53 } } }] });
+  t.has(pod('dns'), { containers: [{ readinessProbe: { exec: { command: listensOnAny([53]) } } }] });
   t.match(JSON.stringify(pod('web')), /0050\|2328/, 'either port makes it ready');
   t.has(find('Ingress web'), { spec: { tls: [{ hosts: ['shop.local'] }] } });
   t.strictSame(Object.keys(recipe.addons).sort(), ['certificates', 'ingress', 'load-balancer']);
@@ -204,15 +210,17 @@ t.test('each key that cannot work is named with its line, and each without effec
     /line 4: services.a_b.volumes\[0\]: the machines have no Docker engine/,
     /line 4: services.a_b.volumes\[1\]: .*missing.conf does not exist/,
     /line 5: services.a_b.devices\[0\]: .*privileged/,
-    /line 6: services.a_b.x-trivet: .*htps.*https, once and sharesVolumes/,
+    /line 6: services.a_b.x-trivet: .*htps.*https, once, schedule/,
     /line 7: services.a_b.runtime: /,
     /it becomes the Deployment a-b, and so does/,
   ])
     t.match(error, pattern);
-  const { warnings } = await render(
-    'services:\n  a:\n    image: a:1\n    ulimits: { nofile: 9 }\n    ports: [80]',
-  );
-  t.match(warnings, [/line 4: services.a.ulimits: has no effect/, /line 5: .* stays internal/]);
+  const { warnings } = await render('services:\n  a:\n    image: a:1\n    cpu_shares: 9\n    ports: [80]');
+  t.match(warnings, [
+    /line 4: services.a.cpu_shares: has no effect/,
+    /line 5: .* stays internal/,
+    /no port can be reached/,
+  ]);
 });
 
 t.test('the recipe chooses files, profiles, variables and the namespace', async (t) => {

@@ -7,6 +7,7 @@ import type { Architecture } from '../../../base/architecture.ts';
 import type { RecipeCompose } from '../../recipe/compose-schema.ts';
 import type { LocatedRecipe } from '../../recipe/parse.ts';
 import type { ApplicationContext } from '../context.ts';
+import type { ComposeSummary } from './convert/summary.ts';
 import { neededAddons, siteOf } from './needed-addons.ts';
 import { RecipeImages } from './recipe-images.ts';
 import { renderCompose } from './render-compose.ts';
@@ -14,6 +15,7 @@ import { renderCompose } from './render-compose.ts';
 export interface Composed {
   readonly located: LocatedRecipe;
   readonly manifests: readonly ParsedManifest[];
+  readonly summary?: ComposeSummary;
 }
 
 export async function withCompose(
@@ -26,12 +28,12 @@ export async function withCompose(
   const { directory, environment, warn } = context;
   const place = `${file}: compose`;
   const images = new RecipeImages(located, architecture, context);
-  const manifests = await renderCompose({
+  const { manifests, summary } = await renderCompose({
     compose,
     place,
     directory,
     name: recipe.name,
-    site: siteOf(recipe.addons, recipe.cluster?.address, true),
+    site: { ...siteOf(recipe.addons, recipe.cluster?.address, true), timeZone: recipe.node?.timeZone },
     images,
     shell: environment,
     privatePaths: [path.basename(file), 'out', recipe.keys ?? []]
@@ -51,6 +53,7 @@ export async function withCompose(
   const addons = { ...named, ...Object.fromEntries(needed) };
   return {
     manifests,
+    summary,
     located: {
       ...located,
       recipe: {

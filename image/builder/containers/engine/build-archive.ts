@@ -35,7 +35,7 @@ export async function buildArchive(
   await using work = await temporaryDirectory(cache, 'building');
   const { name, architecture } = job;
   const file = await runEngine({ ...job, hidden: context.hidden, workDirectory: work.directory });
-  const key = cacheKey([name, await archiveDigest(file), context.logins]);
+  const key = cacheKey([name, architecture.name, await archiveDigest(file), context.logins]);
   const directory = await cached(cache, 'built-images', key, async (result) => {
     const output = path.join(work.directory, 'merged');
     await mkdir(output);

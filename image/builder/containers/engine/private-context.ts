@@ -30,7 +30,24 @@ export interface PrivateContext {
   readonly keys: ByteSearch<string>;
 }
 
+/** The files of further contexts, and those of a base, can reach the image too. */
 export function surveyContext(build: BuildSource, project: Project): PrivateContext {
+  const sourcesOf = (one: BuildSource): readonly BuildSource[] => [
+    one,
+    ...Object.values(one.contexts ?? {}).flatMap((other) => {
+      if (typeof other !== 'string') return sourcesOf(other.build);
+      return path.isAbsolute(other) ? { context: other, dockerfileInline: '' } : [];
+    }),
+  ];
+  const surveys = sourcesOf(build).map((one) => surveyOne(one, project));
+  return {
+    hidden: surveys[0]!.hidden,
+    logins: surveys.flatMap(({ logins }) => logins),
+    keys: new ByteSearch(surveys.flatMap(({ keys }) => keys)),
+  };
+}
+
+function surveyOne(build: BuildSource, project: Project) {
   const { context, privateFiles = [] } = build;
   const dockerfile = findDockerfile(build);
   // Engines choose differently among several ignore files, so then the whole context is surveyed.
@@ -61,7 +78,7 @@ export function surveyContext(build: BuildSource, project: Project): PrivateCont
   return {
     hidden: [...survey.trivet.map(lineOf), ...shown.map((one) => `!${lineOf(one)}`)],
     logins: logins.filter(({ text }) => text !== ''),
-    keys: new ByteSearch(keys),
+    keys,
   };
 }
 

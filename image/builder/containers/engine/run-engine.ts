@@ -77,25 +77,40 @@ export function findMissingEngine(environment: EngineJob['environment']): string
  * @throws BuildError, whose message continues a line that names the image. It has no value of `args`.
  */
 export async function runEngine(job: EngineJob): Promise<string> {
-  const { name, build, architecture, workDirectory } = job;
+  const { build, architecture, workDirectory } = job;
   const env = Object.fromEntries(
     Object.entries(job.environment).filter(([, value]) => value !== undefined),
   ) as Environment;
   const { program, options, save } = await chooseEngine(env);
   const platform = `linux/${architecture.debian}`;
-  // The tag stays in the engine, so that the next build finds its layers.
-  const tag = `localhost/trivet-build/${name}:${architecture.debian}-${cacheKey(build.context).slice(0, 8)}`;
+  const tag = tagOf(job);
   const archive = path.join(workDirectory, 'built.tar');
   const { words, variables } = passArguments(build.args ?? {}, env);
   const target = build.target === undefined ? [] : [`--target=${build.target}`];
-  const usual = [`--platform=${platform}`, `--tag=${tag}`, ...(await provideFiles(job, program))];
+  // A builder of buildx may keep its result to itself. The tag would then still name the previous image.
+  const hasBuildx =
+    program === 'docker' &&
+    (await run(program, ['buildx', 'version'], { env }).then(
+      () => true,
+      () => false,
+    ));
+  const usual = [
+    ...(hasBuildx ? ['--load'] : []),
+    `--platform=${platform}`,
+    `--tag=${tag}`,
+    ...(await passInputs(job)),
+    ...(await provideFiles(job, program)),
+  ];
   try {
     await run(program, ['build', ...options, ...usual, ...target, ...words, build.context], {
       env: { ...env, ...variables },
     });
     await run(program, save(tag, archive), { env });
   } catch (error) {
-    const output = hideValues(outputOf(error), build.args ?? {});
+    const output = hideValues(outputOf(error), [
+      ...Object.values(build.args ?? {}),
+      ...(await secretsOf(build)),
+    ]);
     const advice = /exec format error/i.test(output)
       ? `Its RUN steps need an emulator for ${platform}: install qemu-user-static with binfmt support.`
       : `Correct the cause above.${job.hidden.length > 0 ? ` The engine did not get ${job.hidden.join(', ')}.` : ''}`;
@@ -106,6 +121,26 @@ export async function runEngine(job: EngineJob): Promise<string> {
     );
   }
   return archive;
+}
+
+/** The tag stays in the engine, so that the next build finds its layers. */
+function tagOf({ name, build, architecture }: Pick<EngineJob, 'name' | 'build' | 'architecture'>): string {
+  return `localhost/trivet-build/${name}:${architecture.debian}-${cacheKey(build.context).slice(0, 8)}`;
+}
+
+/** Returns the options for secrets and further contexts. */
+async function passInputs({ build, architecture, workDirectory }: EngineJob): Promise<readonly string[]> {
+  const words = Object.entries(build.contexts ?? {}).map(([name, source]) => {
+    const place =
+      typeof source === 'string' ? source : `docker-image://${tagOf({ ...source, architecture })}`;
+    return `--build-context=${name}=${place}`;
+  });
+  for (const [id, { file, content = '' }] of Object.entries(build.secrets ?? {})) {
+    const source = file ?? path.join(workDirectory, `secret-${words.length}`);
+    if (file === undefined) await writeFile(source, content, { mode: 0o600 });
+    words.push(`--secret=id=${id},src=${source}`);
+  }
+  return words;
 }
 
 /** The files that can list what the engine leaves out. The first one that exists counts. */
@@ -170,8 +205,16 @@ function outputOf(error: unknown): string {
   return error.message.replace(/^A program of the build failed .*\n/, '');
 }
 
-function hideValues(output: string, args: Environment): string {
-  return Object.values(args)
+function secretsOf({ secrets = {} }: BuildSource): Promise<readonly string[]> {
+  return Promise.all(
+    Object.values(secrets).map(({ file, content = '' }) =>
+      file ? readFile(file, 'utf8').catch(() => '') : content,
+    ),
+  );
+}
+
+function hideValues(output: string, values: readonly string[]): string {
+  return values
     .flatMap((value) => value.split('\n').map((line) => line.trim()))
     .filter((value) => value.length >= minSecretLength)
     .sort((a, b) => b.length - a.length)

@@ -70,12 +70,14 @@ export async function readProject(folder: string): Promise<NodeProject> {
     throw refusal(
       other === undefined
         ? `the project has no package-lock.json, which fixes the versions of its packages: ${update}`
-        : `the project uses ${other}, but only npm's package-lock.json is read: ${update}, or use "build" with a Dockerfile`,
+        : `the project uses ${other}, but only npm's package-lock.json is read: delete node_modules and ${update}, or use "build" with a Dockerfile`,
     );
   }
   const { packages } = await readJson(path.join(folder, lockFile), lockSchema);
   if (packages === undefined)
     throw refusal(`${lockFile} has the format of npm 6: ${update}, with a newer npm`);
+  if (Object.keys(packages).some((location) => location.includes('node_modules/.pnpm/')))
+    throw refusal(`${lockFile} describes the node_modules of pnpm: delete both, and ${update}`);
   const missing = Object.keys(manifest.dependencies).filter((name) => !packages[`node_modules/${name}`]);
   if (missing.length > 0) throw refusal(`${lockFile} is outdated, it lacks ${missing.join(', ')}: ${update}`);
   const changed = Object.keys(manifest.dependencies).filter((name) =>

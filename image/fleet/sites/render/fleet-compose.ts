@@ -39,12 +39,12 @@ const images: ImageSupply = {
   },
 };
 
-export function renderForFleet(
+export async function renderForFleet(
   named: FleetCompose,
   site: Omit<ComposeSite, 'namespace'>,
   { warn, directory }: { readonly warn: (text: string) => void; readonly directory: string },
 ): Promise<readonly ParsedManifest[]> {
   // Colleagues and CI jobs must publish the same objects, so the shell has no say.
   const fixed = { name: 'fleet', images, shell: {}, privatePaths: [], fleetDirectory: directory };
-  return renderCompose({ ...named, ...fixed, site, warn });
+  return (await renderCompose({ ...named, ...fixed, site, warn })).manifests;
 }

@@ -212,7 +212,8 @@ function composeSiteOf(settings: Content['settings']) {
     key.startsWith('addons.') ? [[key.slice('addons.'.length), value]] : [],
   );
   const address = stringAt(settings, 'cluster.address') || undefined;
-  return siteOf(addonsSchema.parse(Object.fromEntries(addons)), address, false);
+  const timeZone = stringAt(settings, 'node.timeZone') || undefined;
+  return { ...siteOf(addonsSchema.parse(Object.fromEntries(addons)), address, false), timeZone };
 }
 
 /** The site's image can have further objects and addons, so only an addon that the fleet disables is off. */

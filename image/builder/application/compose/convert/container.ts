@@ -6,10 +6,10 @@ import { addDevices } from './devices.ts';
 import { HiddenWords } from './hidden-words.ts';
 import { objectName, shortHash } from './names.ts';
 import { reportIgnored } from './other-keys.ts';
-import type { Member, PodGroup } from './pod-groups.ts';
+import { type Member, type PodGroup, sidecarsOf } from './pod-groups.ts';
 import type { PodInputs, PodVolumes } from './pod-volumes.ts';
-import { httpsOf, isLoopback, publishedPorts } from './ports.ts';
-import { readinessOf } from './probes.ts';
+import { isLoopback, publishedPorts } from './ports.ts';
+import { probesOf } from './probes.ts';
 import { stopWith } from './scripts.ts';
 
 /** These accounts have the same number in all common images. */
@@ -25,15 +25,11 @@ export function containerOf(member: Member, group: PodGroup, volumes: PodVolumes
   const { runAsUser, runAsGroup } = userOf(conversion, member);
   const owner = runAsUser === undefined ? '' : `${runAsUser}:${runAsGroup ?? 0}`;
   const mounts = volumes.mountsOf(member, owner);
-  const tcpPorts = [
-    ...(service.ports ?? []).flatMap(({ protocol, target }) => (protocol === 'tcp' ? target : [])),
-    ...[httpsOf(member)?.port ?? []].flat(),
-  ];
   const hidden = new HiddenWords(conversion.loaded);
-  const readiness = group.runsOnce ? null : readinessOf(member, [...new Set(tcpPorts)], hidden);
+  const probes = probesOf(conversion, member, group, hidden);
   const signal = stopSignalOf(conversion, member, group);
-  const preStop =
-    hookOf(conversion, member, 'pre_stop', hidden) ?? (signal && { exec: { command: stopWith(signal) } });
+  const hook = hookOf(conversion, member, 'pre_stop', hidden);
+  const preStop = signal ? { exec: { command: stopWith(signal, hook?.exec.command) } } : hook;
   const lifecycle = { postStart: hookOf(conversion, member, 'post_start', hidden), preStop };
   return {
     name: objectName(key),
@@ -43,16 +39,14 @@ export function containerOf(member: Member, group: PodGroup, volumes: PodVolumes
     workingDir: service.working_dir,
     ...environmentOf(conversion, member, hidden),
     ports: conversion.site.publishing === 'none' ? unlessEmpty(hostPorts(member, group)) : undefined,
-    readinessProbe: readiness?.probe,
+    restartPolicy: sidecarsOf(group).includes(member) ? 'Always' : undefined,
+    ...probes,
     lifecycle: lifecycle.postStart || lifecycle.preStop ? lifecycle : undefined,
     resources: resourcesOf(service, addDevices(conversion, member)),
     securityContext: { runAsUser, runAsGroup, ...securityOf(conversion, member) },
     stdin: service.stdin_open || undefined,
     tty: service.tty || undefined,
-    volumeMounts: unlessEmpty([
-      ...mounts,
-      ...(readiness?.needsTools || hidden.needsTools || signal ? [volumes.tools()] : []),
-    ]),
+    volumeMounts: unlessEmpty([...mounts, ...(hidden.needsTools || signal ? [volumes.tools()] : [])]),
   };
 }
 
@@ -168,12 +162,10 @@ function hostPorts(member: Member, group: PodGroup): readonly object[] {
 
 function stopSignalOf(conversion: Conversion, { at, service }: Member, group: PodGroup): string | undefined {
   const signal = service.stop_signal?.toUpperCase();
-  if (signal === undefined || /^((SIG)?TERM|15)$/.test(signal)) return undefined;
-  const isFirstProcess = group.members.every((one) => !one.service.init && one.service.pid === undefined);
-  if (isFirstProcess && service.pre_stop === undefined) return signal;
+  if (signal === undefined || group.members.every((one) => one.service.pid !== 'host')) return signal;
   conversion.warn(
     [...at, 'stop_signal'],
-    'has no effect together with "init", "pid" or "pre_stop". The program gets its image’s signal.',
+    'has no effect together with "pid: host". The program gets its image’s signal.',
   );
   return undefined;
 }
@@ -183,7 +175,7 @@ function hookOf(
   { at, service }: Member,
   key: 'post_start' | 'pre_stop',
   hidden: HiddenWords,
-): object | undefined {
+): { readonly exec: { readonly command: readonly string[] } } | undefined {
   const [first, ...others] = listAt(service, key);
   if (first === undefined) return undefined;
   if (others.length > 0)
@@ -206,7 +198,7 @@ function hookOf(
         hidden.ofProgram(
           words.map((_, index) => [...place, index]),
           words,
-        ) ?? command,
+        ) ?? words,
     },
   };
 }

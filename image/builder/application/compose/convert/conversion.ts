@@ -10,6 +10,8 @@ export interface ComposeSite {
   /** `machines`: the addon load-balancer has no addresses of its own. `none`: it is off. */
   readonly publishing: 'floating' | 'machines' | 'none';
   readonly clusterAddress: string | undefined;
+  /** The time zone of schedules. Default: UTC. */
+  readonly timeZone?: string | undefined;
 }
 
 export class Conversion {

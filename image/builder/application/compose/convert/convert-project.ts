@@ -4,8 +4,8 @@ import { unlessEmpty } from './conversion.ts';
 import { nameLabel } from './names.ts';
 import { orderOneTime, sharingOf } from './one-time-order.ts';
 import { reportOtherKeys } from './other-keys.ts';
-import { podOf, replicasOf } from './pod.ts';
-import { dependenciesOf, groupServices, type PodGroup } from './pod-groups.ts';
+import { podOf } from './pod.ts';
+import { dependenciesOf, groupServices, type PodGroup, replicasOf } from './pod-groups.ts';
 import type { PodInputs } from './pod-volumes.ts';
 import { addPolicies } from './policies.ts';
 import { addPublishing, isLoopback, publishedPorts } from './ports.ts';
@@ -14,8 +14,8 @@ import { addNames } from './service-names.ts';
 /** A one-time service often fails at first because its database is being replaced. */
 const maxJobRetries = 4;
 
-/** Adds the objects and findings to `inputs.conversion`. */
-export function convertProject(inputs: PodInputs): void {
+/** Adds the objects and findings to `inputs.conversion`, and returns the pods. */
+export function convertProject(inputs: PodInputs): readonly PodGroup[] {
   const { conversion } = inputs;
   reportOtherKeys(conversion);
   const byService = groupServices(conversion);
@@ -34,12 +34,23 @@ export function convertProject(inputs: PodInputs): void {
       ...(claims.get(group)!.length > 0 && sharingOf(group, byService)),
     };
     const metadata = { name, labels: { [nameLabel]: name }, annotations: unlessEmpty(annotations) };
-    if (runsOnce) {
+    if (group.isJob) {
+      const { schedule } = leader.extension;
+      // A nightly job that has failed halfway may not be safe to repeat.
       const spec = {
-        backoffLimit: maxJobRetries,
+        backoffLimit: runsOnce ? maxJobRetries : 0,
         template: { ...template, spec: { ...template.spec, restartPolicy: 'Never' } },
       };
-      conversion.add(leader.at, 'batch/v1', 'Job', metadata, { spec });
+      if (runsOnce) conversion.add(leader.at, 'batch/v1', 'Job', metadata, { spec });
+      else
+        conversion.add([...leader.at, 'x-trivet', 'schedule'], 'batch/v1', 'CronJob', metadata, {
+          spec: {
+            schedule,
+            timeZone: conversion.site.timeZone,
+            concurrencyPolicy: 'Forbid',
+            jobTemplate: { spec },
+          },
+        });
       continue;
     }
     const common = { selector: { matchLabels: { [nameLabel]: name } }, template };
@@ -59,6 +70,7 @@ export function convertProject(inputs: PodInputs): void {
   addNames(conversion, byService);
   addPublishing(conversion, groups);
   addPolicies(conversion, groups);
+  return groups;
 }
 
 function mountsOf({ members }: PodGroup, { mounts }: PodInputs) {

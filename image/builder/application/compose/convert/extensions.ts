@@ -18,6 +18,8 @@ const serviceSchema = z.strictObject({
     .optional(),
   once: z.boolean().optional(),
   sharesVolumes: z.boolean().optional(),
+  schedule: z.string().min(1).optional(),
+  restartUnhealthy: z.boolean().optional(),
 });
 
 const volumeSchema = z.strictObject({
@@ -36,7 +38,15 @@ export type VolumeExtension = z.infer<typeof volumeSchema>;
 
 export function serviceExtension(conversion: Conversion, name: string): ServiceExtension {
   const value = conversion.project.services[name]?.['x-trivet'];
-  return read(conversion, ['services', name], serviceSchema, value, 'https, once and sharesVolumes') ?? {};
+  return (
+    read(
+      conversion,
+      ['services', name],
+      serviceSchema,
+      value,
+      'https, once, schedule, restartUnhealthy and sharesVolumes',
+    ) ?? {}
+  );
 }
 
 /** Returns the settings of claims, by the name of a volume or the path of a bind mount. */

@@ -62,6 +62,6 @@ export function sharingOf(group: PodGroup, groups: ReadonlyMap<string, PodGroup>
   for (const { members } of reached)
     for (const key of members.flatMap(({ service }) => dependenciesOf(service)))
       reached.add(groups.get(key) ?? group);
-  const names = [...reached].flatMap(({ name, runsOnce }) => (runsOnce ? [] : name));
+  const names = [...reached].flatMap(({ name, isJob }) => (isJob ? [] : name));
   return names.length === 0 ? {} : { [sharingAnnotation]: names.sort().join(',') };
 }

@@ -10,24 +10,23 @@ const implemented =
   hostname working_dir user group_add restart scale ports expose networks network_mode links extra_hosts dns
   dns_search dns_opt volumes volumes_from tmpfs secrets configs devices depends_on healthcheck deploy mem_limit
   mem_reservation cpus shm_size stop_grace_period stop_signal privileged read_only init tty stdin_open cap_add
-  cap_drop security_opt sysctls pid ipc post_start pre_stop profiles env_file label_file extends`);
+  cap_drop security_opt sysctls ulimits domainname pid ipc post_start pre_stop profiles env_file label_file extends`);
 
 /** The service would not do its job without these keys. */
 const refused: Readonly<Record<string, string>> = {
   'gpus runtime': 'Trivet has no other container runtimes. Remove it, or move this service to manifests.',
   'use_api_socket provider models':
     'this needs Docker’s engine, which the machines do not have. Remove the service.',
+  pre_start: 'write the step as a service of its own, and wait for it with "service_completed_successfully".',
   'credential_spec isolation': 'this is for Windows containers. Remove it.',
 };
 
 const withoutEffect: Readonly<Record<string, string>> = {
   logging: 'The machines rotate all logs, and can send them on (docs/monitoring.md).',
-  pull_policy: 'Images are part of the system image.',
+  'pull_policy pull_refresh_after': 'Images are part of the system image.',
   'attach develop': 'It is for development with Docker.',
-  ulimits: 'Containers get the limits of the machine. A program can lower them itself.',
   mac_address: 'A pod is not on the machine’s network. Use "network_mode: host" for that.',
   external_links: 'Reach other workloads by the name of their Service.',
-  domainname: 'Write the whole name into a network’s "aliases".',
   device_cgroup_rules: 'List each device under "devices".',
   [`blkio_config cpu_count cpu_percent cpu_period cpu_quota cpu_rt_period cpu_rt_runtime cpu_shares cpuset
     mem_swappiness memswap_limit oom_kill_disable oom_score_adj pids_limit storage_opt`]:
@@ -76,6 +75,8 @@ function reportService(conversion: Conversion, name: string, service: ComposeSer
   const { deploy, labels = {} } = service;
   const moveOn = 'For such rules, move this service to manifests.';
   reportIgnored(conversion, [...at, 'deploy'], deploy, 'mode replicas resources restart_policy', moveOn);
+  const again = 'A service that fails is started again until it works.';
+  reportIgnored(conversion, [...at, 'deploy', 'restart_policy'], deploy?.restart_policy, 'condition', again);
   for (const [kind, amounts] of Object.entries(deploy?.resources ?? {})) {
     const place = [...at, 'deploy', 'resources', kind];
     if (amounts.devices !== undefined) conversion.refuse([...place, 'devices'], refusals.get('gpus')!);

@@ -20,6 +20,8 @@ export interface PodGroup {
   /** The leader comes first. */
   readonly members: readonly Member[];
   readonly runsOnce: boolean;
+  /** Whether it runs once or by a schedule. */
+  readonly isJob: boolean;
   readonly hasHostNetwork: boolean;
   /** Whether it has no network that leads to the outside. */
   readonly isInternal: boolean;
@@ -51,6 +53,7 @@ export function groupServices(conversion: Conversion): ReadonlyMap<string, PodGr
       leader,
       members: [leader, ...together.filter((one) => one !== leader)],
       runsOnce: runsOnce(leader),
+      isJob: runsOnce(leader) || leader.extension.schedule !== undefined,
       hasHostNetwork: leader.service.network_mode === 'host',
       isInternal:
         leader.service.network_mode !== 'host' &&
@@ -73,6 +76,7 @@ export function networksOf({
 }
 
 export const completed = 'service_completed_successfully';
+export const healthy = 'service_healthy';
 
 export function dependenciesOf(service: ComposeService, wanted?: string): readonly string[] {
   return Object.entries(service.depends_on ?? {}).flatMap(([name, { condition }]) =>
@@ -82,13 +86,18 @@ export function dependenciesOf(service: ComposeService, wanted?: string): readon
 
 function checkMember(conversion: Conversion, member: Member, group: PodGroup, runsOnce: boolean): void {
   const { at, service, extension } = member;
-  const { network_mode: mode = 'bridge', restart } = service;
+  const { network_mode: mode = 'bridge' } = service;
+  if (runsOnce && extension.schedule !== undefined)
+    conversion.refuse(
+      [...at, 'x-trivet', 'schedule'],
+      'the service also runs once for each version. Write a second service for the schedule.',
+    );
   if (!/^(bridge|default|host|none|service:.+)$/.test(mode))
     conversion.refuse([...at, 'network_mode'], 'use host, none, bridge or service:NAME.');
-  if (group.members.length > 1 && runsOnce)
+  if (group.members.length > 1 && (runsOnce || extension.schedule !== undefined))
     conversion.refuse(
       [...at, 'network_mode'],
-      'a service that runs once cannot share a network. Let it reach the other service by its name.',
+      'a service that runs once or by a schedule cannot share a network. Let it reach the other service by its name.',
     );
   for (const [name, { condition, required, restart: follows }] of Object.entries(service.depends_on ?? {})) {
     const place = [...at, 'depends_on', name];
@@ -104,9 +113,34 @@ function checkMember(conversion: Conversion, member: Member, group: PodGroup, ru
         `has no effect: a release fails if ${name} fails. Let its command end with 0.`,
       );
   }
-  if (/^(no|on-failure:\d+)$/.test(restart ?? '') && !runsOnce && extension.once === undefined)
-    conversion.warn(
-      [...at, 'restart'],
-      'the service is started again whenever it ends. If it should run once for each version, add "x-trivet: { once: true }".',
-    );
+}
+
+/**
+ * Returns the members for whose health another member waits, and those that they need, in the order of their
+ * start. They become sidecars, because a pod orders only its init containers.
+ */
+export function sidecarsOf({ members }: PodGroup): readonly Member[] {
+  const ordered = new Set<Member>();
+  const add = (key: string): void => {
+    const member = members.find((one) => one.key === key);
+    if (member === undefined || ordered.has(member)) return;
+    // The loader has refused cycles.
+    dependenciesOf(member.service).forEach(add);
+    ordered.add(member);
+  };
+  members.flatMap(({ service }) => dependenciesOf(service, healthy)).forEach(add);
+  return [...ordered];
+}
+
+export function hasHealthcheck({ service: { healthcheck } }: Member): boolean {
+  return !healthcheck?.disable && /^CMD/.test(healthcheck?.test?.[0] ?? '');
+}
+
+export function replicasOf({ deploy, scale }: ComposeService): number {
+  return deploy?.replicas ?? scale ?? 1;
+}
+
+/** Whether the service can have several containers at once. */
+export function isReplicated(service: ComposeService): boolean {
+  return replicasOf(service) > 1 || service.deploy?.mode === 'global';
 }

@@ -8,6 +8,7 @@ import { reportIgnored } from './other-keys.ts';
 import type { Member } from './pod-groups.ts';
 import {
   copyContent,
+  copyPrivate,
   copyTools,
   dataFolder,
   prepareClaims,
@@ -15,7 +16,7 @@ import {
   seedClaim,
   toolsFolder,
 } from './scripts.ts';
-import { contentName, type Delivery, type Shipping } from './shipped.ts';
+import { contentName, type Delivery, type ShippedVolume, type Shipping } from './shipped.ts';
 import { type Claim, type Mount, memoryVolume } from './sources.ts';
 
 export interface VolumeMount {
@@ -70,11 +71,11 @@ export class PodVolumes {
       ...((service.shm_size ?? defaultShmBytes) === defaultShmBytes
         ? []
         : [{ name: this.#add('shm', memoryVolume(service.shm_size)), mountPath: '/dev/shm' }]),
-      ...this.#ofDefinitions(member, 'secrets', '/run/secrets'),
-      ...this.#ofDefinitions(member, 'configs', '/'),
+      ...this.#ofDefinitions(member, 'secrets', '/run/secrets', owner),
+      ...this.#ofDefinitions(member, 'configs', '/', owner),
     ];
     const targets = [...planned.map(({ written }) => written.target), ...others.map((one) => one.mountPath)];
-    const mounts = planned.map((one) => this.#mount(one, targets));
+    const mounts = planned.map((one) => this.#mount(one, targets, owner));
     this.#prepare(member, planned, owner);
     this.#checkExternal(member, planned);
     return [...mounts, ...others];
@@ -116,7 +117,7 @@ export class PodVolumes {
     });
   }
 
-  #mount({ at, written, source, below }: Mount, targets: readonly string[]): VolumeMount {
+  #mount({ at, written, source, below }: Mount, targets: readonly string[], owner: string): VolumeMount {
     const common = { mountPath: written.target, readOnly: written.read_only || undefined };
     if (source.kind === 'claim')
       return { name: this.#claim(source), ...common, subPath: path.posix.join(dataFolder, below) };
@@ -137,18 +138,29 @@ export class PodVolumes {
     // The engine cannot create the mount point of an inner mount in a read-only volume.
     const hasInner = targets.some((one) => one.startsWith(`${written.target.replace(/\/$/, '')}/`));
     const shipped = { mountPath: written.target, subPath: contentName, readOnly: !hasInner || undefined };
-    if ('volume' in delivery && !hasInner) return { name: this.#add('files', delivery.volume), ...shipped };
+    if ('volume' in delivery) {
+      if (delivery.needsOwner && /^[1-9]/.test(owner))
+        return { name: this.#copyFor(owner, delivery), ...shipped };
+      if (!hasInner) return { name: this.#add('files', delivery.volume), ...shipped };
+    }
     const copy = { name: this.#add('copy', { emptyDir: {} }), mountPath: '/.trivet/to' };
-    this.#copy(copy.name, delivery, copyContent, `${copy.mountPath}/${contentName}`, copy);
+    this.#copy(copy.name, delivery, copyContent, [`${copy.mountPath}/${contentName}`], copy);
     return { name: copy.name, ...shipped };
   }
 
-  #copy(name: string, delivery: Delivery, script: string, to: string, mount: VolumeMount): void {
+  /** The files of a Secret belong to root. The copy is in memory, because it may be a key. */
+  #copyFor(owner: string, delivery: ShippedVolume): string {
+    const copy = { name: this.#add('owned', memoryVolume()), mountPath: '/.trivet/to' };
+    this.#copy(copy.name, delivery, copyPrivate, [`${copy.mountPath}/${contentName}`, owner], copy);
+    return copy.name;
+  }
+
+  #copy(name: string, delivery: Delivery, script: string, to: readonly string[], mount: VolumeMount): void {
     const from = `/${contentName}`;
-    if ('image' in delivery) this.run(name, delivery.image, script, [from, to], [mount]);
+    if ('image' in delivery) this.run(name, delivery.image, script, [from, ...to], [mount]);
     else {
       const source = { name: this.#add('files', delivery.volume), mountPath: from, subPath: contentName };
-      this.run(name, null, script, [from, to], [mount, source]);
+      this.run(name, null, script, [from, ...to], [mount, source]);
     }
   }
 
@@ -163,7 +175,7 @@ export class PodVolumes {
           `seed-${this.#seeded.add(source).size}`,
           this.#inputs.shipping.ofPath(at, source.localPath!),
           seedClaim,
-          root.mountPath,
+          [root.mountPath],
           root,
         );
       const how = written.type === 'volume' ? 'fill' : 'own';
@@ -210,18 +222,18 @@ export class PodVolumes {
     { at, service }: Member,
     section: 'secrets' | 'configs',
     folder: string,
+    owner: string,
   ): readonly VolumeMount[] {
     const { conversion, shipping } = this.#inputs;
     return (service[section] ?? []).map((use: ComposeFileUse, index) => {
-      reportIgnored(
-        conversion,
-        [...at, section, index],
-        use,
-        'source target mode',
-        'All users can read the file.',
-      );
+      const place = [...at, section, index];
+      reportIgnored(conversion, place, use, 'source target mode uid gid', 'Remove it.');
+      const delivery = shipping.ofDefinition(section, use.source, use.mode);
+      const [user = '0', group = '0'] = delivery.needsOwner && owner !== '' ? owner.split(':') : [];
+      const givenTo = `${use.uid ?? user}:${use.gid ?? group}`;
+      if (!/^\d+:\d+$/.test(givenTo)) conversion.refuse(place, '"uid" and "gid" must be numbers.');
       return {
-        name: this.#add(section, shipping.ofDefinition(section, use.source, ((use.mode ?? 0) & 0o111) !== 0)),
+        name: givenTo === '0:0' ? this.#add(section, delivery.volume) : this.#copyFor(givenTo, delivery),
         mountPath: path.posix.resolve(folder, use.target ?? use.source),
         subPath: contentName,
         readOnly: true,

@@ -1,11 +1,13 @@
 /** Turns the services that share a network into the template of a pod. Pure. */
-import { isIP } from 'node:net';
+import { dockerAnnotation } from '../../../../../runtime/kubernetes/api/docker-rules.ts';
 import { zone } from '../../../../../runtime/kubernetes/network/dns/zone.ts';
 import { safeSysctls } from '../../../../../runtime/kubernetes/node/admission/refuse-pod.ts';
+import { maxHostname } from '../../../../../runtime/kubernetes/node/pods/hosts-file.ts';
 import { accountNumber, containerOf } from './container.ts';
 import { type Conversion, unlessEmpty } from './conversion.ts';
+import { dockerRulesFor, extraHostsOf, sysctlsOf } from './docker-rules.ts';
 import { nameLabel, projectLabel } from './names.ts';
-import type { PodGroup } from './pod-groups.ts';
+import { healthy, isReplicated, type PodGroup, sidecarsOf } from './pod-groups.ts';
 import { type PodInputs, PodVolumes } from './pod-volumes.ts';
 import { networkLabels } from './policies.ts';
 import { waitForNames } from './scripts.ts';
@@ -25,13 +27,20 @@ export function podOf(group: PodGroup, groups: ReadonlyMap<string, PodGroup>, in
   // The wait comes first, so that a dependency's image is the one that fills a shared volume.
   const waits = waitsOf(conversion, group, groups);
   if (waits.length > 0) volumes.run('wait', null, waitForNames, waits);
-  const containers = members.map((member) => containerOf(member, group, volumes, inputs));
+  const sidecars = sidecarsOf(group);
+  const toContainer = (member: PodGroup['leader']) => containerOf(member, group, volumes, inputs);
+  const [early, containers] = [sidecars, members.filter((one) => !sidecars.includes(one))].map((some) =>
+    some.map(toContainer),
+  );
   const hostPID = services.some(({ pid }) => pid === 'host') || undefined;
   checkNamespaces(conversion, group, groups);
   return {
     metadata: {
       labels: { [nameLabel]: name, [projectLabel]: 'true', ...networkLabels(group) },
-      annotations: unlessEmpty(annotationsOf(conversion, group)),
+      annotations: {
+        ...annotationsOf(conversion, group),
+        [dockerAnnotation]: JSON.stringify(dockerRulesFor(conversion, group)),
+      },
     },
     spec: {
       automountServiceAccountToken: false,
@@ -43,15 +52,15 @@ export function podOf(group: PodGroup, groups: ReadonlyMap<string, PodGroup>, in
       // The pod's first process then collects zombies, as Docker's init does.
       shareProcessNamespace:
         (!hostPID && services.some(({ init, pid }) => init || pid !== undefined)) || undefined,
-      ...namesOf(conversion, group),
+      ...nameFieldsOf(conversion, group),
       terminationGracePeriodSeconds: Math.ceil(
         Math.max(...services.map((one) => one.stop_grace_period ?? defaultGraceSeconds)),
       ),
       securityContext: {
         supplementalGroups: unlessEmpty(groupsOf(conversion, group)),
-        sysctls: unlessEmpty(sysctlsOf(conversion, group)),
+        sysctls: unlessEmpty(safeSysctlsOf(conversion, group)),
       },
-      initContainers: unlessEmpty(volumes.initContainers),
+      initContainers: unlessEmpty([...volumes.initContainers, ...early!]),
       containers,
       volumes: unlessEmpty(volumes.volumes),
     },
@@ -66,8 +75,8 @@ function waitsOf(
   return group.members.flatMap(({ service }) =>
     Object.entries(service.depends_on ?? {}).flatMap(([key, { condition }]) => {
       const other = groups.get(key);
-      if (other === undefined || other === group || other.runsOnce) return [];
-      const seconds = condition === 'service_healthy' ? waitSeconds.healthy : waitSeconds.started;
+      if (other === undefined || other === group || other.isJob) return [];
+      const seconds = condition === healthy ? waitSeconds.healthy : waitSeconds.started;
       return [String(seconds), `${readyName(other)}.${site.namespace}.svc.${zone}`];
     }),
   );
@@ -110,41 +119,30 @@ function annotationsOf(conversion: Conversion, { members }: PodGroup): Readonly<
   return Object.fromEntries(entries);
 }
 
-function namesOf(
-  conversion: Conversion,
-  { name, leader: { at, service }, hasHostNetwork, runsOnce }: PodGroup,
-): object {
-  const {
-    hostname,
-    dns = [],
-    dns_search: searches = [],
-    dns_opt: options = [],
-    extra_hosts: hosts = [],
-  } = service;
-  const isValid = dnsLabel.test(hostname?.toLowerCase() ?? '') && !hasHostNetwork;
+function nameFieldsOf(conversion: Conversion, { name, leader, hasHostNetwork, isJob }: PodGroup): object {
+  const { at, service } = leader;
+  const { dns = [], dns_search: searches = [], dns_opt: options = [] } = service;
+  const hostname = service.hostname?.toLowerCase();
+  const labels = hostname?.split('.') ?? [''];
+  const isValid =
+    !hasHostNetwork && labels.every((one) => dnsLabel.test(one)) && hostname!.length <= maxHostname;
   if (hostname !== undefined && !isValid)
     conversion.warn(
       [...at, 'hostname'],
-      'other services reach it by this name, but its own host name differs. That can have only letters, digits and hyphens, and not the host’s network.',
+      'the name resolves, but is not its own host name. That can have only letters, digits, dots and hyphens, and not the host’s network.',
     );
   if (dns.length > 0)
     conversion.warn(
       [...at, 'dns'],
       'has no effect, because only the cluster’s DNS knows the services. It asks the servers of the recipe’s "network".',
     );
-  const hostAliases = hosts.flatMap((item) => {
-    const [, host, ip = ''] = /^([^=]+)=\[?(.*?)\]?$/.exec(item) ?? [];
-    if (isIP(ip) !== 0) return { ip, hostnames: [host?.toLowerCase()] };
-    conversion.warn(
-      [...at, 'extra_hosts'],
-      `${item} is left out. Reach a service on the host’s network by its name.`,
-    );
-    return [];
-  });
-  const isSingle = !runsOnce && replicasOf(service) === 1 && service.deploy?.mode !== 'global';
+  const hostAliases = extraHostsOf(conversion, leader).flatMap(({ name, ip }) =>
+    ip ? { ip, hostnames: [name] } : [],
+  );
+  const isSingle = !isJob && !hasHostNetwork && !isReplicated(service);
   return {
-    // Its own name then leads to the pod's own address, on which some programs listen.
-    hostname: isValid ? hostname?.toLowerCase() : (isSingle && !hasHostNetwork && name) || undefined,
+    hostname: isValid ? labels[0] : (isSingle && name) || undefined,
+    hostnameOverride: isValid && labels.length > 1 ? hostname : undefined,
     hostAliases: unlessEmpty(hostAliases),
     dnsPolicy: hasHostNetwork ? 'ClusterFirstWithHostNet' : undefined,
     dnsConfig:
@@ -152,10 +150,6 @@ function namesOf(
         ? { searches, options: options.map((one) => ({ name: one.split(':')[0], value: one.split(':')[1] })) }
         : undefined,
   };
-}
-
-export function replicasOf({ deploy, scale }: PodGroup['leader']['service']): number {
-  return deploy?.replicas ?? scale ?? 1;
 }
 
 function groupsOf(conversion: Conversion, { members }: PodGroup): readonly number[] {
@@ -168,20 +162,15 @@ function groupsOf(conversion: Conversion, { members }: PodGroup): readonly numbe
   );
 }
 
-function sysctlsOf(conversion: Conversion, { members, hasHostNetwork }: PodGroup): readonly object[] {
+/** The annotation has the other sysctls, for which a node would refuse the pod. */
+function safeSysctlsOf(conversion: Conversion, group: PodGroup): readonly object[] {
   const dockerDefaults = {
     'net.ipv4.ip_unprivileged_port_start': '0',
     'net.ipv4.ping_group_range': '0 2147483647',
   };
-  const all = new Map(Object.entries(hasHostNetwork ? {} : dockerDefaults));
-  for (const { at, service } of members)
-    for (const [name, value] of Object.entries(service.sysctls ?? {})) {
-      if (safeSysctls.has(name) && !hasHostNetwork) all.set(name, value);
-      else
-        conversion.warn(
-          [...at, 'sysctls', name],
-          'has no effect, because pods may not set it. A privileged service can set it itself.',
-        );
-    }
-  return [...all].map(([name, value]) => ({ name, value }));
+  const all = new Map([
+    ...Object.entries(group.hasHostNetwork ? {} : dockerDefaults),
+    ...sysctlsOf(conversion, group),
+  ]);
+  return [...all].flatMap(([name, value]) => (safeSysctls.has(name) ? { name, value } : []));
 }

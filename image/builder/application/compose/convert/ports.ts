@@ -1,15 +1,18 @@
 /** Makes a service's ports reachable from the site's network. Pure. */
 import { isLoopback as isLoopbackAddress } from '../../../../../runtime/base/ip-address.ts';
+import { unreadyAnnotation } from '../../../../../runtime/kubernetes/network/service-annotations.ts';
 import type { ComposePort, KeyPath } from '../load/model.ts';
 import type { Conversion } from './conversion.ts';
 import { nameLabel, objectName } from './names.ts';
-import type { Member, PodGroup } from './pod-groups.ts';
+import { hasHealthcheck, type Member, type PodGroup } from './pod-groups.ts';
 
 export type PublishedPort = ComposePort & { readonly number: number; readonly at: KeyPath };
 
 /** SSH of an installed machine, the API, the peer port, and the node's metrics. */
 const machinePorts = [22, 6443, 7443, 10_250];
 const ingressPorts = [80, 443];
+/** Each port is an item of a Service, and the API limits the size of objects. */
+const maxPublishedPorts = 4_000;
 
 /** Includes ports on loopback. As in Docker, the host's network and internal networks publish nothing. */
 export function publishedPorts(
@@ -107,11 +110,22 @@ function addLoadBalancer(
   ports: readonly PublishedPort[],
 ): void {
   const { publishing, clusterAddress } = conversion.site;
+  if (ports.length > maxPublishedPorts)
+    conversion.refuse(
+      [...member.at, 'ports'],
+      `a service can publish ${maxPublishedPorts} ports. Shorten the range, or replace "ports" by "network_mode: host".`,
+    );
+  // Only the user's own check may keep visitors away.
+  const isChecked = group.members.some(hasHealthcheck);
+  const annotations = {
+    'trivet/shared-address': 'compose',
+    [unreadyAnnotation]: isChecked ? undefined : 'true',
+  };
   conversion.add(
     [...member.at, 'ports'],
     'v1',
     'Service',
-    { name: `${objectName(member.key)}-published`, annotations: { 'trivet/shared-address': 'compose' } },
+    { name: `${objectName(member.key)}-published`, annotations },
     {
       spec: {
         type: 'LoadBalancer',

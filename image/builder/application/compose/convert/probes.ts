@@ -1,36 +1,55 @@
-/** Decides when a service counts as ready. As in Compose, an unhealthy one is not restarted. Pure. */
+/** Decides when a service counts as ready. As in Compose, an unhealthy one is usually not restarted. Pure. */
+import type { Conversion } from './conversion.ts';
 import type { HiddenWords } from './hidden-words.ts';
 import { literal } from './names.ts';
-import type { Member } from './pod-groups.ts';
+import { hasHealthcheck, type Member, type PodGroup, sidecarsOf } from './pod-groups.ts';
+import { httpsOf } from './ports.ts';
 import { listensOnAny } from './scripts.ts';
 
 /** A new pod gets no visitors until its first check has passed, so long intervals are shortened. */
 const maxPeriodSeconds = 10;
 const dockerDefaults = { interval: 30, timeout: 30, retries: 3 };
+/** A startup probe restarts its container after this many failures, which takes years. */
+const endless = 2 ** 31 - 1;
 
-export interface Readiness {
-  readonly probe: object;
-  readonly needsTools: boolean;
+/** Returns the TCP ports of which one should be open, for a service without a health check. */
+export function checkedPorts(member: Member): readonly number[] {
+  const { healthcheck, ports = [] } = member.service;
+  if (hasHealthcheck(member) || healthcheck?.disable || healthcheck?.test?.[0] === 'NONE') return [];
+  const published = ports.flatMap(({ protocol, target }) => (protocol === 'tcp' ? target : []));
+  return [...new Set([...published, ...[httpsOf(member)?.port ?? []].flat()])];
 }
 
-export function hasHealthcheck({ service: { healthcheck } }: Member): boolean {
-  return !healthcheck?.disable && /^CMD/.test(healthcheck?.test?.[0] ?? '');
-}
-
-/** @param tcpPorts the ports at which the service gets visitors */
-export function readinessOf(
+/** Returns the container's fields for probes. */
+export function probesOf(
+  conversion: Conversion,
   member: Member,
-  tcpPorts: readonly number[],
+  group: PodGroup,
   hidden: HiddenWords,
-): Readiness | null {
-  const { healthcheck = {} } = member.service;
-  if (hasHealthcheck(member)) return { probe: healthProbe(member, hidden), needsTools: false };
-  if (healthcheck.disable || healthcheck.test?.[0] === 'NONE' || tcpPorts.length === 0) return null;
-  const timing = { periodSeconds: 5, timeoutSeconds: 10 };
-  if (tcpPorts.length === 1)
-    return { probe: { tcpSocket: { port: tcpPorts[0] }, ...timing }, needsTools: false };
-  // Many files publish ports that the program opens only with other settings.
-  return { probe: { exec: { command: listensOnAny(tcpPorts) }, ...timing }, needsTools: true };
+): object {
+  const { at, service, extension } = member;
+  const health = hasHealthcheck(member) && !group.isJob ? healthProbe(member, hidden) : undefined;
+  if (extension.restartUnhealthy && health === undefined)
+    conversion[service.healthcheck?.disable || group.isJob ? 'refuse' : 'warn'](
+      [...at, 'x-trivet', 'restartUnhealthy'],
+      'it needs a service that runs all the time, and has a health check in this file or in its image.',
+    );
+  if (group.isJob) return {};
+  const ports = checkedPorts(member);
+  if (ports.length > 0) {
+    hidden.needsTools = true;
+    // It reads the kernel's table of sockets, because some programs count each connection as a visit.
+    return {
+      readinessProbe: { exec: { command: listensOnAny(ports) }, periodSeconds: 5, timeoutSeconds: 10 },
+    };
+  }
+  const initialDelaySeconds = Math.ceil(service.healthcheck?.start_period ?? 0) || undefined;
+  const patience = extension.restartUnhealthy ? { initialDelaySeconds } : { failureThreshold: endless };
+  return {
+    readinessProbe: health,
+    livenessProbe: health && extension.restartUnhealthy ? { ...health, initialDelaySeconds } : undefined,
+    startupProbe: health && sidecarsOf(group).includes(member) ? { ...health, ...patience } : undefined,
+  };
 }
 
 function healthProbe({ at, service }: Member, hidden: HiddenWords): object {

@@ -1,6 +1,5 @@
 /** Runs the scripts of init containers with Debian's BusyBox. */
 import { execFile } from 'node:child_process';
-import { once } from 'node:events';
 import {
   chownSync,
   lstatSync,
@@ -12,8 +11,6 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import type { AddressInfo } from 'node:net';
-import { createServer } from 'node:net';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import t, { type Test } from 'tap';
@@ -121,12 +118,22 @@ t.test('a volume that stays empty needs no room at later starts', asRoot, async 
   t.has(statSync(at('claim/data')), { uid: 70, gid: 71 });
 });
 
-t.test('listensOnAny passes if one of the ports is open', async (t) => {
+t.test('listensOnAny passes if one of the ports is open beyond loopback', async (t) => {
   const { script } = await openClaim(t);
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const probe = listensOnAny([1, (server.address() as AddressInfo).port])[2]!;
-  await t.resolves(script(probe));
-  await once(server.close(), 'close');
-  await t.rejects(script(probe));
+  const probe = (local: string, state = '0A') => {
+    const line = `   0: ${local} 00000000:0000 ${state} 00000000:00000000`;
+    return script(
+      `echo '${line}' | ${listensOnAny([1, 80])[2]!.replace('/proc/net/tcp /proc/net/tcp6', '')}`,
+    );
+  };
+  for (const local of ['00000000:0050', '07012A0A:0001', `${'0'.repeat(32)}:0050`])
+    await t.resolves(probe(local));
+  for (const local of [
+    '00000000:0051',
+    '0100007F:0050',
+    `${'0'.repeat(24)}01000000:0050`,
+    `${'0'.repeat(16)}FFFF00000100007F:0050`,
+  ])
+    await t.rejects(probe(local));
+  await t.rejects(probe('07012A0A:0050', '01'), 'a connection is no listener');
 });

@@ -99,7 +99,11 @@ fill() {
     [ "$waited" -lt 600 ] || rm -f filling
     sleep 1
   done
-  [ -d "$2" ] || { rm -f "owed-$service"; return; }
+  if [ ! -d "$2" ]; then
+    if [ "$3" = "$service" ] && [ -e "owed-$service" ]; then chown "\${user:-0:0}" "$1"; chmod 755 "$1"; fi
+    rm -f "owed-$service"
+    return
+  fi
   if [ ! -L filling ]; then
     is_due "$1" || return 0
     if is_empty "$2/"; then take_owner "$@"; rm -f "owed-$service"; return; fi
@@ -129,28 +133,32 @@ while [ $# -gt 0 ]; do
   enter "$2"
   [ -e ${dataFolder} ] || for sharer in $5; do touch "owed-$sharer"; done
   [ -e "./$3" ] || (umask 0; mkdir -p "./$3")
-  "$1" "./$3" "$4"
+  "$1" "./$3" "$4" "$5"
   shift 5
 done
 `;
 
-/** Whether any of the TCP ports has a listener. */
+/** Arguments: FROM TO OWNER. */
+export const copyPrivate = `${copyContent}chown -hR "$3" "$2"
+`;
+
+/** Whether any of the TCP ports has a listener that is not on loopback. */
 export function listensOnAny(ports: readonly number[]): readonly string[] {
   const numbers = ports.map((port) => port.toString(16).toUpperCase().padStart(4, '0')).join('|');
-  const pattern = `:(${numbers}) [0-9A-F:]+ 0A `;
-  return [
-    `${toolsFolder}/sh`,
-    '-c',
-    `${toolsFolder}/grep -hs '' /proc/net/tcp /proc/net/tcp6 | ${toolsFolder}/grep -qE '${pattern}'`,
-  ];
+  const listeners = `${toolsFolder}/grep -hsE ':(${numbers}) [0-9A-F:]+ 0A ' /proc/net/tcp /proc/net/tcp6`;
+  const loopback = ': ((0{16}FFFF0000)?[0-9A-F]{6}7F|0{24}01000000):';
+  return [`${toolsFolder}/sh`, '-c', `${listeners} | ${toolsFolder}/grep -qvE '${loopback}'`];
 }
 
-/** Sends a signal to the container's first process. The hook ends with it, or after the grace period. */
-export function stopWith(signal: string): readonly string[] {
-  return [
-    `${toolsFolder}/sh`,
-    '-c',
-    `kill -s "$0" 1 && ${toolsFolder}/sleep 86400`,
-    signal.replace(/^SIG/, ''),
-  ];
+/**
+ * Runs the service's own hook, and sends a signal to its program: the oldest process of the container that
+ * has no parent there. The hook ends with the container, or after the grace period.
+ */
+export function stopWith(signal: string, hook: readonly string[] = []): readonly string[] {
+  const script = `[ $# = 0 ] || { program=$(${toolsFolder}/which "$1") && shift && "$program" "$@"; }
+export PATH=${toolsFolder}
+for process in /proc/[0-9]*; do
+  cmp -s "$process/mountinfo" /proc/self/mountinfo && sed 's/ (.*)//' "$process/stat"
+done | awk '$3 == 0 { print $21, $1 }' | sort -k1n -k2n | { read -r _ first && kill -s "$0" "$first"; } && sleep 86400`;
+  return [`${toolsFolder}/sh`, '-c', script, signal.replace(/^SIG/, ''), ...hook];
 }

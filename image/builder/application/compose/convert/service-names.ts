@@ -3,26 +3,57 @@ import {
   aliasesAnnotation,
   allPortsAnnotation,
   maxAliases,
+  sourceAddressAnnotation,
+  unreadyAnnotation,
 } from '../../../../../runtime/kubernetes/network/service-annotations.ts';
 import type { Conversion } from './conversion.ts';
 import { nameLabel } from './names.ts';
-import { dependenciesOf, networksOf, type PodGroup } from './pod-groups.ts';
+import {
+  dependenciesOf,
+  hasHealthcheck,
+  isReplicated,
+  networksOf,
+  type PodGroup,
+  replicasOf,
+} from './pod-groups.ts';
 import { servicePort } from './ports.ts';
-import { hasHealthcheck } from './probes.ts';
 
-/** Listed ports are spread over all replicas. The other ports work too, but lead to one of them. */
+/** The other ports work too, but tools that read a Service do not see them. */
 const maxListedPorts = 32;
 
 export function readyName({ name }: PodGroup): string {
   return `${name}-ready`;
 }
 
+/** Returns the names that the Compose file gives to a pod's services, and then those that Docker adds. */
+export function namesOf(conversion: Conversion, group: PodGroup): readonly string[] {
+  return [...new Set([...writtenNames(conversion, group), ...derivedNames(conversion, group)])];
+}
+
+function writtenNames({ project }: Conversion, { name, members }: PodGroup): readonly string[] {
+  const links = Object.values(project.services).flatMap((service) => service.links ?? []);
+  const all = members.flatMap(({ key, service }) => [
+    key,
+    service.container_name,
+    service.hostname,
+    ...Object.values(service.networks ?? {}).flatMap((use) => use?.aliases ?? []),
+    ...links.map((link) => (link.startsWith(`${key}:`) ? link.slice(key.length + 1) : undefined)),
+  ]);
+  return [...new Set([name, ...all.flatMap((one) => one?.toLowerCase() ?? [])])];
+}
+
+function derivedNames({ project }: Conversion, { leader: { key, service } }: PodGroup): readonly string[] {
+  const count = service.container_name === undefined ? Math.min(replicasOf(service), maxAliases) : 0;
+  const containers = Array.from({ length: count }, (_, index) => `${project.name}-${key}-${index + 1}`);
+  const networks = networksOf(service).flatMap((one) => project.networks[one]?.name ?? []);
+  const qualified = networks.flatMap((network) =>
+    [key, service.container_name ?? containers[0] ?? key].map((one) => `${one}.${network}`),
+  );
+  return [...qualified, ...containers].map((one) => one.toLowerCase());
+}
+
 export function addNames(conversion: Conversion, groups: ReadonlyMap<string, PodGroup>): void {
   const services = Object.entries(conversion.project.services);
-  const links = Map.groupBy(
-    services.flatMap(([, service]) => (service.links ?? []).map((link) => link.split(':'))),
-    ([target]) => target,
-  );
   const awaited = new Set(
     services.flatMap(([key, service]) =>
       dependenciesOf(service).flatMap((name) =>
@@ -32,19 +63,10 @@ export function addNames(conversion: Conversion, groups: ReadonlyMap<string, Pod
   );
   const owners = new Map<string, PodGroup>();
   for (const group of new Set(groups.values())) {
-    if (group.runsOnce) continue;
+    if (group.isJob) continue;
     const { name, leader, members } = group;
-    const all = members.flatMap(({ key, service }) => [
-      key,
-      service.container_name,
-      service.hostname,
-      ...Object.values(service.networks ?? {}).flatMap((use) => use?.aliases ?? []),
-      ...(links.get(key) ?? []).map(([, alias]) => alias),
-    ]);
-    const aliases = [...new Set(all.flatMap((one) => one?.toLowerCase() ?? []))].filter(
-      (one) => one !== name,
-    );
-    for (const one of [name, ...aliases]) {
+    const written = writtenNames(conversion, group);
+    for (const one of written) {
       const other = owners.get(one) ?? group;
       const [own, others] = [group, other].map((each) => networksOf(each.leader.service).toSorted().join());
       // Services with the same alias share the visitors, but a Service's own name hides an alias.
@@ -55,11 +77,16 @@ export function addNames(conversion: Conversion, groups: ReadonlyMap<string, Pod
         );
       owners.set(one, group);
     }
-    if (aliases.length > maxAliases)
+    if (written.length - 1 > maxAliases)
       conversion.refuse(leader.at, `it has more than ${maxAliases} names. Remove some aliases.`);
     const annotations = {
       [allPortsAnnotation]: 'true',
-      [aliasesAnnotation]: aliases.join(', ') || undefined,
+      [aliasesAnnotation]:
+        namesOf(conversion, group)
+          .slice(1, maxAliases + 1)
+          .join(', ') || undefined,
+      [sourceAddressAnnotation]: group.hasHostNetwork ? undefined : String(!isReplicated(leader.service)),
+      [unreadyAnnotation]: 'true',
     };
     const selector = { [nameLabel]: name };
     // A health check may need the service's own name, or another service that waits for this one.

@@ -6,6 +6,7 @@ import type { Conversion } from './conversion.ts';
 import { type VolumeExtension, volumeExtensions } from './extensions.ts';
 import { hostPathOf } from './host-paths.ts';
 import { objectName } from './names.ts';
+import { isReplicated } from './pod-groups.ts';
 
 export interface Claim {
   readonly kind: 'claim';
@@ -20,7 +21,7 @@ export interface Claim {
 
 export type Source =
   | Claim
-  /** A file or folder of the project. Null for a folder that has only claims in it. */
+  /** A file or folder of the project. Null for a folder that has no files of its own. */
   | { readonly kind: 'shipped'; readonly localPath: string | null }
   /** A volume of the pod that needs no preparation. */
   | { readonly kind: 'volume'; readonly volume: object };
@@ -40,6 +41,9 @@ export interface LocalView {
   readonly kindOf: (localPath: string) => LocalKind;
   readonly home: string;
 }
+
+/** Docker would create a missing path as a folder, but a name like this means a file. */
+const fileName = /\.(conf|cfg|cnf|ini|json|ya?ml|toml|xml|env|pem|crt|key|sh|sql|txt|sock)$/;
 
 /** Returns the mounts of each service. */
 export function planMounts(conversion: Conversion, view: LocalView): ReadonlyMap<string, readonly Mount[]> {
@@ -140,8 +144,7 @@ class MountPlanner {
     if (type === 'tmpfs') return inMemory(written.tmpfs?.size);
     if (type === 'bind' && source !== undefined) return this.#ofBind(at, written, source);
     if (type !== 'volume') return this.#refuse([...at, 'type'], 'use volume, bind or tmpfs.');
-    if (source === undefined)
-      return { source: this.#claim(`${service} ${target}`, objectName(`${service}-${target}`), at) };
+    if (source === undefined) return this.#ofAnonymous(service, at, target);
     const {
       name,
       external,
@@ -171,6 +174,17 @@ class MountPlanner {
     return { source: this.#claim(id, objectName(id), defined) };
   }
 
+  /** Docker gives each replica its own anonymous volume, so two servers must not meet in one claim. */
+  #ofAnonymous(service: string, at: KeyPath, target: string): { source: Source } | null {
+    const name = objectName(`${service}-${target}`);
+    if (!isReplicated(this.#conversion.project.services[service]!))
+      return { source: this.#claim(`${service} ${target}`, name, at) };
+    return this.#refuse(
+      at,
+      `the replicas would share the volume at ${target}. If they may, mount a volume named ${name} there. If its files need not last, list it under "tmpfs". Otherwise write one service for each replica.`,
+    );
+  }
+
   #ofBind(at: KeyPath, written: ComposeMount, localPath: string): { source: Source; below?: string } | null {
     const isOwn = this.#isOfProject(written);
     const special = isOwn ? undefined : hostPathOf(localPath);
@@ -193,6 +207,17 @@ class MountPlanner {
       );
     if (kind !== 'missing') return { source: { kind: 'shipped', localPath } };
     if (this.#claimsInside(localPath).length > 0) return { source: { kind: 'shipped', localPath: null } };
+    if (
+      written.bind?.create_host_path !== false &&
+      !fileName.test(localPath) &&
+      (isOwn || isInside(localPath, this.#view.home))
+    ) {
+      this.#conversion.warn(
+        at,
+        `${isOwn ? 'there is no' : 'the machines have no'} ${localPath}, so the service gets an empty folder, as under Docker.`,
+      );
+      return { source: { kind: 'shipped', localPath: null } };
+    }
     return this.#refuse(
       at,
       isOwn
@@ -208,11 +233,7 @@ class MountPlanner {
     if (!isOwn && hostPathOf(source) !== undefined) return false;
     const kind = isOwn ? this.#view.kindOf(source) : 'missing';
     if (kind === 'file') return this.#settings.get(source)?.value.seed === true;
-    // Docker would create a folder, but a name like this means a file.
-    return (
-      kind !== 'missing' ||
-      !/\.(conf|cfg|cnf|ini|json|ya?ml|toml|xml|env|pem|crt|key|sh|sql|txt|sock)$/.test(source)
-    );
+    return kind !== 'missing' || !fileName.test(source);
   }
 
   /** An absolute path may lie in the project only on this computer, unless it comes from `$PWD`. */

@@ -71,6 +71,7 @@ export type ComposeService = Extensible<{
   readonly annotations?: Texts;
   readonly container_name?: string;
   readonly hostname?: string;
+  readonly domainname?: string;
   readonly working_dir?: string;
   readonly user?: string;
   readonly group_add?: readonly string[];
@@ -105,6 +106,7 @@ export type ComposeService = Extensible<{
   readonly deploy?: Extensible<{
     readonly mode?: string;
     readonly replicas?: number;
+    readonly restart_policy?: Extensible<{ readonly condition?: string }>;
     readonly resources?: Partial<Record<'limits' | 'reservations', ComposeAmounts>>;
   }>;
   readonly mem_limit?: number;
@@ -122,6 +124,8 @@ export type ComposeService = Extensible<{
   readonly cap_drop?: readonly string[];
   readonly security_opt?: readonly string[];
   readonly sysctls?: Texts;
+  /** A value is one limit, or a map with `soft` and `hard`. */
+  readonly ulimits?: Readonly<Record<string, unknown>>;
   readonly pid?: string;
   readonly ipc?: string;
   readonly uts?: string;
@@ -139,6 +143,9 @@ export type ComposeBuild = Extensible<{
   readonly dockerfile_inline?: string;
   readonly args?: Readonly<Record<string, string | null>>;
   readonly target?: string;
+  readonly secrets?: readonly ComposeFileUse[];
+  /** Each is an absolute path, a URL, or `service:NAME`. */
+  readonly additional_contexts?: Texts;
 }>;
 
 export type ComposePort = Extensible<{

@@ -103,7 +103,9 @@ const extraHosts: Rule = (node, context) => {
 };
 
 const buildContext: Rule = (node, context) =>
-  /^([a-z][a-z\d+.-]*:\/\/|git@|github\.com\/)/i.test(textOf(node, context)) ? node : hostPath(node, context);
+  /^([a-z][a-z\d+.-]*:\/\/|git@|service:|github\.com\/)/i.test(textOf(node, context))
+    ? node
+    : hostPath(node, context);
 
 /** The short form is the value of the field `name`. */
 function abbreviated(name: string, long: Rule): Rule {
@@ -119,7 +121,7 @@ function each(names: string, rule: Rule): Record<string, Rule> {
 }
 
 const serviceFields = fields({
-  ...each('image container_name hostname working_dir user restart network_mode', text),
+  ...each('image container_name hostname domainname working_dir user restart network_mode', text),
   ...each('stop_signal pid ipc uts cgroup platform', text),
   ...each('privileged read_only init tty stdin_open', boolean),
   ...each('group_add expose links volumes_from cap_add cap_drop security_opt dns_opt profiles', texts),
@@ -143,6 +145,8 @@ const serviceFields = fields({
       dockerfile_inline: text,
       args: variables,
       target: text,
+      secrets: listOf(abbreviated('source', fields({ source: text, target: text }, ['source']))),
+      additional_contexts: (node, context) => mapOf(buildContext)(labels(node, context), context),
     }),
   ),
   ports: listOf(port),
@@ -163,6 +167,7 @@ const serviceFields = fields({
   deploy: fields({
     replicas: wholeNumber,
     mode: text,
+    restart_policy: fields({ condition: text }),
     resources: fields({ limits: amounts, reservations: amounts }),
   }),
   scale: wholeNumber,
