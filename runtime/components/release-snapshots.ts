@@ -46,10 +46,11 @@ export interface ReleaseSnapshots {
   /**
    * Gives all claims the volumes of their snapshots in one write. Returns false if it must be repeated. The
    * newer files are retained. With `isDisposable`, they go to the trash, unless their own policy is `Retain`.
+   * `ifShort` does that only on a disk that they have filled.
    */
   readonly switchClaims: (
     set: SnapshotSet,
-    options?: { readonly isDisposable?: boolean },
+    options?: { readonly isDisposable?: boolean | 'ifShort' },
   ) => Promise<boolean>;
 }
 

@@ -4,6 +4,7 @@
  */
 
 import { randomUUID } from '../../../base/host/random.ts';
+import { timeoutSignal } from '../../../base/host/time.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { isSet, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { keyOf, resources, splitKey } from '../../../kubernetes/client/object-ref.ts';
@@ -22,14 +23,18 @@ import {
 import { partOfLabel } from '../../manifest-labels.ts';
 import type { ReleaseSnapshots, SnapshotSet } from '../../release-snapshots.ts';
 import { usableCopies } from '../../storage/arbiter.ts';
+import { backupCalls } from '../calls.ts';
 import { annotate, claimRefOf, findVolumeOf, placedUsersOf } from '../claims.ts';
 import { type BoundClaim, planSwitch } from '../replace/plan-switch.ts';
 import { replaceObjects } from '../restore/stored-changes.ts';
 import type { BackupContext } from '../site.ts';
-import { hasController } from '../volumes/plan-volumes.ts';
+import { hasController, nodeOf } from '../volumes/plan-volumes.ts';
 import { beginSnapshots, fingerprint, finishSnapshots, readCopies } from './handover-snapshots.ts';
 import { requireSources } from './plan-copies.ts';
 import { takeSnapshots } from './take-snapshots.ts';
+
+/** The application is down meanwhile. */
+const surveyMilliseconds = 30_000;
 
 interface Pair {
   readonly present: BoundClaim;
@@ -56,12 +61,30 @@ export function releaseSnapshotsOf(site: BackupContext): ReleaseSnapshots {
     switchClaims: async (set, { isDisposable = false } = {}) => {
       const pairs = await readPairs(site, set);
       if (typeof pairs === 'string') return false;
-      const objects = pairs.flatMap(({ present, snapshot }) =>
-        planSwitch({ id: randomUUID(), kind: 'revert' }, present, snapshot, isDisposable),
-      );
+      const objects: ApiObject[] = [];
+      for (const { present, snapshot } of pairs) {
+        const discards = isDisposable === 'ifShort' ? await isOnShortDisk(site, present) : isDisposable;
+        objects.push(...planSwitch({ id: randomUUID(), kind: 'revert' }, present, snapshot, discards));
+      }
       return objects.length === 0 || (await replaceObjects(site.store, objects));
     },
   };
+}
+
+/** Asks the node, because its condition lags behind a Job that has just failed on a full disk. */
+async function isOnShortDisk(site: BackupContext, { claim, volume }: BoundClaim): Promise<boolean> {
+  const node = nodeOf(volume, site.members.isOnline) ?? '';
+  if (recordOf(volume) !== null || !site.members.isOnline(node)) return false;
+  const limit = AbortSignal.any([site.signal, timeoutSignal(surveyMilliseconds)]);
+  try {
+    const disks = await backupCalls.send(site, node, 'replace.disks', {}, limit);
+    const short = disks.filter(({ bytes }) => bytes <= 0);
+    if (short.length === 0 || disks.length === 1) return short.length > 0;
+    const { disk } = await backupCalls.send(site, node, 'replace.volume', claim, limit);
+    return short.some((one) => one.disk === disk);
+  } catch {
+    return false;
+  }
 }
 
 /** Returns the claims that are still to be switched, or a clause if one cannot be. */

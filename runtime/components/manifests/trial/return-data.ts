@@ -43,7 +43,7 @@ export type ReturnResult = { readonly kind: 'pending' } | (DataEnd & { readonly 
 
 /**
  * Takes one step. Every step can be repeated, also by another leader.
- * @param subjects the objects that have made the release fail
+ * @param subjects the objects that have made the release fail; none if an operator has asked
  */
 export async function returnData(
   options: Options,
@@ -58,7 +58,8 @@ export async function returnData(
   const newer = await listNewerWorkloads(options, lists, set.claims);
   const steps = [await snapshots.holdClaims(set, inventory), await endWorkloads(options, newer)];
   // Files that have filled the disk would keep the earlier release from starting.
-  const isDisposable = set.claims.some((claim) => subjects.includes(`PersistentVolumeClaim ${claim}`));
+  const hasFilled = set.claims.some((claim) => subjects.includes(`PersistentVolumeClaim ${claim}`));
+  const isDisposable = hasFilled || (subjects.length > 0 && 'ifShort');
   if (!steps.every(Boolean) || !(await snapshots.switchClaims(set, { isDisposable })))
     return { kind: 'pending' };
   await releaseAddedClaims(options, set, lists.failed);

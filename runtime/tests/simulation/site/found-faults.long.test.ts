@@ -7,6 +7,7 @@ const faults = new Map([
   [127, 'a bystander that breaks during a machine’s turn does not fail a good version for good'],
   [291_570, 'an uploaded release that was stopped reaches all machines when it passes'],
   [139_745_514, 'the files of a migration that has filled the disk give way to the earlier release'],
+  [254_159_853, 'these files also give way if their Job fails before the node reports its full disk'],
   [366_229_430, 'a release does not pass before it has a pod'],
   [464_635_796, 'a machine that is lost just before a trial only postpones the release'],
   [464_635_983, 'a recovery during a migration starts no older program'],
