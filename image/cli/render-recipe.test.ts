@@ -19,7 +19,8 @@ t.test('a new recipe takes the folder’s Compose file, and its printed objects 
   t.notMatch(hidden.out, 'hush');
   const { out } = trivet('render', 'shop.yaml', '--secrets');
   writeFileSync(path.join(cwd, 'objects.yaml'), out);
-  const moved = 'manifests: [objects.yaml]\naddons: [load-balancer]';
+  const printed = [...out.matchAll(/^# (.*)$/gm)].slice(1).map(([, line]) => line);
+  const moved = ['manifests: [objects.yaml]', ...printed].join('\n');
   writeFileSync(recipe, readFileSync(recipe, 'utf8').replace(/^compose: .*/m, moved));
   t.has(trivet('check', 'shop.yaml'), { code: 0 });
   t.equal(trivet('render', 'shop.yaml', '--secrets').out, out.replace(/^(#.*\n)+/, ''));

@@ -13,9 +13,14 @@ export async function renderRecipe(file: string, showsSecrets: boolean): Promise
   const warn = (text: string): void => void process.stderr.write(`warning: ${text}\n`);
   const options = { cache: openCache(), offline: false, environment: process.env, lock: null, warn };
   const given = await readRecipe(file);
-  // The objects of a Compose file depend on its images, so these are pulled. Nothing is built.
+  // The objects of a Compose file depend on its images, so these are pulled or built.
   const architecture = architectureOf(given.recipe.architecture[0]!);
-  const { located, manifests: composed } = await composeRecipe(given, file, { ...options, architecture });
+  const {
+    manifests: composed,
+    unbuilt,
+    located: built,
+  } = await composeRecipe(given, file, { ...options, architecture });
+  const located = { ...built, recipe: { ...built.recipe, images: unbuilt ?? built.recipe.images } };
   const inline = composed.length > 0 ? [{ content: formatList(composed.map(({ object }) => object)) }] : [];
   // The rules stay in the recipe, and a second set of them would be refused.
   const recipe = {
@@ -44,7 +49,6 @@ function describeImplied(
 ): string {
   const images = recipe.images.slice(given.recipe.images.length);
   const text = stringify({ addons: written.addons, images }, (key, value) => {
-    if (key === 'privateFiles') return undefined;
     if (key === 'args') return Object.keys(value).length > 0 ? '(as in the Compose file)' : undefined;
     return key === 'source' || key === 'context' ? path.relative(directory, value) || '.' : value;
   });

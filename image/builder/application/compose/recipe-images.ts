@@ -41,6 +41,8 @@ interface Entry {
   readonly key?: string | undefined;
   /** The inputs that the engine has got. */
   built?: BuildSource;
+  /** The image before its build. */
+  unbuilt?: RecipeImage;
 }
 
 export class RecipeImages implements ImageSupply {
@@ -144,6 +146,7 @@ export class RecipeImages implements ImageSupply {
     conversion.requireNoRefusal();
     const inputs = key === undefined ? {} : await this.#inputsOf(conversion, key, own, [...waiting, entry]);
     entry.built = { ...image.build!, ...inputs, privateFiles: secretFiles(conversion) };
+    entry.unbuilt = image;
     const build = entry.built;
     const targets = { made: this.#architecture, project };
     entry.image = await atPlace(place, this.#context, (context) =>

@@ -5,6 +5,7 @@ import { addonsSchema, expandNames } from '../../../../runtime/config/addons/sch
 import { objectAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import type { Architecture } from '../../../base/architecture.ts';
 import type { RecipeCompose } from '../../recipe/compose-schema.ts';
+import type { RecipeImage } from '../../recipe/images-schema.ts';
 import type { LocatedRecipe } from '../../recipe/parse.ts';
 import type { ApplicationContext } from '../context.ts';
 import type { ComposeSummary } from './convert/summary.ts';
@@ -16,6 +17,8 @@ export interface Composed {
   readonly located: LocatedRecipe;
   readonly manifests: readonly ParsedManifest[];
   readonly summary?: ComposeSummary;
+  /** The recipe's images as a recipe would name them, without the archives of builds. */
+  readonly unbuilt?: RecipeImage[];
 }
 
 export async function withCompose(
@@ -54,6 +57,7 @@ export async function withCompose(
   return {
     manifests,
     summary,
+    unbuilt: images.entries.map(({ image, unbuilt = image }) => unbuilt),
     located: {
       ...located,
       recipe: {

@@ -55,7 +55,7 @@ for (const program of ['docker', 'podman', 'buildah'])
 await t.test('Docker gets an ignore file with the keys beside a copy of the Dockerfile', async (t) => {
   const { install, make, options, log, at, write } = await openEngines(t);
   write({ 'app/.dockerignore': '*.log', 'app/k/image.key': '', 'app/k/image.pub': '' });
-  install('docker', `build) /bin/cat "\${4#--file=}" "\${4#--file=}.dockerignore" >> '${at('log')}';;`);
+  install('docker', `build) /bin/cat "\${5#--file=}" "\${5#--file=}.dockerignore" >> '${at('log')}';;`);
   await make(recipe, options);
   t.match(log(), 'FROM scratch*.log\nk\n');
   t.equal(readFileSync(at('app/.dockerignore'), 'utf8'), '*.log');
@@ -79,7 +79,7 @@ await t.test('the check of a recipe looks for the Dockerfile, and starts no engi
   const { install, resolve, make, options, at, log } = await openEngines(t);
   const check = (text: string) => resolve(text, { ...options, architecture: null });
   t.match((await check(recipe)).warnings, [/none is on the PATH/]);
-  install('docker', `build) /bin/cat "\${4#--file=}" >> '${at('log')}';;`);
+  install('docker', `build) /bin/cat "\${5#--file=}" >> '${at('log')}';;`);
   t.notMatch(JSON.stringify((await check(recipe)).written), /-secret/);
   t.notOk(existsSync(at('log')));
   await t.rejects(check('images: [{ name: a, build: none }]'), { message: /there is no folder/ });
