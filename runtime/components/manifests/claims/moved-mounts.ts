@@ -1,27 +1,39 @@
-/** Finds the folders that keep their path in a container, but would no longer have their data. Pure. */
+/** Finds the folders of a container that would no longer have their data. Pure. */
+import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { booleanAt, isSet, listAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
-import { podSpecOf } from '../../../kubernetes/controllers/writers/claim-use.ts';
+import { booleanAt, isSet, listAt, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { podSpecOf, templateOf } from '../../../kubernetes/controllers/writers/claim-use.ts';
 import { subjectOf } from '../trial/workloads.ts';
 
-/** The release gives the path an `emptyDir`, or another `subPath` of the same claim. */
+/**
+ * The release gives the path an `emptyDir`, or another `subPath` of the same claim. Or it mounts the claim
+ * elsewhere, and changes nothing else that could lead the program there.
+ */
 export function findMovedMounts(before: readonly ApiObject[], after: readonly ApiObject[]) {
   const later = after.flatMap(mountsOf);
   const byPlace = new Map(later.map((one) => [one.place, one]));
   // A Job or an init container that sees the old folder can move its data.
   const seen = new Set(later.map(({ claim, subPath }) => `${claim} ${subPath}`));
-  return before.flatMap(mountsOf).flatMap(({ place, claim, subPath, isWritten, workload }) => {
+  const byContainer = Map.groupBy(later, ({ container }) => container);
+  return before.flatMap(mountsOf).flatMap((old) => {
+    const { place, path, claim, subPath, isWritten, workload } = old;
+    if (claim === null || !isWritten || workload.kind === 'Job') return [];
+    const finding = (successor: ApiObject, source: string) => ({
+      subject: claim,
+      successor,
+      title: `${subjectOf(workload)} would get ${source} at ${path}, and not its data in ${claim}.`,
+      advice: `Keep the earlier mount. To leave the data behind, add "${claim}" to the release’s rule "ignore".`,
+    });
     const next = byPlace.get(place);
-    if (next === undefined || claim === null || !isWritten || workload.kind === 'Job') return [];
+    if (next === undefined) {
+      const mounts = byContainer.get(old.container) ?? [];
+      const moved = mounts.find((one) => one.claim === claim && isDeepStrictEqual(one.program, old.program));
+      const isCovered = mounts.some((one) => `${path}/`.startsWith(one.path.replace(/\/?$/, '/')));
+      return moved && !isCovered ? finding(moved.workload, 'no volume') : [];
+    }
     if (seen.has(`${claim} ${subPath}`) || seen.has(`${claim} `)) return [];
     if (!next.isEmptyDir && next.claim !== claim) return [];
-    const source = next.isEmptyDir ? 'an emptyDir' : 'another subPath';
-    return {
-      subject: claim,
-      successor: next.workload,
-      title: `${subjectOf(workload)} would get ${source} at ${next.path}, and not its data in ${claim}.`,
-      advice: `Keep the earlier mount. To leave the data behind, add "${claim}" to the release’s rule "ignore".`,
-    };
+    return finding(next.workload, next.isEmptyDir ? 'an emptyDir' : 'another subPath');
   });
 }
 
@@ -33,6 +45,8 @@ function mountsOf(workload: ApiObject) {
   const templates = listAt(workload, 'spec', 'volumeClaimTemplates').map((one) =>
     stringAt(one, 'metadata', 'name'),
   );
+  // The annotations have the checksum of the program's settings.
+  const around = [spec.volumes, objectAt(templateOf(workload), 'metadata').annotations];
   return [...listAt(spec, 'initContainers'), ...listAt(spec, 'containers')].flatMap((container) =>
     listAt(container, 'volumeMounts').map((mount) => {
       const [name, path] = [stringAt(mount, 'name'), stringAt(mount, 'mountPath')];
@@ -42,7 +56,9 @@ function mountsOf(workload: ApiObject) {
       return {
         workload,
         path,
+        container: `${subjectOf(workload)} ${stringAt(container, 'name')}`,
         place: `${subjectOf(workload)} ${stringAt(container, 'name')} ${path}`,
+        program: [{ ...objectAt(container), volumeMounts: listAt(container, 'volumeMounts').length }, around],
         claim: claimName === '' ? null : claimOf(claimName),
         subPath: stringAt(mount, 'subPath') || stringAt(mount, 'subPathExpr'),
         isWritten: !booleanAt(mount, 'readOnly'),
