@@ -78,6 +78,7 @@ t.test('an undo keeps the added keys under which data may have been written', as
 });
 
 t.test('a server and its clients keep one password: the new one, if a client works with it', async (t) => {
+  const probe = ['spec', 'template', 'spec', 'containers', '0', 'readinessProbe'];
   const release = (password: string) => {
     const using = (name: string, image: string, variable: object) =>
       withField(
@@ -88,7 +89,7 @@ t.test('a server and its clients keep one password: the new one, if a client wor
     const url = { name: 'STORE', value: `postgres://shop:${password}@store/shop` };
     return [
       using('store', 'postgres:17', { name: 'POSTGRES_PASSWORD', value: password }),
-      using('web', 'web:1', url),
+      withField(using('web', 'web:1', url), probe, { httpGet: { port: 80 } }),
       using('worker', 'web:1', url),
     ];
   };
@@ -101,6 +102,8 @@ t.test('a server and its clients keep one password: the new one, if a client wor
     ).map(({ metadata }) => metadata.name);
   t.strictSame(keptWithout('web', 'worker'), []);
   t.strictSame(keptWithout('worker'), ['store', 'web', 'worker']);
+  t.strictSame(keptWithout('web'), [], 'a client without a probe may only be trying again');
+  t.strictSame(keptWithout(), ['store', 'web', 'worker']);
 });
 
 t.test('a workload with a kept key has another template than with the old key', async (t) => {

@@ -43,7 +43,12 @@ export function planKept(
     return hasRun || kept.includes(user) || data === undefined || data.served.includes(user);
   };
   const changed = changedKeys(earlier, failed);
-  const logins = judgeLogins(changed, failed, (user) => mayHaveUsed(user) && !unready.includes(user));
+  const logins = judgeLogins(
+    changed,
+    failed,
+    (user) => mayHaveUsed(user) && !unready.includes(user),
+    unready,
+  );
   const keys = changed.filter(
     (key) => logins.get(key) ?? (key.users.length === 0 || key.users.some(mayHaveUsed)),
   );
