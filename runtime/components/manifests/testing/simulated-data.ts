@@ -65,8 +65,9 @@ export async function simulateData(t: Test, first = releaseOf(1, 'web'), changes
     return timeOf(clock.wallNow());
   };
   const members = { isOnline: () => true, known: () => null };
+  const context = { members, signal: new AbortController().signal };
   const snapshots = async (): Promise<ReleaseSnapshots> => ({
-    ...releaseSnapshotsOf({ client: site.client, store: site.store, members } as unknown as BackupContext),
+    ...releaseSnapshotsOf({ ...context, client: site.client, store: site.store } as unknown as BackupContext),
     takeSnapshots,
     beginSnapshots: async (set, owner, signal) => void (await takeSnapshots(set, owner, signal)),
     finishSnapshots: async ({ id }) => void files.set(copies.get(id)!, files.get(await volume()) ?? ''),
