@@ -47,8 +47,8 @@ t.test('the old program does not start after a hook, unless it stays', { skip, t
   const access = `--kube-apiserver=https://127.0.0.1:${listener.port} --kube-token=a --kube-insecure-skip-tls-verify`;
   const seen = new Set<string | undefined>();
   /** Returns the images of the new pods, in their order. */
-  const install = async (tag: number): Promise<readonly string[]> => {
-    const line = `upgrade --install shop ./chart -n d --wait --disable-openapi-validation --set tag=${tag} ${access}`;
+  const run = async (words: string, isHookSlow = false): Promise<readonly string[]> => {
+    const line = `${words} -n d --wait ${access}`;
     const started: string[] = [];
     let isOver = false;
     const helm = promisify(execFile)('helm', line.split(' '), { env, cwd: folder });
@@ -59,6 +59,7 @@ t.test('the old program does not start after a hook, unless it stays', { skip, t
         if (!seen.has(pod.metadata.uid)) started.push(image);
         seen.add(pod.metadata.uid);
         if (hasEnded(pod) || isReady(pod)) continue;
+        if (isHookSlow && !(await isRollingBack())) continue;
         const status = { ...refIn(resources.pods, pod.metadata), subresource: 'status' };
         if (image.startsWith('till')) await markReady(client, pod, '10.42.0.9');
         else await client.patch(status, { kind: 'merge', body: { status: { phase: 'Succeeded' } } });
@@ -66,10 +67,22 @@ t.test('the old program does not start after a hook, unless it stays', { skip, t
       return isOver;
     };
     await until('Helm has ended', playNode, 280);
-    await helm;
+    await (isHookSlow ? t.rejects(helm, /pre-upgrade hooks failed/) : helm);
     return started;
   };
+  const isRollingBack = async () =>
+    (await client.list({ ...resources.secrets, namespace: 'd', labelSelector: 'status=pending-rollback' }))
+      .items.length > 0;
+  const upgrade = 'upgrade --install shop ./chart --disable-openapi-validation --set tag=';
+  const install = (tag: number) => run(upgrade + tag);
   t.strictSame(await install(1), ['till:1']);
   t.strictSame(await install(2), ['migrate', 'notify', 'till:2']);
   t.strictSame((await install(2)).toSorted(), ['migrate', 'notify', 'till:2']);
+  // Helm 3 and 4 both know this name of the option.
+  t.strictSame(
+    await run(`${upgrade}3 --atomic --timeout 8s`, true),
+    ['migrate'],
+    'Helm rolls back by itself',
+  );
+  t.strictSame(await run('rollback shop 3'), ['till:2'], 'a person rolls back');
 });

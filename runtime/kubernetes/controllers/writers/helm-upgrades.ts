@@ -10,6 +10,8 @@ import { hasProgramOf, hooksHaveTaken, type Neighbourhood } from './one-writer.t
 
 /** A larger record is not unpacked, and stops no workload. */
 const maxRecordBytes = 32 * 1024 * 1024;
+/** A rollback that follows a failure so soon was started by a program, and not by a person. */
+const automaticMilliseconds = 30_000;
 
 /** Whether a hook has taken a claim of the workload, and the pod lacks the program of the upgrade. */
 export async function awaitsHelm(
@@ -28,7 +30,9 @@ export async function awaitsHelm(
         return null;
       }
     };
-    const hooks = listAt(record, 'hooks').filter((one) => stringsAt(one, 'events').includes(`pre-${action}`));
+    const hooks = listAt(record, 'hooks').filter(
+      (one) => stringsAt(one, 'events').includes(`pre-${action}`) && !hasHelmSeenFail(one, record),
+    );
     const { begun = [], later = [] } = Object.groupBy(hooks, (hook) =>
       stringAt(hook, 'last_run', 'phase') === '' ? 'later' : 'begun',
     );
@@ -45,6 +49,14 @@ export async function awaitsHelm(
     if (wanted === undefined || !hasProgramOf(wanted, pod)) return true;
   }
   return false;
+}
+
+/** Helm may have deleted such a Job. The two texts are those of Helm 3 and 4. */
+function hasHelmSeenFail(hook: unknown, record: unknown): boolean {
+  return (
+    stringAt(hook, 'last_run', 'phase') === 'Failed' &&
+    /job (\S+ )?failed: |message: Job Failed/.test(stringAt(record, 'info', 'description'))
+  );
 }
 
 /** Helm also gives up on a slow hook, which then finishes its migration. Only the Job knows its result. */
@@ -66,7 +78,7 @@ async function withoutFailedJobs(client: ApiClient, hooks: readonly unknown[]): 
   return hooks.filter((_, index) => !failed[index]);
 }
 
-/** Yields the newest revision of the workload's release, unless it has succeeded. */
+/** Yields the unfinished revisions of the workload's release: the newest, and one that a rollback overtook. */
 async function* pendingInHelm(client: ApiClient, workload: ApiObject) {
   const annotation = (name: string) => stringAt(workload, 'metadata', 'annotations', `meta.helm.sh/${name}`);
   if (!/^[a-z0-9]([a-z0-9.-]{0,51}[a-z0-9])?$/.test(annotation('release-name'))) return;
@@ -80,15 +92,32 @@ async function* pendingInHelm(client: ApiClient, workload: ApiObject) {
   const labelOf = (secret: unknown, name: string) => stringAt(secret, 'metadata', 'labels', name);
   for (const [namespace, revisions] of Map.groupBy(items, ({ metadata }) => metadata.namespace)) {
     if (namespace !== annotation('release-namespace') && namespace !== fluxNamespaceOf(workload)) continue;
-    const newest = revisions.reduce((a, b) => (+labelOf(a, 'version') > +labelOf(b, 'version') ? a : b));
+    const [newest, previous] = revisions.toSorted((a, b) => +labelOf(b, 'version') - +labelOf(a, 'version'));
+    const open = async ({ metadata }: ApiObject) =>
+      unpack(await client.find(refIn(resources.secrets, metadata)));
     const hasFailed = labelOf(newest, 'status') === 'failed';
     const [, action] = hasFailed
       ? ['', 'upgrade']
       : (/^pending-(\w+)$/.exec(labelOf(newest, 'status')) ?? []);
-    if (action === undefined) continue;
-    const record = unpack(await client.find(refIn(resources.secrets, newest.metadata)));
-    yield { action, hasFailed, record };
+    if (action !== undefined) yield { action, hasFailed, record: await open(newest!) };
+    if (previous === undefined || !(hasFailed || labelOf(previous, 'status') === 'failed')) continue;
+    const record = await open(previous);
+    if (overtakesHook(await open(newest!), record)) yield { action: 'upgrade', hasFailed: true, record };
   }
+}
+
+/** Whether Helm has rolled back by itself because it gave up on a hook, which may still finish its migration. */
+function overtakesHook(next: unknown, failed: unknown): boolean {
+  const began = Date.parse(stringAt(next, 'info', 'last_deployed'));
+  return (
+    /^(Rollback|Release) /.test(stringAt(next, 'info', 'description')) &&
+    listAt(failed, 'hooks').some(
+      (hook) =>
+        stringAt(hook, 'last_run', 'phase') === 'Failed' &&
+        !hasHelmSeenFail(hook, failed) &&
+        began - Date.parse(stringAt(hook, 'last_run', 'completed_at')) < automaticMilliseconds,
+    )
+  );
 }
 
 function fluxNamespaceOf(workload: ApiObject): string {

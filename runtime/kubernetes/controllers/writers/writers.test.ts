@@ -183,27 +183,65 @@ async function beginHelmUpgrade(t: Test, kind: 'Deployment' | 'StatefulSet', ima
   const test = await openTest(t, workload(kind, 'db:1', annotations));
   const { client, settle, endDeleted } = test;
   const [next, migrate] = [workload(kind, image, annotations), job(hook('pre-upgrade'))];
-  const hooks = [
-    { events: ['pre-upgrade'], last_run: { phase: 'Running' }, manifest: JSON.stringify(migrate) },
-  ];
-  const record = { name: 'shop', namespace: 'd', hooks, manifest: `---\n${JSON.stringify(next)}\n` };
-  const data = { release: btoa(gzipSync(JSON.stringify(record)).toString('base64')) };
-  const labels = { owner: 'helm', name: 'shop', version: '2', status: 'pending-upgrade' };
-  const secret = await client.create(
-    resources.secrets,
-    objectOf('v1', 'Secret', 'sh.helm.release.v1.shop.v2', { data }, { labels }),
-  );
+  /** Writes a revision as Helm does. */
+  const store = async (version: number, status: string, wanted: ApiObject, more: object): Promise<void> => {
+    const record = { name: 'shop', namespace: 'd', manifest: `---\n${JSON.stringify(wanted)}\n`, ...more };
+    const data = { release: btoa(gzipSync(JSON.stringify(record)).toString('base64')) };
+    const labels = { owner: 'helm', name: 'shop', version: String(version), status };
+    const secret = objectOf('v1', 'Secret', `sh.helm.release.v1.shop.v${version}`, { data }, { labels });
+    const ref = refIn(resources.secrets, secret.metadata);
+    if ((await client.find(ref)) === null) await client.create(resources.secrets, secret);
+    else await client.patch(ref, { kind: 'merge', body: secret });
+  };
+  const setStatus = (status: string, description = '') => {
+    const run = { phase: status === 'failed' ? 'Failed' : 'Running', completed_at: '2030-01-01T00:00:00.5Z' };
+    const hooks = [{ events: ['pre-upgrade'], last_run: run, manifest: JSON.stringify(migrate) }];
+    return store(2, status, next, { hooks, info: { description } });
+  };
+  const rollBack = (version: number, status: string, time: string, description = 'Rollback to 1') =>
+    store(version, status, workload(kind, 'db:1', annotations), {
+      info: { description, last_deployed: `2030-01-01T${time}Z` },
+    });
+  await setStatus('pending-upgrade');
   await client.create(resources.jobs, migrate);
   await settle();
   await endDeleted();
   t.equal(await settle(), 'migrate');
-  const setStatus = (status: string) =>
-    client.patch(refIn(resources.secrets, secret.metadata), {
-      kind: 'merge',
-      body: { metadata: { labels: { status } } },
-    });
-  return { ...test, next, migrate, setStatus };
+  return { ...test, next, migrate, setStatus, rollBack };
 }
+
+t.test('only a person’s rollback starts the old program after Helm has given up on a hook', async (t) => {
+  const { client, migrate, settle, finish, setStatus, rollBack } = await beginHelmUpgrade(
+    t,
+    'Deployment',
+    'db:2',
+  );
+  await setStatus('failed', 'Upgrade "shop" failed: pre-upgrade hooks failed: timed out');
+  await rollBack(3, 'pending-rollback', '00:00:02');
+  await finish('Succeeded');
+  t.equal(await settle(), '', 'while Helm waits for its rollback');
+  await rollBack(3, 'failed', '00:00:02', 'Release "shop" failed: context deadline exceeded');
+  t.equal(await settle(), '', 'after it has given up on that too');
+  await rollBack(3, 'deployed', '00:00:02');
+  await client.remove(refIn(resources.jobs, migrate.metadata), { propagation: 'Background' });
+  t.equal(await settle(), '', 'after a rollback that did not wait, and without the Job');
+  await rollBack(3, 'deployed', '00:05:00');
+  t.equal(await settle(), 'db:1');
+});
+
+for (const cause of ['job migrate failed: BackoffLimitExceeded', 'status: Failed, message: Job Failed.'])
+  t.test(`the old program starts after Helm has deleted a hook with "${cause}"`, async (t) => {
+    const { client, migrate, settle, finish, setStatus, rollBack } = await beginHelmUpgrade(
+      t,
+      'Deployment',
+      'db:2',
+    );
+    await finish('Failed');
+    await client.remove(refIn(resources.jobs, migrate.metadata), { propagation: 'Background' });
+    await setStatus('failed', `Upgrade "shop" failed: pre-upgrade hooks failed: ${cause}`);
+    if (cause.startsWith('job')) await rollBack(3, 'pending-rollback', '00:00:02');
+    t.equal(await settle(), 'db:1');
+  });
 
 t.test('the old program stays stopped after a hook that was too slow for Helm', async (t) => {
   const { settle, finish, setStatus } = await beginHelmUpgrade(t, 'Deployment', 'db:2');
