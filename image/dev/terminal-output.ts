@@ -11,6 +11,8 @@ const unfilteredWriters = [
   'runtime/cli/dashboard.ts',
   // Stored values, for scripts.
   'runtime/cli/kv.ts',
+  // The streams of a program that the operator has started.
+  'runtime/cli/applications/attach-streams.ts',
   // Progress.
   'image/cli/binary.ts',
   'image/cli/build.ts',

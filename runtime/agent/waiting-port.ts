@@ -62,7 +62,7 @@ export async function openWaitingPort(
       onRaft: (socket) => void socket.destroy(),
       onRpc: (socket) => void socket.destroy(),
       onEnrolment: (socket) => void socket.destroy(),
-      operators: openOperatorListener(config.admin.socket, () => unexpired(team, dateNow()), {
+      operators: openOperatorListener(config, () => unexpired(team, dateNow()), {
         hello: async () => {
           const { clusterName, self } = await status();
           return { clusterName, clusterId: null, name: self.name, ca: '', history: '' };

@@ -29,18 +29,6 @@ async function print(t: Test, options: Partial<LogsOptions>, answers: readonly (
   return { asked, out, err, error };
 }
 
-t.test('printLogs refuses invalid options before it connects', async (t) => {
-  const open = async (): Promise<never> => t.fail('printLogs has connected') as never;
-  for (const [options, message] of [
-    [
-      { unit: 'x' },
-      'logs has no unit "x": use agent, containerd, system, audit. For a deleted pod: trivet logs pod NAME',
-    ],
-    [{ unit: 'toString' }, /no unit/],
-  ] as const)
-    await t.rejects(printLogs(open, { ...usual, ...options }), { exitCode: 2, message });
-});
-
 t.test('printLogs follows a log, even after a lost connection', async (t) => {
   const lost = Object.assign(new Error('gone'), { code: 'closed' });
   const part = (text: string, cursor: string): LogsAnswer => ({ text, cursor });

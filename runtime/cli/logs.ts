@@ -5,8 +5,7 @@ import { type AgentAddress, connectAdmin, isAdminError } from '../admin/client.t
 import type { AdminParams } from '../admin/methods.ts';
 import type { LogsAnswer } from '../admin/protocol.ts';
 import { answerLogs } from '../agent/administration/device-log.ts';
-import { logUnits } from '../machine/journal/read-journal.ts';
-import { CommandError, usageError } from './words/command-error.ts';
+import { CommandError } from './words/command-error.ts';
 
 export interface LogsOptions {
   readonly unit: string;
@@ -32,10 +31,6 @@ export async function printLogs(
   open: () => Promise<LogSource>,
   { unit, follow, lines, previous }: LogsOptions,
 ): Promise<void> {
-  if (!Object.hasOwn(logUnits, unit) && unit !== 'audit')
-    throw usageError(
-      `logs has no unit "${unit}": use ${Object.keys(logUnits).join(', ')}, audit. For a deleted pod: trivet logs pod NAME`,
-    );
   let source = await open();
   try {
     const first = await source.ask({ unit, lines, previous });

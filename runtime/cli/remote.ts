@@ -5,6 +5,12 @@
 import type { AgentAddress } from '../admin/client.ts';
 import { type LogsOptions, openLog, printLogs } from './logs.ts';
 
+export { execCommand } from './applications/exec.ts';
+export { psCommand } from './applications/ps.ts';
+export { runCommand } from './applications/run.ts';
+export { serviceLogs } from './applications/service-logs.ts';
+export { withApi } from './applications/site-api.ts';
+export { changeServices } from './applications/stop-start.ts';
 export { clustersCommand } from './clusters/clusters-command.ts';
 export { connectRemote } from './connect-remote.ts';
 export { kubeconfigCommand } from './kubeconfig.ts';

@@ -21,9 +21,16 @@ export const alpn = {
    * An operator's update file, which the machine reads piece by piece (`machine/updates/offered-update.ts`).
    */
   update: 'trivet-update/1',
+  /** An operator's TLS connection to this machine's Kubernetes API, whose own port may be out of reach. */
+  api: 'trivet-api/1',
 } as const;
 
 /** The protocols that only operators can use. */
-export const operatorProtocols: readonly string[] = [alpn.operator, alpn.administration, alpn.update];
+export const operatorProtocols: readonly string[] = [
+  alpn.operator,
+  alpn.administration,
+  alpn.update,
+  alpn.api,
+];
 
 export type AlpnProtocol = (typeof alpn)[keyof typeof alpn];

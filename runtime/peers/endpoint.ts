@@ -11,3 +11,14 @@ export function formatEndpoint(endpoint: Endpoint): string {
     ? `[${endpoint.host}]:${endpoint.port}`
     : `${endpoint.host}:${endpoint.port}`;
 }
+
+/** Returns where a program of this machine reaches one of the machine's listeners. */
+export function localEndpoint({
+  address,
+  port,
+}: {
+  readonly address: string;
+  readonly port: number;
+}): Endpoint {
+  return { host: ['::', '0.0.0.0'].includes(address) ? '127.0.0.1' : address, port };
+}

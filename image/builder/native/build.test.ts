@@ -39,6 +39,18 @@ t.test('pause ends with exit code 0 on SIGTERM and SIGINT', async (t) => {
   }
 });
 
+t.test('a copy of pause starts a program after the first byte, and passes the others on', async (t) => {
+  const copy = `${t.testdir()}/pause`;
+  t.has(spawnSync((await buildForHost()).pause, ['--copy', copy]), { status: 0 });
+  const env = { PATH: '/missing:/usr/bin:/bin', WORD: 'a b' };
+  const gate = (input: string, ...words: string[]) =>
+    spawnSync(copy, ['--gate', ...words], { input, env, encoding: 'utf8' });
+  t.has(gate('\x04rest', 'sh', '-c', 'echo "$WORD"; cat; exit 3'), { status: 3, stdout: 'a b\nrest' });
+  t.has(gate('\x04', '/bin/echo', 'path'), { status: 0, stdout: 'path\n' });
+  t.has(gate('', 'echo', 'early'), { status: 125, stdout: '' }, 'the client has gone');
+  t.match(gate('\x04', 'absent'), { status: 127, stderr: /^absent: the container has no such program/ });
+});
+
 t.test(
   'pause reaps exited children when it is the first process of a pod',
   { skip: cannotCreate },

@@ -12,7 +12,7 @@ import { readValue } from '../../../runtime/cli/settings.ts';
 import { addCommands } from '../../../runtime/cli/words/add-commands.ts';
 import { type Command, Input, type Option } from '../../../runtime/cli/words/command.ts';
 import { operationName, optionsFor } from '../../../runtime/cli/words/operations.ts';
-import { parseWords } from '../../../runtime/cli/words/parse-words.ts';
+import { parseWords, withForeignWords } from '../../../runtime/cli/words/parse-words.ts';
 import { explainUnknown } from '../../../runtime/config/cluster-settings.ts';
 import { recipeRegistriesSchema } from '../../../runtime/config/registries-schema.ts';
 import { allCommands } from '../command-reference.ts';
@@ -54,7 +54,8 @@ function checkCall(words: readonly string[], isComplete: boolean): void {
   const usage = findUsage(command, cli.args[0]);
   const options = usage === undefined ? command.options : optionsFor(command, operationName(usage));
   const known = flagsOf([...options, ...(command.internalOptions ?? [])]);
-  const own = words.includes('--') ? words.slice(0, words.indexOf('--')) : words;
+  const marked = withForeignWords(cli, words);
+  const own = marked.includes('--') ? marked.slice(0, marked.indexOf('--')) : marked;
   for (const flag of flagsIn(own)) assert(known.includes(flag), `it has no option ${flag}`);
   if (cli.options.help) return;
   if (isComplete) cli.runMatchedCommand();
@@ -66,9 +67,10 @@ function checkCall(words: readonly string[], isComplete: boolean): void {
 /** Returns the usage of the subcommand, such as `show SITE`, if the call names one. */
 function findUsage({ operations, internalOperations }: Command, word?: string): string | undefined {
   if (operations === undefined || word === undefined || isPlaceholder(word)) return undefined;
-  const usage = Object.keys({ ...operations, ...internalOperations }).find(
-    (one) => operationName(one) === word,
-  );
+  const usages = Object.keys({ ...operations, ...internalOperations });
+  const usage = usages.find((one) => operationName(one) === word);
+  // A usage such as `SERVICE…` takes any word.
+  if (usage === undefined && usages.some((one) => /^[A-Z]/.test(one))) return undefined;
   assert(usage !== undefined, `there is no subcommand "${word}"`);
   return usage;
 }

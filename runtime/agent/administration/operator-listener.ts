@@ -5,11 +5,14 @@
 
 import path from 'node:path';
 import type { TLSSocket } from 'node:tls';
+import { connect } from '../../base/host/sockets.ts';
+import type { Config } from '../../config/schema.ts';
 import type { TeamOperator } from '../../config/team.ts';
 import { alpn } from '../../peers/alpn.ts';
+import { localEndpoint } from '../../peers/endpoint.ts';
 import type { OperatorHandlers } from '../../peers/listener.ts';
 import { type OperatorHandler, serveOperator } from './operator-handler.ts';
-import { relayOperator } from './operator-relay.ts';
+import { relay, relayOperator } from './operator-relay.ts';
 
 export interface OperatorListener extends OperatorHandlers {
   /** Call this when the operators may have changed. */
@@ -20,7 +23,7 @@ export interface OperatorListener extends OperatorHandlers {
 const maxLimitedConnections = 16;
 
 export function openOperatorListener(
-  adminSocket: string,
+  { admin: { socket: adminSocket }, api }: Pick<Config, 'admin' | 'api'>,
   operators: () => readonly TeamOperator[],
   handler: OperatorHandler,
 ): OperatorListener {
@@ -41,6 +44,8 @@ export function openOperatorListener(
       if (socket.alpnProtocol === alpn.administration) relayOperator(socket, adminSocket, operator);
       else if (socket.alpnProtocol === alpn.update)
         relayOperator(socket, updateSocketOf(adminSocket), operator);
+      else if (socket.alpnProtocol === alpn.api)
+        relay(socket, connect({ ...localEndpoint(api), noDelay: true }));
       else serveOperator(socket, operator, handler);
     },
     review: () => {

@@ -19,7 +19,7 @@ export class OperatorAccess {
     this.#node = node;
     this.#clusterAddress = config.cluster.address;
     this.#team = teamOf(config.operators, readSavedTeam(config.dataDirectory));
-    this.listener = openOperatorListener(config.admin.socket, () => this.#acceptedOperators(), {
+    this.listener = openOperatorListener(config, () => this.#acceptedOperators(), {
       ...handler,
       hello: (isAlone) => this.#hello(isAlone),
     });

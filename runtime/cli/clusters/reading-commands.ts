@@ -20,6 +20,7 @@ export const readingCommands: Readonly<Record<string, (input: Input) => boolean>
   addons: always,
   'site-ca': always,
   logs: always,
+  ps: always,
   services: always,
   'check-hardware': always,
   devices: always,

@@ -168,12 +168,16 @@ export const clusterCommands: readonly Command[] = [
     place: 'node',
     run: async (input) => {
       const { removeNodeCommand } = await import('../remove-node.ts');
-      return removeNodeCommand(input.args[0] ?? '', {
+      await removeNodeCommand(input.args[0] ?? '', {
         agent: agentOf(input),
         force: input.flag('force'),
         loseVolumes: input.flag('loseVolumes'),
         json: input.flag('json'),
       });
+      if (localClusterBehind(input))
+        process.stderr.write(
+          'trivet: this computer’s ports can still lead to it, until "trivet machines off".\n',
+        );
     },
   },
   {

@@ -17,6 +17,7 @@ _trivet; printf '%s\\n' "\${COMPREPLY[@]}"`;
 t.test('bash completes commands, operations and options', async (t) => {
   t.same(complete('re'), [
     'remove-node',
+    'restart',
     'remote-access',
     'reboot',
     'reset',

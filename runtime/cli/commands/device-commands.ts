@@ -11,10 +11,12 @@ import { kubernetesCommands } from './kubernetes-commands.ts';
 import { localCommands } from './local-commands.ts';
 import { machineCommands } from './machine-commands.ts';
 import { remoteAccessCommand } from './remote-access-commands.ts';
+import { serviceCommands } from './service-commands.ts';
 import { volumeCommands } from './volume-commands.ts';
 
 export const deviceCommands: readonly Command[] = [
   ...clusterCommands,
+  ...serviceCommands,
   ...addonCommands,
   remoteAccessCommand,
   ...machineCommands,

@@ -6,6 +6,7 @@ import { usageError } from '../words/command-error.ts';
 import { onlyFor } from '../words/operations.ts';
 import { withRule } from '../words/option-rules.ts';
 import { agentOf, machineOf, nodeOptions, remoteOf } from './reach-node.ts';
+import { withSite } from './service-commands.ts';
 
 const json = ['--json', 'Print JSON'] as const;
 const trialLimitSeconds = 3_600;
@@ -64,10 +65,12 @@ export const machineCommands: readonly Command[] = [
   {
     name: 'logs',
     group: 'diagnosis',
-    takes: '[unit] [pod]',
-    summary: 'Show the log of the agent, the container engine, the whole machine, or a deleted pod',
+    takes: '[unit] [...names]',
+    summary: 'Show the log of a service, the agent, the whole machine, or a deleted pod',
     operations: {
       '': 'Show the log of the agent',
+      'SERVICE…':
+        'Show the output of these services. For a service with the name of a unit, write NAMESPACE/NAME',
       agent: 'Show the log of the agent, as without a unit',
       containerd: 'Show the log of the container engine',
       system: 'Show the log of the whole machine',
@@ -80,14 +83,22 @@ export const machineCommands: readonly Command[] = [
       ...onlyFor([...machineLogs, 'pod'], ['-n, --lines <number>', 'Show only the last messages', 1_000]),
       ...onlyFor(
         machineLogs,
-        withRule(['-p, --previous', 'Show the messages saved before the machine’s last start'], {
+        withRule(['-p, --previous', 'Show the messages saved before the machine’s or service’s last start'], {
           excludes: ['--follow'],
+        }),
+      ),
+      ...onlyFor(
+        [''],
+        withRule(['--all', 'Show the output of all services'], { excludes: ['UNIT'] }),
+        withRule(['-t, --timestamps', 'Begin each line of a service with its time'], {
+          needs: ['UNIT', '--all'],
         }),
       ),
       ...onlyFor(['pod'], ['-p, --previous', 'Show each container’s run before its last one']),
       ...nodeOptions,
     ],
     examples: [
+      'trivet logs --follow web worker',
       'trivet logs --follow --server 192.0.2.11',
       'trivet logs system --previous',
       'trivet logs pods',
@@ -97,6 +108,12 @@ export const machineCommands: readonly Command[] = [
     run: async (input) => {
       const [unit = 'agent', pod] = input.args;
       const how = { lines: input.count('lines', 0), previous: input.flag('previous') };
+      if (input.flag('all') || ![...machineLogs, 'pod', 'pods'].includes(unit)) {
+        const options = { ...how, follow: input.flag('follow'), timestamps: input.flag('timestamps') };
+        return withSite(input, ({ serviceLogs }, api) => serviceLogs(api, input.args, options));
+      }
+      if (input.args.length > 2)
+        throw usageError(`logs ${unit} has too many arguments. See: trivet logs --help`);
       if (unit === 'pod' && pod === undefined)
         throw usageError('logs pod needs a name: "trivet logs pods" lists the deleted pods.');
       if (unit !== 'pod' && pod !== undefined)

@@ -3,6 +3,7 @@
 const titles = {
   local: 'A cluster on this computer',
   images: 'Build and write system images',
+  services: 'Work with the services of the application',
   diagnosis: 'See what is wrong',
   applications: 'Run applications',
   data: 'Keep and restore data',

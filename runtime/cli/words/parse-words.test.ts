@@ -49,3 +49,15 @@ t.test('parseWords takes everything after "--" as arguments, and accepts flags w
   t.same(parse('-v').options, { v: true, version: true });
   t.equal(parse('--json', 'kv', 'get').command, 'kv');
 });
+
+t.test('parseWords leaves the options after the first word of a command to that command', async (t) => {
+  const read = (line: string) => {
+    const cli = cac('trivet');
+    cli.command('exec <service> <...command>').option('-T, --plain', '').option('-e, --env <text>', '');
+    parseWords(cli, ['node', 'trivet', 'exec', ...line.split(' ')]);
+    return `${cli.args.join(' ')} | ${cli.options.env}`;
+  };
+  t.equal(read('-T -e a db psql -e b -- c'), 'db psql -e b -- c | a');
+  t.equal(read('db --env a psql --help'), 'db psql --help | a');
+  t.equal(read('db -- -e 007'), 'db -e 007 | undefined');
+});

@@ -13,7 +13,7 @@ const mark = '\0';
 
 /** Sets `args`, `options` and `matchedCommand` of `cli`, and runs nothing. `argv` is like `process.argv`. */
 export function parseWords(cli: CAC, argv: readonly string[]): void {
-  const [program, words] = [argv.slice(0, 2), argv.slice(2)];
+  const [program, words] = [argv.slice(0, 2), withForeignWords(cli, argv.slice(2))];
   const end = words.includes('--') ? words.indexOf('--') : words.length;
   const before = words.slice(0, end).map((word) => (isOption(word) ? markValue(word) : markWord(word)));
   const after = words.slice(end + 1).map((word) => mark + word);
@@ -26,6 +26,19 @@ export function parseWords(cli: CAC, argv: readonly string[]): void {
       Array.isArray(value) ? value.map(unmark) : unmark(value),
     ]),
   );
+}
+
+/** Puts "--" before an argument `...command`, because the options after it belong to that command. */
+export function withForeignWords(cli: CAC, words: readonly string[]): readonly string[] {
+  const { args = [], options = [] } = cli.commands.find((one) => one.isMatched(words[0] ?? '')) ?? {};
+  const before = args.findIndex(({ value, variadic }) => variadic && value === 'command');
+  const takesValue = (word = '') =>
+    options.some(({ isBoolean, rawName }) => !isBoolean && rawName.split(/,? /).includes(word));
+  const places = [...words.keys()].filter((at) => !isOption(words[at]!) && !takesValue(words[at - 1]));
+  const first = places[before + 1];
+  return before < 0 || first === undefined || words.slice(0, first + 1).includes('--')
+    ? words
+    : words.toSpliced(first, 0, '--');
 }
 
 /** Maps flags such as `--api-only` to `--apiOnly`, because `cac` knows only the second form as a flag. */

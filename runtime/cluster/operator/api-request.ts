@@ -1,4 +1,7 @@
 /** Sends single requests to a node's Kubernetes API, with the operator's certificate. */
+import type { IncomingMessage } from 'node:http';
+import type { Agent } from 'node:https';
+import { text } from 'node:stream/consumers';
 import type { OperatorCertificate } from '../../admin/protocol.ts';
 import { httpsRequest } from '../../base/host/http.ts';
 import type { KubeconfigNode } from './kubeconfig.ts';
@@ -8,6 +11,8 @@ export interface ApiAccess extends Pick<OperatorCertificate, 'certificate' | 'ca
   readonly node: KubeconfigNode;
   /** PKCS #8 in PEM. */
   readonly privateKey: string;
+  /** Default: a new connection to `node` for each request. */
+  readonly agent?: Agent;
 }
 
 /** The cluster has refused a request, or did not answer. */
@@ -40,39 +45,33 @@ export function requireSuccess({ status, text }: ApiAnswer): void {
   throw new AccessError(`The Kubernetes API refused the request: ${message}`);
 }
 
-export function ask(api: ApiAccess, method: string, path: string, body?: unknown): Promise<ApiAnswer> {
-  const { node, certificate, caCertificate, privateKey } = api;
-  return new Promise((resolve, reject) => {
-    const fail = (error: Error): void =>
-      reject(new AccessError(`The Kubernetes API of ${node.name} does not answer: ${error.message}.`));
-    const request = httpsRequest(
-      {
-        host: node.host,
-        port: node.port,
-        method,
-        path,
-        key: privateKey,
-        cert: certificate,
-        ca: caCertificate,
-        servername: 'kubernetes',
-        headers: { 'Content-Type': 'application/json', Accept: 'application/json' },
-        timeout: limitMilliseconds,
-        agent: false,
-      },
-      (response) => {
-        const pieces: Buffer[] = [];
-        response.on('data', (piece: Buffer) => pieces.push(piece));
-        response.on('error', fail);
-        response.on('end', () =>
-          resolve({ status: response.statusCode ?? 0, text: Buffer.concat(pieces).toString('utf8') }),
-        );
-      },
-    );
+export async function ask(api: ApiAccess, method: string, path: string, body?: unknown): Promise<ApiAnswer> {
+  const response = await openAnswer(api, method, path, body);
+  const whole = await text(response).catch((error: Error) => Promise.reject(failureOf(api, error)));
+  return { status: response.statusCode ?? 0, text: whole };
+}
+
+/** Resolves when the answer begins. The time limit also holds for each pause in it. */
+export function openAnswer(api: ApiAccess, method: string, path: string, body?: unknown) {
+  const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
+  const headers = { 'Content-Type': type, Accept: 'application/json, */*' };
+  return new Promise<IncomingMessage>((resolve, reject) => {
+    const options = { ...connectionOf(api), method, path, headers, timeout: limitMilliseconds };
+    const request = httpsRequest(options, resolve);
     request.on('timeout', () => request.destroy(new Error('it took too long')));
-    request.on('error', fail);
-    const text = body === undefined ? undefined : JSON.stringify(body);
+    request.on('error', (error) => reject(failureOf(api, error)));
+    const sent = body === undefined ? undefined : JSON.stringify(body);
     // Node sends the body of a DELETE without a length.
-    if (text !== undefined) request.setHeader('Content-Length', Buffer.byteLength(text));
-    request.end(text);
+    if (sent !== undefined) request.setHeader('Content-Length', Buffer.byteLength(sent));
+    request.end(sent);
   });
+}
+
+export function connectionOf({ node, certificate, caCertificate, privateKey, agent }: ApiAccess) {
+  const tls = { key: privateKey, cert: certificate, ca: caCertificate, servername: 'kubernetes' };
+  return { ...tls, host: node.host, port: node.port, agent: agent ?? false };
+}
+
+export function failureOf({ node }: ApiAccess, error: Error): AccessError {
+  return new AccessError(`The Kubernetes API of ${node.name} does not answer: ${error.message}.`);
 }

@@ -153,7 +153,7 @@ export async function openNode(options: SessionOptions): Promise<NodeSession> {
  * does.
  */
 export async function openRelay(
-  protocol: typeof alpn.administration | typeof alpn.update,
+  protocol: (typeof alpn)['administration' | 'update' | 'api'],
   options: SessionOptions,
 ): Promise<TLSSocket> {
   const { answerer, request, close } = await openNode(options);

@@ -9,6 +9,7 @@ import type {
 } from '../../kubernetes/api/schemas/generated/types/api-apps-v1.ts';
 import type { CronJob, Job } from '../../kubernetes/api/schemas/generated/types/api-batch-v1.ts';
 import type { Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { isStopped } from '../../kubernetes/api/service-commands.ts';
 import { partOfLabel } from '../manifest-labels.ts';
 import { type Cause, cannotStart, explainPods } from './explain-pod.ts';
 import { explainMissingPods } from './missing-pods.ts';
@@ -41,7 +42,7 @@ interface Counted extends Application {
   readonly wanted: number;
   readonly ready: number;
   readonly rollout?: RolloutState;
-  readonly workload?: object;
+  readonly workload?: Described & { readonly kind: string };
 }
 
 /** The pods of other kinds, such as those of operators, are counted here. */
@@ -51,6 +52,7 @@ const failedSeconds = 30;
 const ownCodes: readonly ProblemCode[] = [
   'ApplicationDown',
   'ApplicationDegraded',
+  'ApplicationStopped',
   'RolloutStuck',
   'JobFailed',
   'CronJobFailed',
@@ -85,8 +87,18 @@ export function applicationProblems(all: Workloads): readonly Problem[] {
       .map((pods) => ({ ...ownerOf(pods[0] ?? {}), wanted: pods.length, ready: pods.filter(isReady).length }))
       .filter(({ kind }) => !kindsWithStatus.has(kind)),
   ];
+  const { stopped = [], others = [] } = Object.groupBy(applications, ({ workload = {}, ready }) =>
+    isStopped(workload) && ready === 0 ? 'stopped' : 'others',
+  );
   return [
-    ...applications
+    ...[...stopped, ...all.cronJobs.filter(isStopped).map((one) => counted('CronJob', one))].map((one) =>
+      problemOf('ApplicationStopped', idOf(one), {
+        namespace: one.namespace,
+        title: `${idOf(one)} is stopped.`,
+        advice: `It stays so until you run "trivet start ${one.namespace}/${one.name}".`,
+      }),
+    ),
+    ...others
       .filter(({ ready, wanted, rollout = 'done' }) => ready < wanted || rollout !== 'done')
       .map((one) => shortage(one, causeOf(one), explainMissingPods(one.workload, all.jobs ?? []))),
     ...(all.jobs ?? [])

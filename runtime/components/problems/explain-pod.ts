@@ -1,6 +1,7 @@
 /** Says why a pod is not ready. Pure. */
 
 import type { ContainerStatus, Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { stoppedReason } from '../../kubernetes/api/service-commands.ts';
 import { isRegistryUnreachable } from '../../kubernetes/node/images/explain-pull.ts';
 
 export interface Cause {
@@ -15,7 +16,7 @@ export interface Cause {
 const maxCauseCharacters = 300;
 /** containerd reports this code for a container that ran when its machine stopped. */
 const lostExitCode = 255;
-const startingReasons = ['ContainerCreating', 'PodInitializing', ''];
+const startingReasons = ['ContainerCreating', 'PodInitializing', stoppedReason, ''];
 const pullReasons = ['ErrImagePull', 'ImagePullBackOff'];
 
 /**

@@ -1,4 +1,5 @@
 /** Decides whether this machine connects to the relay, and starts or ends its tunnel. */
+
 import path from 'node:path';
 import type { RemoteAccessStatus } from '../../admin/remote-access.ts';
 import { existsSync } from '../../base/host/files.ts';
@@ -6,6 +7,7 @@ import { type Problem, problemIf } from '../../base/problems/problem.ts';
 import { fleetSiteOf } from '../../config/addons/fleet.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import { parseEndpoint } from '../../peers/address-book.ts';
+import { localEndpoint } from '../../peers/endpoint.ts';
 import { fingerprintOf } from '../../peers/trust.ts';
 import type { ComponentContext } from '../component.ts';
 import type { Machine } from './entrance.ts';
@@ -152,8 +154,7 @@ function machineOf({ config, credentials }: ComponentContext): Machine {
       const dashboard = addonSettings(config(), 'dashboard');
       // The port of a disabled dashboard may belong to an application.
       if (service === 'dashboard' && !dashboard.enabled) return null;
-      const { address, port } = { peers, api, dashboard: { ...api, port: dashboard.port } }[service];
-      return { host: ['::', '0.0.0.0'].includes(address) ? '127.0.0.1' : address, port };
+      return localEndpoint({ peers, api, dashboard: { ...api, port: dashboard.port } }[service]);
     },
   };
 }

@@ -19,10 +19,10 @@ const ofTrivet = wordsOf(`
   acme-order addon at-upgrade certificate-digest checksum class-choice compose copies-claims cordoned-for-update
   docker dropped evacuating expires exposed-ca-key filled fixed-amounts freeze-overrun gateway generated grace-seconds
   handover held-by-restore hosts image ingress ingress-boot issued-by leaving leftover link load-balancer
-  manifests manifests-source monitoring monitoring-port namespace-restore needed-bytes only-at privileged-files
-  rebound release released-objects replacement replaces replaces-volumes restore restore-awaits-nodes
-  retained-by-restore retention revision root-image run served-before served-by-host shared short-runs
-  snapshot-of-handover snapshot-owner snapshot-set snapshot-time spare-copy stalled-seconds stopped-writers
+  manifests manifests-source monitoring monitoring-port namespace-restore needed-bytes one-off only-at
+  privileged-files rebound release released-objects replacement replaces replaces-volumes restart restore
+  restore-awaits-nodes retained-by-restore retention revision root-image run served-before served-by-host shared short-runs
+  snapshot-of-handover snapshot-owner snapshot-set snapshot-time spare-copy stalled-seconds stopped stopped-writers
   storage switched-off system system-copy trial v1 wanted-image wireguard-key witness
 `);
 /** Users write these after `trivet.local/`. */

@@ -14,6 +14,8 @@ export interface Workstation {
   readonly kubeconfig: string;
   readonly kubectl: Kubectl;
   readonly trivet: (...words: readonly string[]) => Promise<Output>;
+  /** `trivet`, for input, streams and shells. */
+  readonly command: Command;
   /** Rejects if the command fails. */
   readonly up: (...words: readonly string[]) => Promise<UpReport>;
 }
@@ -47,6 +49,7 @@ export function openWorkstation(
     clusters: path.join(directory, 'trivet/clusters'),
     kubeconfig,
     kubectl: kubectlWith(kubeconfig, prefix),
+    command,
     trivet: (...words) => command.run(words),
     up: async (...words) => JSON.parse(await command.output(['up', '--json', ...words])) as UpReport,
   };

@@ -16,6 +16,11 @@ export const applicationCodes = {
     delaySeconds: 120,
     help: 'Only some pods of a workload are ready. The message has the cause.',
   },
+  ApplicationStopped: {
+    severity: 'info',
+    command: 'trivet ps',
+    help: 'Somebody has [stopped the service](services.md#stop-start-and-restart). Start it with `trivet start`.',
+  },
   RolloutStuck: {
     kind: 'ApplicationDegraded',
     isHealth: true,

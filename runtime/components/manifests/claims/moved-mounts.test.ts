@@ -22,7 +22,7 @@ t.test('a program does not get an empty folder in place of its data', async (t) 
   t.equal(titles(writer(claim, 'new'), writer(claim, undefined, 'Job')), '', 'a Job can move the data');
   const at = (path: string, image?: string) => titles(writer(claim, undefined, 'Deployment', path, image));
   t.match(at('/date'), /no volume at \/data/);
-  t.equal(at('/date', 'b'), '', 'another program may look there');
+  t.match(at('/date', 'b'), /no volume at \/data/, 'also together with a new image');
   t.equal(at('/data/'), '', 'the same folder');
   t.equal(titles(writer(claim)), '');
   t.equal(titles(), '');

@@ -1,13 +1,12 @@
 /** Finds the folders of a container that would no longer have their data. Pure. */
-import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { booleanAt, isSet, listAt, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
-import { podSpecOf, templateOf } from '../../../kubernetes/controllers/writers/claim-use.ts';
+import { booleanAt, isSet, listAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { podSpecOf } from '../../../kubernetes/controllers/writers/claim-use.ts';
 import { subjectOf } from '../trial/workloads.ts';
 
 /**
  * The release gives the path an `emptyDir`, or another `subPath` of the same claim. Or it mounts the claim
- * elsewhere, and changes nothing else that could lead the program there.
+ * elsewhere. A new program may look there, but a typing mistake looks the same, and would lose all new files.
  */
 export function findMovedMounts(before: readonly ApiObject[], after: readonly ApiObject[]) {
   const later = after.flatMap(mountsOf);
@@ -15,7 +14,8 @@ export function findMovedMounts(before: readonly ApiObject[], after: readonly Ap
   // A Job or an init container that sees the old folder can move its data.
   const seen = new Set(later.map(({ claim, subPath }) => `${claim} ${subPath}`));
   const byContainer = Map.groupBy(later, ({ container }) => container);
-  return before.flatMap(mountsOf).flatMap((old) => {
+  const earlier = new Map(before.flatMap(mountsOf).map((one) => [one.place, one]));
+  return [...earlier.values()].flatMap((old) => {
     const { place, path, claim, subPath, isWritten, workload } = old;
     if (claim === null || !isWritten || workload.kind === 'Job') return [];
     const finding = (successor: ApiObject, source: string) => ({
@@ -25,12 +25,16 @@ export function findMovedMounts(before: readonly ApiObject[], after: readonly Ap
       advice: `Keep the earlier mount. To leave the data behind, add "${claim}" to the release’s rule "ignore".`,
     });
     const next = byPlace.get(place);
-    if (next === undefined) {
-      const mounts = byContainer.get(old.container) ?? [];
-      const moved = mounts.find((one) => one.claim === claim && isDeepStrictEqual(one.program, old.program));
-      const isCovered = mounts.some((one) => `${path}/`.startsWith(one.path.replace(/\/?$/, '/')));
-      return moved && !isCovered ? finding(moved.workload, 'no volume') : [];
-    }
+    const mounts = (byContainer.get(old.container) ?? []).filter((one) => one.claim === claim);
+    const isCovered = mounts.some((one) => `${path}/`.startsWith(one.path.replace(/\/?$/, '/')));
+    const moved = mounts.find((one) => one.subPath === subPath && !earlier.has(one.place));
+    // An image's VOLUME puts a new claim at the path, so another source there proves nothing.
+    if (moved !== undefined && !isCovered)
+      return {
+        ...finding(moved.workload, next === undefined ? 'no volume' : 'another volume'),
+        advice: `Keep the earlier mount. If the program now looks in ${moved.path}, add "${claim}" to the release’s rule "ignore".`,
+      };
+    if (next === undefined) return [];
     if (seen.has(`${claim} ${subPath}`) || seen.has(`${claim} `)) return [];
     if (!next.isEmptyDir && next.claim !== claim) return [];
     return finding(next.workload, next.isEmptyDir ? 'an emptyDir' : 'another subPath');
@@ -45,8 +49,6 @@ function mountsOf(workload: ApiObject) {
   const templates = listAt(workload, 'spec', 'volumeClaimTemplates').map((one) =>
     stringAt(one, 'metadata', 'name'),
   );
-  // The annotations have the checksum of the program's settings.
-  const around = [spec.volumes, objectAt(templateOf(workload), 'metadata').annotations];
   return [...listAt(spec, 'initContainers'), ...listAt(spec, 'containers')].flatMap((container) =>
     listAt(container, 'volumeMounts').map((mount) => {
       const [name, path] = [stringAt(mount, 'name'), stringAt(mount, 'mountPath')];
@@ -58,7 +60,6 @@ function mountsOf(workload: ApiObject) {
         path,
         container: `${subjectOf(workload)} ${stringAt(container, 'name')}`,
         place: `${subjectOf(workload)} ${stringAt(container, 'name')} ${path}`,
-        program: [{ ...objectAt(container), volumeMounts: listAt(container, 'volumeMounts').length }, around],
         claim: claimName === '' ? null : claimOf(claimName),
         subPath: stringAt(mount, 'subPath') || stringAt(mount, 'subPathExpr'),
         isWritten: !booleanAt(mount, 'readOnly'),

@@ -8,6 +8,7 @@ import type { StatefulSet } from '../../../kubernetes/api/schemas/generated/type
 import type { Job } from '../../../kubernetes/api/schemas/generated/types/api-batch-v1.ts';
 import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { stringifyJson } from '../../../kubernetes/api/schemas/json-text.ts';
+import { isStopped } from '../../../kubernetes/api/service-commands.ts';
 import { hasEnded, idOf, isReady, ownerOf, type Workloads } from '../../problems/application-problems.ts';
 import { explainPods } from '../../problems/explain-pod.ts';
 import { isTask } from '../hooks/plan-hook.ts';
@@ -71,7 +72,7 @@ export function assessRelease(facts: ReleaseFacts): Assessment {
   const own = objects.flatMap((manifest) => {
     const subject = subjectOf(manifest);
     const live = manifest.apiVersion === 'apps/v1' && all.get(subject);
-    return live ? { manifest, subject, live, pods: podsOf.get(subject) ?? [] } : [];
+    return live && !isStopped(live) ? { manifest, subject, live, pods: podsOf.get(subject) ?? [] } : [];
   });
   const tasks = facts.tasks.map(({ task, live }) => {
     const subject = subjectOfKey(task.key);

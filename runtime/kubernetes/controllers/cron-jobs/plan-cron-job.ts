@@ -7,6 +7,7 @@ import { timeOf } from '../../../base/clock.ts';
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import { isSet, stringAt } from '../../api/objects/read-path.ts';
 import type { CronJob, CronJobStatus, Job } from '../../api/schemas/generated/types/api-batch-v1.ts';
+import { isStopped } from '../../api/service-commands.ts';
 import { referenceTo } from '../../client/machinery/ownership.ts';
 import type { EventText } from '../../client/machinery/record-events.ts';
 import { isSameStatus } from '../../client/machinery/status.ts';
@@ -87,7 +88,7 @@ export function planCronJob(observed: ObservedCronJob): readonly CronAction[] {
 export function nextStartInMilliseconds(observed: ObservedCronJob): number | null {
   const { cronJob, nowMilliseconds } = observed;
   const { schedule = '', timeZone, suspend } = cronJob?.spec ?? {};
-  if (cronJob === null || suspend === true || schedule === '') return null;
+  if (cronJob === null || suspend === true || isStopped(cronJob) || schedule === '') return null;
   if (doubtOf(observed) !== null) return doubtMilliseconds;
   const next = readSchedule(schedule, timeZone ?? null).nextAfter(nowMilliseconds);
   return next === null ? null : next - nowMilliseconds;
@@ -106,7 +107,7 @@ function findDue(observed: ObservedCronJob): Due {
   const none = { startMilliseconds: null, replaces: false, events: [] };
   const { metadata, spec, status } = cronJob as ObjectLike<CronJob>;
   const { schedule = '', timeZone, suspend, startingDeadlineSeconds, concurrencyPolicy } = spec ?? {};
-  if (suspend === true || schedule === '') return none;
+  if (suspend === true || isStopped({ metadata }) || schedule === '') return none;
   const doubt = doubtOf(observed);
   if (doubt !== null)
     return { ...none, events: [{ type: 'Warning', reason: 'UnknownTime', message: doubt }] };

@@ -13,6 +13,7 @@ import type {
   Service,
   ServicePort,
 } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { oneOffContainerOf } from '../../api/service-commands.ts';
 import { matcherOf } from '../../client/machinery/ownership.ts';
 import { hasEnded, isReady } from '../../client/machinery/pod-state.ts';
 
@@ -60,14 +61,14 @@ export function familiesOf(service: ObjectLike<Service>): readonly Family[] {
   return ipFamilies.length > 0 ? (ipFamilies as readonly Family[]) : [isIPv6(clusterIP) ? 'IPv6' : 'IPv4'];
 }
 
-/** Leaves out pods that have ended, and pods without an address of this family. */
+/** Leaves out pods that have ended, those of `trivet run`, and pods without an address of this family. */
 export function podEndpoints(
   service: ApiObject,
   pods: readonly ApiObject[],
   family: Family,
 ): readonly PodEndpoint[] {
   return pods
-    .filter((pod) => selectsPod(service, pod) && !hasEnded(pod))
+    .filter((pod) => selectsPod(service, pod) && !hasEnded(pod) && oneOffContainerOf(pod) === undefined)
     .flatMap((object) => {
       const pod = object as unknown as Pod;
       const address = addressesOf(pod).find((one) => isIPv6(one) === (family === 'IPv6'));

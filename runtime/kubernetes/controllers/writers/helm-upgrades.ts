@@ -78,7 +78,7 @@ async function withoutFailedJobs(client: ApiClient, hooks: readonly unknown[]): 
   return hooks.filter((_, index) => !failed[index]);
 }
 
-/** Yields the unfinished revisions of the workload's release: the newest, and one that a rollback overtook. */
+/** Yields the unfinished revisions of the release: the newest, and one that a rollback has overtaken. */
 async function* pendingInHelm(client: ApiClient, workload: ApiObject) {
   const annotation = (name: string) => stringAt(workload, 'metadata', 'annotations', `meta.helm.sh/${name}`);
   if (!/^[a-z0-9]([a-z0-9.-]{0,51}[a-z0-9])?$/.test(annotation('release-name'))) return;
@@ -106,7 +106,7 @@ async function* pendingInHelm(client: ApiClient, workload: ApiObject) {
   }
 }
 
-/** Whether Helm has rolled back by itself because it gave up on a hook, which may still finish its migration. */
+/** Whether Helm has rolled back by itself after it gave up on a hook, which may still succeed. */
 function overtakesHook(next: unknown, failed: unknown): boolean {
   const began = Date.parse(stringAt(next, 'info', 'last_deployed'));
   return (

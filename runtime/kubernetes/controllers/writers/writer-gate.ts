@@ -1,9 +1,11 @@
 /**
- * Every controller creates its pods through this gate, which enforces `one-writer.ts`. A pod that must wait
- * is not created at all, so no node can start it, neither by its `nodeName` nor from a local copy.
+ * Every controller creates its pods through this gate, which enforces `one-writer.ts` and `trivet stop`. A
+ * pod that must wait is not created at all, so no node can start it, neither by its `nodeName` nor from a
+ * local copy.
  */
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { isSet } from '../../api/objects/read-path.ts';
+import { isStopped } from '../../api/service-commands.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import type { Informers } from '../../client/machinery/informers.ts';
 import { controllerOf } from '../../client/machinery/ownership.ts';
@@ -70,6 +72,7 @@ export class WriterGate {
       }
       return wait;
     };
+    if (await this.#isStopped(owner)) return createUnless('It waits for "trivet start".');
     if (writtenClaims(pod).length === 0) return createUnless(null);
     if (owner.kind === 'Job') return createUnless(await this.makeWay(owner));
     const creation = this.#explainWait(owner, pod).then(createUnless);
@@ -95,6 +98,14 @@ export class WriterGate {
     }
     const [first] = obstacles;
     return first === undefined ? null : describeWait(first.workload, first.claim);
+  }
+
+  async #isStopped(owner: ApiObject): Promise<boolean> {
+    const { kind, name = '' } = controllerOf(owner) ?? {};
+    if (kind !== 'Deployment') return isStopped(owner);
+    const { synced, lister } = this.#context.informers.of(resources.deployments);
+    await synced;
+    return isStopped(lister.get(owner.metadata.namespace ?? '', name) ?? {});
   }
 
   /** The order of the reads follows that of an upgrade: the task, the record of its release, the template. */

@@ -276,3 +276,17 @@ for (const [kind, image] of [
     await client.patch(ref, { kind: 'merge', body: { spec: next.spec } });
     t.equal(await settle(), image);
   });
+
+for (const kind of ['Deployment', 'StatefulSet'])
+  t.test(`a stopped ${kind} gets no pod, not even of a new version`, async (t) => {
+    const { client, ref, settle, endDeleted, pods } = await openTest(t, workload(kind, 'db:1'));
+    const setStopped = (value: string | null) =>
+      client.patch(ref, { kind: 'merge', body: { metadata: { labels: { 'trivet/stopped': value } } } });
+    await setStopped('true');
+    await client.patch(ref, { kind: 'merge', body: { spec: workload(kind, 'db:2').spec } });
+    await client.remove(refIn(resources.pods, (await pods())[0]!.metadata));
+    await endDeleted();
+    t.equal(await settle(), '');
+    await setStopped(null);
+    t.equal(await settle(), 'db:2');
+  });

@@ -101,3 +101,41 @@ t.test('databases and later writes are data, but settings, logs and caches are n
   for (const file of ['/tmp/x.db', '/var/log/x', '/root/.cache/x', '/app/x.log', '/etc/x'])
     t.equal(await find(5, file), undefined, file);
 });
+
+function startBehindVpn(): SimulatedPod {
+  const initContainers = [
+    { name: 'prepare', image: 'a' },
+    { name: 'vpn', image: 'a', restartPolicy: 'Always' },
+  ];
+  const pod = new SimulatedPod({ ...spec, initContainers });
+  pod.settle();
+  pod.exit('prepare', 0);
+  pod.settle();
+  pod.history.length = 0;
+  pod.askToRestart();
+  return pod;
+}
+
+t.test('a restart ends a sidecar last, and begins with the first init container', async (t) => {
+  const pod = startBehindVpn();
+  pod.settle();
+  pod.exit('prepare', 0);
+  t.equal(pod.settle(), null);
+  t.strictSame(pod.history, ['end a', 'end vpn', 'start prepare', 'start vpn', 'start a']);
+});
+
+t.test('a stopped pod starts nothing, not even after a power cut, and keeps its place', async (t) => {
+  const pod = startBehindVpn();
+  pod.isStopped = true;
+  pod.settle();
+  pod.losePower();
+  pod.settle();
+  t.strictSame(pod.history, ['end a', 'end vpn']);
+  t.match(pod.status, {
+    phase: 'Running',
+    containerStatuses: [{ state: { waiting: { reason: 'Stopped' } } }],
+  });
+  pod.isStopped = false;
+  pod.settle();
+  t.equal(pod.history.at(-1), 'start prepare');
+});

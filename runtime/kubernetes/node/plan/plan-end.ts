@@ -5,7 +5,7 @@
  * stay, so that their logs can still be read. Pure.
  */
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
-import { isSidecar, type ObservedContainer, type ObservedPod } from './observed.ts';
+import { isSidecar, type ObservedContainer, type ObservedPod, roleOf } from './observed.ts';
 import { isFinal } from './phase.ts';
 
 export type EndAction =
@@ -20,6 +20,7 @@ export type EndAction =
         | 'imageChanged'
         | 'resized'
         | 'allRestart'
+        | 'asked'
         | 'deviceLost';
       /** Whether the container starts again, whatever its exit code. */
       readonly mustRestart: boolean;
@@ -73,6 +74,20 @@ function planRelief({ pod, hasVolumes, containers }: ObservedPod): readonly EndA
 export function endRank({ spec }: Pod, name: string): number {
   const sidecars = (spec?.initContainers ?? []).filter(isSidecar).toReversed();
   return 1 + sidecars.findIndex((one) => one.name === name);
+}
+
+/** Plans the ends for `trivet stop` and `restart`. A sidecar, such as a VPN, outlives those that need it. */
+export function planAskedEnd(running: readonly ObservedContainer[], pod: Pod): readonly EndAction[] {
+  const first = Math.min(...running.map(({ name }) => endRank(pod, name)));
+  return running
+    .filter(({ name }) => endRank(pod, name) === first)
+    .map(({ id, name }) => ({
+      kind: 'endContainer',
+      containerId: id,
+      name,
+      cause: 'asked',
+      mustRestart: roleOf(pod, name) !== 'ephemeral',
+    }));
 }
 
 function endsOf(running: readonly ObservedContainer[], pod: Pod): readonly EndAction[] {

@@ -5,6 +5,7 @@
  */
 
 import type { Container, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { isStopped } from '../../api/service-commands.ts';
 import { fixedAmounts } from '../resize/pod-size.ts';
 import {
   allContainersOf,
@@ -16,7 +17,7 @@ import {
   roleOf,
 } from './observed.ts';
 import { isInitDone, isOver } from './phase.ts';
-import { type EndAction, planEnd } from './plan-end.ts';
+import { type EndAction, planAskedEnd, planEnd } from './plan-end.ts';
 import { planLeftovers, type RemovalAction } from './plan-leftovers.ts';
 import { planRestartAll, type SupersedeAction } from './plan-restart-all.ts';
 import { backOffLeft, mayRestart, restartPolicyOf, shortRunsBefore } from './restarts.ts';
@@ -50,6 +51,10 @@ const deferredMilliseconds = 2_000;
 
 export function planPod(seen: ObservedPod): PodPlan {
   if (isOver(seen)) return { actions: planEnd(seen), againInMilliseconds: null };
+  if (isStopped(seen.pod)) {
+    const running = seen.containers.filter(({ state }) => state === 'running');
+    return { actions: planAskedEnd(running, seen.pod), againInMilliseconds: null };
+  }
   const sandbox = newestSandbox(seen);
   const { againInMilliseconds: pauseMilliseconds = 0 } = seen.problems.get('') ?? {};
   if (pauseMilliseconds > 0 && sandbox?.isReady !== true)

@@ -1,9 +1,10 @@
 /**
- * Plans the rule `RestartAllContainers`: all containers are killed, and the pod starts again with its first
- * init container. It keeps its sandbox and its volumes. Pure.
+ * Plans the rule `RestartAllContainers`, and `trivet restart`: all containers end, and the pod starts again
+ * with its first init container. It keeps its sandbox and its volumes. Pure.
  */
+import { isAskedToRestart } from '../../api/service-commands.ts';
 import { allContainersOf, lastRun, type ObservedContainer, type ObservedPod, roleOf } from './observed.ts';
-import type { EndAction } from './plan-end.ts';
+import { type EndAction, planAskedEnd } from './plan-end.ts';
 import { backOffLeft, ruleFor } from './restarts.ts';
 
 /** Marks runs, so that later plans no longer count them. */
@@ -20,6 +21,8 @@ export function planRestartAll(
   readonly actions: readonly (SupersedeAction | EndAction)[];
   readonly againInMilliseconds: number | null;
 } | null {
+  const asked = containers.filter(({ id, state }) => state === 'running' && isAskedToRestart(pod, id));
+  if (asked.length > 0) return { actions: planAskedEnd(asked, pod), againInMilliseconds: null };
   const declared = allContainersOf(pod);
   if (!declared.some(({ restartPolicyRules }) => restartPolicyRules)) return null;
   const runs = declared

@@ -4,6 +4,7 @@
 
 import { existsSync } from 'node:fs';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { isAskedToRestart } from '../../api/service-commands.ts';
 import type { PodAdmission } from '../admission/pod-admission.ts';
 import type { NamedDevices } from '../devices/named/named-devices.ts';
 import { isFinishedRun } from '../docker/finished-runs.ts';
@@ -59,7 +60,8 @@ export async function observePod(parts: PodObserverParts, uid: string): Promise<
   const hasRules = declared.some(({ restartPolicyRules }) => restartPolicyRules);
   const corrected = found.containers.map((run) => parts.exits.complete(pod, run));
   const containers = (await parts.runs.complete(pod, corrected)).map((run) => {
-    const isSuperseded = hasRules && existsSync(paths.supersededMark(run.name, run.restarts));
+    const isSuperseded =
+      isAskedToRestart(pod, run.id) || (hasRules && existsSync(paths.supersededMark(run.name, run.restarts)));
     const one = isSuperseded ? { ...run, isSuperseded } : run;
     const container = declared.find(({ name }) => name === one.name);
     if (

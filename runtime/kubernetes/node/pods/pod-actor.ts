@@ -148,6 +148,7 @@ function endContainer(parts: PodActorParts, seen: ObservedPod, action: EndContai
     hookFailed: `Container ${name} failed its postStart hook`,
     resized: `Container ${name} resize requires restart`,
     allRestart: `Container ${name} ends because of the rule RestartAllContainers`,
+    asked: `Container ${name} ends because of "trivet stop" or "trivet restart"`,
     deviceLost: `Container ${name} has lost its device`,
     imageChanged: `Container ${name} definition changed`,
   };
@@ -159,7 +160,7 @@ function endContainer(parts: PodActorParts, seen: ObservedPod, action: EndContai
     host: addressOf(seen, parts.node().hostAddresses),
     graceSeconds: graceSecondsOf(seen, container, action),
     isWholePod: cause === 'podEnds',
-    message: `${messages[cause]}${mustRestart ? ', will be restarted' : ''}`,
+    message: `${messages[cause]}${mustRestart && cause !== 'asked' ? ', will be restarted' : ''}`,
   });
 }
 

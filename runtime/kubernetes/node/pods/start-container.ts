@@ -5,15 +5,16 @@ import path from 'node:path';
 import { messageOf } from '../../../base/message-of.ts';
 import { containerRulesOf, dockerRulesOf } from '../../api/docker-rules.ts';
 import type { Container, FileKeySelector } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { gateProgram, oneOffContainerOf } from '../../api/service-commands.ts';
 import { ApiError } from '../../api/status.ts';
 import { ConfigError } from '../container/config-error.ts';
 import { readFileKey } from '../container/env-file.ts';
 import { environmentOf } from '../container/environment.ts';
 import { withTimeZone } from '../container/time-zone.ts';
 import { withDevices } from '../devices/device-grant.ts';
+import { setUlimits, startThrough } from '../docker/edit-process.ts';
 import { keepLayer } from '../docker/kept-layers.ts';
 import { addResolver } from '../docker/resolver.ts';
-import { setUlimits } from '../docker/ulimits.ts';
 import { CriError } from '../engine/cri-error.ts';
 import type { CriDraft } from '../engine/cri-messages.ts';
 import type { Image } from '../images/provide-image.ts';
@@ -142,6 +143,8 @@ async function run(parts: PodActorParts, start: Start, config: CriDraft<'Contain
     .then(async (created) => {
       if (dockerRulesOf(pod))
         await makeLikeDocker(parts, start, created.containerId, config.image?.image ?? '');
+      if (oneOffContainerOf(pod) === container.name)
+        await startThrough(parts.engineSocket, created.containerId, gateProgram);
       return created;
     })
     .catch((error: unknown) => {

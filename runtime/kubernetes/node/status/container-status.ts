@@ -9,6 +9,7 @@ import type {
   VolumeMount,
   VolumeMountStatus,
 } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { isAskedToRestart, isStopped, stoppedReason } from '../../api/service-commands.ts';
 import { hasStarted, lastRun, type ObservedContainer, type ObservedPod, roleOf } from '../plan/observed.ts';
 import { isFinal, isInitialized, isOver, reportedPhase } from '../plan/phase.ts';
 import { backOffAfter, backOffLeft, mayRestart } from '../plan/restarts.ts';
@@ -74,7 +75,7 @@ function statesOf(
   }
   if (run.state === 'running') return { state: { running: { startedAt: timeOf(run.startedMs) } }, lastState };
   const willRestart = !isOver(seen) && mayRestart(seen.pod, run);
-  if (willRestart && problem !== undefined)
+  if (willRestart && (problem !== undefined || isStopped(seen.pod) || isAskedToRestart(seen.pod, run.id)))
     return {
       state: waiting(seen, container),
       lastState: { terminated: terminated(run) },
@@ -119,6 +120,7 @@ function wasDue(seen: ObservedPod, { name }: Container): boolean {
 
 /** Problems of the sandbox and of volumes have no reason of their own. Only the message tells them. */
 function waiting({ pod, problems }: ObservedPod, { name }: Container): ContainerState {
+  if (isStopped(pod)) return { waiting: { reason: stoppedReason, message: 'it waits for "trivet start"' } };
   const own = problems.get(name);
   const usual = (pod.spec?.initContainers ?? []).length > 0 ? 'PodInitializing' : 'ContainerCreating';
   const reason = own === undefined || own.reason === 'FailedMount' ? usual : own.reason;

@@ -3,6 +3,7 @@
  * would, so that tests can follow a pod through its life within milliseconds.
  */
 import type { PodSpec, PodStatus } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { restartAnnotation, stoppedLabel } from '../../api/service-commands.ts';
 import { checkStates } from '../../apiserver/kinds/core/pods/check-pod-status.ts';
 import type {
   ObservedContainer,
@@ -20,12 +21,13 @@ const maxRounds = 100;
 
 export class SimulatedPod {
   #spec: PodSpec;
-  readonly #annotations: Readonly<Record<string, string>> | undefined;
+  #annotations: Readonly<Record<string, string>> | undefined;
   readonly #sandboxes = new Map<string, ObservedSandbox>();
   readonly #containers = new Map<string, ObservedContainer>();
   readonly probes = new Map<string, ProbeResults>();
   readonly startHooks = new Map<string, StartHookState>();
   end: PodEnd | null = null;
+  isStopped = false;
   /** The exit code of containers that the node ends. */
   exitCodeOnTerm = 143;
   #hasFiles = false;
@@ -54,6 +56,7 @@ export class SimulatedPod {
           namespace: 'd',
           uid: 'u',
           annotations: this.#annotations,
+          ...(this.isStopped && { labels: { [stoppedLabel]: 'true' } }),
           deletionTimestamp: this.#deletedAt,
         },
         spec: this.#spec,
@@ -122,6 +125,13 @@ export class SimulatedPod {
 
   change(spec: Partial<PodSpec>): void {
     this.#spec = { ...this.#spec, ...spec };
+  }
+
+  /** As `trivet restart` and the observer do together. */
+  askToRestart(): void {
+    this.#annotations = { ...this.#annotations, [restartAnnotation]: [...this.#containers.keys()].join(',') };
+    for (const one of this.#containers.values())
+      this.#containers.set(one.id, { ...one, isSuperseded: true, mustRestart: one.state === 'exited' });
   }
 
   delete(): void {

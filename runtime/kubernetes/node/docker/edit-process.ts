@@ -1,13 +1,17 @@
-/** Sets a container's ulimits. CRI has no field for them, so they go into containerd's record. */
+/**
+ * Changes what CRI has no field for in containerd's record of a container. Call these functions between the
+ * creation of the container and its start.
+ */
 import type { ContainerRules } from '../../api/docker-rules.ts';
 import { parseJson, stringifyJson } from '../../api/schemas/json-text.ts';
 import { withClient } from '../engine/containerd-api.ts';
+
+type OciProcess = { readonly args: readonly string[] };
 
 const unlimited = 2n ** 64n - 1n;
 /** The kernel refuses more open files, unless the machine has raised `fs.nr_open`. */
 const maxFiles = 1_048_576;
 
-/** Call this between the creation of a container and its start. */
 export function setUlimits(
   socket: string,
   id: string,
@@ -20,10 +24,21 @@ export function setUlimits(
     };
     return { type: `RLIMIT_${name.toUpperCase()}`, soft: amountOf(soft), hard: amountOf(hard) };
   });
+  return editProcess(socket, id, () => ({ rlimits }));
+}
+
+/** Lets another program start the container's own, which only the engine has put together from the image. */
+export function startThrough(socket: string, id: string, program: string): Promise<void> {
+  return editProcess(socket, id, ({ args }) => ({ args: [program, '--gate', ...args] }));
+}
+
+function editProcess(socket: string, id: string, change: (process: OciProcess) => object): Promise<void> {
   return withClient(socket, async (api) => {
     const { typeUrl, value } = (await api.call('getContainer', { id })).container!.spec!;
-    const spec = parseJson(Buffer.from(value).toString()) as { readonly process: object };
-    const changed = Buffer.from(stringifyJson({ ...spec, process: { ...spec.process, rlimits } }));
+    const spec = parseJson(Buffer.from(value).toString()) as { readonly process: OciProcess };
+    const changed = Buffer.from(
+      stringifyJson({ ...spec, process: { ...spec.process, ...change(spec.process) } }),
+    );
     const container = { id, spec: { typeUrl, value: changed } };
     await api.call('updateContainer', { container, updateMask: { paths: ['spec'] } });
   });

@@ -1,0 +1,78 @@
+/** `trivet ps`: a row for each container of the services. */
+import { textOfLines } from '../../base/terminal-output.ts';
+import type { ApiAccess } from '../../cluster/operator/api-request.ts';
+import { hasEnded } from '../../components/problems/application-problems.ts';
+import type { Service as Network, Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { isStopped } from '../../kubernetes/api/service-commands.ts';
+import { resources } from '../../kubernetes/client/object-ref.ts';
+import { replicasOf } from '../../kubernetes/controllers/writers/claim-use.ts';
+import { alignColumns } from '../align-columns.ts';
+import { findServices, listOf, type Service } from './find-services.ts';
+import { describeState, listPods, oneOffPodsOf, podsOf, statusIn } from './service-pods.ts';
+
+export async function psCommand(api: ApiAccess, names: readonly string[], json: boolean): Promise<void> {
+  const services = await findServices(api, names);
+  const [pods, networks] = [await listPods(api, services), await listOf(api, resources.services)];
+  const rows = services.flatMap((service) => rowsOf(service, pods, networks));
+  const cells = rows.map((row) => [
+    row.service,
+    row.state,
+    row.node ?? '',
+    String(row.restarts ?? ''),
+    row.ports.join(', '),
+  ]);
+  const table = textOfLines(alignColumns([['SERVICE', 'STATE', 'MACHINE', 'RESTARTS', 'PORTS'], ...cells]));
+  if (json) process.stdout.write(`${JSON.stringify(rows, null, 2)}\n`);
+  else process.stdout.write(rows.length > 0 ? table : 'The cluster has no services.\n');
+}
+
+export function rowsOf(service: Service, all: readonly Pod[], networks: readonly Network[]) {
+  const { title, container, workload } = service;
+  const rowOf = (state: string, pod?: Pod, ports: readonly string[] = []) => ({
+    service: title,
+    state,
+    node: pod?.spec?.nodeName ?? null,
+    pod: pod?.metadata?.name ?? null,
+    restarts: (pod && statusIn(pod, container)?.restartCount) ?? null,
+    ports,
+  });
+  const pods = podsOf(service, all);
+  const living = pods.filter((pod) => !hasEnded(pod));
+  const ports = portsOf(service, networks);
+  const rows = living.map((pod) => rowOf(describeState(pod, container), pod, ports));
+  const last = workload.kind.endsWith('Job') ? pods.at(-1) : undefined;
+  const runs = oneOffPodsOf(service, all).filter((pod) => !hasEnded(pod));
+  return [
+    ...(rows.length > 0 ? rows : [rowOf(describeIdle(service, last), last, ports)]),
+    ...runs.map((pod) => rowOf('one-off command', pod)),
+  ];
+}
+
+function describeIdle({ workload, container }: Service, last: Pod | undefined): string {
+  const result = last && describeState(last, container);
+  if (isStopped(workload)) return 'stopped';
+  if (workload.kind === 'CronJob') return result ? `scheduled, last run ${result}` : 'scheduled';
+  if (workload.kind === 'Job' && result) return result;
+  return replicasOf(workload) === 0 ? 'no replicas' : 'no container';
+}
+
+/** Returns the ports that clients outside of the cluster reach. */
+function portsOf({ namespace, template }: Service, networks: readonly Network[]): readonly string[] {
+  const write = (outer: unknown, inner: unknown, protocol = 'TCP') =>
+    `${outer}->${inner}/${protocol.toLowerCase()}`;
+  const published = networks.flatMap(({ metadata, spec: { selector, type, ports = [] } = {} }) => {
+    const labels = Object.entries(selector ?? { '': '' });
+    if (metadata?.namespace !== namespace) return [];
+    if (labels.some(([key, value]) => template.metadata?.labels?.[key] !== value)) return [];
+    return ports.flatMap(({ port, nodePort, targetPort = port, protocol }) => {
+      const outer = type === 'LoadBalancer' ? port : nodePort;
+      return outer ? write(outer, targetPort, protocol) : [];
+    });
+  });
+  const ofHost = (template.spec?.containers ?? [])
+    .flatMap(({ ports = [] }) => ports)
+    .flatMap(({ hostPort, containerPort, protocol }) =>
+      hostPort ? write(hostPort, containerPort, protocol) : [],
+    );
+  return [...published, ...ofHost];
+}
