@@ -55,7 +55,7 @@ t.test('the everyday commands', { ...withNodes, timeout }, async (t) => {
     command
       .with({ prefix: ['sh', '-c', `export TRIVET="$0"; cd '${folder}'; ${wrapper.join(' ')} '${line}'`] })
       .run([]);
-  await up(`${folder}/shop.yaml`, '--offline', '--nodes=2', '--timeout=900');
+  const { nodes } = await up(`${folder}/shop.yaml`, '--offline', '--nodes=2', '--timeout=900');
 
   const table = await command.output('ps');
   t.match(
@@ -70,6 +70,14 @@ t.test('the everyday commands', { ...withNodes, timeout }, async (t) => {
     out: 'a $b\n',
   });
   t.match(await say('exec web absent'), /^1 .*did not run.*absent/s);
+
+  writeFileSync(`${folder}/bob.pub`, await command.output(['operators', 'key', '--keys', `${folder}/bob`]));
+  await command.output(['operators', 'add', 'bob', `${folder}/bob.pub`, '--role=read']);
+  const asBob = (name: string, ...words: string[]) =>
+    trivet(name, '--server', nodes[0]!.server, '--keys', `${folder}/bob`, ...words);
+  t.has(await asBob('ps'), { code: 0, out: table });
+  for (const name of ['exec', 'run', 'stop'])
+    t.match(await asBob(name, 'web', 'web'), { code: 1, err: /is forbidden/ }, `a reader cannot ${name}`);
 
   const bytes = randomBytes(8 * 2 ** 20);
   writeFileSync(`${folder}/in`, bytes);
