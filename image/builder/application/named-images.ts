@@ -47,6 +47,13 @@ export function namedImages(
     });
 }
 
+/** Returns the containers of all pods and pod templates in an object. */
+export function containersIn(object: object): readonly unknown[] {
+  return podSpecsIn(object, []).flatMap((path) =>
+    containerFields.flatMap((field) => listAt(object, ...path, field)),
+  );
+}
+
 function podSpecsIn(value: unknown, path: Path): readonly Path[] {
   if (typeof value !== 'object' || value === null) return [];
   const inner = Object.entries(value).flatMap(([key, one]) => podSpecsIn(one, [...path, key]));

@@ -18,7 +18,7 @@ export interface PinOptions {
 }
 
 /** These fields depend on the builder's computer or on the architecture, or do not change the image. */
-const localFields = ['source', 'archive', 'build', 'installed', 'isStrict', 'exclude', 'contentTag'];
+const localFields = ['source', 'archive', 'build', 'installed', 'isStrict', 'uses', 'exclude', 'contentTag'];
 
 /** @throws BuildError if an image has changed under a name that cannot be pinned */
 export async function pinRecipeImages(

@@ -18,6 +18,7 @@ import type { OwnerSecrets } from '../secrets/owner-secrets.ts';
 import { Project } from '../secrets/project.ts';
 import { requireNoSecretsInImage } from '../secrets/search-layers.ts';
 import { type ApplicationContext, atPlace } from './context.ts';
+import { usesOf } from './image-uses.ts';
 import { findUnnamedImages, type NamedImage, namedImages } from './named-images.ts';
 import { provideOwnImage, type Targets } from './provide-own-image.ts';
 import { pullImage } from './pull-image.ts';
@@ -40,7 +41,7 @@ export async function provideImages(
   const targets = { made: architecture, ofRecipe: recipe.architecture.map(architectureOf), secrets, project };
   const accept = async (image: RecipeImage, place: string): Promise<void> => {
     await atPlace(place, context, (own) => searchLayers(image, targets, own));
-    images.push(image);
+    images.push(image.node ? { ...image, uses: usesOf(image, manifests) } : image);
   };
   const add = async (image: RecipeImage, place: string): Promise<void> => {
     const { pull } = image;

@@ -6,7 +6,7 @@ import { existsSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { BuildError } from '../../base/build-error.ts';
 import { filterOf, patternFor } from '../containers/node/ignore-patterns.ts';
-import { projectFilter, withoutOwnFiles } from '../containers/node/project-files.ts';
+import { findLeftOut, projectFilter, withoutOwnFiles } from '../containers/node/project-files.ts';
 import { folderFilter } from '../containers/read-folder.ts';
 import type { NodeSource, RecipeImage } from '../recipe/images-schema.ts';
 import type { LocatedRecipe } from '../recipe/parse.ts';
@@ -67,7 +67,10 @@ function withPatterns<Source extends NodeSource>(given: Source, isNode: boolean,
   const folder = path.resolve(path.dirname(file), given.source);
   const named = project.named
     .filter((one) => one !== folder && isInside(one, folder) && existsSync(one))
-    .filter((one) => !statSync(one).isDirectory() || privateKindOf(one) !== null)
+    .filter(
+      (one) =>
+        !statSync(one).isDirectory() || privateKindOf(one) !== null || path.basename(one) === 'node_modules',
+    )
     .map((one) => `!${patternFor(path.relative(folder, one))}`);
   // `resolveRecipe` leaves the recipe out of a Node project.
   const source = isNode ? given : withoutOwnFiles(given, path.dirname(file), [path.basename(file)]);
@@ -76,10 +79,14 @@ function withPatterns<Source extends NodeSource>(given: Source, isNode: boolean,
   const { key } = surveyFolder(folder, visits);
   const shipped = key.filter((one) => keeps(path.relative(folder, one)));
   context.refuse(project.findKeys(shipped, `Leave that out with "${isNode ? '.dockerignore' : 'exclude'}"`));
-  if (!isNode) {
-    const variables = surveyFolder(folder, filterOf(exclude).visits).login.filter(isVariablesFile);
-    const left = variables.filter((one) => !project.named.includes(one));
-    if (left.length > 0) context.warn(project.describeLeftOut(left));
-  }
+  const { variables, packages } = isNode
+    ? findLeftOut(folder, exclude)
+    : {
+        variables: surveyFolder(folder, filterOf(exclude).visits).login.filter(isVariablesFile),
+        packages: [],
+      };
+  const left = variables.filter((one) => !project.named.includes(one));
+  if (left.length > 0) context.warn(project.describeLeftOut(left));
+  if (packages.length > 0) context.warn(project.describeLeftOutPackages(packages));
   return exclude.length > 0 ? { ...source, exclude } : source;
 }

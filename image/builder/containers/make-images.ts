@@ -55,7 +55,7 @@ export interface MadeImage {
 }
 
 /** Part of the cache key. Increase it if a code change produces a different image from the same inputs. */
-const format = 4;
+const format = 5;
 
 /** Returns the built-in image and those of the recipe. */
 export async function makeImages(options: MakeImagesOptions): Promise<readonly MadeImage[]> {
@@ -67,7 +67,7 @@ export async function makeImages(options: MakeImagesOptions): Promise<readonly M
   for (const image of options.images) {
     const packages = options.packages.find(({ name }) => name === image.name)?.packages ?? [];
     // Leave out the paths of archives and projects: their digests identify them, wherever they are.
-    const pinned = { ...image, archive: null, build: undefined, node: image.node?.digest };
+    const pinned = { ...image, archive: null, build: undefined, uses: undefined, node: image.node?.digest };
     const inputs = [pinned, packages.map(({ sha256 }) => sha256)];
     const files = packages.map(options.packageFile);
     const read = async (workDirectory: string) => ({

@@ -9,16 +9,26 @@ const maxLinks = 40;
 
 /** Returns the node at an absolute path. Follows all links, but never out of the tree. */
 export function nodeAt(root: DirectoryNode, file: string): TreeNode | undefined {
-  const way: TreeNode[] = [root];
+  return wayTo(root, file)?.at(-1)?.node;
+}
+
+/** Returns the path without links, or undefined if nothing is there. */
+export function realPathAt(root: DirectoryNode, file: string): string | undefined {
+  const names = wayTo(root, file)?.map(({ name }) => name);
+  return names && (names.join('/') || '/');
+}
+
+function wayTo(root: DirectoryNode, file: string) {
+  const way: { name: string; node: TreeNode }[] = [{ name: '', node: root }];
   const waiting = file.split('/').reverse();
   for (let links = 0, name = waiting.pop(); name !== undefined; name = waiting.pop()) {
-    const current = way.at(-1)!;
+    const current = way.at(-1)!.node;
     if (current.kind !== 'directory') return undefined;
     if (name === '..' && way.length > 1) way.pop();
     if (['', '.', '..'].includes(name)) continue;
     const next = current.entries.get(name);
     if (next === undefined) return undefined;
-    if (next.kind !== 'link') way.push(next);
+    if (next.kind !== 'link') way.push({ name, node: next });
     else {
       links += 1;
       if (links > maxLinks) return undefined;
@@ -26,7 +36,7 @@ export function nodeAt(root: DirectoryNode, file: string): TreeNode | undefined 
       waiting.push(...next.target.split('/').reverse());
     }
   }
-  return way.at(-1);
+  return way;
 }
 
 /** Returns null if the path is not a file. */

@@ -96,12 +96,25 @@ export type BuildSource = z.infer<typeof buildSchema> & {
   >;
 };
 
+/** A container that runs an image. Empty fields leave the image's settings. */
+export interface ImageUse {
+  readonly command: readonly string[];
+  readonly args: readonly string[];
+  readonly workingDirectory?: string;
+  /** The paths of its volumes. */
+  readonly mounts: readonly string[];
+  /** Whether it may get a variable that changes how Node finds modules. */
+  readonly mayChangeResolver?: boolean;
+}
+
 /** The facts that resolving adds to an image. They are not fields of a recipe. */
 interface Resolved {
   /** The recipe's `strict`, with which every finding stops a build (`containers/checks/findings.ts`). */
   readonly isStrict?: boolean;
   /** The archive of a Node project's packages in the cache, and the hash of what it was installed from. */
   readonly installed?: { readonly inputs: string; readonly digest: string };
+  /** Only for a Node project, whose start is checked. */
+  readonly uses?: readonly ImageUse[];
 }
 
 const completeSources = ['pull', 'archive', 'build'] as const;

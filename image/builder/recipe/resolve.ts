@@ -46,14 +46,16 @@ export async function resolveRecipe({ recipe, written }: ParsedRecipe, file: str
 export function withImages({ recipe, written }: ParsedRecipe, images: RecipeImage[]): ParsedRecipe {
   // Archives and folders are too large to embed. They must be beside the recipe when the image is built
   // again. The archive that an engine has built replaces `build`, whose arguments can be secrets.
-  const portable = images.map(({ build: _build, isStrict: _isStrict, installed: _installed, ...image }) => ({
-    ...image,
-    ...(image.archive && { archive: path.basename(image.archive) }),
-    ...(image.node && { node: { ...image.node, source: image.name } }),
-    ...(image.folders && {
-      folders: image.folders.map((one) => ({ ...one, source: path.basename(one.source) })),
+  const portable = images.map(
+    ({ build: _build, isStrict: _strict, installed: _packages, uses: _uses, ...image }) => ({
+      ...image,
+      ...(image.archive && { archive: path.basename(image.archive) }),
+      ...(image.node && { node: { ...image.node, source: image.name } }),
+      ...(image.folders && {
+        folders: image.folders.map((one) => ({ ...one, source: path.basename(one.source) })),
+      }),
     }),
-  }));
+  );
   return {
     recipe: { ...recipe, images },
     written: { ...written, ...(images.length === 0 ? {} : { images: portable }) },

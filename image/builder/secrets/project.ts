@@ -65,6 +65,10 @@ export class Project {
     return `these files may have passwords, and are left out: ${files.join(', ')}. If the program needs them, write ${this.#lineFor(files)}`;
   }
 
+  describeLeftOutPackages(folders: readonly string[]): string {
+    return `these packages were installed for this computer, and are left out: ${folders.join(', ')}. If the program needs them, make their project a workspace, or write ${this.#lineFor(folders)}. Otherwise list them in ".dockerignore"`;
+  }
+
   /** The line of a recipe that allows these files, for messages. */
   #lineFor(files: readonly string[]): string {
     return `"ship: [${files.map((file) => path.relative(this.#directory, file)).join(', ')}]"`;

@@ -1,4 +1,4 @@
-/** Checks what depends on the base of a finished image: its command, and the version of its Node. */
+/** Checks what depends on the base of a finished image: its command, and the start of a Node project. */
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -8,6 +8,7 @@ import { newDirectory } from '../../../base/file-tree/file-tree.ts';
 import type { Package } from '../../packages/package.ts';
 import { debianPackagesOf, type RecipeImage } from '../../recipe/images-schema.ts';
 import { checkNodeVersion } from '../node/check-packages.ts';
+import { checkStart } from '../node/check-start.ts';
 import { readProject } from '../node/read-project.ts';
 import { environmentOf } from '../run-settings.ts';
 import { imageFiles, type RunSettings } from '../write-image.ts';
@@ -42,10 +43,12 @@ export async function checkMadeImage(image: RecipeImage, options: MadeOptions): 
   );
   // A pod often replaces a command that the recipe has not chosen, or mounts its script.
   const findings = text === null ? [] : [{ text, isFatal: (image.command ?? image.node) !== undefined }];
+  if (image.node === undefined) return findings;
+  if (text === null) findings.push(...(await checkStart({ root, settings }, image.uses ?? [])));
   const named =
     packages.find(({ name }) => name === 'nodejs')?.version ?? environmentOf(settings).NODE_VERSION;
   const version = /\d+\.\d+\.\d+/.exec(named ?? '')?.[0];
-  if (image.node === undefined || version === undefined) return findings;
+  if (version === undefined) return findings;
   const project = await readProject(path.resolve(recipeDirectory, image.node.source));
   return [...findings, ...checkNodeVersion(project, version)];
 }

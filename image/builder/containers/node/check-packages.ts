@@ -15,6 +15,7 @@ export interface InstalledTree {
 
 /** A package that depends on one of these downloads its addon in its install script. */
 const downloaders = ['prebuild-install', 'node-pre-gyp', '@mapbox/node-pre-gyp'];
+const installScripts = ['preinstall', 'install', 'postinstall'];
 const compilingScript = /gyp|prebuild|cmake-js|napi|cargo/;
 
 /** @param tree null if the packages are not installed. Then only the lock file is read. */
@@ -31,19 +32,16 @@ export async function checkAddons(
     if (unlocked !== undefined) {
       const text = `${project.lockFile} lacks ${unlocked}, which ${name} needs on ${target}: delete node_modules and ${project.lockFile}, and run "npm install"`;
       findings.push({ text, isFatal: false });
-    } else if (
-      !entry.optional &&
-      entry.hasInstallScript &&
-      (await lacksAddon(location, entry, platform, tree))
-    ) {
-      const text = `the package ${name} gets its addon from its install script, which does not run: choose a package or version that includes a build for ${target}, or use "build" with a Dockerfile. If the program works without the addon, list the package in "optionalDependencies"`;
-      // A dependency of a dependency often has a fallback in JavaScript.
-      findings.push({
-        text,
-        isFatal:
-          tree !== null && location === `node_modules/${name}` && name in project.manifest.dependencies,
-      });
+      continue;
     }
+    if (entry.optional || !entry.hasInstallScript) continue;
+    const part = await findMissingPart(location, entry, platform, tree);
+    if (part === null) continue;
+    const text = `the package ${name} gets its ${part} from its install script, which does not run: choose a package or version that includes a build for ${target}, or use "build" with a Dockerfile. If the program works without the ${part}, list the package in "optionalDependencies"`;
+    // A dependency of a dependency often has a fallback in JavaScript.
+    const isDirect = location === `node_modules/${name}` && name in project.manifest.dependencies;
+    // Debian's packages or the base may supply a program in place of the download.
+    findings.push({ text, isFatal: tree !== null && isDirect && part === 'addon' });
   }
   return findings;
 }
@@ -59,13 +57,17 @@ export function checkStartPackage({ packages }: NodeProject, program: string): r
   return [{ text, isFatal: true }];
 }
 
-/**
- * Returns a sentence if the project has scripts that `npm ci` would run. `prepare` mostly installs Git hooks.
- */
-export function warnAboutScripts({ manifest }: NodeProject): string | null {
-  const names = ['preinstall', 'install', 'postinstall'].filter((name) => manifest.scripts[name]);
+/** Returns a sentence that names the scripts that `npm ci` would run. `prepare` mostly installs Git hooks. */
+export function warnAboutScripts({ manifest, packages }: NodeProject): string | null {
+  const own = installScripts
+    .filter((name) => manifest.scripts[name])
+    .map((name) => `${name} in package.json`);
+  const others = Object.entries(packages)
+    .filter(([location, one]) => location !== '' && one.hasInstallScript && !one.dev && !one.optional)
+    .map(([location]) => packageNameOf(location));
+  const names = [...new Set([...own, ...others])];
   if (names.length === 0) return null;
-  return `package.json has the script ${names.join(' and ')}, which does not run. If the program needs its result, use "build" with a Dockerfile`;
+  return `these install scripts do not run: ${names.join(', ')}. If the program needs their results, use "build" with a Dockerfile`;
 }
 
 /**
@@ -116,23 +118,27 @@ function findUnlockedBuild(
   return builds.some(isLocked) ? undefined : builds[0];
 }
 
-async function lacksAddon(
+/** Returns the machine code that only the package's install script would provide. */
+async function findMissingPart(
   location: string,
   entry: LockEntry,
   { architecture, libc }: NodePlatform,
   tree: InstalledTree | null,
-): Promise<boolean> {
-  if (tree === null) return downloaders.some((name) => name in entry.dependencies);
+): Promise<'addon' | 'program' | null> {
+  if (tree === null) return downloaders.some((name) => name in entry.dependencies) ? 'addon' : null;
   const directory = `${projectDirectory}/${location}`;
-  const { scripts } = JSON.parse((await readTextAt(tree.root, `${directory}/package.json`))?.trim() ?? '{}');
-  const script = [scripts?.preinstall, scripts?.install, scripts?.postinstall].join(' ');
-  if (!compilingScript.test(script) && nodeAt(tree.root, `${directory}/binding.gyp`) === undefined)
-    return false;
   const places = [
     `${directory}/`,
     ...Object.keys(entry.optionalDependencies).map((name) => `/node_modules/${name}/`),
   ];
-  return !tree.binaries.some(
+  const hasBuild = tree.binaries.some(
     (one) => places.some((place) => one.path.includes(place)) && runsOn(one, architecture, libc),
   );
+  if (hasBuild) return null;
+  const read = (name: string) => readTextAt(tree.root, `${directory}/${name}`);
+  const { scripts } = JSON.parse((await read('package.json'))?.trim() ?? '{}');
+  const script = installScripts.map((name) => scripts?.[name]).join(' ');
+  if (compilingScript.test(script) || nodeAt(tree.root, `${directory}/binding.gyp`)) return 'addon';
+  const files = script.split(' ').flatMap((word) => [word, `${word}.js`]);
+  return /download/i.test([script, ...(await Promise.all(files.map(read)))].join()) ? 'program' : null;
 }

@@ -120,7 +120,11 @@ await t.test('"node" installs the locked production packages for the target', as
     WorkingDir: '/app',
     Env: [/^PATH=\/app\/node_modules\/\.bin:\/usr/, 'NODE_ENV=production'],
   });
-  t.strictSame(first.warnings, []);
+  t.match(first.warnings, {
+    length: 2,
+    0: /left out: \S+\/\.env, \S+\/\.env\.local\. .*"ship: \[app\/\.env, app\/lib\/\.env\.local\]"/,
+    1: /these install scripts do not run: red\. /,
+  });
   t.match(await listNodePackages(first.recipe.images, cache, directory), {
     length: 2,
     0: { name: /^red$/, version: /^1\.0\.0$/, license: /^MIT$/ },
@@ -175,10 +179,65 @@ await t.test('"node" names packages that need their install script', async (t) =
   t.match(await messageOf(recipeFor('arm64')), /the package serial .* for arm64/, 'also for local nodes');
 });
 
+await t.test('"node" names a package whose install script downloads its program', async (t) => {
+  const withScript = (text: string): MockPackage => [
+    { scripts: { install: 'node install.js' } },
+    { 'install.js': text },
+    { hasInstallScript: true },
+  ];
+  const manifest = { main: 'package.json', dependencies: { video: '1.0.0', banner: '1.0.0' } };
+  const packages = { video: withScript('downloadFile(url)'), banner: withScript('console.log("thanks")') };
+  const { make, check, push } = await openNode(t, manifest, packages);
+  const recipe = `strict: true\nimages: [{ name: a, node: app, from: "${push('1', programs)}" }]`;
+  t.match((await check(recipe)).warnings, [/these install scripts do not run: video, banner\./]);
+  const { message } = await make(recipe).catch((error) => error);
+  t.match(message, /the package video gets its program from its install script/);
+  t.notMatch(message, 'banner');
+});
+
+await t.test('"node" refuses pnpm, and a lock file that npm has made from its node_modules', async (t) => {
+  const { check, write, at } = await openNode(t, { dependencies: { red: '1.0.0' } }, {});
+  const recipe = 'images: [{ name: a, node: app }]';
+  const stored = 'node_modules/.pnpm/red@1.0.0/node_modules/red';
+  const packages = { [stored]: { version: '1.0.0' }, 'node_modules/red': { resolved: stored, link: true } };
+  write({ 'app/pnpm-lock.yaml': '', 'app/package-lock.json': JSON.stringify({ packages }) });
+  await t.rejects(check(recipe), {
+    message: /package-lock.json describes the node_modules of pnpm: delete both/,
+  });
+  rmSync(at('app/package-lock.json'));
+  await t.rejects(check(recipe), { message: /uses pnpm.*delete node_modules and run/ });
+});
+
+await t.test('"node" ships the node_modules of compiled output, and names those it leaves out', async (t) => {
+  const { make, write, push } = await openNode(t, { main: '.output/index.js' }, {});
+  write({
+    'app/.output/index.js': 'require("a")',
+    'app/.output/node_modules/a/index.js': '',
+    'app/.output/node_modules/a/node_modules/b/index.js': '',
+    'app/page/node_modules/.package-lock.json': '',
+    'app/ignored/node_modules/.package-lock.json': '',
+    'app/.dockerignore': 'ignored',
+  });
+  const recipe = `images: [{ name: a, node: app, from: "${push('1', programs)}" }]`;
+  const { root, warnings } = await make(recipe);
+  t.strictSame(filesBelow(root, '/app/.output/node_modules'), ['a/index.js', 'a/node_modules/b/index.js']);
+  t.notOk(nodeAt(root, '/app/page/node_modules'));
+  t.match(warnings, {
+    length: 1,
+    0: /left out: \S+page\/node_modules\. .*"ship: \[app\/page\/node_modules\]"/,
+  });
+  const shipped = await make(`ship: [app/page/node_modules]\n${recipe}`);
+  t.ok(nodeAt(shipped.root, '/app/page/node_modules'));
+  t.strictSame(shipped.warnings, []);
+});
+
 await t.test('"node" says what to do about the lock file and the start script', async (t) => {
   const { check, resolve, write, at } = await openNode(t, project, { red, linter });
   const recipe = 'images: [{ name: a, node: app }]';
-  t.match((await check(recipe)).warnings, [/lacks red-linux-x64-gnu, which red needs on x86_64/]);
+  t.match((await check(recipe)).warnings, [
+    /do not run: red/,
+    /lacks red-linux-x64-gnu, which red needs on x86_64/,
+  ]);
   for (const [fields, message] of [
     [{ scripts: { start: 'A=1 lint' } }, /lint belongs to linter, which is only in "devDependencies"/],
     [{ scripts: { start: 'node dist/main.js' } }, /starts \/app\/dist\/main\.js, which is not in the image/],
@@ -190,8 +249,8 @@ await t.test('"node" says what to do about the lock file and the start script', 
     await t.rejects(check(recipe), { message });
   }
   for (const [node, count] of [
-    ['>=20.19', 1],
-    ['>=22.9', 2],
+    ['>=20.19', 2],
+    ['>=22.9', 3],
   ] as const) {
     write({ 'app/package.json': JSON.stringify({ ...project, engines: { node } }) });
     t.equal((await check(recipe)).warnings.length, count, `Debian's Node and ${node}`);
@@ -204,21 +263,29 @@ await t.test('"node" says what to do about the lock file and the start script', 
   await t.rejects(check(recipe), { message: /uses Yarn.* or use "build"/ });
 });
 
-await t.test('"node" installs workspaces', async (t) => {
-  const manifest = { main: 'lib/index.js', workspaces: ['lib'] };
+await t.test('"node" installs workspaces, with their commands', async (t) => {
+  const manifest = { scripts: { start: 'serve' }, workspaces: ['lib'] };
   const { make, write, push } = await openNode(t, manifest, {});
   const packages = {
     '': manifest,
-    lib: { version: '1.0.0' },
+    lib: { version: '1.0.0', bin: { serve: 'index.js' } },
     'node_modules/lib': { resolved: 'lib', link: true },
   };
   write({
     'app/package-lock.json': JSON.stringify({ lockfileVersion: 3, packages }),
-    'app/lib/package.json': JSON.stringify({ name: 'lib', version: '1.0.0', scripts: { prepare: 'exit 1' } }),
-    'app/lib/index.js': '',
+    'app/lib/package.json': JSON.stringify({
+      name: 'lib',
+      version: '1.0.0',
+      bin: { serve: 'index.js' },
+      scripts: { prepare: 'exit 1' },
+    }),
+    'app/lib/index.js': '#!/usr/bin/env node\n',
+    'app/lib/node_modules/linter/index.js': '',
   });
   const { root } = await make(`images: [{ name: a, node: app, from: "${push('1', programs)}" }]`);
   t.ok(nodeAt(root, '/app/node_modules/lib/index.js'));
+  t.equal(nodeAt(root, '/app/node_modules/.bin/serve')?.ownership.mode, 0o755);
+  t.notOk(nodeAt(root, '/app/lib/node_modules'));
 });
 
 await t.test(

@@ -3,11 +3,17 @@ import path from 'node:path';
 import { BuildError } from '../../../base/build-error.ts';
 import type { Cache } from '../../../base/cache/cache.ts';
 import { applyArchive } from '../../../base/file-tree/apply-archive.ts';
-import { type DirectoryNode, newDirectory, walk } from '../../../base/file-tree/file-tree.ts';
+import {
+  type DirectoryNode,
+  newDirectory,
+  ownedByRoot,
+  place,
+  walk,
+} from '../../../base/file-tree/file-tree.ts';
 import type { NodeSource, RecipeImage } from '../../recipe/images-schema.ts';
 import { blobFile } from '../../registry/blob-store.ts';
 import { placeTree } from '../read-folder.ts';
-import { nodeAt } from '../read-tree.ts';
+import { nodeAt, realPathAt } from '../read-tree.ts';
 import { changeSettings, environmentOf, searchPath } from '../run-settings.ts';
 import type { ImageContent, RunSettings } from '../write-image.ts';
 import { readProjectFiles } from './project-files.ts';
@@ -25,12 +31,27 @@ export async function addNodeProject(
   const files = await readProjectFiles(project.folder, image.node.exclude);
   placeTree(root, projectDirectory, files);
   if (image.installed) placeTree(root, projectDirectory, readInstalled(cache, image.installed.digest));
+  linkWorkspaceCommands(root, project);
   const PATH = `${projectDirectory}/node_modules/.bin:${environmentOf(settings).PATH ?? searchPath}`;
   return changeSettings(settings, {
     command: image.command ?? startCommandOf(project, files),
     environment: { PATH, NODE_ENV: 'production' },
     workingDirectory: projectDirectory,
   });
+}
+
+/** npm links only commands whose files exist, and it gets no more of a workspace than its package.json. */
+function linkWorkspaceCommands(root: DirectoryNode, { packages }: NodeProject): void {
+  for (const [location, { link, resolved = '' }] of Object.entries(packages))
+    for (const [name, file] of Object.entries((link && packages[resolved]?.bin) || {})) {
+      const program = realPathAt(root, `${projectDirectory}/${location}/${file}`);
+      const node = program === undefined ? undefined : nodeAt(root, program);
+      if (program === undefined || node?.kind !== 'file') continue;
+      const commands = location.replace(/(@[^/]+\/)?[^/]+$/, '.bin');
+      place(root, program, { ...node, ownership: ownedByRoot(0o755) });
+      const command = { kind: 'link', ownership: ownedByRoot(0o777), target: program } as const;
+      place(root, `${projectDirectory}/${commands}/${path.posix.basename(name)}`, command);
+    }
 }
 
 /** Returns the installed packages, with paths relative to the project. */

@@ -47,8 +47,8 @@ export interface NodeProject {
 }
 
 /** npm prefers the first one. */
-const lockFiles = ['npm-shrinkwrap.json', 'package-lock.json'];
-const otherLockFiles = {
+export const lockFiles = ['npm-shrinkwrap.json', 'package-lock.json'];
+export const otherLockFiles = {
   'yarn.lock': 'Yarn',
   'pnpm-lock.yaml': 'pnpm',
   'bun.lock': 'Bun',
