@@ -24,12 +24,18 @@ const devicePath = z
     'must be a path below /dev, such as /dev/ttyAMA0 or /dev/dri',
   );
 
+const usbId = z
+  .string()
+  .regex(/^[0-9a-f]{4}:[0-9a-f]{4}$/i, 'must be VENDOR:PRODUCT, such as "10c4:ea60": see trivet devices');
+
 const deviceFields = z.strictObject({
   usb: z
-    .string('must be VENDOR:PRODUCT in quotes, such as "10c4:ea60"')
-    .regex(/^[0-9a-f]{4}:[0-9a-f]{4}$/i, 'must be VENDOR:PRODUCT, such as "10c4:ea60": see trivet devices')
+    .union(
+      [usbId, z.array(usbId).min(1).max(32)],
+      'must be VENDOR:PRODUCT in quotes, such as "10c4:ea60", or a list of these',
+    )
     .optional()
-    .describe('The USB id, as `trivet devices` shows it.'),
+    .describe('The USB id, as `trivet devices` shows it. With a list, a device may have any of them.'),
   serial: z
     .string('must be in quotes, because YAML would drop its leading zeros')
     .min(1)
@@ -108,6 +114,7 @@ export function readDeviceObject(object: {
 
 function readValue(key: string, text: string): unknown {
   if (key === 'path') return text.trim().split(/\s+/);
+  if (key === 'usb' && /\S\s+\S/.test(text)) return text.trim().split(/\s+/);
   if (key === 'namespaces') return text.trim().split(/[\s,]+/);
   if (key === 'shares') return Number(text);
   return key === 'readOnly' && /^(true|false)$/.test(text) ? text === 'true' : text;

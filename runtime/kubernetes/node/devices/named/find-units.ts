@@ -35,9 +35,10 @@ function byUsb(
   { usb, serial, as = `/dev/${name}` }: DeviceDefinition,
   machine: MachineDevices,
 ) {
+  const hasId = (id: string) => [usb ?? id].flat().some((one) => one.toLowerCase() === id);
   return machine
     .usb()
-    .filter((one) => one.usb === (usb?.toLowerCase() ?? one.usb) && one.serial === (serial ?? one.serial))
+    .filter((one) => hasId(one.usb) && one.serial === (serial ?? one.serial))
     .map((one) => one.files())
     .flatMap((files) => (files[0] === undefined ? [] : [[...files, { ...files[0], path: as }]]));
 }

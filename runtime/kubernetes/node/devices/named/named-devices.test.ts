@@ -4,7 +4,7 @@ import path from 'node:path';
 import t, { type Test } from 'tap';
 import { realClock } from '../../../../base/clock.ts';
 import { createLog } from '../../../../base/logging/log.ts';
-import { type DeviceDefinition, deviceObject } from '../../../../config/devices-schema.ts';
+import { type DeviceDefinition, deviceObject, readDeviceObject } from '../../../../config/devices-schema.ts';
 import { until } from '../../../../testing/until.ts';
 import type { Pod } from '../../../api/schemas/generated/types/api-core-v1.ts';
 import { openInformers } from '../../../client/machinery/informers.ts';
@@ -53,6 +53,8 @@ t.test('findUnits selects devices by USB id, serial number, path and pattern', a
     );
   const [a, b] = ['/dev/ttyUSB0 1:5, /dev/stick 1:5', '/dev/ttyUSB1 1:7, /dev/stick 1:7'];
   t.same(find({ usb: '10C4:EA60' }), [a, b]);
+  const listed = readDeviceObject(deviceObject('stick', { usb: ['1a6e:089a', '10c4:ea60'] }));
+  t.same(find(listed.definition!), [a, b], 'a device may have any id of a list');
   t.same(find({ serial: 'B' }), [b]);
   t.same(find({ usb: '10c4:0000', serial: 'B' }), []);
   t.same(find({ path: '/dev/ttyUSB1', as: '/dev/line' }), ['/dev/line 1:7']);
