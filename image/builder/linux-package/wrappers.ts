@@ -50,7 +50,7 @@ export async function writeDeb(options: WrapperOptions, output: string): Promise
   const tree = await placeFiles(options, 'deb');
   const control = [
     `Package: ${nameOf(options)}`,
-    `Version: ${versionOf(options)}`,
+    `Version: ${packageVersionOf(options.version, 'deb')}`,
     `Architecture: ${options.architecture.debian}`,
     'Maintainer: Trivet',
     'Section: admin',
@@ -72,7 +72,7 @@ export async function writeRpm(options: WrapperOptions, output: string): Promise
   const top = path.join(options.workDirectory, 'rpm');
   const tree = await placeFiles(options, 'rpm/files');
   const spec = `Name: ${nameOf(options)}
-Version: ${versionOf(options)}
+Version: ${packageVersionOf(options.version, 'rpm')}
 Release: 1
 Summary: ${summary}
 License: Apache-2.0
@@ -134,7 +134,14 @@ function nameOf({ name }: WrapperOptions): string {
   return `trivet-${name.replaceAll('_', '-')}`;
 }
 
-/** A version of a deb begins with a digit, and one of an rpm has no hyphen. */
-function versionOf({ version }: WrapperOptions): string {
-  return version.replaceAll('-', '.').replace(/^(?=\D)/, '0~');
+/**
+ * Spells a version so that dpkg and rpm keep Trivet's order: 1.0, 1.0-rc1, 1.0-2, 1.0.a, 1.0.1. Both give the
+ * hyphen another meaning. dpkg needs a digit first, and sorts letters after digits unless a tilde precedes them.
+ */
+export function packageVersionOf(version: string, format: 'deb' | 'rpm'): string {
+  const spelled =
+    format === 'rpm'
+      ? version.replaceAll('-', '^')
+      : version.replace(/[.-](?=[a-z])/gi, '$&~').replaceAll('-', '+');
+  return spelled.replace(/^(?=\D)/, '0~');
 }
