@@ -91,7 +91,7 @@ export const builderCommands: readonly Command[] = [
     takes: '<recipe>',
     summary: 'Build a system image and its update file from a recipe',
     options: [
-      ['--out <dir>', 'Directory for the image (default: out/NAME-OF-THE-RECIPE)'],
+      ['--out <dir>', 'Directory for the image (default: out/shop for the file shop.yaml)'],
       ['--arch <names>', 'Build only these architectures of the recipe, separated by commas'],
       ['--lock <file>', 'Use exactly the packages in this lock file of an earlier build'],
       [
