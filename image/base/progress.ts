@@ -5,6 +5,8 @@ export interface StageTime {
   readonly seconds: number;
 }
 
+const announcementColumns = 20;
+
 export class Progress {
   readonly times: StageTime[] = [];
   readonly #say: (line: string) => void;
@@ -23,6 +25,11 @@ export class Progress {
   /** Prints something that the user should know. The build continues. */
   warn(text: string): void {
     this.#say(`warning: ${text}`);
+  }
+
+  /** Prints a step of a slow stage. The line is long enough to cover the stage's announcement. */
+  step(text: string): void {
+    this.#say(`  ${text}`.padEnd(announcementColumns));
   }
 
   /**

@@ -93,7 +93,8 @@ export async function buildImage(options: BuildOptions): Promise<BuildReport | P
   const packagesOf = openImagePackages({ cache, offline, lock }, (recipe) =>
     planImage({ ...located, recipe }, builderVersion, options.architecture),
   );
-  const application = { ...access, architecture, lock, previous, keyDirectory, packagesOf };
+  const onStep = (text: string): void => progress.step(text);
+  const application = { ...access, architecture, lock, previous, keyDirectory, packagesOf, onStep };
   const resolve = () => resolveApplication(located, recipeFile, application);
   const { pins, removals, ...parsed } = await (fetchesApplication(located.recipe)
     ? progress.stage('application', resolve)

@@ -4,6 +4,7 @@
  */
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
+import { createInterface } from 'node:readline';
 import { BuildError } from '../build-error.ts';
 
 export interface RunOptions {
@@ -15,6 +16,8 @@ export interface RunOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** Shown in messages instead of the program's name. */
   readonly shownAs?: string;
+  /** Gets each line of both outputs while the program runs. */
+  readonly onLine?: (line: string) => void;
 }
 
 /** A compiler in a Dockerfile prints its errors to standard output, so a failure shows both outputs. */
@@ -62,6 +65,8 @@ export function run(
       stderr += text;
       both = `${both}${text}`.slice(-maxShownCharacters);
     });
+    if (options.onLine)
+      for (const input of [child.stdout, child.stderr]) createInterface({ input }).on('line', options.onLine);
     child.on('error', (cause) => reject(startFailure(shown, options.cwd, cause)));
     child.on('close', (code, signal) => {
       if (code === 0) resolve({ stdout, stderr });

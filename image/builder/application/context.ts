@@ -7,7 +7,7 @@ import type { RegistryAccess } from '../registry/repository.ts';
 export interface ApplicationContext extends RegistryAccess, ManifestsContext {
   /** Null in a build without `--lock`. */
   readonly lock: ApplicationLock | null;
-  /** Called with a description of each slow step, before it begins. */
+  /** Called with a description of each slow step, before it begins, and with the lines of an engine. */
   readonly onStep?: ((text: string) => void) | undefined;
 }
 

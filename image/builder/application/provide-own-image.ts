@@ -138,7 +138,8 @@ export async function provideBuilt(
   if (architecture !== null) {
     onStep?.(`Building the image ${image.name}.`);
     const context = surveyContext(build, project);
-    const job = { name: image.name, build, architecture, environment };
+    const onOutput = (line: string): void => onStep?.(`${image.name} | ${line}`);
+    const job = { name: image.name, build, architecture, environment, onOutput };
     const { removed, ...built } = await buildArchive(job, context, cache);
     const variables = removed.filter((file) => !/\/\.(git|npmrc)$/.test(file));
     if (variables.length > 0) warn(project.describeLeftOut(variables));

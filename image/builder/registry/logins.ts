@@ -40,9 +40,22 @@ export async function findLogin(image: ImageName, environment: NodeJS.ProcessEnv
   return null;
 }
 
+/** Returns the login as an entry for `auths` in Docker's `config.json`. */
+export function savedFormOf(image: ImageName, login: Login): Record<string, z.infer<typeof entrySchema>> {
+  const entry =
+    login.kind === 'password'
+      ? { auth: login.basic.replace('Basic ', '') }
+      : { [login.kind === 'access' ? 'registrytoken' : 'identitytoken']: login.token };
+  return { [serverOf(image)]: entry };
+}
+
+function serverOf({ host }: ImageName): string {
+  return host === 'docker.io' ? hubServer : host;
+}
+
 async function findInSession(image: ImageName, session: Session): Promise<Login | null> {
   const { environment, user } = session;
-  const server = image.host === 'docker.io' ? hubServer : image.host;
+  const server = serverOf(image);
   for (const file of [configVariable, ...loginFiles(environment)]) {
     const { auths, credsStore, credHelpers } =
       file === configVariable ? readVariable(environment) : readConfig(file, user);

@@ -1,4 +1,5 @@
-import { copyFileSync, existsSync, readFileSync, rmSync } from 'node:fs';
+import { chmodSync, copyFileSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import { architectureOf } from '../../../base/architecture.ts';
@@ -51,6 +52,77 @@ for (const program of ['docker', 'podman', 'buildah'])
     const beside = `${recipeFor('arm64')}images: ${JSON.stringify(written.images)}`;
     t.equal((await make(beside, options)).description, description, 'a rebuild needs no engine');
   });
+
+for (const program of ['docker', 'podman', 'buildah'])
+  await t.test(
+    `the output of ${program} is shown while it builds, and its error has the cause`,
+    async (t) => {
+      const { install, make, options, write, at } = await openEngines(t);
+      // The step fails only after its first line has been shown.
+      const wait = `for _ in $(/usr/bin/seq 300); do [ -e '${at('shown')}' ] && break; /bin/sleep 0.1; done`;
+      const fail = `[ -e '${at('shown')}' ] && echo a.c:1: no such type; echo exit status 2 >&2; exit 2`;
+      install(program, `build) echo "STEP 1: $TOKEN"; ${wait}; ${fail};;`);
+      const lines: string[] = [];
+      const onStep = (line: string): void => {
+        lines.push(line);
+        if (line.includes('STEP')) write({ shown: '' });
+      };
+      const { message } = await make(recipe, { ...options, onStep }).catch((error) => error);
+      t.strictSame(lines.slice(1).sort(), [
+        'web | STEP 1: ***',
+        'web | a.c:1: no such type',
+        'web | exit status 2',
+      ]);
+      for (const cause of ['a.c:1: no such type', 'exit status 2']) t.match(message, cause);
+    },
+  );
+
+await t.test('a result for another platform is refused, also if the cache has it', async (t) => {
+  const { install, make, options } = await openEngines(t);
+  install('podman');
+  await make(recipe, options);
+  await t.rejects(make(recipe, { ...options, architecture: architectureOf('x86_64') }), {
+    message: /is for linux\/arm64, not for linux\/amd64/,
+  });
+});
+
+const asRoot = { skip: process.geteuid?.() !== 0 && 'needs root' };
+
+await t.test(
+  'with sudo, the engine gets the user’s logins for the Dockerfile’s images',
+  asRoot,
+  async (t) => {
+    const { install, make, options, write, at } = await openEngines(t);
+    const auths = {
+      'a.test': { auth: 'YTpi' },
+      'b.test': { registrytoken: 'b' },
+      'unused.test': { auth: 'YTpi' },
+    };
+    write({
+      'app/Dockerfile':
+        'ARG HOST=a.test\nFROM --platform=x $HOST/base:1\nCOPY --from=b.test/a:1 / /\nFROM c.test/a',
+      'ann/.docker/config.json': JSON.stringify({ auths, credHelpers: { 'c.test': 'absent' } }),
+      'admin/.docker/config.json': '{"currentContext":"own"}',
+      'admin/.docker/contexts/own': '',
+    });
+    // The user may be unable to enter the checkout.
+    const home = mkdtempSync(path.join(tmpdir(), 'trivet-sudo-'));
+    t.teardown(() => rmSync(home, { recursive: true }));
+    cpSync(at('ann'), home, { recursive: true });
+    chmodSync(home, 0o755);
+    install('docker', `build) /bin/cp -rL "$DOCKER_CONFIG" '${at('seen')}';;`);
+    const sudo = { HOME: at('admin'), SUDO_HOME: home, SUDO_UID: '65534', SUDO_GID: '65534' };
+    const lines: string[] = [];
+    const onStep = (line: string): void => void lines.push(line);
+    await make(recipe, { ...options, onStep, environment: { ...options.environment, ...sudo } });
+    t.strictSame(JSON.parse(readFileSync(at('seen/config.json'), 'utf8')), {
+      currentContext: 'own',
+      auths: { 'a.test': auths['a.test'], 'b.test': auths['b.test'] },
+    });
+    t.ok(existsSync(at('seen/contexts/own')));
+    t.match(lines.join(), /No login for c.test: the program docker-credential-absent/);
+  },
+);
 
 await t.test('Docker gets an ignore file with the keys beside a copy of the Dockerfile', async (t) => {
   const { install, make, options, log, at, write } = await openEngines(t);

@@ -8,6 +8,7 @@ import { cacheKey } from '../../../base/cache/cache.ts';
 import { isInstalled } from '../../../base/process/is-installed.ts';
 import { run } from '../../../base/process/run.ts';
 import type { BuildSource } from '../../recipe/images-schema.ts';
+import { provideLogins } from './sudo-logins.ts';
 
 export interface EngineJob {
   readonly name: string;
@@ -19,6 +20,8 @@ export interface EngineJob {
   readonly workDirectory: string;
   /** Lines that are added to the context's `.dockerignore`. */
   readonly hidden: readonly string[];
+  /** Gets each line that the engine prints while it builds, without the values of arguments and secrets. */
+  readonly onOutput?: ((line: string) => void) | undefined;
 }
 
 type Environment = Readonly<Record<string, string>>;
@@ -101,16 +104,19 @@ export async function runEngine(job: EngineJob): Promise<string> {
     ...(await passInputs(job)),
     ...(await provideFiles(job, program)),
   ];
+  const logins = await provideLogins(
+    job,
+    build.dockerfileInline ?? (await readFile(findDockerfile(build)!, 'utf8')),
+  );
+  const secrets = [...Object.values(build.args ?? {}), ...(await secretsOf(build))];
   try {
     await run(program, ['build', ...options, ...usual, ...target, ...words, build.context], {
-      env: { ...env, ...variables },
+      env: { ...env, ...variables, ...logins },
+      onLine: (line) => job.onOutput?.(hideValues(line, secrets)),
     });
     await run(program, save(tag, archive), { env });
   } catch (error) {
-    const output = hideValues(outputOf(error), [
-      ...Object.values(build.args ?? {}),
-      ...(await secretsOf(build)),
-    ]);
+    const output = hideValues(outputOf(error), secrets);
     const advice = /exec format error/i.test(output)
       ? `Its RUN steps need an emulator for ${platform}: install qemu-user-static with binfmt support.`
       : `Correct the cause above.${job.hidden.length > 0 ? ` The engine did not get ${job.hidden.join(', ')}.` : ''}`;
