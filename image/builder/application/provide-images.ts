@@ -41,6 +41,12 @@ export async function provideImages(
   const targets = { made: architecture, ofRecipe: recipe.architecture.map(architectureOf), secrets, project };
   const accept = async (image: RecipeImage, place: string): Promise<void> => {
     await atPlace(place, context, (own) => searchLayers(image, targets, own));
+    const twin =
+      image.build && images.find(({ build, digest }) => build && digest && digest === image.digest);
+    if (twin)
+      context.warn(
+        `${place}: the image ${image.name} has the same content as ${twin.name}, so it is built and stored twice. Use one image for both: in a Compose file, give both services the same "image"`,
+      );
     images.push(image.node ? { ...image, uses: usesOf(image, manifests) } : image);
   };
   const add = async (image: RecipeImage, place: string): Promise<void> => {

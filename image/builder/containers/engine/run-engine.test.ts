@@ -86,6 +86,33 @@ await t.test('a result for another platform is refused, also if the cache has it
   });
 });
 
+await t.test('a build is repeated without the cache if it has the layers of another platform', async (t) => {
+  const { install, make, options, at, log } = await openEngines(t);
+  const layer = { tar: tarOf([{ name: 'web', content: elfFor('x86_64') }]) };
+  writeIndex(at('fresh'), [addImage(at('fresh'), [layer], { config: { Cmd: ['/web', 'fresh'] } })]);
+  await run('tar', ['-C', at('fresh'), '-cf', at('fresh.tar'), '.']);
+  install(
+    'buildah',
+    `build) case $* in *--no-cache*) /bin/cp '${at('fresh.tar')}' '${at('built.tar')}'; esac;;`,
+  );
+  await make(recipe, options);
+  t.notMatch(log(), '--no-cache');
+  const { settings } = await make(recipe, { ...options, architecture: architectureOf('x86_64') });
+  t.strictSame(settings.Cmd, ['/web', 'fresh']);
+});
+
+await t.test('two equal builds are named, with the way to share one image', async (t) => {
+  const { install, make, options, write, log } = await openEngines(t);
+  install('docker');
+  const warningsOf = async (keys: string) => {
+    write({ log: '', 'compose.yaml': `services: { web: { ${keys} }, worker: { ${keys} } }` });
+    return (await make(`${recipeFor('arm64')}compose: compose.yaml`, options)).warnings;
+  };
+  t.match(await warningsOf('build: app'), [/worker has the same content as web.* the same "image"/]);
+  t.strictSame(await warningsOf('build: app, image: shop'), []);
+  t.equal(log().match(/^docker build /gm)?.length, 1);
+});
+
 const asRoot = { skip: process.geteuid?.() !== 0 && 'needs root' };
 
 await t.test(

@@ -1,6 +1,6 @@
 /** Builds a Dockerfile with the user's Docker, Podman or Buildah, and saves the image as an archive. */
 import { existsSync, statSync } from 'node:fs';
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Architecture } from '../../../base/architecture.ts';
 import { BuildError } from '../../../base/build-error.ts';
@@ -8,6 +8,8 @@ import { cacheKey } from '../../../base/cache/cache.ts';
 import { isInstalled } from '../../../base/process/is-installed.ts';
 import { run } from '../../../base/process/run.ts';
 import type { BuildSource } from '../../recipe/images-schema.ts';
+import { chooseImage } from '../choose-image.ts';
+import { openLayout } from '../oci-layout.ts';
 import { provideLogins } from './sudo-logins.ts';
 
 export interface EngineJob {
@@ -80,6 +82,24 @@ export function findMissingEngine(environment: EngineJob['environment']): string
  * @throws BuildError, whose message continues a line that names the image. It has no value of `args`.
  */
 export async function runEngine(job: EngineJob): Promise<string> {
+  const archive = await buildOnce(job, []);
+  if (await hasPlatform(archive, job.architecture)) return archive;
+  // After `FROM scratch`, Podman and Buildah reuse the layers of another platform, with their configuration.
+  job.onOutput?.('The result is for another platform. Building again without the engine’s cache.');
+  await rm(archive);
+  return buildOnce(job, ['--no-cache']);
+}
+
+async function hasPlatform(archive: string, architecture: Architecture): Promise<boolean> {
+  await using stack = new AsyncDisposableStack();
+  const other = new BuildError('recipe', 'the image is for another platform');
+  return await chooseImage(await openLayout(archive, stack), architecture, () => other).then(
+    () => true,
+    (error: unknown) => (error === other ? false : Promise.reject(error)),
+  );
+}
+
+async function buildOnce(job: EngineJob, further: readonly string[]): Promise<string> {
   const { build, architecture, workDirectory } = job;
   const env = Object.fromEntries(
     Object.entries(job.environment).filter(([, value]) => value !== undefined),
@@ -103,6 +123,7 @@ export async function runEngine(job: EngineJob): Promise<string> {
     `--tag=${tag}`,
     ...(await passInputs(job)),
     ...(await provideFiles(job, program)),
+    ...further,
   ];
   const logins = await provideLogins(
     job,

@@ -1,5 +1,5 @@
 /** Gives an engine that runs under sudo the registry logins of the user who ran sudo. */
-import { mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { isReference, parseReference } from '../../../../runtime/kubernetes/node/registries/reference.ts';
 import { BuildError } from '../../../base/build-error.ts';
@@ -29,6 +29,7 @@ export async function provideLogins(job: EngineJob, steps: string): Promise<Reco
   if (Object.keys(auths).length === 0) return {};
   const own = environment.DOCKER_CONFIG || path.join(environment.HOME ?? '', '.docker');
   const copy = path.join(workDirectory, 'docker');
+  await rm(copy, { recursive: true, force: true });
   await mkdir(copy, { mode: 0o700 });
   // The engine keeps its contexts, builders, plugins and proxies.
   for (const name of await readdir(own).catch(() => []))
