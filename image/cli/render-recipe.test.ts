@@ -25,3 +25,17 @@ t.test('a new recipe takes the folder’s Compose file, and its printed objects 
   t.has(trivet('check', 'shop.yaml'), { code: 0 });
   t.equal(trivet('render', 'shop.yaml', '--secrets').out, out.replace(/^(#.*\n)+/, ''));
 });
+
+t.test('the check of a Compose project ends with its ports, volumes and unjudged services', async (t) => {
+  const cwd = t.testdir({
+    'shop.yaml': 'extends: cloud-x86_64\nname: shop\ncompose: compose.yaml',
+    'compose.yaml': `services:
+  web: { image: a:1, ports: ["8080:80"] }
+  worker: { image: a:1, volumes: [/mnt/nas:/photos] }`,
+  });
+  const env = { ...process.env, XDG_CONFIG_HOME: path.join(cwd, '.config') };
+  t.match(builderCommand.with({ cwd, env }).runSync(['recipe', 'check', 'shop.yaml']), {
+    code: 0,
+    out: /^8080\/tcp +web$.*^path-mnt-nas +grows .* empty, not the files of \/mnt\/nas$.*HEALTHCHECK: worker\n$/ms,
+  });
+});
