@@ -136,7 +136,7 @@ function nameOf({ name }: WrapperOptions): string {
 
 /**
  * Spells a version so that dpkg and rpm keep Trivet's order: 1.0, 1.0-rc1, 1.0-2, 1.0.a, 1.0.1. Both give the
- * hyphen another meaning. dpkg needs a digit first, and sorts letters after digits unless a tilde precedes them.
+ * hyphen another meaning. dpkg needs a digit first, and sorts letters after digits except after a tilde.
  */
 export function packageVersionOf(version: string, format: 'deb' | 'rpm'): string {
   const spelled =

@@ -1,4 +1,4 @@
-/** Lines that well-known Compose projects have. Each one works, or gets a message that names its correction. */
+/** Lines from well-known Compose projects. Each one works, or gets a message with its correction. */
 import t from 'tap';
 import { listAt, objectAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { unreadyAnnotation } from '../../../../runtime/kubernetes/network/service-annotations.ts';

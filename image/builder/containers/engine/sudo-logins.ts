@@ -6,14 +6,20 @@ import { BuildError } from '../../../base/build-error.ts';
 import { sudoUser } from '../../../base/process/sudo-user.ts';
 import type { BuildSource } from '../../recipe/images-schema.ts';
 import { findLogin, savedFormOf } from '../../registry/logins.ts';
-import type { EngineJob } from './run-engine.ts';
+
+interface LoginJob {
+  readonly build: BuildSource;
+  readonly environment: NodeJS.ProcessEnv;
+  readonly workDirectory: string;
+  readonly onOutput?: ((line: string) => void) | undefined;
+}
 
 /**
  * Returns further variables for the engine. All three engines read the logins in `DOCKER_CONFIG`. The user's
  * own folder does not serve, because root would write into it, and cannot open the user's keyring.
  * @param steps the text of the Dockerfile
  */
-export async function provideLogins(job: EngineJob, steps: string): Promise<Record<string, string>> {
+export async function provideLogins(job: LoginJob, steps: string): Promise<Record<string, string>> {
   const { environment, workDirectory } = job;
   if (sudoUser(environment) === null) return {};
   const auths: Record<string, object> = {};

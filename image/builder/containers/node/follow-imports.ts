@@ -1,6 +1,6 @@
 /**
- * Follows a program's certain imports through the files of its image, by Node's rules. It enters the project's
- * own files and workspaces. A package from npm only has to exist.
+ * Follows a program's certain imports through the files of its image, by Node's rules. It enters the
+ * project's own files and workspaces. A package from npm only has to exist.
  */
 import { isBuiltin } from 'node:module';
 import { posix as path } from 'node:path';
