@@ -1,6 +1,6 @@
 /** Runs the commands at the top of the relay's configuration, with mock programs and a folder for `/etc`. */
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import t, { type Test } from 'tap';
 import { formatServerConfig } from './relay-config.ts';
 
@@ -28,3 +28,9 @@ for (const program of ['useradd', 'sshd'])
   t.test(`the commands leave sshd’s configuration as it was if ${program} fails`, async (t) => {
     t.equal(install(t, { [program]: 'false' }).isInstalled, false);
   });
+
+t.test('the relay gets port 443 from a socket of its own, and sshd keeps its port', async (t) => {
+  const manual = readFileSync(new URL('../../../docs/remote-access.md', import.meta.url), 'utf8');
+  t.match(manual, /^ListenStream=443$/m);
+  t.notMatch(`${manual}\n${formatServerConfig('relay')}`, /^\s*Port\s|add\W+Port 443/im);
+});

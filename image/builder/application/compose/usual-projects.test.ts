@@ -2,6 +2,7 @@
 import t from 'tap';
 import { listAt, objectAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { unreadyAnnotation } from '../../../../runtime/kubernetes/network/service-annotations.ts';
+import { addImage, tarOf, writeIndex } from '../../containers/testing/write-layout.ts';
 import { openCompose } from './testing/open-compose.ts';
 
 t.setTimeout(300_000);
@@ -54,3 +55,11 @@ t.test(
     t.equal(objectAt(listAt(pod('a'), 'containers')[0]).readinessProbe, undefined);
   },
 );
+
+t.test('replicas cannot share the volume that their image declares', async (t) => {
+  const { render, at } = openCompose(t);
+  const config = { Volumes: { '/data': {} } };
+  writeIndex(at('layout'), [addImage(at('layout'), [{ tar: tarOf(['data/']) }], { config })]);
+  const images = 'images: [{ name: a, reference: a:1, archive: layout }]';
+  await t.rejects(render(service('scale: 2'), images), /would share the volume at \/data/);
+});
