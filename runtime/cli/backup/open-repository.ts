@@ -10,7 +10,7 @@ import { type Repository, repositorySchema } from '../../cluster/backup/reposito
 import { operatorDirectory, readOperatorKey } from '../../cluster/operator/operator-key.ts';
 import { normaliseRepository, parseDisk, validateRepository } from '../../config/addons/backup.ts';
 import { readAwsProfile } from '../aws-profile.ts';
-import { localClusterOf } from '../commands/reach-node.ts';
+import { localClusterOf, remoteOf } from '../commands/reach-node.ts';
 import type { Input } from '../words/command.ts';
 import { CommandError, usageError } from '../words/command-error.ts';
 import { noLimit } from './connection.ts';
@@ -53,7 +53,7 @@ export async function withPassword(
 /** Returns the password from the copy for this operator. */
 export function openCopies(copies: readonly string[], input: Input): string {
   const { privateKey, file } = readOperatorKey(
-    input.text('keys') ?? localClusterOf(input)?.keys ?? operatorDirectory(),
+    input.text('keys') ?? remoteOf(input)?.keys ?? localClusterOf(input)?.keys ?? operatorDirectory(),
   );
   const password = openAsOperator(copies, privateKey);
   if (password !== null) return password;

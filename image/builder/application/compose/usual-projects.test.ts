@@ -26,7 +26,10 @@ t.test('a missing read-only folder is empty, also below the home', async (t) => 
   t.has(pod('a'), {
     containers: [
       {
-        volumeMounts: [{ mountPath: '/a' }, { mountPath: '/b' }],
+        volumeMounts: [
+          { mountPath: '/a', readOnly: true },
+          { mountPath: '/b', readOnly: true },
+        ],
       },
     ],
   });

@@ -132,12 +132,13 @@ export class PodVolumes {
         mountPropagation,
       };
     }
-    if (source.localPath === null)
-      return { name: this.#add('folder', { emptyDir: {} }), mountPath: written.target };
-    const delivery = this.#inputs.shipping.ofPath(at, source.localPath);
     // The engine cannot create the mount point of an inner mount in a read-only volume.
     const hasInner = targets.some((one) => one.startsWith(`${written.target.replace(/\/$/, '')}/`));
-    const shipped = { mountPath: written.target, subPath: contentName, readOnly: !hasInner || undefined };
+    const readOnly = !hasInner || undefined;
+    if (source.localPath === null)
+      return { name: this.#add('folder', { emptyDir: {} }), mountPath: written.target, readOnly };
+    const delivery = this.#inputs.shipping.ofPath(at, source.localPath);
+    const shipped = { mountPath: written.target, subPath: contentName, readOnly };
     if ('volume' in delivery) {
       if (delivery.needsOwner && /^[1-9]/.test(owner))
         return { name: this.#copyFor(owner, delivery), ...shipped };
