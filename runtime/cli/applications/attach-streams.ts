@@ -50,7 +50,8 @@ export async function attachStreams(api: ApiAccess, options: StreamOptions): Pro
   });
   socket.resume();
   if (options.hasTerminal) {
-    stdin.setRawMode(true);
+    // The mode `io` also leaves the output as it is. Node's types lack it.
+    stdin.setRawMode('io' as never);
     stdout.on('resize', resize);
     resize();
   }

@@ -1,6 +1,7 @@
 /** The parts of the commands that need no cluster. `up/service-commands.long.test.ts` runs them. */
 import t from 'tap';
 import { applicationProblems } from '../../components/problems/application-problems.ts';
+import { isShownEverywhere } from '../../components/problems/show-problems.ts';
 import { dockerAnnotation, dockerRulesOf } from '../../kubernetes/api/docker-rules.ts';
 import { podEndpoints } from '../../kubernetes/controllers/endpoints/pod-endpoints.ts';
 import { isMigration } from '../../kubernetes/controllers/writers/one-writer.ts';
@@ -58,9 +59,10 @@ t.test('a stopped service is shown as stopped, and not as down', async (t) => {
   const stopped = deployment('default', ['web'], { 'trivet/stopped': 'true' });
   t.has(rowsOf(servicesOf(stopped)[0]!, [], []), [{ service: 'web', state: 'stopped' }]);
   const none = { statefulSets: [], daemonSets: [], cronJobs: [], pods: [] };
+  const problems = applicationProblems({ ...none, deployments: [stopped] });
   t.strictSame(
-    applicationProblems({ ...none, deployments: [stopped] }).map(({ code }) => code),
-    ['ApplicationStopped'],
+    problems.map((one) => [one.code, isShownEverywhere(one)]),
+    [['ApplicationStopped', true]],
   );
 });
 

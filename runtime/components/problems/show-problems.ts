@@ -9,7 +9,9 @@ import { membershipProblems } from './status-problems.ts';
 
 /** Whether every node shows it, and not only the one that has found it. */
 export function isShownEverywhere({ isHealth, code }: Problem): boolean {
-  return isHealth || ['CronJobFailed', 'RestoreIncomplete', 'HostPortTaken'].includes(code);
+  return (
+    isHealth || ['ApplicationStopped', 'CronJobFailed', 'RestoreIncomplete', 'HostPortTaken'].includes(code)
+  );
 }
 
 /**
