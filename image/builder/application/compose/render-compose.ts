@@ -65,6 +65,7 @@ export async function renderCompose(
   const options = composeOptionsOf(rendering.compose, (one) => path.resolve(rendering.directory, one));
   const { profiles = [], variables = {}, namespace = 'default', envFiles } = options;
   const files = (await Promise.all(options.files.map((one) => filesAt(one, place)))).flat();
+  if (typeof rendering.compose === 'string') await reportOverride(files, rendering.compose, rendering);
   const loaded = await loadProject({
     files,
     ...(envFiles && { envFiles }),
@@ -123,6 +124,20 @@ async function filesAt(localPath: string, place: string): Promise<readonly strin
   throw new BuildError(
     'recipe',
     `${place}: the folder ${localPath} has no compose.yaml: name the Compose file.`,
+  );
+}
+
+/** Docker reads an override file by itself, and some projects have their ports only there. */
+async function reportOverride(
+  files: readonly string[],
+  written: string,
+  { place, directory, warn }: ComposeRendering,
+): Promise<void> {
+  const [main, override] = await findComposeFiles(path.dirname(files[0]!));
+  if (main !== files[0] || override === undefined || files.includes(override)) return;
+  const other = path.relative(directory, override).replaceAll(path.sep, '/');
+  warn(
+    `${place}: Docker would also read ${other}. To do so, write "compose: [${written}, ${other}]". If it is only for your computer, write "compose: [${written}]".`,
   );
 }
 

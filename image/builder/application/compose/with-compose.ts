@@ -7,6 +7,7 @@ import type { Architecture } from '../../../base/architecture.ts';
 import type { RecipeCompose } from '../../recipe/compose-schema.ts';
 import type { RecipeImage } from '../../recipe/images-schema.ts';
 import type { LocatedRecipe } from '../../recipe/parse.ts';
+import { siteOfRecipe } from '../consistency/site-of-recipe.ts';
 import type { ApplicationContext } from '../context.ts';
 import type { ComposeSummary } from './convert/summary.ts';
 import { neededAddons, siteOf } from './needed-addons.ts';
@@ -36,7 +37,13 @@ export async function withCompose(
     place,
     directory,
     name: recipe.name,
-    site: { ...siteOf(recipe.addons, recipe.cluster?.address, true), timeZone: recipe.node?.timeZone },
+    site: {
+      ...siteOf(recipe.addons, recipe.cluster?.address, true),
+      timeZone: recipe.node?.timeZone,
+      hasOnlyProject:
+        [recipe.manifests, recipe.charts, recipe.kustomize].every(({ length }) => length === 0) &&
+        !siteOfRecipe(recipe).isPartial,
+    },
     images,
     shell: environment,
     privatePaths: [path.basename(file), 'out', recipe.keys ?? []]

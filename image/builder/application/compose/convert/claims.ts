@@ -2,7 +2,9 @@
 import { keepAnnotation } from '../../../../../runtime/components/manifests/kept-fields.ts';
 import { growAnnotation } from '../../../../../runtime/kubernetes/api/objects/class-marks.ts';
 import { enforceAnnotation } from '../../../../../runtime/kubernetes/controllers/volumes/local-state.ts';
+import { externalAnnotation } from '../../consistency/application.ts';
 import type { Conversion } from './conversion.ts';
+import { objectName } from './names.ts';
 import type { PodGroup } from './pod-groups.ts';
 import type { Claim, Mount } from './sources.ts';
 
@@ -34,6 +36,24 @@ export function addClaim(conversion: Conversion, claim: Claim): void {
     { name, annotations: { [keepAnnotation]: kept.join(', '), ...(grows && unlimited) } },
     { spec: { storageClassName, accessModes: ['ReadWriteOnce'], resources: { requests: { storage } } } },
   );
+}
+
+/**
+ * Reports the external volumes among a pod's mounts that nothing makes. Returns the annotation that keeps the
+ * check of manifests from reporting them again, with advice that a Compose file cannot follow.
+ */
+export function reportMissingClaims(conversion: Conversion, mounts: readonly Mount[]): object {
+  if (!conversion.site.hasOnlyProject) return {};
+  const names = mounts.flatMap(({ written: { type, source = '' } }) => {
+    const volume = type === 'volume' ? conversion.project.volumes[source] : undefined;
+    if (!volume?.external || conversion.has('PersistentVolumeClaim', objectName(volume.name))) return [];
+    conversion.warn(
+      ['volumes', source, 'external'],
+      `nothing in the recipe makes the PVC ${objectName(volume.name)}, so its services would not start. Remove this key, and Trivet makes it.`,
+    );
+    return objectName(volume.name);
+  });
+  return names.length === 0 ? {} : { [externalAnnotation]: [...new Set(names)].join(', ') };
 }
 
 /**

@@ -12,6 +12,8 @@ export interface ComposeSite {
   readonly clusterAddress: string | undefined;
   /** The time zone of schedules. Default: UTC. */
   readonly timeZone?: string | undefined;
+  /** Whether the site is known to get no objects besides those of the project. */
+  readonly hasOnlyProject?: boolean;
 }
 
 export class Conversion {
@@ -20,6 +22,7 @@ export class Conversion {
   readonly manifests: ParsedManifest[] = [];
   readonly #warn: (text: string) => void;
   readonly #refusals = new Set<string>();
+  readonly #warnings = new Set<string>();
   readonly #services: Record<string, ComposeService>;
   readonly #origins = new Map<string, KeyPath>();
 
@@ -45,7 +48,9 @@ export class Conversion {
 
   /** Reports a key that works differently, or has no effect. */
   warn(at: KeyPath, text: string): void {
-    this.#warn(this.#describe(at, text));
+    const warning = this.#describe(at, text);
+    if (!this.#warnings.has(warning)) this.#warn(warning);
+    this.#warnings.add(warning);
   }
 
   has(kind: string, name: string): boolean {

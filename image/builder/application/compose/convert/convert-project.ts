@@ -1,5 +1,5 @@
 /** Turns a Compose project into objects. docs/compose.md describes the result for users. Pure. */
-import { addClaim, claimsIn, classOf, tiedGroups } from './claims.ts';
+import { addClaim, claimsIn, classOf, reportMissingClaims, tiedGroups } from './claims.ts';
 import { unlessEmpty } from './conversion.ts';
 import { nameLabel } from './names.ts';
 import { orderOneTime, sharingOf } from './one-time-order.ts';
@@ -31,6 +31,7 @@ export function convertProject(inputs: PodInputs): readonly PodGroup[] {
     const { name, leader, runsOnce } = group;
     const annotations = {
       ...annotationsOf(group),
+      ...reportMissingClaims(conversion, mountsOf(group, inputs)),
       ...(claims.get(group)!.length > 0 && sharingOf(group, byService)),
     };
     const metadata = { name, labels: { [nameLabel]: name }, annotations: unlessEmpty(annotations) };

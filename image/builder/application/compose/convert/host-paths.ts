@@ -8,7 +8,7 @@ const ofMachine =
 
 const others: readonly (readonly [RegExp, HostPath])[] = [
   [
-    /(docker|podman|balena(-engine)?|containerd)\.sock$|^\/var\/lib\/docker(\/|$)/,
+    /(docker|podman|balena(-engine)?|containerd)\.sock$|^\/var\/lib\/docker(\/|$)|^(\/var)?\/run$/,
     {
       kind: 'refused',
       text: 'the machines have no Docker engine whose socket or files a container could use. Remove the mount, or the service.',

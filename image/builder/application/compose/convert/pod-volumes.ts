@@ -17,7 +17,7 @@ import {
   toolsFolder,
 } from './scripts.ts';
 import { contentName, type Delivery, type ShippedVolume, type Shipping } from './shipped.ts';
-import { type Claim, type Mount, memoryVolume } from './sources.ts';
+import { type Claim, type Mount, memoryVolume, tmpfsHasOnlySize } from './sources.ts';
 
 export interface VolumeMount {
   readonly name: string;
@@ -58,10 +58,7 @@ export class PodVolumes {
     const others = [
       ...(service.tmpfs ?? []).map((item, index) => {
         if (/[:,](uid|gid|mode|noexec)\b/.test(item))
-          this.#inputs.conversion.warn(
-            [...member.at, 'tmpfs', index],
-            'only "size" has an effect. All users can write to the folder, and run its files.',
-          );
+          this.#inputs.conversion.warn([...member.at, 'tmpfs', index], tmpfsHasOnlySize);
         const size = /\bsize=(\d+)([kmg]?)/i.exec(item);
         const bytes = size
           ? Number(size[1]) * 1024 ** ' kmg'.indexOf(size[2]?.toLowerCase() || ' ')

@@ -45,6 +45,9 @@ export interface LocalView {
 /** Docker would create a missing path as a folder, but a name like this means a file. */
 const fileName = /\.(conf|cfg|cnf|ini|json|ya?ml|toml|xml|env|pem|crt|key|sh|sql|txt|sock)$/;
 
+export const tmpfsHasOnlySize =
+  'only "size" has an effect. All users can write to the folder, and run its files.';
+
 /** Returns the mounts of each service. */
 export function planMounts(conversion: Conversion, view: LocalView): ReadonlyMap<string, readonly Mount[]> {
   const planner = new MountPlanner(conversion, view);
@@ -75,6 +78,7 @@ export function planMounts(conversion: Conversion, view: LocalView): ReadonlyMap
     return all;
   };
   for (const key of Object.keys(services)) mountsOf(key);
+  planner.reportUnshipped();
   planner.reportUnusedSettings();
   return mounts;
 }
@@ -85,6 +89,8 @@ class MountPlanner {
   /** By the name of a volume, or by an absolute path. */
   readonly #settings = new Map<string, { readonly key: string; readonly value: VolumeExtension }>();
   readonly #claims = new Map<string, Claim>();
+  /** The claims of folders that have files, and no decision about them. */
+  readonly #unshipped: Claim[] = [];
   /** The local paths that some service writes to, and whether they are of the project. */
   readonly #writable = new Map<string, boolean>();
 
@@ -122,6 +128,17 @@ class MountPlanner {
     );
   }
 
+  /** A file can have `x-trivet` only once, so one line names all folders. */
+  reportUnshipped(): void {
+    const all = this.#unshipped;
+    const seed = ` To fill only ${all.length > 1 ? 'new PVCs' : 'a new PVC'}, add ${this.#seedLine(...all.map((one) => one.localPath!))}; "seed: false" ends this warning.`;
+    for (const claim of all)
+      this.#conversion.warn(
+        claim.at,
+        `the folder is writable, so it becomes the empty PVC ${claim.name}, and its files are not shipped. To ship them with each version, add ":ro".${claim === all.at(-1) ? seed : ''}`,
+      );
+  }
+
   reportUnusedSettings(): void {
     for (const [id, { key, value }] of this.#settings) {
       const at = ['x-trivet', 'volumes', key];
@@ -141,6 +158,7 @@ class MountPlanner {
 
   #sourceOf(service: string, at: KeyPath, written: ComposeMount): { source: Source; below?: string } | null {
     const { type, source, target } = written;
+    if (written.tmpfs?.mode !== undefined) this.#conversion.warn([...at, 'tmpfs', 'mode'], tmpfsHasOnlySize);
     if (type === 'tmpfs') return inMemory(written.tmpfs?.size);
     if (type === 'bind' && source !== undefined) return this.#ofBind(at, written, source);
     if (type !== 'volume') return this.#refuse([...at, 'type'], 'use volume, bind or tmpfs.');
@@ -169,7 +187,13 @@ class MountPlanner {
     const id = name.startsWith(prefix) ? name.slice(prefix.length) : name;
     if (this.#settings.has(source)) this.#settings.set(id, this.#settings.get(source)!);
     if (id !== source) this.#settings.delete(source);
-    if (Object.keys(options).length > 0 && !this.#claims.has(id))
+    const device = path.resolve(this.#conversion.loaded.directory, options.device ?? '/');
+    if (isInside(device, this.#conversion.loaded.directory) && this.#view.kindOf(device) === 'folder')
+      this.#conversion.warn(
+        at,
+        `the volume becomes a PVC without the files of its "device". To ship them, write "${this.#relative(device)}:${target}:ro" instead.`,
+      );
+    else if (Object.keys(options).length > 0 && !this.#claims.has(id))
       this.#conversion.warn([...defined, 'driver_opts'], 'has no effect. The volume becomes a PVC.');
     return { source: this.#claim(id, objectName(id), defined) };
   }
@@ -265,11 +289,6 @@ class MountPlanner {
     const settings = this.#settings.get(id)?.value ?? {};
     const kind = bind?.isOwn ? this.#view.kindOf(bind.localPath) : 'missing';
     const isSeeded = settings.seed === true && kind !== 'missing';
-    if (kind === 'folder' && settings.seed === undefined)
-      this.#conversion.warn(
-        at,
-        `the folder is writable, so it becomes the empty PVC ${name}, and its files are not shipped. To ship them with each version, add ":ro". To fill only a new PVC, add ${this.#seedLine(id)}; "seed: false" ends this warning.`,
-      );
     const claim: Claim = {
       kind: 'claim',
       name,
@@ -279,12 +298,17 @@ class MountPlanner {
       ...(bind && { localPath: bind.localPath }),
     };
     this.#claims.set(id, claim);
+    if (kind === 'folder' && settings.seed === undefined) this.#unshipped.push(claim);
     return claim;
   }
 
-  #seedLine(localPath: string): string {
-    const key = path.relative(this.#conversion.loaded.directory, localPath).replaceAll(path.sep, '/');
-    return `"x-trivet: { volumes: { ./${key}: { seed: true } } }" at the top level`;
+  #seedLine(...localPaths: readonly string[]): string {
+    const entries = localPaths.map((one) => `${this.#relative(one)}: { seed: true }`);
+    return `"x-trivet: { volumes: { ${entries.join(', ')} } }" at the top level`;
+  }
+
+  #relative(localPath: string): string {
+    return `./${path.relative(this.#conversion.loaded.directory, localPath).replaceAll(path.sep, '/')}`;
   }
 
   #countUsers(volume: string): number {

@@ -1,5 +1,6 @@
 /** Tells what a project gives its user: ports, volumes, and what a trial cannot judge. Pure. */
 import { claimsIn, classOf } from './claims.ts';
+import type { Conversion } from './conversion.ts';
 import { hasHealthcheck, type PodGroup } from './pod-groups.ts';
 import type { PodInputs } from './pod-volumes.ts';
 import { httpsOf, isLoopback, publishedPorts } from './ports.ts';
@@ -17,11 +18,7 @@ export interface ComposeSummary {
 export function summarize(groups: readonly PodGroup[], inputs: PodInputs): ComposeSummary {
   const { conversion, mounts } = inputs;
   const ports = groups.flatMap(portsOf);
-  if (ports.length === 0 && Object.values(conversion.project.services).some((one) => one.ports?.length))
-    conversion.warn(
-      ['services'],
-      'no port can be reached from outside, and the machines have no proxy of their own. Write one as "8080:80", without an address, or give its service "x-trivet: { https: true }".',
-    );
+  if (ports.length === 0) reportUnreachable(conversion);
   return {
     ports,
     volumes: claimsIn([...mounts.values()].flat()).map((claim) => describeClaim(claim, inputs)),
@@ -29,6 +26,16 @@ export function summarize(groups: readonly PodGroup[], inputs: PodInputs): Compo
       .flatMap(({ members, isJob }) => (isJob ? [] : members))
       .flatMap((one) => (hasHealthcheck(one) || checkedPorts(one).length > 0 ? [] : one.key)),
   };
+}
+
+/** Only the user knows which service the visitors need, so each one gets its correction. */
+function reportUnreachable(conversion: Conversion): void {
+  for (const [key, { ports: [port] = [] }] of Object.entries(conversion.project.services))
+    if (port !== undefined)
+      conversion.warn(
+        ['services', key, 'ports', 0],
+        `no port can be reached from outside, and the machines have no proxy of their own. To publish this one, write "${Number.parseInt(port.published ?? '', 10) || port.target}:${port.target}${port.protocol === 'tcp' ? '' : `/${port.protocol}`}", or give the service "x-trivet: { https: true }".`,
+      );
 }
 
 function portsOf(group: PodGroup): ComposeSummary['ports'] {
