@@ -78,9 +78,12 @@ t.test('the folder of Docker’s socket is refused like the socket', async (t) =
     );
 });
 
-t.test('the mode of a tmpfs in the long form gets a warning', async (t) => {
-  const { warnings } = await openCompose(t).render(
-    'services: { a: { image: a:1, volumes: [{ type: tmpfs, target: /run, tmpfs: { mode: 0700 } }] } }',
-  );
-  t.match(warnings, [/volumes\[0\].tmpfs.mode: only "size" has an effect/]);
+t.test('the options of a mount that have no effect get a warning', async (t) => {
+  const { warnings } = await openCompose(t).render(`services:
+  a: { image: a:1, volumes: [{ type: tmpfs, target: /run, tmpfs: { mode: 0700 } }] }
+  b: { image: a:1, volumes: ["/:/host:ro,rslave", "./remote:/remote:rshared"] }`);
+  t.match(warnings, [
+    /a.volumes\[0\].tmpfs.mode: only "size" has an effect/,
+    /b.volumes\[1\]: "rshared" has no effect/,
+  ]);
 });

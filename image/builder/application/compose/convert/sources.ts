@@ -110,7 +110,12 @@ class MountPlanner {
   plan(service: string, at: KeyPath, written: ComposeMount): readonly Mount[] {
     const found = this.#sourceOf(service, at, written);
     if (found === null) return [];
-    const { source = '', target } = written;
+    const { source = '', target, bind } = written;
+    if (found.source.kind !== 'volume' && /slave|shared/.test(bind?.propagation ?? ''))
+      this.#conversion.warn(
+        at,
+        `"${bind?.propagation}" has no effect: the service sees no mounts that the machine or another service makes in this folder. Remove the option.`,
+      );
     const inner = (found.source.kind === 'shipped' ? this.#claimsInside(source) : []).flatMap((one) =>
       this.plan(service, at, {
         ...written,
