@@ -1,4 +1,4 @@
-/** A project that would not work as under Docker gets the line to change, and that change ends the warning. */
+/** A project that would not work as under Docker gets the line to change. */
 import t from 'tap';
 import { openCompose } from './testing/open-compose.ts';
 
@@ -9,7 +9,7 @@ t.test('an override file that is not read is named', async (t) => {
   write({ 'compose.override.yml': 'services: { a: { ports: ["80:80"] } }' });
   const file = 'services: { a: { image: a:1 } }';
   const [warning = ''] = (await render(file)).warnings;
-  const [both, one] = warning.match(/compose: \[.*?\]/g) ?? [];
+  const [both = '', one = ''] = warning.match(/compose: \[.*?\]/g) ?? [];
   t.match(warning, /r.yaml: compose: Docker would also read compose.override.yml/);
   for (const [field, ports] of [
     [both, 1],
