@@ -16,6 +16,16 @@ export const keyAnnotation = 'trivet/wireguard-key';
 /** The names of the network links to a machine's pods. */
 export const podLinkPattern = /^pod[0-9a-f]{11}$/;
 
+/**
+ * The link of the relay (`kubernetes/network/relay/`). It is named like the link of a pod, so that older
+ * versions, NetworkManager and the entries in a host's firewall take it for one of the cluster's links.
+ */
+export const relayLink = 'pod00000000000';
+/** The relay's UDP port inside the tunnel, and the closed TCP port of its probes. */
+export const relayPort = 7445;
+/** The number of the relay's routing table, and the priority of its routing rules. */
+export const relayRouting = 7445;
+
 /** The ends of the link on which the agent probes the paths of pods. Rules take `node` for a pod's link. */
 export const probeLinks = { node: 'pod0probe', pod: 'trivet-probe' } as const;
 

@@ -117,7 +117,7 @@ export type HelperRequest =
   /** Makes the kernel forget all connections from and to this address. */
   | { readonly operation: 'forgetAddress'; readonly address: string }
   /** `input` has the lines for `ip -batch -`. */
-  | { readonly operation: 'ip'; readonly input: string }
+  | { readonly operation: 'ip'; readonly input: string; readonly isIPv6?: boolean }
   /** `input` has the rules for `nft -f -`. `namespace` is the path of a pod's network. */
   | { readonly operation: 'nft'; readonly input: string; readonly namespace?: string }
   /** Makes the directory the writable layer of a new container. `snapshot` is containerd's directory. */
@@ -162,6 +162,8 @@ export type HelperRequest =
       readonly count: number;
     }
   | { readonly operation: 'growFileSystem'; readonly path: string; readonly sizeBytes: number }
+  /** Sets the sysctls for the relay between nodes, whose link must exist. */
+  | { readonly operation: 'allowRelay'; readonly isIPv6: boolean }
   /** `input` has the settings for `wg syncconf`. */
   | { readonly operation: 'wg'; readonly interface: 'trivet0' | 'wg0'; readonly input: string };
 

@@ -8,6 +8,7 @@ import type { Pod, Service } from '../../kubernetes/api/schemas/generated/types/
 import { keyOf } from '../../kubernetes/client/object-ref.ts';
 import { statusAddresses } from '../../kubernetes/network/services/address-owners.ts';
 import { hostPortsOf } from '../../kubernetes/network/services/host-ports.ts';
+import { everyPortOf } from '../../kubernetes/network/services/port-ranges.ts';
 import { isServedByHost, loadBalancerAddresses } from '../../kubernetes/network/services/service-elements.ts';
 import type { NodeNetwork } from '../../kubernetes/node/network/node-network.ts';
 import { ownHosts } from '../../peers/own-hosts.ts';
@@ -44,7 +45,7 @@ export function followPortTakers({ runningNode, config }: Pick<NodeServices, 'ru
 function takesPort(service: Service, hosts: readonly string[], wanted: number): boolean {
   const addresses = [...(service.spec?.externalIPs ?? []), ...loadBalancerAddresses(service)];
   const isHere = addresses.some((address) => hosts.includes(address));
-  return (service.spec?.ports ?? []).some(
+  return everyPortOf(service).some(
     ({ port, nodePort, protocol = 'TCP' }) =>
       protocol === 'TCP' && (nodePort === wanted || (isHere && port === wanted)),
   );

@@ -267,6 +267,20 @@ t.test('a Service gets a floating address of each of its families', async (t) =>
     t.strictSame(plan([one], { pool }), [address], 'a Gateway has one address');
 });
 
+t.test('the ports of a Compose project stay at the nodes if the pool has only IPv6', async (t) => {
+  const spec = { ipFamilies: ['IPv4', 'IPv6'] };
+  const services = [service('a', spec, { 'trivet/shared-address': 'compose' }), service('b', spec)];
+  t.strictSame(plan(services, { pool: ['2001:db8::1'] }), [node, '2001:db8::1']);
+});
+
+t.test('a port inside of another Service’s range is taken', async (t) => {
+  const shared = { 'trivet/shared-address': 'compose' };
+  const ranged = service('a', {}, { ...shared, 'trivet/port-ranges': '80-5000/tcp' });
+  const services = [ranged, service('b', { ports: [{ port: 4000 }] }, shared)];
+  t.strictSame(plan(services), [low, high]);
+  t.strictSame(plan(services, { pool: [] }), [node, 'PortInUse']);
+});
+
 t.test('the setting for IPv6 refuses a whole network, and reserved addresses', async (t) => {
   t.equal(validatePool(['2001:DB8::100/120'], 6), null);
   t.match(validatePool(['2001:db8::/64'], 6), /at most 256/);

@@ -5,12 +5,21 @@ import { poolCommand } from '../../config/addons/address-pool.ts';
 import type { Typed } from '../../kubernetes/api/objects/object-bytes.ts';
 import type { Service } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { keyOf } from '../../kubernetes/client/object-ref.ts';
+import { composeSharingKey } from '../../kubernetes/network/service-annotations.ts';
 import type { AddressOwners } from '../../kubernetes/network/services/address-owners.ts';
 import { portKey } from '../../kubernetes/network/services/host-claims.ts';
 import { isOfGateway, isServedByHost } from '../../kubernetes/network/services/service-elements.ts';
 import type { Verdict } from './floating/address-checks.ts';
 import { type Assignment, conditionOf, floatingAddressesOf } from './own-services.ts';
-import { familiesOf, obstacleToSharing, portsOf, preferredAddress, requestedAddress } from './sharing.ts';
+import {
+  commonPort,
+  familiesOf,
+  obstacleToSharing,
+  portsOf,
+  preferredAddress,
+  requestedAddress,
+  sharingKey,
+} from './sharing.ts';
 
 type Own = Typed<Service>;
 
@@ -57,6 +66,8 @@ export function planAddresses(observed: ObservedServices): Plan {
 
 /** A Gateway gets one address, because its routes belong to that address. */
 function floatingFamilies(service: Own, pools: ReadonlyMap<IpFamily, unknown>): readonly IpFamily[] {
+  // A pool with only IPv6 would take a Compose project's IPv4 ports from the nodes.
+  if (sharingKey(service) === composeSharingKey && !pools.has('IPv4')) return [];
   const all = familiesOf(service).filter((family) => pools.has(family));
   if (!isOfGateway(service) || all.length === 0) return all;
   const requested = familiesOf(service).find((family) => requestedAddress(service, family) !== undefined);
@@ -76,10 +87,10 @@ function join(first: Assignment | null | undefined, second: Assignment | null): 
 export function rivalsOf(service: Own, plan: ReadonlyMap<Own, Assignment | null>): readonly string[] {
   const refused = plan.get(service)?.reason;
   const isRival = (other: Own, { reason, addresses }: Assignment): boolean => {
-    const hasPort = portsOf(other).some((port) => portsOf(service).includes(port));
-    if (refused === 'PortInUse') return reason === 'NodeAddresses' && hasPort;
+    const hasPort = () => commonPort(other, service) !== undefined;
+    if (refused === 'PortInUse') return reason === 'NodeAddresses' && hasPort();
     if (reason !== 'Floating' || !obstacleToSharing(service, other)) return false;
-    if (refused === 'RangeExhausted') return hasPort;
+    if (refused === 'RangeExhausted') return hasPort();
     return (
       refused === 'AddressUnavailable' &&
       addresses.some((one) => one === requestedAddress(service, familyOf(one)))

@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { canonicalForm, familyOf, type IpFamily, ipFamilies } from '../../base/ip-address.ts';
 import { poolCommand } from '../../config/addons/address-pool.ts';
 import type { Service } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { everyPortOf } from '../../kubernetes/network/services/port-ranges.ts';
 
 const kubeVipAnnotation = 'kube-vip.io/loadbalancerIPs';
 const sharingAnnotation = 'trivet/shared-address';
@@ -75,8 +76,13 @@ export function sharingKey(service: Service): string | undefined {
 }
 
 /** Returns texts such as `80/TCP`. */
-export function portsOf({ spec }: Service): readonly string[] {
-  return (spec?.ports ?? []).map(({ port, protocol = 'TCP' }) => `${port}/${protocol}`);
+export function portsOf(service: Service): readonly string[] {
+  return everyPortOf(service).map(({ port, protocol = 'TCP' }) => `${port}/${protocol}`);
+}
+
+export function commonPort(one: Service, other: Service): string | undefined {
+  const others = new Set(portsOf(other));
+  return portsOf(one).find((port) => others.has(port));
 }
 
 export function isLocal({ spec }: Service): boolean {
@@ -93,7 +99,7 @@ export function obstacleToSharing(one: Service, other: Service, isShared = false
     return `give both the same annotation ${sharingAnnotation}`;
   if (!consents(one, other, isShared) || !consents(other, one, isShared))
     return `let each name the other’s namespace in the annotation ${consentAnnotation}`;
-  const port = portsOf(one).find((each) => portsOf(other).includes(each));
+  const port = commonPort(one, other);
   if (port !== undefined) return `use the port ${port} in only one of them`;
   const haveSamePods =
     one.metadata?.namespace === other.metadata?.namespace &&

@@ -2,15 +2,17 @@
  * Conditions for `nft` on the link of a packet. They use no sets with wildcards, because nft 1.0.6 lists
  * those in a form that it cannot load again. Pure.
  */
+import { relayLink } from '../../base/cluster-network.ts';
 
 /** Podman's bridges begin like the links of pods. */
 const [pods, podman] = ['"pod*"', '"podm*"'];
 
-export const fromPod = `iifname ${pods} iifname != ${podman}`;
-export const toPod = `oifname ${pods} oifname != ${podman}`;
+export const fromPod = `iifname ${pods} iifname != ${podman} iifname != "${relayLink}"`;
+export const toPod = `oifname ${pods} oifname != ${podman} oifname != "${relayLink}"`;
 
 /**
- * Returns rules with this ending for all packets that come from no pod, and not from this node or the tunnel.
+ * Returns rules with this ending for all packets that come from no pod, and not from this node, the tunnel or
+ * the relay.
  */
 export function forOutside(tunnel: string, ending: string): string {
   return [`iifname != ${pods} iifname != { "lo", "${tunnel}" }`, `iifname ${podman}`]

@@ -17,7 +17,7 @@ import { rangesOfNode } from './node-network.ts';
 import { isReachable, minUnanswered, type ProbeState } from './reachability.ts';
 
 /** Resolves with false if no answer has arrived in time. */
-export type Probe = (address: string) => Promise<boolean>;
+export type Probe = (address: string, port: number) => Promise<boolean>;
 
 /** The time between two rounds. Only a node whose state is in doubt is probed in every round. */
 const everyMilliseconds = 500;
@@ -84,7 +84,7 @@ export function probeNodes(
     probes.unanswered += 1;
     update(name, peer);
     // An answer replaces the state. So a failed probe has no effect if the node has answered in the meantime.
-    if (address !== null && (await probe(address)))
+    if (address !== null && (await probe(address, probePort)))
       peer.probes = { hasAnswered: true, unanswered: 0, isSilent: false };
     else if (probes.unanswered >= minUnanswered) probes.isSilent = true;
     update(name, peer);
@@ -144,9 +144,9 @@ export function addressOf(node: ApiObject): string | null {
   return addresses.get(node) ?? null;
 }
 
-function probeAddress(address: string): Promise<boolean> {
+export function probeAddress(address: string, port: number): Promise<boolean> {
   return new Promise((resolve) => {
-    const socket = net.connect({ host: address, port: probePort });
+    const socket = net.connect({ host: address, port });
     const end = (answers: boolean): void => {
       clearTimeout(timer);
       socket.destroy();

@@ -17,11 +17,20 @@ export const aliasesAnnotation = 'trivet/aliases';
 export const sourceAddressAnnotation = 'trivet/source-address';
 /** With `true`, pods that are not ready get the connections while no pod is ready. */
 export const unreadyAnnotation = 'trivet/use-unready';
+/** With `true`, a pod sees the address of an outside client that has reached another node. */
+export const clientAddressAnnotation = 'trivet/client-address';
+/** Extends listed ports to ranges, such as `10000-20000/udp` (`services/port-ranges.ts`). */
+export const portRangesAnnotation = 'trivet/port-ranges';
+/** The ranges of a Service with more ports in them are not forwarded, because each node notes each port. */
+export const maxRangedPorts = 32_768;
 
 /** A label of pods. With `true`, the cluster's DNS server asks nobody else on their behalf. */
 export const internalDnsLabel = 'trivet/internal-dns';
 /** The `loadBalancerClass` of the addon `load-balancer`. */
 export const balancerClass = 'trivet/load-balancer';
+
+/** The value of `trivet/shared-address` for the ports of a Compose project. */
+export const composeSharingKey = 'compose';
 
 /** Further aliases of a Service have no effect. */
 export const maxAliases = 64;

@@ -14,7 +14,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import path from 'node:path';
-import { ipv6Ranges, podLinkPattern, probeLinks } from '../../base/cluster-network.ts';
+import { ipv6Ranges, podLinkPattern, probeLinks, relayRouting } from '../../base/cluster-network.ts';
 import { readTextIfPresent } from '../../base/files/durable.ts';
 import type { Machine } from './machine.ts';
 import { observeTunnel } from './observe-tunnel.ts';
@@ -168,6 +168,8 @@ function removeNetwork(machine: Machine): void {
   const names = [...links.matchAll(/^\d+: ([^:@]+)/gm)].map(([, name = '']) => name);
   const ofPods = names.filter((link) => podLinkPattern.test(link) || link === probeLinks.node);
   for (const name of [...observeTunnel(machine).own, ...ofPods]) machine.run('ip', ['link', 'delete', name]);
+  for (const family of ['-4', '-6'])
+    machine.run('ip', [family, 'rule', 'delete', 'table', `${relayRouting}`]);
   // The kernel removes the IPv4 routes to Services together with the node's address.
   machine.run('ip', ['address', 'delete', `${dnsAddress}/32`, 'dev', 'lo']);
   for (const { pods, node } of readRanges(machine)) {

@@ -8,6 +8,7 @@ import { openCache } from '../../../image/base/cache/cache.ts';
 import { unpackPackages } from '../../../image/builder/packages/unpack.ts';
 import { providePackages } from '../../../image/local/up/node-programs.ts';
 import { whyNoMachines } from '../../kubernetes/network/testing/machines.ts';
+import { publish } from '../../kubernetes/network/testing/published.ts';
 import { removeFirewallEntries, updateFirewall } from '../../machine/install/firewall/update-firewall.ts';
 import { requireSuccess } from '../../machine/install/machine.ts';
 import { until } from '../../testing/until.ts';
@@ -74,6 +75,23 @@ async function reachable({ node, outside }: Site): Promise<readonly string[]> {
   );
 }
 
+/** Resolves when each node passes a client to the other node's pod with its address. */
+async function untilClientsShow({ client, node, other, outside }: Site): Promise<void> {
+  for (const [index, machine] of [other, node].entries()) {
+    const externalIPs = [`192.168.77.${index + 1}`, `fd77::${index + 1}`];
+    const annotations = { 'trivet/client-address': 'true' };
+    const setPods = await publish(client, `shown-${index}`, {
+      annotations,
+      externalIPs,
+      ports: [[80, 8080, 'TCP']],
+    });
+    await setPods(await machine.startPod('shown'));
+    const ask = async () =>
+      `${await outside.get(externalIPs[0]!)} ${await outside.get(`[${externalIPs[1]}]`)}`;
+    await until('the pod sees the client', async () => /77\.9\] shown \[fd77::9/.test(await ask()), 60);
+  }
+}
+
 const withRefusedPort = { ...needs, tcpPorts: [7443, 7444] };
 
 t.test('ufw lets pods pass, and keeps all else closed', options, async (t) => {
@@ -86,6 +104,7 @@ t.test('ufw lets pods pass, and keeps all else closed', options, async (t) => {
   await site.untilOpen();
   t.same(await reachable(site), ['7443', '7443']);
   t.notOk(await site.isPodExposed());
+  await t.resolves(untilClientsShow(site));
   run('ufw deny from 192.168.77.9');
   updateFirewall(host, withRefusedPort, 'all');
   t.same(await reachable(site), ['', '7443'], 'a later refusal holds too');
@@ -147,6 +166,7 @@ t.test('firewalld lets pods pass, and keeps all else closed', options, async (t)
     'the refusal that was not permanent has outlasted the reload',
   );
   t.notOk(await site.isPodExposed());
+  await t.resolves(untilClientsShow(site));
   const withEntries = describe();
   updateFirewall(host, withRefusedPort, 'all');
   t.equal(describe(), withEntries);

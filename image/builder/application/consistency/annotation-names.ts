@@ -9,8 +9,8 @@ const wordsOf = (text: string): readonly string[] => text.trim().split(/\s+/);
 /** The names after `trivet/` that users write. Only these are suggested. */
 const ofUsers = wordsOf(`
   address addresses aliases all-ports assigned-hosts backup backup-after backup-before backup-container backup-mode
-  backup-on-error backup-timeout device external fast-failover generate grow ignore-protections internal-dns
-  issuer keep monitoring-reader patch prune release-rules
+  backup-on-error backup-timeout client-address device external fast-failover generate grow ignore-protections internal-dns
+  issuer keep monitoring-reader patch port-ranges prune release-rules
   renew replace-first restart-on-change run-each-version shared-address shared-with
   shares-claims snapshot source-ranges source-address start-without-quorum use-unready values
 `);

@@ -6,6 +6,7 @@ import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import type { Pod, Service } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { normalAddress } from '../addresses.ts';
 import { hostClaimsOf, portKey } from './host-claims.ts';
+import { everyPortOf } from './port-ranges.ts';
 import { isForwarded, isServedByHost, loadBalancerAddresses, whyTooLarge } from './service-elements.ts';
 
 /** The ways to name an address, the strongest first. Within one of them, the oldest Service wins. */
@@ -56,7 +57,7 @@ export function claimsOf(service: Service): Claims {
       addresses.set(text, source);
   return {
     addresses,
-    ports: new Set(ports.map(({ port, protocol }) => portKey(port, protocol))),
+    ports: new Set(everyPortOf(service).map(({ port, protocol }) => portKey(port, protocol))),
     nodePorts: new Set(
       ports.flatMap(({ nodePort, protocol }) => (forwards && nodePort ? portKey(nodePort, protocol) : [])),
     ),
@@ -135,10 +136,11 @@ export class AddressOwners {
     else this.#byKey.set(key, next);
     const ports = new Set([...(before?.ports ?? []), ...(next?.ports ?? [])]);
     const rivals = new Set<string>();
-    for (const port of new Set([...highPortsOf(before), ...highPortsOf(next)])) {
+    const highPorts = highPortsOf(next);
+    for (const port of highPortsOf(before).union(highPorts)) {
       const others = (this.#byHighPort.get(port) ?? []).filter((one) => one !== before);
       for (const one of others) rivals.add(one.key);
-      const all = next && highPortsOf(next).has(port) ? [...others, next] : others;
+      const all = next && highPorts.has(port) ? [...others, next] : others;
       if (all.length === 0) this.#byHighPort.delete(port);
       else this.#byHighPort.set(port, all);
     }

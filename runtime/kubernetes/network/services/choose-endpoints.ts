@@ -1,10 +1,12 @@
 /** Chooses the endpoints that get the connections of a Service (pkg/proxy/topology.go). Pure. */
 import type { EndpointSlice } from '../../api/schemas/generated/types/api-discovery-v1.ts';
-import { normalAddress } from '../addresses.ts';
+import { isInRanges, normalAddress } from '../addresses.ts';
 
 export interface Target {
   readonly address: string;
   readonly port: number;
+  /** The mark of the endpoint's node, if the relay reaches it. */
+  readonly relayMark?: number | undefined;
 }
 
 export interface Candidate extends Target {
@@ -38,6 +40,8 @@ export interface Viewpoint {
   readonly managementKeys?: ReadonlySet<string>;
   /** Whether another Service owns this port of the address (`address-owners.ts`). Default: false. */
   readonly isTaken?: (address: string, port: string) => boolean;
+  /** The marks of the nodes that the relay reaches, by their names. Default: none. */
+  readonly relayMarks?: ReadonlyMap<string, number> | undefined;
 }
 
 /**
@@ -59,11 +63,14 @@ export function candidatesOf(
       const address = normalAddress(addresses?.[0] ?? '')?.text;
       if (address === undefined) return [];
       if (view.isLost(nodeName ?? '', address)) return [];
+      // The relay does not carry the replies of a pod with `hostNetwork`.
+      const relayMark = view.relayMarks?.get(nodeName ?? '');
       const isReady = conditions?.ready ?? true;
       return {
         address,
         port: number,
         isLocal: nodeName === view.nodeName,
+        relayMark: relayMark && isInRanges(address, view.podRanges ?? []) ? relayMark : undefined,
         isReady,
         isLeaving: conditions?.terminating === true && (conditions.serving ?? isReady),
         zones: (hints?.forZones ?? []).map(({ name }) => name),

@@ -4,7 +4,6 @@
  */
 
 import { networkInterfaces } from 'node:os';
-import type { TunnelName } from '../../../base/cluster-network.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { type Problem, problemIf, problemOf, thisNode } from '../../../base/problems/problem.ts';
 import { repeat } from '../../../base/repeat.ts';
@@ -20,6 +19,8 @@ import type { NetworkContext } from '../context.ts';
 import type { BackupServer } from '../dns/backup-server.ts';
 import { lostMachines } from '../lost-machines.ts';
 import { dnsAddressesOf, dnsListener, ingressSourceOf, type NodeRange } from '../node-network.ts';
+import { type RelayOptions, runRelay } from '../relay/run-relay.ts';
+import { clientAddressAnnotation, hasFlag } from '../service-annotations.ts';
 import { serviceNetworks } from '../service-networks.ts';
 import { AddressOwners } from './address-owners.ts';
 import type { Viewpoint } from './choose-endpoints.ts';
@@ -35,7 +36,7 @@ import {
   serviceRangeElements,
 } from './node-elements.ts';
 import { proxyMetrics } from './proxy-metrics.ts';
-import { isForwarded, isOfGateway, whyTooLarge } from './service-elements.ts';
+import { isForwarded, isOfGateway, whyIgnored, whyTooLarge } from './service-elements.ts';
 import { table as tableName } from './service-rules.ts';
 import { openServiceTable } from './service-table.ts';
 import { nodePortAddresses } from './udp-routes.ts';
@@ -49,8 +50,7 @@ const rules = 'rules';
 /** The status names at most this many Services that have lost a port. */
 const maxProblems = 20;
 
-export interface ServicesOptions extends NetworkContext {
-  readonly tunnel: TunnelName;
+export interface ServicesOptions extends RelayOptions {
   readonly tell: RecordEvent;
   readonly dnsBackup: BackupServer;
   /** Resolves when `members` is reliable. Until then, the rules of the agent's previous run stay. */
@@ -61,6 +61,10 @@ export function runServices(options: ServicesOptions): { readonly problems: () =
   const { informers, services, pods, members, clock, log, signal, ask } = options;
   const nodes = informers.of(resources.nodes);
   const tables = options.ranges.map((range) => openTable(options, range, () => queue.add(rules)));
+  const relay = runRelay(options, () => {
+    for (const key of services.keys()) changed.add(key);
+    queue.add(rules);
+  });
   let failure = '';
   const changed = new Set<string>();
   /** When each Service with outdated rules has changed. */
@@ -92,6 +96,7 @@ export function runServices(options: ServicesOptions): { readonly problems: () =
       nodes.synced,
       pods?.synced,
       options.probed,
+      relay.probed,
       options.dnsBackup.checked,
     ]);
     const [began, waiting] = [clock.now(), [...changedAt]];
@@ -132,6 +137,9 @@ export function runServices(options: ServicesOptions): { readonly problems: () =
       for (const key of keys)
         table.putService(key, services.service(key), services.slices(key), {
           ...view,
+          relayMarks: hasFlag(services.service(key) ?? {}, clientAddressAnnotation)
+            ? relay.marks()
+            : undefined,
           isTaken: (address, port) => owners.ownerOf(address, port)?.key !== key,
         });
     }
@@ -205,6 +213,13 @@ function tellConflicts(
     if (message === null) tellConflict(options, service, conflictOfService(service, keys, clusterRanges));
     else if (isForwarded(service))
       void options.tell(service as ApiObject, { type: 'Warning', reason: 'TooManyRules', message });
+    const ignored = whyIgnored(service);
+    if (ignored !== null)
+      void options.tell(service as ApiObject, {
+        type: 'Warning',
+        reason: 'AnnotationIgnored',
+        message: ignored,
+      });
   }
 }
 
@@ -230,7 +245,7 @@ function openTable(
   return { family, dns, ...table, send: (input: string) => write(input, [name]) };
 }
 
-interface View extends Required<Omit<Viewpoint, 'isTaken'>> {
+interface View extends Required<Omit<Viewpoint, 'isTaken' | 'relayMarks'>> {
   readonly floating: FloatingAddresses;
   readonly nodeAddresses: ReadonlySet<string>;
   /** A text that changes whenever the zone, the lost machines or the machines' addresses change. */

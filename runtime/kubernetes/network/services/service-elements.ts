@@ -6,9 +6,10 @@
 
 import type { Service, ServicePort } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { EndpointSlice } from '../../api/schemas/generated/types/api-discovery-v1.ts';
-import { type Family, isInRanges, normalAddress, normalRange, type Range } from '../addresses.ts';
+import { byFamily, type Family, isInRanges, normalAddress, normalRange, type Range } from '../addresses.ts';
 import {
   allPortsAnnotation,
+  clientAddressAnnotation,
   hasFlag,
   sourceAddressAnnotation,
   unreadyAnnotation,
@@ -22,6 +23,8 @@ import {
   type Target,
   type Viewpoint,
 } from './choose-endpoints.ts';
+import { portKey } from './host-claims.ts';
+import { partsOfRange, portRangesOf, whyNoRanges } from './port-ranges.ts';
 
 /**
  * Elements of sets and maps: the keys are `SET KEY`. For example, `endpoints 10.96.0.9 . tcp . 80 . 0` has
@@ -68,8 +71,11 @@ export function serviceElements(
   if (!isForwarded(service) || whyTooLarge(service, slices) !== null) return new Map();
   if (spec.ipFamilies?.includes(addressType) === false) return new Map();
   const own = slices.filter((slice) => slice.addressType === addressType && !hasOptOutLabel(slice));
+  const ranges = portRangesOf(service);
   return new Map([
-    ...(spec.ports ?? []).flatMap((port) => elementsOfPort(service, port, own, family, view)),
+    ...(spec.ports ?? []).flatMap((port) =>
+      elementsOfPort(service, { ...port, lastPort: ranges.get(port) ?? port.port }, own, family, view),
+    ),
     ...(hasFlag(service, allPortsAnnotation) ? otherPorts(service, own, family, view) : []),
     ...sourceAddresses(service, own, family),
   ]);
@@ -133,7 +139,7 @@ export function whyTooLarge(service: Service, slices: readonly EndpointSlice[]):
       const key = `${slice.addressType} ${name ?? ''}`;
       endpoints.set(key, (endpoints.get(key) ?? 0) + (slice.endpoints?.length ?? 0));
     }
-  const balanced = loadBalancerAddresses(service).length;
+  const balanced = Math.max(0, ...byFamily(loadBalancerAddresses(service)).map(([, own]) => own.length));
   const keys = externalIPs.length + balanced + (type === 'ClusterIP' ? 1 : 2);
   const count = ports.reduce((sum, { name = '' }) => {
     const targets = Math.max(endpoints.get(`IPv4 ${name}`) ?? 0, endpoints.get(`IPv6 ${name}`) ?? 0);
@@ -142,6 +148,13 @@ export function whyTooLarge(service: Service, slices: readonly EndpointSlice[]):
   return count > maxElements
     ? `This Service is not forwarded, because it needs ${count} rules, and the limit is ${maxElements}. Give it fewer ports or addresses.`
     : null;
+}
+
+/** Returns full sentences if an annotation of the Service has no effect. */
+export function whyIgnored(service: Service): string | null {
+  return hasFlag(service, clientAddressAnnotation) && affinityOf(service) !== null
+    ? `${clientAddressAnnotation} has no effect with sessionAffinity. Remove one of them.`
+    : whyNoRanges(service);
 }
 
 /** Whether nodes forward connections to the endpoints of this Service. */
@@ -192,7 +205,7 @@ function hostElements(service: Service, family: Family, view: Viewpoint): readon
 
 function elementsOfPort(
   service: Service,
-  { name, port, protocol = 'TCP', nodePort }: ServicePort,
+  { name, port, protocol = 'TCP', nodePort, lastPort }: ServicePort & { readonly lastPort: number },
   slices: readonly EndpointSlice[],
   family: Family,
   view: Viewpoint,
@@ -205,23 +218,40 @@ function elementsOfPort(
   const outside = spec.externalTrafficPolicy === 'Local' ? local : null;
   const affinitySeconds = affinityOf(service);
   const shared = { affinitySeconds, hasEndpoints: anywhere.length > 0 };
-  const end = `${protocol.toLowerCase()} . ${port}`;
-  const keysOf = (addresses: readonly string[]) =>
-    addressesIn(family, addresses)
-      .filter((address) => !view.isTaken?.(address, end))
-      .map((address) => `${address} . ${end}`)
-      .filter((key) => !view.managementKeys?.has(key));
-  const balanced = loadBalancerAddresses(service).filter(
+  const clusterIPs = addressesIn(family, spec.clusterIPs ?? [spec.clusterIP ?? '']);
+  const balanced = addressesIn(family, loadBalancerAddresses(service)).filter(
     (address) => !isInRanges(address, view.podRanges ?? []),
   );
   const named = (spec.externalIPs ?? []).filter((address) => !isInRanges(address, view.clusterRanges ?? []));
-  const external = keysOf([...named, ...balanced]);
-  return [
-    ...keysOf(spec.clusterIPs ?? [spec.clusterIP ?? '']).flatMap((key) =>
-      elementsOfKey('', key, { ...shared, inside, outside: null }),
+  const keyOf = (address: string, ports: number | string) =>
+    `${address} . ${protocol.toLowerCase()} . ${ports}`;
+  const isOwn = (address: string, number: number) =>
+    !view.isTaken?.(address, portKey(number, protocol)) && !view.managementKeys?.has(keyOf(address, number));
+  const elementsAt = (address: string, reached: Reached): readonly Entry[] => [
+    ...(isOwn(address, port) ? elementsOfKey('', keyOf(address, port), reached) : []),
+    ...partsOfRange(port + 1, lastPort, (number) => isOwn(address, number)).flatMap((part) =>
+      elementsOfKey('range-', keyOf(address, part), reached),
     ),
-    ...external.flatMap((key) => elementsOfKey('', key, { ...shared, inside: anywhere, outside })),
-    ...keysOf(balanced).flatMap((key) => allowedSources(service, family, key)),
+  ];
+  const relay =
+    hasFlag(service, clientAddressAnnotation) && outside === null && affinitySeconds === null
+      ? throughRelay(anywhere, clusterIPs[0], port)
+      : null;
+  return [
+    ...clusterIPs.flatMap((address) =>
+      elementsAt(address, { ...shared, inside, outside: relay?.last ?? null }),
+    ),
+    ...addressesIn(family, [...named, ...balanced]).flatMap((address) =>
+      elementsAt(address, {
+        ...shared,
+        inside: anywhere,
+        outside: relay?.first ?? outside,
+        isRelayed: !!relay,
+      }),
+    ),
+    ...balanced
+      .filter((address) => isOwn(address, port))
+      .flatMap((address) => allowedSources(service, family, keyOf(address, port))),
     ...(nodePort
       ? elementsOfKey('node-', `${protocol.toLowerCase()} . ${nodePort}`, {
           ...shared,
@@ -241,6 +271,21 @@ function elementsOfPort(
   ];
 }
 
+/**
+ * Returns the targets of outside clients at the node that they reach, and at the endpoint's node; null where
+ * they are the usual ones. The first node translates to the cluster IP, and the last one to its own pod. So
+ * the firewalls of both see a translated connection, which they let pass.
+ */
+function throughRelay(endpoints: readonly Candidate[], clusterIP: string | undefined, port: number) {
+  if (clusterIP === undefined) return null;
+  const first = endpoints.map((one) => (one.relayMark ? { ...one, address: clusterIP, port } : one));
+  const last = endpoints.filter(({ isLocal }) => isLocal);
+  return {
+    first: first.some(({ relayMark }) => relayMark) ? first : null,
+    last: last.length > 0 ? last : null,
+  };
+}
+
 interface Reached {
   /** The endpoints for pods and for this node. */
   readonly inside: readonly Target[];
@@ -249,23 +294,28 @@ interface Reached {
   /** Whether any node has an endpoint that takes connections. If not, connections are refused. */
   readonly hasEndpoints: boolean;
   readonly affinitySeconds: number | null;
+  /** Whether connections from outside take the relay to the targets that have a mark. */
+  readonly isRelayed?: boolean;
 }
 
-/** @param kind '' for keys with an address, and `node-` for node ports */
+/** @param kind '' for one port of an address, `range-` for several, and `node-` for node ports */
 function elementsOfKey(
-  kind: '' | 'node-',
+  kind: '' | 'range-' | 'node-',
   key: string,
-  { inside, outside, hasEndpoints, affinitySeconds }: Reached,
+  { inside, outside, hasEndpoints, affinitySeconds, isRelayed }: Reached,
 ): readonly Entry[] {
   if (!hasEndpoints) return [[`${kind}refused ${key}`, '']];
   const position = ({ address, port }: Target, number: number): Entry => [
     `${kind}endpoints ${key} . ${number}`,
-    `${address} . ${port}`,
+    kind === 'range-' ? address : `${address} . ${port}`,
   ];
-  const fill = (targets: readonly Target[], first: number): readonly Entry[] =>
-    Array.from({ length: positionsFor(targets.length) }, (_, index) =>
-      position(targets[index % targets.length] as Target, first + index),
-    );
+  const fill = (targets: readonly Target[], first: number, withMarks = false): readonly Entry[] =>
+    Array.from({ length: positionsFor(targets.length) }, (_, index): readonly Entry[] => {
+      const target = targets[index % targets.length] as Target;
+      const entry = position(target, first + index);
+      if (!withMarks || !target.relayMark) return [entry];
+      return [entry, [`${kind}relayed ${key} . ${first + index}`, String(target.relayMark)]];
+    }).flat();
   const verdict = (targets: readonly Target[], chain: string): string =>
     targets.length === 0 ? 'drop' : `goto ${chain}-${positionsFor(targets.length)}`;
   const remembered = affinitySeconds === null ? [] : [...inside, ...(outside ?? [])];
@@ -276,7 +326,7 @@ function elementsOfKey(
       ? []
       : [
           [`${kind}services-outside ${key}`, verdict(outside, 'outside')] as const,
-          ...fill(outside, firstOutsidePosition),
+          ...fill(outside, firstOutsidePosition, isRelayed),
         ]),
     ...remembered.map((target) => position(target, rememberedPosition(target))),
     ...(affinitySeconds === null

@@ -7,7 +7,7 @@
  * rule reads it. The mark is 0 again before other rules see the packet.
  */
 
-import { ipv6Ranges, tunnelPort } from '../../../base/cluster-network.ts';
+import { ipv6Ranges, relayLink, tunnelPort } from '../../../base/cluster-network.ts';
 import type { Family } from '../addresses.ts';
 import { forOutside, fromPod, toPod } from '../link-matches.ts';
 import { routedMark, toIngressMark } from '../node-network.ts';
@@ -50,6 +50,7 @@ const sets = [
   'local-pairs',
   'refused',
   'node-refused',
+  'range-refused',
   'restricted',
   'allowed-sources',
   'dns-with-backup',
@@ -73,6 +74,11 @@ const maps = [
   'node-endpoints',
   'node-affinities',
   'remembered-places',
+  'range-services',
+  'range-services-outside',
+  'range-endpoints',
+  'relayed',
+  'range-relayed',
 ];
 
 /**
@@ -150,6 +156,12 @@ function declarations(family: Family): string {
   map node-services-outside { type ${nodePort} : verdict; }
   map node-endpoints { type ${nodePort} . mark : ${address} . inet_service; }
   map node-affinities { type ${nodePort} : verdict; }
+  map range-services { type ${service} : verdict; flags interval; }
+  map range-services-outside { type ${service} : verdict; flags interval; }
+  map range-endpoints { type ${service} . mark : ${address}; flags interval; }
+  set range-refused { type ${service}; flags interval; }
+  map relayed { type ${service} . mark : mark; }
+  map range-relayed { type ${service} . mark : mark; flags interval; }
   map remembered-places { type ${service} : mark; }
   map clients { type ${client} : mark; flags dynamic, timeout; size 262144; }
   set refused { type ${service}; }
@@ -187,10 +199,11 @@ function rules(facts: ServiceFacts): string {
     meta mark set 0
   }`;
   // In a set of ranges, nft 1.0.6 cannot look up `meta l4proto`.
-  const source = `${family} daddr . ct protocol . th dport . ${family} saddr`;
+  const ranged = `${family} daddr . ct protocol . th dport`;
+  const source = `${ranged} . ${family} saddr`;
   const loopback = family === 'ip' ? '127.0.0.0/8' : '::1';
   // A Service keeps its port also while it has no endpoints.
-  const isNodePort = `fib daddr type local ${family} daddr != ${loopback} ${service} != @refused`;
+  const isNodePort = `fib daddr type local ${family} daddr != ${loopback} ${service} != @refused ${ranged} != @range-refused`;
   const isOutside = `${family} saddr != @pod-ranges`;
   const spareOwnPorts = [
     ...managementPorts.map((port) => `tcp dport ${port} fib daddr type local return`),
@@ -200,7 +213,10 @@ function rules(facts: ServiceFacts): string {
   const dns = dnsRules(facts.dns, nodeAddress, tunnel);
   return `table ${family} ${table} {
   chain translate {
+    ct mark set ${service} . meta mark map @relayed
     ${ported} dnat ${family} to ${service} . meta mark map @endpoints
+    ct mark set ${ranged} . meta mark map @range-relayed
+    dnat ${family} to ${ranged} . meta mark map @range-endpoints
     ${ported} dnat ${family} to meta l4proto . th dport . meta mark map @node-endpoints
   }
 ${positions().join('\n')}
@@ -212,6 +228,8 @@ ${dns.translated}
     ${recall}
     ${isOutside} ${service} vmap @services-outside
     ${service} vmap @services
+    ${isOutside} ${ranged} vmap @range-services-outside
+    ${ranged} vmap @range-services
     ${isNodePort} ${isOutside} meta l4proto . th dport vmap @node-services-outside
     ${isNodePort} meta l4proto . th dport vmap @node-services
     goto unlisted
@@ -225,6 +243,7 @@ ${dns.translated}
 ${dns.translated}
     ${recall}
     ${service} vmap @services
+    ${ranged} vmap @range-services
     ${isNodePort} meta l4proto . th dport vmap @node-services
     goto unlisted
   }
@@ -254,6 +273,7 @@ ${dns.translated}
     ct status dnat goto translated
     ${spareOwnPorts}
     ${service} @refused goto refuse
+    ${ranged} @range-refused goto refuse
     ${isNodePort} meta l4proto . th dport @node-refused goto refuse
     ${family} daddr @service-ranges ${family} daddr != @handed-over fib daddr type != local goto refuse
   }
@@ -273,7 +293,7 @@ ${dns.translated}
   chain leaving {
     ct status dnat ${family} saddr . ${family} daddr @local-pairs snat to ${nodeAddress}
     oifname "${tunnel}" ${isOutside} snat to ${nodeAddress}
-    oifname { "lo", "${tunnel}" } return
+    oifname { "lo", "${tunnel}", "${relayLink}" } return
     ${toPod} ${family} daddr @named-targets snat to ${family} saddr map @named-sources
     ${toPod} return
     ct status dnat ${isOutside} goto own-address

@@ -14,21 +14,26 @@ export interface UdpRoute {
   readonly address: string | null;
   /** 0 for all ports that have no route of their own. The endpoint's port is then 0 too. */
   readonly port: string;
-  /** `ADDRESS PORT` */
+  /** `ADDRESS PORT`, or `relay MARK` for a node to which the relay leads. */
   readonly endpoint: string;
 }
 
 /** The endpoints of each frontend. Both are written as `ADDRESS PORT`. */
 export type Frontends = ReadonlyMap<string, ReadonlySet<string>>;
 
-const udpEndpoint = /^(?:node-endpoints|endpoints (\S+) \.) udp \. (\d+) /;
+const udpElement = /^(?:node-|(range-))?(endpoints|relayed) (?:(\S+) \. )?udp \. (\d+)/;
+const isRelay = (endpoint: string): boolean => endpoint.startsWith('relay ');
 
 export function udpRoutesOf(elements: Elements): readonly UdpRoute[] {
   return [...elements].flatMap(([element, value]) => {
     if (element.startsWith('other-ports '))
       return [{ address: element.split(' ')[1]!, port: '0', endpoint: `${value} 0` }];
-    const [, address = null, port] = udpEndpoint.exec(element) ?? [];
-    return port === undefined ? [] : [{ address, port, endpoint: value.replace(' . ', ' ') }];
+    const [, isRange, map, address = null, port] = udpElement.exec(element) ?? [];
+    if (port === undefined) return [];
+    const endpoint = isRange ? `${value} 0` : value.replace(' . ', ' ');
+    return [
+      { address, port: isRange ? '0' : port, endpoint: map === 'relayed' ? `relay ${value}` : endpoint },
+    ];
   });
 }
 
@@ -55,13 +60,19 @@ export function frontendsOf(routes: readonly UdpRoute[], nodeAddresses: readonly
   return frontends;
 }
 
-/** Returns the input of `forgetStaleConnections` for the frontends that are new or have lost an endpoint. */
+/**
+ * Returns the input of `forgetStaleConnections` for the frontends that are new or have lost an endpoint. If
+ * the relay's nodes have changed, a frontend loses all connections, because their endpoints do not tell their
+ * way.
+ */
 export function planCleanup(before: Frontends, now: Frontends): string {
   const removed = [...before.keys()].filter((frontend) => !now.has(frontend));
   const changed = [...now].flatMap(([frontend, endpoints]) => {
     const earlier = before.get(frontend);
+    const relaysOf = (all: Iterable<string> = []) => [...all].filter(isRelay).sort().join();
+    if (relaysOf(earlier) !== relaysOf(endpoints)) return [frontend];
     const keepsAll = earlier !== undefined && [...earlier].every((endpoint) => endpoints.has(endpoint));
-    return keepsAll ? [] : [...endpoints].map((endpoint) => `${frontend} ${endpoint}`);
+    return keepsAll ? [] : [...endpoints].flatMap((one) => (isRelay(one) ? [] : `${frontend} ${one}`));
   });
   return [...removed, ...changed].join('\n');
 }

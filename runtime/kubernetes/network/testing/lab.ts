@@ -1,9 +1,9 @@
-/** A cluster of two simulated machines that run the pod network, with a real API server. */
+/** A cluster of simulated machines that run the pod network, with a real API server. */
 
 import { writeFileSync } from 'node:fs';
 import type { Test } from 'tap';
 import { realClock } from '../../../base/clock.ts';
-import { ipv6Ranges, usualRanges } from '../../../base/cluster-network.ts';
+import { ipv6Ranges, relayPort, usualRanges } from '../../../base/cluster-network.ts';
 import { tunnelKeyFile } from '../../../base/files/tunnel-files.ts';
 import type { AskHelper } from '../../../base/helper.ts';
 import { createLog } from '../../../base/logging/log.ts';
@@ -21,8 +21,8 @@ import { type Machine, startMachines } from './machines.ts';
 
 export interface Lab {
   readonly client: ApiClient;
-  /** The machines of the cluster. Their Nodes are `node-1` and `node-2`. */
-  readonly machines: readonly [Machine, Machine];
+  /** The machines of the cluster. Their Nodes are `node-1`, `node-2` and so on. */
+  readonly machines: readonly [Machine, Machine, ...Machine[]];
   /** A machine of the same network that does not belong to the cluster. */
   readonly outside: Machine;
   /** Tells both nodes which machines the cluster has lost. */
@@ -35,6 +35,8 @@ export interface Lab {
 }
 
 export interface LabOptions extends Pick<NetworkOptions, 'floating'> {
+  /** Default: 2. */
+  readonly nodeCount?: 2 | 3;
   /** The machine's addresses on the switch. Default: one of each family. */
   readonly addressesOf?: (number: number) => readonly string[];
   /** The setting `cluster.blockedForPods`. Default: none. */
@@ -71,17 +73,16 @@ export async function startLab(t: Test, options: LabOptions = {}): Promise<Lab> 
   const { addressesOf = bothFamilies, blocked, dnsAnswers = async () => false, isReadOnly = false } = options;
   const networks: RunningNetwork[] = [];
   const { client } = await openCluster(t);
-  const [first, second, outside] = (await startMachines(
+  const [outside, ...machines] = (await startMachines(
     t,
-    [1, 2, outsideNumber].map((number) => ({
+    [outsideNumber, ...[1, 2, 3].slice(0, options.nodeCount ?? 2)].map((number) => ({
       addresses: addressesOf(number),
       pods: rangesOf(number).map((pods, index) => ({
         pods,
         node: rangesOfNode(rangesOf(number))[index]?.nodeAddress ?? '',
       })),
     })),
-  )) as [Machine, Machine, Machine];
-  const machines = [first, second] as const;
+  )) as [Machine, Machine, Machine, ...Machine[]];
   let lost: readonly string[] = [];
   let isShared = false;
   const listeners: (() => void)[] = [];
@@ -139,9 +140,10 @@ export async function startLab(t: Test, options: LabOptions = {}): Promise<Lab> 
       },
       ask,
       hasIPv6: () => machine.hasIPv6,
-      // This process is outside of the machines' network, so it cannot probe them. Nodes that have never
-      // answered a probe count as online.
-      probe: async () => false,
+      // This process is outside of the machines' network, so only the relay gets real probes. Nodes that
+      // have never answered a probe count as online.
+      probe: async (address, port) =>
+        port === relayPort && /refused/.test(await machine.get(`${address}:${port}`)),
       interfaces: () => machine.interfaces(),
       links: (names) => readLinks(names, `/proc/${machine.pid}/root`),
       dns: {

@@ -1,6 +1,12 @@
 /** Describes what a node needs from the firewall of its host, for any kind of firewall. Pure. */
 import * as z from 'zod';
-import { ipv6Ranges, readAddressRange, type TunnelName, tunnelPort } from '../../../base/cluster-network.ts';
+import {
+  ipv6Ranges,
+  readAddressRange,
+  relayPort,
+  type TunnelName,
+  tunnelPort,
+} from '../../../base/cluster-network.ts';
 
 /** `all` opens the node's ports and the paths of its pods, `pods` only these paths. */
 export const firewallModes = ['all', 'pods', 'none'] as const;
@@ -33,11 +39,13 @@ export interface Entries {
   readonly tunnel: TunnelName;
 }
 
-/** The node's DNS server, and the closed port at which other nodes probe this one. */
+/** The node's DNS server, the closed port at which other nodes probe this one, and the relay. */
 export const podPorts: readonly Port[] = [
   { protocol: 'udp', number: 10_053 },
   { protocol: 'tcp', number: 10_053 },
   { protocol: 'tcp', number: 1 },
+  { protocol: 'udp', number: relayPort },
+  { protocol: 'tcp', number: relayPort },
 ];
 const discoveryPort = 5353;
 

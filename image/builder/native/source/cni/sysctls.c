@@ -21,8 +21,7 @@ static char read_setting(const char *path) {
   return value;
 }
 
-/* Returns 0 or an errno. */
-static int write_setting(const char *path, char value) {
+int write_setting(const char *path, char value) {
   const int file = open(path, O_WRONLY | O_CLOEXEC);
   const int error = file >= 0 && write(file, &value, 1) == 1 ? 0 : errno;
   if (file >= 0) close(file);

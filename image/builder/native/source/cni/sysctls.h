@@ -2,6 +2,9 @@
 #pragma once
 #include "network.h"
 
+/* Returns 0 or an errno. */
+int write_setting(const char *path, char value);
+
 /* Leaves out the IPv6 range if the machine's administrator has switched IPv6 off, and IPv4 remains. */
 void drop_disabled_range(struct network *network);
 

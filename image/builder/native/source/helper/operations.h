@@ -53,6 +53,7 @@ bool run_nft(json_t *request, struct problem *problem);
 bool list_tables(json_t *request, struct problem *problem);
 bool probe_path(json_t *request, struct problem *problem);
 bool run_wg(json_t *request, struct problem *problem);
+bool allow_relay(json_t *request, struct problem *problem);
 bool attach_file(json_t *request, struct problem *problem);
 bool detach_file(json_t *request, struct problem *problem);
 bool run_drbd(json_t *request, struct problem *problem);

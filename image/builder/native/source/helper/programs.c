@@ -113,8 +113,9 @@ static bool check_ip_lines(const char *text, struct problem *problem) {
 }
 
 bool run_ip(json_t *request, struct problem *problem) {
-  static char *const arguments[] = {"ip", "-batch", "-", NULL};
-  static const struct program ip = {"ip", {INSTALLED "ip", "/usr/bin/ip", "/usr/sbin/ip"}, arguments};
+  static char *const usual[] = {"ip", "-batch", "-", NULL}, *const ipv6[] = {"ip", "-6", "-batch", "-", NULL};
+  const struct program ip = {"ip", {INSTALLED "ip", "/usr/bin/ip", "/usr/sbin/ip"},
+                             has_flag(request, "isIPv6") ? ipv6 : usual};
   const char *text = string_field(request, "input");
   return check_ip_lines(text, problem) && run_program(&ip, text, problem);
 }
