@@ -91,6 +91,12 @@ export const admittedMarkName = 'admitted';
  */
 export const electionFeature = 'leader-leases';
 
+/**
+ * A Compose service with up to this many published ports lists each of them, because a node with the previous
+ * release forwards only the first port of a range. It has refused services with more ports.
+ */
+export const maxListedPorts = 4_000;
+
 // Components and fleets
 
 /**

@@ -1,6 +1,15 @@
 /** Makes a service's ports reachable from the site's network. Pure. */
+import { isIPv4 } from 'node:net';
+import { tunnelPort } from '../../../../../runtime/base/cluster-network.ts';
 import { isLoopback as isLoopbackAddress } from '../../../../../runtime/base/ip-address.ts';
-import { unreadyAnnotation } from '../../../../../runtime/kubernetes/network/service-annotations.ts';
+import { maxListedPorts } from '../../../../../runtime/base/previous-release.ts';
+import {
+  clientAddressAnnotation,
+  composeSharingKey,
+  maxRangedPorts,
+  portRangesAnnotation,
+  unreadyAnnotation,
+} from '../../../../../runtime/kubernetes/network/service-annotations.ts';
 import type { ComposePort, KeyPath } from '../load/model.ts';
 import type { Conversion } from './conversion.ts';
 import { nameLabel, objectName } from './names.ts';
@@ -11,8 +20,8 @@ export type PublishedPort = ComposePort & { readonly number: number; readonly at
 /** SSH of an installed machine, the API, the peer port, and the node's metrics. */
 const machinePorts = [22, 6443, 7443, 10_250];
 const ingressPorts = [80, 443];
-/** Each port is an item of a Service, and the API limits the size of objects. */
-const maxPublishedPorts = 4_000;
+/** DHCP, multicast DNS and the tunnel. The load balancer refuses them at the machines' addresses. */
+const machineUdpPorts = [68, 5353, tunnelPort];
 
 /** Includes ports on loopback. As in Docker, the host's network and internal networks publish nothing. */
 export function publishedPorts(
@@ -59,6 +68,11 @@ export function addPublishing(conversion: Conversion, groups: readonly PodGroup[
     const open = all.filter((port) => !isLoopback(port));
     if (open.length > 0 && conversion.site.publishing !== 'none')
       addLoadBalancer(conversion, group, member, open);
+    else if (open.length > maxListedPorts)
+      conversion.refuse(
+        [...member.at, 'ports'],
+        `without the addon load-balancer, a service can publish ${maxListedPorts} ports. Enable it, or replace "ports" by "network_mode: host".`,
+      );
     addIngress(conversion, group, member, taken);
   }
 }
@@ -81,8 +95,12 @@ function checkPort(
       at,
       `the port is published on all addresses of the site, not only on ${address}. Remove the address.`,
     );
-  const reserved = [...machinePorts, ...(hasIngress ? ingressPorts : [])];
-  if (protocol === 'tcp' && conversion.site.publishing !== 'floating' && reserved.includes(number))
+  const { publishing } = conversion.site;
+  const isReserved =
+    protocol === 'tcp'
+      ? publishing !== 'floating' && [...machinePorts, ...(hasIngress ? ingressPorts : [])].includes(number)
+      : protocol === 'udp' && publishing === 'machines' && machineUdpPorts.includes(number);
+  if (isReserved)
     conversion.refuse(
       at,
       `the machines use port ${number} themselves. Publish another port, or give the addon load-balancer "addresses".`,
@@ -110,15 +128,22 @@ function addLoadBalancer(
   ports: readonly PublishedPort[],
 ): void {
   const { publishing, clusterAddress } = conversion.site;
-  if (ports.length > maxPublishedPorts)
+  const listed =
+    ports.length > maxListedPorts ? joinRanges(ports) : ports.map((port) => ({ ...port, last: port.number }));
+  if (listed.length > maxListedPorts || ports.length > maxRangedPorts)
     conversion.refuse(
       [...member.at, 'ports'],
-      `a service can publish ${maxPublishedPorts} ports. Shorten the range, or replace "ports" by "network_mode: host".`,
+      `a service can publish ${maxListedPorts} ports, or ${maxRangedPorts} in ranges with the same numbers on both sides, as in "10000-20000:10000-20000". Change the range, or replace "ports" by "network_mode: host".`,
     );
+  const ranges = listed.flatMap(({ number, last, protocol }) =>
+    last > number ? `${number}-${last}/${protocol}` : [],
+  );
   // Only the user's own check may keep visitors away.
   const isChecked = group.members.some(hasHealthcheck);
   const annotations = {
-    'trivet/shared-address': 'compose',
+    'trivet/shared-address': composeSharingKey,
+    [clientAddressAnnotation]: 'true',
+    [portRangesAnnotation]: ranges.join(', ') || undefined,
     [unreadyAnnotation]: isChecked ? undefined : 'true',
   };
   conversion.add(
@@ -129,13 +154,48 @@ function addLoadBalancer(
     {
       spec: {
         type: 'LoadBalancer',
+        ipFamilyPolicy: hasIPv6(conversion, member) ? 'RequireDualStack' : 'SingleStack',
         allocateLoadBalancerNodePorts: false,
         externalIPs: publishing === 'machines' && clusterAddress !== undefined ? [clusterAddress] : undefined,
         selector: { [nameLabel]: group.name },
-        ports: ports.map(({ number, target, protocol }) => servicePort(number, protocol, target)),
+        ports: listed.map(({ number, target, protocol }) => servicePort(number, protocol, target)),
       },
     },
   );
+}
+
+/** Joins neighbouring ports that have the same numbers on the host and in the container. */
+export function joinRanges(ports: readonly PublishedPort[]): readonly (PublishedPort & { last: number })[] {
+  const ranges: (PublishedPort & { last: number })[] = [];
+  for (const port of ports) {
+    const range = ranges.at(-1);
+    const follows = range?.protocol === port.protocol && range.last + 1 === port.number;
+    if (follows && range.number === range.target && port.number === port.target) range.last = port.number;
+    else ranges.push({ ...port, last: port.number });
+  }
+  return ranges;
+}
+
+/** As in Docker, a port with an IPv4 address has no IPv6. But all ports of a Service share its families. */
+function hasIPv6(conversion: Conversion, { at, service: { ports = [] } }: Member): boolean {
+  const keyOf = ({ published, protocol }: ComposePort) => `${published}/${protocol}`;
+  const withIPv6 = new Set(
+    ports.filter((port) => !isLoopback(port) && !isIPv4(port.host_ip ?? '')).map(keyOf),
+  );
+  const widened = ports.find((port) => !isLoopback(port) && !withIPv6.has(keyOf(port)));
+  if (widened !== undefined && withIPv6.size > 0)
+    conversion.warn(
+      [...at, 'ports'],
+      `port ${widened.published} answers over IPv6 too, like the service's other ports. To close IPv6, begin each port with "0.0.0.0:".`,
+    );
+  const pool =
+    conversion.site.publishing === 'floating' ? ', and the addon load-balancer has "ipv6Addresses"' : '';
+  if (ports.some(({ host_ip: address }) => address === '::'))
+    conversion.warn(
+      [...at, 'ports'],
+      `IPv6 works only if the program listens on "::"${pool}. Check that, and remove "[::]:".`,
+    );
+  return withIPv6.size > 0;
 }
 
 export function servicePort(port: number, protocol: string, targetPort?: number): object {
