@@ -78,12 +78,13 @@ export function runNetwork(options: NetworkOptions): RunningNetwork {
   const members = probeNodes(options, options.probe);
   const tables = keepTables(options);
   const context = { ...options, tunnel, members, ranges, tables, services: openServiceIndex(informers) };
-  const repairTunnel = runTunnel({ ...context, keyFile: tunnelKeyFile(dataDirectory) });
+  const { repair: repairTunnel, mtu } = runTunnel({ ...context, keyFile: tunnelKeyFile(dataDirectory) });
   const blocking = runBlocking(context);
   let isListening = false;
   const { problems } = runServices({
     ...context,
     tell: eventRecorder({ ...options, client: options.api, component: 'trivet-network' }),
+    tunnelMtu: mtu,
     probed: members.probed,
     dnsBackup: followBackupServer(context, () => isListening, dns.backup),
   });

@@ -76,19 +76,20 @@ async function reachable({ node, outside }: Site): Promise<readonly string[]> {
 }
 
 /** Resolves when each node passes a client to the other node's pod with its address. */
-async function untilClientsShow({ client, node, other, outside }: Site): Promise<void> {
+async function untilClientsShow(
+  { client, node, other, outside }: Site,
+  ...prefixes: string[]
+): Promise<void> {
   for (const [index, machine] of [other, node].entries()) {
-    const externalIPs = [`192.168.77.${index + 1}`, `fd77::${index + 1}`];
+    const externalIPs = prefixes.map((prefix) => `${prefix}${index + 1}`);
     const annotations = { 'trivet/client-address': 'true' };
-    const setPods = await publish(client, `shown-${index}`, {
-      annotations,
-      externalIPs,
-      ports: [[80, 8080, 'TCP']],
-    });
+    const ports = [[80, 8080, 'TCP']] as const;
+    const setPods = await publish(client, `shown-${index}`, { annotations, externalIPs, ports });
     await setPods(await machine.startPod('shown'));
-    const ask = async () =>
-      `${await outside.get(externalIPs[0]!)} ${await outside.get(`[${externalIPs[1]}]`)}`;
-    await until('the pod sees the client', async () => /77\.9\] shown \[fd77::9/.test(await ask()), 60);
+    for (const host of externalIPs) {
+      const ask = () => outside.get(host.includes(':') ? `[${host}]` : host);
+      await until(`the client of ${host} shows`, async () => /^shown .*77(\.|::)9]$/.test(await ask()), 60);
+    }
   }
 }
 
@@ -104,7 +105,8 @@ t.test('ufw lets pods pass, and keeps all else closed', options, async (t) => {
   await site.untilOpen();
   t.same(await reachable(site), ['7443', '7443']);
   t.notOk(await site.isPodExposed());
-  await t.resolves(untilClientsShow(site));
+  // The entries name the real IPv6 range of pods, which the simulated machines do not have.
+  await t.resolves(untilClientsShow(site, '192.168.77.'));
   run('ufw deny from 192.168.77.9');
   updateFirewall(host, withRefusedPort, 'all');
   t.same(await reachable(site), ['', '7443'], 'a later refusal holds too');
@@ -166,7 +168,7 @@ t.test('firewalld lets pods pass, and keeps all else closed', options, async (t)
     'the refusal that was not permanent has outlasted the reload',
   );
   t.notOk(await site.isPodExposed());
-  await t.resolves(untilClientsShow(site));
+  await t.resolves(untilClientsShow(site, '192.168.77.', 'fd77::'));
   const withEntries = describe();
   updateFirewall(host, withRefusedPort, 'all');
   t.equal(describe(), withEntries);

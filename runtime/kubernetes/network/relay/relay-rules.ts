@@ -8,6 +8,7 @@
  */
 import { readAddressRange, relayLink, relayPort, relayRouting } from '../../../base/cluster-network.ts';
 import type { HelperRequest } from '../../../base/helper.ts';
+import { formatAddress, readAddress } from '../../../base/ip-address.ts';
 import type { Family } from '../addresses.ts';
 
 export interface RelayPeer {
@@ -24,8 +25,12 @@ const markMask = '0xffff0000';
 const anyPeer = '169.254.0.54';
 /** Even a loose reverse-path filter drops the packets of a link without an address. */
 const linkAddress = '169.254.0.55';
-/** With the headers of TCP, IPv6 and VXLAN, such a segment fits the smallest tunnel. */
-const maxSegmentBytes = 1280 - 20 - 40 - 36;
+/** The headers of IPv4, UDP and VXLAN. */
+const wrapperBytes = 36;
+/** IPv6 needs this MTU. */
+const minMtu = 1280;
+/** With the headers of IPv6 and TCP, such a segment fits the smallest tunnel. */
+const maxSegmentBytes = minMtu - wrapperBytes - 60;
 
 /** Depends only on the node's IPv4 range, because connections keep their marks when the agent restarts. */
 export function relayMarkOf(podRange: string): number | null {
@@ -34,10 +39,25 @@ export function relayMarkOf(podRange: string): number | null {
 }
 
 /**
+ * Returns the address by which the relay names a pod: its own with the last bit inverted. The pod's node
+ * translates it back, because firewalls let outside clients reach pods only through translated connections.
+ */
+export function relayAliasOf(pod: string): string {
+  const address = readAddress(pod)!;
+  return formatAddress({ ...address, bits: address.bits ^ 1n });
+}
+
+/** Returns the rule of `service-rules.ts` that undoes `relayAliasOf`. */
+export function relayAliasRule(family: Family): string {
+  const match = `iifname "${relayLink}" ${family} daddr @pod-ranges fib daddr type != local`;
+  return `${match} dnat to ${family} daddr ^ ${family === 'ip' ? '0.0.0.1' : '::1'}`;
+}
+
+/**
  * Returns text that replaces the table. A client may use one source port for two nodes at once, so the
  * connections from each node have their own conntrack zone. The chain `errors` returns this node's ICMP
- * errors about packets from the relay. The chain `steering` runs late, because the reverse-path filters of
- * firewalls read the mark.
+ * errors about packets from the relay. The reverse-path filters of firewalls read the mark, so they must
+ * run between the chains `restoring` and `steering`.
  * @param peers at least one
  */
 export function relayRules(tunnel: string, peers: readonly RelayPeer[]): string {
@@ -75,6 +95,10 @@ table ${table} {
     type filter hook prerouting priority mangle;
     iifname "${relayLink}" ct state new ct mark set meta mark
   }
+  chain restoring {
+    type filter hook prerouting priority -90;
+    iifname "${relayLink}" meta mark set ct mark
+  }
   chain steering {
     type filter hook prerouting priority 200;
     iifname "${relayLink}" meta mark set 0 return
@@ -95,18 +119,25 @@ table ${table} {
 `;
 }
 
-/**
- * Returns the helper's requests for one family. Those with `add` fail if they are repeated.
- * @param nodeAddress this node's IPv4 address in the pod network
- */
-export function relaySetup(tunnel: string, nodeAddress: string, family: Family): readonly HelperRequest[] {
+interface RelayFacts {
+  readonly tunnel: string;
+  readonly tunnelMtu: number;
+  /** This node's IPv4 address in the pod network. */
+  readonly nodeAddress: string;
+}
+
+/** Returns the helper's requests for one family. Those with `add` fail if they are repeated. */
+export function relaySetup(
+  family: Family,
+  { tunnel, tunnelMtu, nodeAddress }: RelayFacts,
+): readonly HelperRequest[] {
   const isIPv6 = family === 'ip6';
   const ip = (...lines: readonly string[]) =>
     ({ operation: 'ip', isIPv6, input: `${lines.join('\n')}\n` }) as const;
   const link = [
     ip(`link add ${relayLink} type vxlan dstport ${relayPort} external gpe`),
     ip(
-      `link set ${relayLink} up`,
+      `link set ${relayLink} mtu ${Math.max(minMtu, tunnelMtu - wrapperBytes)} up`,
       `address replace ${linkAddress} dev ${relayLink} scope host`,
       `route replace ${anyPeer} dev ${tunnel} table ${relayRouting}`,
     ),

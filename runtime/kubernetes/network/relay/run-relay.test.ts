@@ -64,7 +64,7 @@ t.test('a pod sees the client behind another node', options, async (t) => {
     ['192.168.77.1', '192.168.77.9'],
     ['fd77::1', 'fd77::9'],
   ] as const) {
-    for (const bytes of [1_360, 1_400, 1_450, 4_000])
+    for (const bytes of [1_300, 1_360, 1_400, 1_450, 4_000])
       t.equal(await askDatagrams(outside, [host], { to: 514, bytes }), `b 5140 ${seen}`, `${bytes} bytes`);
     writeFileSync(path.join(second.directory, 'pages/b/large'), Buffer.alloc(1_000_000));
     const url = `http://${host.includes(':') ? `[${host}]` : host}/large`;

@@ -16,6 +16,7 @@ import { type RelayPeer, relayMarkOf, relayRules, relaySetup } from './relay-rul
 
 export interface RelayOptions extends NetworkContext {
   readonly tunnel: TunnelName;
+  readonly tunnelMtu: () => number;
   readonly probe?: Probe;
 }
 
@@ -77,9 +78,9 @@ export function runRelay(options: RelayOptions, onChange: () => void): Relay {
 }
 
 /** The rules come first, because they keep strangers from the link's port. */
-function openWriter({ tunnel, ranges, tables, ask, clock, ...options }: RelayOptions) {
+function openWriter({ tunnel, tunnelMtu, ranges, tables, ask, clock, ...options }: RelayOptions) {
   let written = '';
-  let routedAtMilliseconds = Number.NEGATIVE_INFINITY;
+  let routed = { mtu: -1, atMilliseconds: 0 };
   const send = tables.keep('inet trivet-relay', () => {
     written = '';
   });
@@ -87,12 +88,14 @@ function openWriter({ tunnel, ranges, tables, ask, clock, ...options }: RelayOpt
     const rules = relayRules(tunnel, peers);
     if (rules !== written) await send(rules, ['inet trivet-relay']);
     written = rules;
-    if (clock.now() - routedAtMilliseconds < repairMilliseconds) return;
+    const mtu = tunnelMtu();
+    if (mtu === routed.mtu && clock.now() - routed.atMilliseconds < repairMilliseconds) return;
+    const facts = { tunnel, tunnelMtu: mtu, nodeAddress: ranges[0]!.nodeAddress };
     const usable = ranges.filter(({ family }) => family === 'ip' || (options.hasIPv6 ?? hasIPv6)());
-    for (const request of usable.flatMap(({ family }) => relaySetup(tunnel, ranges[0]!.nodeAddress, family)))
+    for (const request of usable.flatMap(({ family }) => relaySetup(family, facts)))
       await ask(request).catch((error: unknown) => {
         if (!messageOf(error).includes('File exists')) throw error;
       });
-    routedAtMilliseconds = clock.now();
+    routed = { mtu, atMilliseconds: clock.now() };
   };
 }

@@ -40,7 +40,7 @@ export interface Viewpoint {
   readonly managementKeys?: ReadonlySet<string>;
   /** Whether another Service owns this port of the address (`address-owners.ts`). Default: false. */
   readonly isTaken?: (address: string, port: string) => boolean;
-  /** The marks of the nodes that the relay reaches, by their names. Default: none. */
+  /** The marks of the nodes that the relay reaches, for a Service that asks for it. Default: none. */
   readonly relayMarks?: ReadonlyMap<string, number> | undefined;
 }
 

@@ -7,6 +7,7 @@
 import type { Service, ServicePort } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { EndpointSlice } from '../../api/schemas/generated/types/api-discovery-v1.ts';
 import { byFamily, type Family, isInRanges, normalAddress, normalRange, type Range } from '../addresses.ts';
+import { relayAliasOf } from '../relay/relay-rules.ts';
 import {
   allPortsAnnotation,
   clientAddressAnnotation,
@@ -233,21 +234,15 @@ function elementsOfPort(
       elementsOfKey('range-', keyOf(address, part), reached),
     ),
   ];
-  const relay =
-    hasFlag(service, clientAddressAnnotation) && outside === null && affinitySeconds === null
-      ? throughRelay(anywhere, clusterIPs[0], port)
-      : null;
+  const isRelayed =
+    outside === null && affinitySeconds === null && anywhere.some(({ relayMark }) => relayMark);
+  const relayed =
+    isRelayed &&
+    anywhere.map((one) => (one.relayMark ? { ...one, address: relayAliasOf(one.address) } : one));
   return [
-    ...clusterIPs.flatMap((address) =>
-      elementsAt(address, { ...shared, inside, outside: relay?.last ?? null }),
-    ),
+    ...clusterIPs.flatMap((address) => elementsAt(address, { ...shared, inside, outside: null })),
     ...addressesIn(family, [...named, ...balanced]).flatMap((address) =>
-      elementsAt(address, {
-        ...shared,
-        inside: anywhere,
-        outside: relay?.first ?? outside,
-        isRelayed: !!relay,
-      }),
+      elementsAt(address, { ...shared, inside: anywhere, outside: relayed || outside, isRelayed }),
     ),
     ...balanced
       .filter((address) => isOwn(address, port))
@@ -269,21 +264,6 @@ function elementsOfPort(
           return [`remembered-places ${key}`, String(rememberedPosition(target))];
         })),
   ];
-}
-
-/**
- * Returns the targets of outside clients at the node that they reach, and at the endpoint's node; null where
- * they are the usual ones. The first node translates to the cluster IP, and the last one to its own pod. So
- * the firewalls of both see a translated connection, which they let pass.
- */
-function throughRelay(endpoints: readonly Candidate[], clusterIP: string | undefined, port: number) {
-  if (clusterIP === undefined) return null;
-  const first = endpoints.map((one) => (one.relayMark ? { ...one, address: clusterIP, port } : one));
-  const last = endpoints.filter(({ isLocal }) => isLocal);
-  return {
-    first: first.some(({ relayMark }) => relayMark) ? first : null,
-    last: last.length > 0 ? last : null,
-  };
 }
 
 interface Reached {

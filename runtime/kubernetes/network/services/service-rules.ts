@@ -11,6 +11,7 @@ import { ipv6Ranges, relayLink, tunnelPort } from '../../../base/cluster-network
 import type { Family } from '../addresses.ts';
 import { forOutside, fromPod, toPod } from '../link-matches.ts';
 import { routedMark, toIngressMark } from '../node-network.ts';
+import { relayAliasRule } from '../relay/relay-rules.ts';
 import { type DnsAddresses, dnsRules } from './dns-rules.ts';
 import {
   firstOutsidePosition,
@@ -222,6 +223,7 @@ function rules(facts: ServiceFacts): string {
 ${positions().join('\n')}
 ${family === 'ip' ? '' : recallChain}
   chain incoming {
+    ${relayAliasRule(family)}
     ct mark ${toIngressMark} dnat to ${family} daddr map @ingress-nodes
     ${spareOwnPorts}
 ${dns.translated}

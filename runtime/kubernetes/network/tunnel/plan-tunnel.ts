@@ -36,6 +36,7 @@ export interface TunnelPlan {
   readonly settings: string;
   /** Lines for `ip -batch`. They can be applied repeatedly. */
   readonly routes: string;
+  readonly mtu: number;
 }
 
 /**
@@ -52,8 +53,9 @@ export function planTunnel(observed: ObservedTunnel): TunnelPlan {
     .toSorted((one, other) => (keyOf(one) < keyOf(other) ? -1 : 1))
     .flatMap((node) => peerOf(node, observed.ownAddresses, inside) ?? []);
   const own = nodes.filter((node) => keyOf(node) === nodeName).flatMap(podRangesOf);
+  const mtu = mtuOf(observed, others, inside);
   const lines = [
-    `link set ${tunnel} mtu ${mtuOf(observed, others, inside)} up`,
+    `link set ${tunnel} mtu ${mtu} up`,
     // With this route, connections to a pod that does not exist fail at once. Otherwise, they would leave
     // through the default route.
     ...rangesIn(own)
@@ -77,7 +79,7 @@ export function planTunnel(observed: ObservedTunnel): TunnelPlan {
     }),
   ];
   const settings = ['[Interface]', `PrivateKey = ${key.privateKey}`, `ListenPort = ${tunnelPort}`, ...peers];
-  return { settings: `${settings.join('\n')}\n`, routes: `${lines.join('\n')}\n` };
+  return { settings: `${settings.join('\n')}\n`, routes: `${lines.join('\n')}\n`, mtu };
 }
 
 /** Returns null if the node has not published its key yet, or has no pod range. */

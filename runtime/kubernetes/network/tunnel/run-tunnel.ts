@@ -32,13 +32,20 @@ const addressesMilliseconds = 5_000;
 const repairMilliseconds = 60_000;
 const peers = 'peers';
 
-/** Returns a function that writes everything again. */
-export function runTunnel(options: TunnelOptions): () => void {
+export interface RunningTunnel {
+  /** Writes everything again. */
+  readonly repair: () => void;
+  /** 0 until the first plan exists. */
+  readonly mtu: () => number;
+}
+
+export function runTunnel(options: TunnelOptions): RunningTunnel {
   const { tunnel, informers, services, ask, clock, log, signal } = options;
   const nodes = informers.of(resources.nodes);
   const key = openNodeKey(options.keyFile);
   publishKey(options, key.publicKey);
-  let written: TunnelPlan & { readonly atMilliseconds: number } = {
+  let mtu = 0;
+  let written: Omit<TunnelPlan, 'mtu'> & { readonly atMilliseconds: number } = {
     settings: '',
     routes: '',
     atMilliseconds: 0,
@@ -59,6 +66,7 @@ export function runTunnel(options: TunnelOptions): () => void {
     const isDue = written.settings === '' || clock.now() - written.atMilliseconds >= repairMilliseconds;
     if (!isDue && isDeepStrictEqual(seen, planned)) return;
     const plan = planTunnel({ ...options, ...seen, key });
+    mtu = plan.mtu;
     if (isDue) await addInterface(options);
     if (isDue || plan.settings !== written.settings)
       await ask({ operation: 'wg', interface: tunnel, input: plan.settings });
@@ -79,10 +87,11 @@ export function runTunnel(options: TunnelOptions): () => void {
   });
   nodes.listen(() => queue.add(peers));
   void repeat({ clock, signal, everyMilliseconds: addressesMilliseconds }, () => queue.add(peers));
-  return () => {
+  const repair = (): void => {
     written = { ...written, settings: '' };
     queue.add(peers);
   };
+  return { repair, mtu: () => mtu };
 }
 
 /** Has a queue of its own, because writes fail or hang without a quorum, and the tunnel must not wait. */
