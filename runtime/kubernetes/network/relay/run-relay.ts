@@ -73,7 +73,9 @@ export function runRelay(options: RelayOptions, onChange: () => void): Relay {
       );
   };
   const failure = { log, message: 'pods on other nodes see this node’s address instead of their clients’' };
-  void repeat({ clock, signal, everyMilliseconds, failure }, round);
+  // A miss is checked at once, because connections to that node may be lost meanwhile.
+  const pause = () => (reached.values().some(({ misses }) => misses > 0) ? 0 : everyMilliseconds);
+  void repeat({ clock, signal, everyMilliseconds: pause, failure }, round);
   return { marks, probed: probed.promise };
 }
 
