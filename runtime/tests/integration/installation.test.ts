@@ -207,6 +207,8 @@ t.test('a removal deletes the addresses and tables of the node, and restores set
     'nft delete table inet trivet-policies',
     'ip address delete 10.42.3.0/32 dev lo',
     'ip address delete 10.42.3.1/32 dev lo',
+    'ip -4 rule delete table 7445',
+    'ip -6 rule delete table 7445',
     'ip -4 route delete unreachable 10.42.3.0/24',
     'umount --lazy --no-canonicalize --internal-only /run/trivet/containerd/a',
   ])
