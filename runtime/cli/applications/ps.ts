@@ -6,9 +6,12 @@ import type { Service as Network, Pod } from '../../kubernetes/api/schemas/gener
 import { isStopped } from '../../kubernetes/api/service-commands.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { replicasOf } from '../../kubernetes/controllers/writers/claim-use.ts';
+import { portRangesOf } from '../../kubernetes/network/services/port-ranges.ts';
 import { alignColumns } from '../align-columns.ts';
 import { findServices, listOf, type Service } from './find-services.ts';
 import { describeState, listPods, oneOffPodsOf, podsOf, statusIn } from './service-pods.ts';
+
+const maxShownPorts = 8;
 
 export async function psCommand(api: ApiAccess, names: readonly string[], json: boolean): Promise<void> {
   const services = await findServices(api, names);
@@ -19,7 +22,7 @@ export async function psCommand(api: ApiAccess, names: readonly string[], json: 
     row.state,
     row.node ?? '',
     String(row.restarts ?? ''),
-    row.ports.join(', '),
+    [...row.ports.slice(0, maxShownPorts), ...(row.ports.length > maxShownPorts ? ['…'] : [])].join(', '),
   ]);
   const table = textOfLines(alignColumns([['SERVICE', 'STATE', 'MACHINE', 'RESTARTS', 'PORTS'], ...cells]));
   if (json) process.stdout.write(`${JSON.stringify(rows, null, 2)}\n`);
@@ -60,13 +63,17 @@ function describeIdle({ workload, container }: Service, last: Pod | undefined): 
 function portsOf({ namespace, template }: Service, networks: readonly Network[]): readonly string[] {
   const write = (outer: unknown, inner: unknown, protocol = 'TCP') =>
     `${outer}->${inner}/${protocol.toLowerCase()}`;
-  const published = networks.flatMap(({ metadata, spec: { selector, type, ports = [] } = {} }) => {
+  const published = networks.flatMap((network) => {
+    const { metadata, spec: { selector, type, ports = [] } = {} } = network;
+    const ranges = portRangesOf(network);
     const labels = Object.entries(selector ?? { '': '' });
     if (metadata?.namespace !== namespace) return [];
     if (labels.some(([key, value]) => template.metadata?.labels?.[key] !== value)) return [];
-    return ports.flatMap(({ port, nodePort, targetPort = port, protocol }) => {
+    return ports.flatMap((one) => {
+      const { port, nodePort, targetPort = port, protocol } = one;
       const outer = type === 'LoadBalancer' ? port : nodePort;
-      return outer ? write(outer, targetPort, protocol) : [];
+      const end = ranges.has(one) ? `-${ranges.get(one)}` : '';
+      return outer ? write(outer + end, targetPort + end, protocol) : [];
     });
   });
   const ofHost = (template.spec?.containers ?? [])

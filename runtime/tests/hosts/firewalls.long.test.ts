@@ -8,6 +8,7 @@ import { openCache } from '../../../image/base/cache/cache.ts';
 import { unpackPackages } from '../../../image/builder/packages/unpack.ts';
 import { providePackages } from '../../../image/local/up/node-programs.ts';
 import { whyNoMachines } from '../../kubernetes/network/testing/machines.ts';
+import { publish } from '../../kubernetes/network/testing/published.ts';
 import { removeFirewallEntries, updateFirewall } from '../../machine/install/firewall/update-firewall.ts';
 import { requireSuccess } from '../../machine/install/machine.ts';
 import { until } from '../../testing/until.ts';
@@ -74,6 +75,24 @@ async function reachable({ node, outside }: Site): Promise<readonly string[]> {
   );
 }
 
+/** Resolves when each node passes a client to the other node's pod with its address. */
+async function untilClientsShow(
+  { client, node, other, outside }: Site,
+  ...prefixes: string[]
+): Promise<void> {
+  for (const [index, machine] of [other, node].entries()) {
+    const externalIPs = prefixes.map((prefix) => `${prefix}${index + 1}`);
+    const annotations = { 'trivet/client-address': 'true' };
+    const ports = [[80, 8080, 'TCP']] as const;
+    const setPods = await publish(client, `shown-${index}`, { annotations, externalIPs, ports });
+    await setPods(await machine.startPod('shown'));
+    for (const host of externalIPs) {
+      const ask = () => outside.get(host.includes(':') ? `[${host}]` : host);
+      await until(`the client of ${host} shows`, async () => /^shown .*77(\.|::)9]$/.test(await ask()), 60);
+    }
+  }
+}
+
 const withRefusedPort = { ...needs, tcpPorts: [7443, 7444] };
 
 t.test('ufw lets pods pass, and keeps all else closed', options, async (t) => {
@@ -86,6 +105,8 @@ t.test('ufw lets pods pass, and keeps all else closed', options, async (t) => {
   await site.untilOpen();
   t.same(await reachable(site), ['7443', '7443']);
   t.notOk(await site.isPodExposed());
+  // The entries name the real IPv6 range of pods, which the simulated machines do not have.
+  await t.resolves(untilClientsShow(site, '192.168.77.'));
   run('ufw deny from 192.168.77.9');
   updateFirewall(host, withRefusedPort, 'all');
   t.same(await reachable(site), ['', '7443'], 'a later refusal holds too');
@@ -147,6 +168,7 @@ t.test('firewalld lets pods pass, and keeps all else closed', options, async (t)
     'the refusal that was not permanent has outlasted the reload',
   );
   t.notOk(await site.isPodExposed());
+  await t.resolves(untilClientsShow(site, '192.168.77.', 'fd77::'));
   const withEntries = describe();
   updateFirewall(host, withRefusedPort, 'all');
   t.equal(describe(), withEntries);

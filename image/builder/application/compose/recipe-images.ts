@@ -1,6 +1,7 @@
 /** Finds or adds the recipe's image for each service of a Compose project. */
 import { existsSync } from 'node:fs';
 import path from 'node:path';
+import { objectName, shortHash } from '../../../../runtime/kubernetes/api/compose-names.ts';
 import {
   completeName,
   isReference,
@@ -24,7 +25,6 @@ import { provideBuilt, withBase } from '../provide-own-image.ts';
 import { pullImage } from '../pull-image.ts';
 import { contextsOf } from './build-links.ts';
 import type { Conversion } from './convert/conversion.ts';
-import { objectName, shortHash } from './convert/names.ts';
 import { reportIgnored } from './convert/other-keys.ts';
 import { contentName } from './convert/shipped.ts';
 import { withImageSettings, withoutAccountNames } from './image-settings.ts';

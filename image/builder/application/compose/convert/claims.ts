@@ -1,10 +1,10 @@
 /** Makes the claims of a project, and finds the pods that their claims tie to one machine. Pure. */
 import { keepAnnotation } from '../../../../../runtime/components/manifests/kept-fields.ts';
+import { objectName } from '../../../../../runtime/kubernetes/api/compose-names.ts';
 import { growAnnotation } from '../../../../../runtime/kubernetes/api/objects/class-marks.ts';
 import { enforceAnnotation } from '../../../../../runtime/kubernetes/controllers/volumes/local-state.ts';
 import { externalAnnotation } from '../../consistency/application.ts';
 import type { Conversion } from './conversion.ts';
-import { objectName } from './names.ts';
 import type { PodGroup } from './pod-groups.ts';
 import type { Claim, Mount } from './sources.ts';
 

@@ -1,10 +1,11 @@
 /** Turns one service into a container. Pure. */
+
+import { objectName, shortHash } from '../../../../../runtime/kubernetes/api/compose-names.ts';
 import { listAt, objectAt } from '../../../../../runtime/kubernetes/api/objects/read-path.ts';
 import type { ComposeService } from '../load/model.ts';
 import { type Conversion, unlessEmpty } from './conversion.ts';
 import { addDevices } from './devices.ts';
 import { HiddenWords } from './hidden-words.ts';
-import { objectName, shortHash } from './names.ts';
 import { reportIgnored } from './other-keys.ts';
 import { type Member, type PodGroup, sidecarsOf } from './pod-groups.ts';
 import type { PodInputs, PodVolumes } from './pod-volumes.ts';

@@ -1,7 +1,8 @@
 /** Turns a Compose project into objects. docs/compose.md describes the result for users. Pure. */
+
+import { nameLabel } from '../../../../../runtime/kubernetes/api/compose-names.ts';
 import { addClaim, claimsIn, classOf, reportMissingClaims, tiedGroups } from './claims.ts';
 import { unlessEmpty } from './conversion.ts';
-import { nameLabel } from './names.ts';
 import { orderOneTime, sharingOf } from './one-time-order.ts';
 import { reportOtherKeys } from './other-keys.ts';
 import { podOf } from './pod.ts';

@@ -5,8 +5,8 @@ import {
   deviceResourcePrefix,
   devicesSchema,
 } from '../../../../../runtime/config/devices-schema.ts';
+import { shortHash } from '../../../../../runtime/kubernetes/api/compose-names.ts';
 import type { Conversion } from './conversion.ts';
-import { shortHash } from './names.ts';
 import type { Member } from './pod-groups.ts';
 
 type Device = NonNullable<Member['service']['devices']>[number];

@@ -1,5 +1,6 @@
 /** Tells the node what Docker would do for the services of a pod, and no field of a pod can say. Pure. */
 import { isIP } from 'node:net';
+import { objectName } from '../../../../../runtime/kubernetes/api/compose-names.ts';
 import {
   type ContainerRules,
   type DockerRules,
@@ -9,7 +10,6 @@ import {
 } from '../../../../../runtime/kubernetes/api/docker-rules.ts';
 import { safeSysctls } from '../../../../../runtime/kubernetes/node/admission/refuse-pod.ts';
 import { type Conversion, unlessEmpty } from './conversion.ts';
-import { objectName } from './names.ts';
 import {
   dependenciesOf,
   healthy,

@@ -2,8 +2,9 @@
  * Keeps the values of variables out of a pod's commands, which every reader of the cluster sees. Such a word
  * goes into the service's Secret, and the command refers to it. Pure.
  */
+
+import { literal } from '../../../../../runtime/kubernetes/api/compose-names.ts';
 import type { KeyPath, LoadedProject } from '../load/model.ts';
-import { literal } from './names.ts';
 import { toolsFolder } from './scripts.ts';
 
 /** BusyBox would prefer its own commands to the image's, unless it gets a path. */

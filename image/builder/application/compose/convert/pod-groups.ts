@@ -1,8 +1,9 @@
 /** Decides which services share a pod, and whether that pod runs once or all the time. Pure. */
+
+import { objectName } from '../../../../../runtime/kubernetes/api/compose-names.ts';
 import type { ComposeService, KeyPath } from '../load/model.ts';
 import type { Conversion } from './conversion.ts';
 import { type ServiceExtension, serviceExtension } from './extensions.ts';
-import { objectName } from './names.ts';
 
 export interface Member {
   /** The service's name in the Compose file. */

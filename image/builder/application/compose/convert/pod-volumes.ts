@@ -1,9 +1,9 @@
 /** Collects the volumes of one pod, and the init containers that prepare them. Pure. */
 import path from 'node:path';
+import { literal, objectName } from '../../../../../runtime/kubernetes/api/compose-names.ts';
 import { stringAt } from '../../../../../runtime/kubernetes/api/objects/read-path.ts';
 import type { ComposeFileUse } from '../load/model.ts';
 import type { Conversion } from './conversion.ts';
-import { literal, objectName } from './names.ts';
 import { reportIgnored } from './other-keys.ts';
 import type { Member } from './pod-groups.ts';
 import {

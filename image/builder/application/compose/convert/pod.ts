@@ -1,4 +1,6 @@
 /** Turns the services that share a network into the template of a pod. Pure. */
+
+import { nameLabel, projectLabel } from '../../../../../runtime/kubernetes/api/compose-names.ts';
 import { dockerAnnotation } from '../../../../../runtime/kubernetes/api/docker-rules.ts';
 import { zone } from '../../../../../runtime/kubernetes/network/dns/zone.ts';
 import { safeSysctls } from '../../../../../runtime/kubernetes/node/admission/refuse-pod.ts';
@@ -6,7 +8,6 @@ import { maxHostname } from '../../../../../runtime/kubernetes/node/pods/hosts-f
 import { accountNumber, containerOf } from './container.ts';
 import { type Conversion, unlessEmpty } from './conversion.ts';
 import { dockerRulesFor, extraHostsOf, sysctlsOf } from './docker-rules.ts';
-import { nameLabel, projectLabel } from './names.ts';
 import { healthy, isReplicated, type PodGroup, sidecarsOf } from './pod-groups.ts';
 import { type PodInputs, PodVolumes } from './pod-volumes.ts';
 import { networkLabels } from './policies.ts';

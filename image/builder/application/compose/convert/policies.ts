@@ -3,12 +3,12 @@ import {
   nameLabel as monitoringLabel,
   ownName as monitoringName,
 } from '../../../../../runtime/components/monitoring/names.ts';
+import { nameLabel, objectName, projectLabel } from '../../../../../runtime/kubernetes/api/compose-names.ts';
 import { ingressPeer } from '../../../../../runtime/kubernetes/network/policies/peers.ts';
 import { internalDnsLabel } from '../../../../../runtime/kubernetes/network/service-annotations.ts';
 import type { Conversion } from './conversion.ts';
-import { nameLabel, objectName, projectLabel } from './names.ts';
 import { networksOf as networksOfService, type PodGroup } from './pod-groups.ts';
-import { isLoopback, publishedPorts } from './ports.ts';
+import { isLoopback, joinRanges, publishedPorts } from './ports.ts';
 
 const ofSystem = (matchLabels: Readonly<Record<string, string>>) => ({
   namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'kube-system' } },
@@ -51,10 +51,12 @@ export function addPolicies(conversion: Conversion, groups: readonly PodGroup[])
     const neighbours = Object.entries(memberLabels(group)).map(([key, value]) => ({
       podSelector: { matchLabels: { [key]: value } },
     }));
-    const ports = group.members
-      .flatMap((member) => publishedPorts(member, group))
-      .filter((port) => !isLoopback(port))
-      .map(({ target, protocol }) => ({ port: target, protocol: protocol.toUpperCase() }));
+    const published = group.members.flatMap((member) => publishedPorts(member, group));
+    const ports = joinRanges(published.filter((port) => !isLoopback(port))).map((range) => ({
+      port: range.target,
+      endPort: range.last > range.number ? range.last : undefined,
+      protocol: range.protocol.toUpperCase(),
+    }));
     const isCutOff = networks.length === 0;
     const spec = {
       podSelector: { matchLabels: { [nameLabel]: group.name } },

@@ -1,13 +1,16 @@
 /** Decides when a service counts as ready. As in Compose, an unhealthy one is usually not restarted. Pure. */
+
+import { literal } from '../../../../../runtime/kubernetes/api/compose-names.ts';
 import type { Conversion } from './conversion.ts';
 import type { HiddenWords } from './hidden-words.ts';
-import { literal } from './names.ts';
 import { hasHealthcheck, type Member, type PodGroup, sidecarsOf } from './pod-groups.ts';
 import { httpsOf } from './ports.ts';
 import { listensOnAny } from './scripts.ts';
 
 /** A new pod gets no visitors until its first check has passed, so long intervals are shortened. */
 const maxPeriodSeconds = 10;
+/** Further ports of a service do not make it ready, so that a range keeps the probe short. */
+const maxCheckedPorts = 100;
 const dockerDefaults = { interval: 30, timeout: 30, retries: 3 };
 /** A startup probe restarts its container after this many failures, which takes years. */
 const endless = 2 ** 31 - 1;
@@ -17,7 +20,7 @@ export function checkedPorts(member: Member): readonly number[] {
   const { healthcheck, ports = [] } = member.service;
   if (hasHealthcheck(member) || healthcheck?.disable || healthcheck?.test?.[0] === 'NONE') return [];
   const published = ports.flatMap(({ protocol, target }) => (protocol === 'tcp' ? target : []));
-  return [...new Set([...published, ...[httpsOf(member)?.port ?? []].flat()])];
+  return [...new Set([...published.slice(0, maxCheckedPorts), ...[httpsOf(member)?.port ?? []].flat()])];
 }
 
 /** Returns the container's fields for probes. */

@@ -1,4 +1,6 @@
 /** Gives each pod the names under which Compose's services reach each other. Pure. */
+
+import { nameLabel } from '../../../../../runtime/kubernetes/api/compose-names.ts';
 import {
   aliasesAnnotation,
   allPortsAnnotation,
@@ -7,7 +9,6 @@ import {
   unreadyAnnotation,
 } from '../../../../../runtime/kubernetes/network/service-annotations.ts';
 import type { Conversion } from './conversion.ts';
-import { nameLabel } from './names.ts';
 import {
   dependenciesOf,
   hasHealthcheck,

@@ -1,10 +1,10 @@
 /** Turns the project's files into ConfigMaps, Secrets or container images. Pure. */
 import { hash } from 'node:crypto';
 import path from 'node:path';
+import { objectName } from '../../../../../runtime/kubernetes/api/compose-names.ts';
 import { variablesName } from '../../../secrets/private-files.ts';
 import type { KeyPath } from '../load/model.ts';
 import { type Conversion, unlessEmpty } from './conversion.ts';
-import { objectName } from './names.ts';
 
 export interface LocalFile {
   /** Relative to the mounted folder; '' for a single file. */

@@ -1,11 +1,11 @@
 /** Decides what each mount of a project becomes: a claim, shipped files, or a plain volume. Pure. */
 import path from 'node:path';
+import { objectName } from '../../../../../runtime/kubernetes/api/compose-names.ts';
 import { isInside } from '../../../secrets/project.ts';
 import type { ComposeMount, KeyPath } from '../load/model.ts';
 import type { Conversion } from './conversion.ts';
 import { type VolumeExtension, volumeExtensions } from './extensions.ts';
 import { hostPathOf } from './host-paths.ts';
-import { objectName } from './names.ts';
 import { isReplicated } from './pod-groups.ts';
 
 export interface Claim {
