@@ -19,7 +19,7 @@ function deployment(namespace: string, names: readonly string[], ownLabels = {})
     spec: { containers },
   };
   const metadata = { namespace, name: names[0]!, labels: ownLabels };
-  return { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: { selector: {}, template } };
+  return { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: { selector: {}, template } } as const;
 }
 const all = [deployment('default', ['my-db', 'helper']), deployment('shop', ['helper'])].flatMap(servicesOf);
 const run = { command: ['$(A)'], entrypoint: undefined, variables: [], user: {}, hasTerminal: false };

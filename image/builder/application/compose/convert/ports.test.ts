@@ -58,7 +58,12 @@ services:
 networks: { front: {}, back: {} }
 `);
   t.has(find('NetworkPolicy web'), {
-    spec: { ingress: [{}, { ports: [{ port: 20_000, endPort: 29_999 }] }] },
+    spec: {
+      ingress: [
+        { from: [{ podSelector: { matchLabels: { 'trivet/network-front': 'true' } } }] },
+        { ports: [{ port: 20_000, endPort: 29_999 }] },
+      ],
+    },
   });
   t.ok(JSON.stringify(find('Deployment web')).length < 5_000);
 });
