@@ -20,7 +20,7 @@ export async function withImageSettings(
     ...healthcheckOf(service, image),
     volumes: [
       ...(service.volumes ?? []),
-      ...missingVolumes(service, image).map((target) => ({ type: 'volume', target })),
+      ...missingVolumes(service, image).map((target) => ({ type: 'volume', target, isOfImage: true })),
     ],
   };
 }
@@ -53,18 +53,16 @@ function healthcheckOf(
   return { healthcheck: { interval, timeout, retries: Number(Retries ?? 0), ...healthcheck, test } };
 }
 
-/** Compose keeps the data of an image's `VOLUME`, also when the file does not mention it. */
+/**
+ * Compose keeps the data of an image's `VOLUME`, also when the file does not mention it. A mount of a folder
+ * above it does not count: the engine would cover that part with a folder that each restart empties.
+ */
 function missingVolumes(
-  { volumes = [], tmpfs = [], volumes_from: from }: ComposeService,
+  { volumes = [], tmpfs = [] }: ComposeService,
   { settings }: InspectedImage,
 ): readonly string[] {
-  const asFolder = (text: string) => path.posix.join('/', text, '/');
-  const mounted = [...volumes.map(({ target }) => target), ...tmpfs.map((one) => one.split(':')[0]!)].map(
-    asFolder,
-  );
-  // A volume of its own would hide the one that it gets from the other service.
-  if (from !== undefined) return [];
-  return Object.keys(objectAt(settings, 'Volumes'))
-    .filter((volume) => !mounted.some((one) => asFolder(volume).startsWith(one)))
-    .map((volume) => path.posix.resolve('/', volume));
+  const plain = (text: string) => path.posix.resolve('/', text);
+  const mounted = [...volumes.map(({ target }) => target), ...tmpfs.map((one) => one.split(':')[0]!)];
+  const declared = new Set(Object.keys(objectAt(settings, 'Volumes')).map(plain));
+  return [...declared.difference(new Set(mounted.map(plain)))];
 }

@@ -7,7 +7,7 @@ import t from 'tap';
 import { fitManifest } from '../../../../runtime/components/manifests/fit-manifest.ts';
 import type { ApiObject } from '../../../../runtime/kubernetes/api/objects/object-bytes.ts';
 import { listAt, stringAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
-import { addImage, tarOf } from '../../containers/testing/write-layout.ts';
+import { addImage, tarOf, writeIndex } from '../../containers/testing/write-layout.ts';
 import { contentNamesOf } from '../../recipe/images-schema.ts';
 import { imageKeyFile, publicKeyFile } from '../../signing/key-files.ts';
 import { hostArchitecture } from '../../tools/tools.ts';
@@ -176,13 +176,31 @@ t.test('a pulled image is pinned, and gives its volumes, accounts and health che
   });
   t.strictSame(
     titles.filter((one) => one.startsWith('Persistent')),
-    ['PersistentVolumeClaim a-data', 'PersistentVolumeClaim folder-logs'],
+    ['a-data', 'a-logs-old', 'folder-logs'].map((name) => `PersistentVolumeClaim ${name}`),
   );
   t.strictSame(warnings, []);
   await t.rejects(
     render(file.replace('node', 'other'), images, { architecture: hostArchitecture }),
     /write the number of other/,
   );
+});
+
+t.test('each VOLUME of an image gets a claim at exactly its path', async (t) => {
+  const { render, at } = openCompose(t);
+  const config = { Volumes: { '/srv/rows/': {}, '/cache': {} } };
+  writeIndex(at('oci'), [addImage(at('oci'), [{ tar: tarOf(['srv/']) }], { config })]);
+  const { pod } = await render(
+    `services:
+  above: { image: a:1, volumes: [all:/srv, cache:/cache/] }
+  plain: { image: b:1, volumes: [cache:/cache] }
+  heir: { image: a:1, volumes_from: [plain] }
+volumes: { all: , cache: }`,
+    'images: [{ name: a, reference: "a:1", archive: oci }]',
+  );
+  const claimsOf = (name: string) =>
+    listAt(pod(name), 'volumes').flatMap((one) => stringAt(one, 'persistentVolumeClaim', 'claimName') || []);
+  t.strictSame(claimsOf('above'), ['all', 'cache', 'above-srv-rows']);
+  t.strictSame(claimsOf('heir'), ['cache', 'heir-srv-rows']);
 });
 
 t.test('a Node project’s image has neither its data nor its secrets, and takes a command', async (t) => {

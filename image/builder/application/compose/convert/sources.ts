@@ -66,7 +66,13 @@ export function planMounts(conversion: Conversion, view: LocalView): ReadonlyMap
         mode === 'ro' ? { ...one, written: { ...one.written, read_only: true } } : one,
       );
     });
-    const planned = volumes.map((one, index) => planner.plan(key, ['services', key, 'volumes', index], one));
+    // A volume for the image's folder would hide the one that the other service has there.
+    const taken = new Set(inherited.map(({ written }) => path.posix.resolve('/', written.target)));
+    const planned = volumes.map((one, index) =>
+      one.isOfImage && taken.has(one.target)
+        ? []
+        : planner.plan(key, ['services', key, 'volumes', index], one),
+    );
     const [inner, own] = [
       planned.flatMap((list) => list.slice(1)),
       planned.flatMap((list) => list.slice(0, 1)),

@@ -165,6 +165,8 @@ export type ComposeMount = Extensible<{
   readonly read_only?: boolean;
   readonly bind?: Extensible<{ readonly propagation?: string }>;
   readonly volume?: Extensible<{ readonly nocopy?: boolean; readonly subpath?: string }>;
+  /** Whether it stands for a `VOLUME` of the image. The loader never sets this. */
+  readonly isOfImage?: boolean;
   readonly tmpfs?: Extensible<{ readonly size?: number; readonly mode?: number }>;
 }>;
 
