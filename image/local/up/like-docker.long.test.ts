@@ -4,6 +4,7 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import t from 'tap';
+import { until } from '../../../runtime/testing/until.ts';
 import recorded from './testing/like-docker/docker-answers.json' with { type: 'json' };
 import { observe } from './testing/like-docker/observe.ts';
 import { images, writeProject } from './testing/like-docker/write-project.ts';
@@ -70,4 +71,12 @@ t.test('a Compose project sees what it sees under Docker', { ...withNodes, timeo
   const manual = readFileSync('docs/compose.md', 'utf8');
   for (const row of Object.keys(intended)) t.ok(manual.includes(`| ${row}`), `the manual lists: ${row}`);
   t.match((await trivet('update', 'status')).out, /has passed its trial/);
+
+  // A fleet does not see the image, so its pods have no mount for the image's VOLUME.
+  const script = 'echo x >>/data/runs; [ $(wc -l </data/runs) = 2 ] && echo kept && sleep 999';
+  const rules = '--annotations=trivet/docker={"containers":{"unseen":{}}}';
+  await kubectl(['run', 'unseen', '--image=judge.test/declared:1', rules, '--', 'sh', '-c', script]);
+  await t.resolves(
+    until('a restart keeps it', async () => (await kubectl(['logs', 'unseen']).catch(String)) === 'kept', 90),
+  );
 });

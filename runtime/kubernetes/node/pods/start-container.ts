@@ -12,7 +12,7 @@ import { readFileKey } from '../container/env-file.ts';
 import { environmentOf } from '../container/environment.ts';
 import { withTimeZone } from '../container/time-zone.ts';
 import { withDevices } from '../devices/device-grant.ts';
-import { setUlimits, startThrough } from '../docker/edit-process.ts';
+import { dropImageVolumes, setUlimits, startThrough } from '../docker/edit-spec.ts';
 import { keepLayer } from '../docker/kept-layers.ts';
 import { addResolver } from '../docker/resolver.ts';
 import { CriError } from '../engine/cri-error.ts';
@@ -187,8 +187,9 @@ async function makeLikeDocker(
     });
   const rules = containerRulesOf(pod, name);
   if (rules?.ulimits) await setUlimits(parts.engineSocket, containerId, rules.ulimits);
-  if (rules && !securityContext?.readOnlyRootFilesystem)
-    await keepLayer(parts, podPathsOf(parts.directories, pod), { containerId, name, imageId });
+  if (!rules || securityContext?.readOnlyRootFilesystem) return;
+  await dropImageVolumes(parts.engineSocket, containerId);
+  await keepLayer(parts, podPathsOf(parts.directories, pod), { containerId, name, imageId });
 }
 
 /** Returns the ID of the container that `kubectl debug --target` names; '' if there is no target. */
