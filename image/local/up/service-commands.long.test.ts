@@ -19,9 +19,22 @@ services:
     environment: { WORD: "a $$b" }
     ports: ["8080:80"]
     volumes: ["data:/data"]
+    depends_on: { migrate: { condition: service_completed_successfully } }
+  migrate: { <<: *image, command: [echo, "${version}"] }
+  vpn:
+    <<: *image
+    cap_add: [NET_ADMIN]
+    command: [sh, -c, "ip route add 10.9.9.0/24 dev lo && exec sleep 9999"]
   web:
     <<: *image
-    command: [sh, -c, "echo start >>/own; echo web is up; exec sleep 9999"]
+    stop_grace_period: 20s
+    depends_on: [my_db]
+    command:
+      - sh
+      - -c
+      - |
+        trap 'sleep 3; wget -qO- my_db/inits >/saved; exit' TERM
+        echo start >>/own; echo web is up; sleep 9999 & wait
   init:
     <<: *image
     command: [sh, -c, "echo init >>/data/inits"]
@@ -61,7 +74,7 @@ t.test('the everyday commands', { ...withNodes, timeout }, async (t) => {
   const table = await command.output('ps');
   t.match(
     table,
-    /^init +finished .*\nmy-db +running +node-\d +0 +8080->80\/tcp\nnightly +scheduled\nweb +running /m,
+    /^init +finished .*\nmigrate +finished .*\nmy-db +running +node-\d +0 +8080->80\/tcp\nnightly +scheduled\nvpn +running .*\nweb +running /m,
   );
   t.has(await trivet('logs', 'my_db'), { code: 0, out: 'db-1 is up\n' });
   t.match(await say('logs --all'), /my-db +\| db-1 is up/);
@@ -109,6 +122,10 @@ t.test('the everyday commands', { ...withNodes, timeout }, async (t) => {
   t.match(await say('restart web'), /^0 web has restarted/);
   t.equal(await sh('exec', 'web', 'cat /own'), 'start\nstart\n', 'a restart keeps the files');
   await until('the new run is followed', () => follower.said().out === 'web is up\nweb is up\n', 60);
+  t.match(await say('restart --timeout 30 vpn'), /^0 /, 'its network is new');
+  for (const words of ['exec web busybox yes', 'run web yes'])
+    t.has(await pipe(`timeout 60 $TRIVET ${words} | head -1`), { out: 'y\n' });
+  t.notMatch(await say('ps'), /one-off/);
   t.match(await say('start init'), /^0 /);
   t.equal(await sh('exec', 'my_db', 'cat /data/inits'), 'init\ninit\n');
 
@@ -127,5 +144,6 @@ t.test('the everyday commands', { ...withNodes, timeout }, async (t) => {
   t.match(await say('start web my_db nightly'), /^0 web is started/);
   t.equal(await sh('exec', 'web', 'cat /own'), 'start\n'.repeat(3), 'a stop keeps the files');
   t.equal(await sh('exec', 'my_db', 'cat /data/starts'), 'db-1\ndb-2\n');
+  t.equal(await sh('exec', 'web', 'cat /saved'), 'init\ninit\n', 'its database has outlived it');
   t.equal(await stateOf('nightly'), 'scheduled');
 });

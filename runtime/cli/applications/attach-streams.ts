@@ -21,6 +21,8 @@ export interface StreamOptions {
 }
 
 const channels = { stdin: 0, stdout: 1, stderr: 2, error: 3, resize: 4, close: 255 } as const;
+/** The exit code of a program whose reader has gone, as after `| head`. */
+export const brokenPipeCode = 141;
 /** Routers forget silent connections. */
 const pingMilliseconds = 20_000;
 
@@ -38,7 +40,13 @@ export async function attachStreams(api: ApiAccess, options: StreamOptions): Pro
   const resize = () => send(channels.resize, JSON.stringify({ Width: stdout.columns, Height: stdout.rows }));
   const closed = Promise.withResolvers<void>();
   let result = '';
+  let isReaderGone = false;
   socket.on('close', () => closed.resolve());
+  for (const output of [stdout, stderr])
+    output.once('error', () => {
+      isReaderGone = true;
+      socket.terminate();
+    });
   socket.on('message', (message: Buffer) => {
     const [channel, bytes] = [message[0], message.subarray(1)];
     const output = channel === channels.stdout ? stdout : stderr;
@@ -67,7 +75,7 @@ export async function attachStreams(api: ApiAccess, options: StreamOptions): Pro
   stdout.off('resize', resize);
   if (options.hasTerminal) stdin.setRawMode(false);
   stdin.destroy();
-  return exitCodeIn(result);
+  return isReaderGone ? brokenPipeCode : exitCodeIn(result);
 }
 
 function open(api: ApiAccess, { path, container, hasTerminal, command = [] }: StreamOptions) {

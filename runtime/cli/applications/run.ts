@@ -7,7 +7,7 @@ import type { Job } from '../../kubernetes/api/schemas/generated/types/api-batch
 import type { Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { pathOf, resources } from '../../kubernetes/client/object-ref.ts';
 import { CommandError } from '../words/command-error.ts';
-import { attachStreams, wantsTerminal } from './attach-streams.ts';
+import { attachStreams, brokenPipeCode, wantsTerminal } from './attach-streams.ts';
 import { findServices, type Service } from './find-services.ts';
 import { type OneOff, oneOffJob } from './one-off-job.ts';
 import { awaitNo, listPods, podPath, statusIn } from './service-pods.ts';
@@ -42,13 +42,15 @@ export async function runCommand(api: ApiAccess, name: string, options: RunOptio
     throw error;
   });
   // After a lost connection, the Job stays, because half a migration is worse than an unseen one.
-  await attachStreams(api, {
+  const code = await attachStreams(api, {
     path: podPath(pod, 'attach'),
     container: service.container,
     hasTerminal,
     firstInput: '\x04',
   });
   const obstacle = await awaitNo(endSeconds, async () => {
+    process.exitCode = code;
+    if (code === brokenPipeCode) return null;
     const now = await send<Pod>(api, 'GET', podPath(pod));
     if (now === null) throw new CommandError('The container was removed before its result was known.');
     process.exitCode = statusIn(now, service.container)?.state?.terminated?.exitCode;

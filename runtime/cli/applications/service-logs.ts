@@ -37,6 +37,7 @@ const followMilliseconds = 1_000;
 
 export async function serviceLogs(api: ApiAccess, names: readonly string[], options: ServiceLogsOptions) {
   const { follow, lines, previous, timestamps } = options;
+  process.stdout.once('error', () => process.exit());
   const services = await findServices(api, names);
   const pods = await listPods(api, services);
   const first = services.flatMap((service) => sourcesOf(service, pods, previous));

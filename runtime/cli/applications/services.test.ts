@@ -9,6 +9,7 @@ import { exitCodeIn } from './attach-streams.ts';
 import { chooseService, servicesOf } from './find-services.ts';
 import { oneOffJob } from './one-off-job.ts';
 import { rowsOf } from './ps.ts';
+import { orderByNeeds } from './stop-start.ts';
 
 const labels = { app: 'db' };
 function deployment(namespace: string, names: readonly string[], ownLabels = {}) {
@@ -63,6 +64,18 @@ t.test('a stopped service is shown as stopped, and not as down', async (t) => {
   t.strictSame(
     problems.map((one) => [one.code, isShownEverywhere(one)]),
     [['ApplicationStopped', true]],
+  );
+});
+
+t.test('services are ordered by what they need', async (t) => {
+  const needing = (name: string, ...dependsOn: string[]) => {
+    const annotations = { [dockerAnnotation]: JSON.stringify({ dependsOn, containers: {} }) };
+    return { ...servicesOf(deployment('default', [name]))[0]!, template: { metadata: { annotations } } };
+  };
+  const steps = orderByNeeds([needing('web', 'api', 'db'), needing('db'), needing('api', 'db', 'other')]);
+  t.strictSame(
+    steps.map((some) => some.map(({ name }) => name)),
+    [['db'], ['api'], ['web']],
   );
 });
 

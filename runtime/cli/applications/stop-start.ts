@@ -1,8 +1,10 @@
 /** `trivet stop`, `start` and `restart`. The pods stay, so that containers keep their files. */
+
 import type { ApiAccess } from '../../cluster/operator/api-request.ts';
 import { containersOf } from '../../components/manifests/trial/workloads.ts';
 import { hasEnded, isReady } from '../../components/problems/application-problems.ts';
 import { explainPods } from '../../components/problems/explain-pod.ts';
+import { dockerRulesOf } from '../../kubernetes/api/docker-rules.ts';
 import type { Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import {
   isAskedToRestart,
@@ -28,7 +30,35 @@ export async function changeServices(
 ) {
   const found = await findServices(api, names);
   for (const service of found) checkAction(action, service);
-  const services = [...new Map(found.map((one) => [one.path, one])).values()];
+  const all = [...new Map(found.map((one) => [one.path, one])).values()];
+  // A program may still need its database while it ends. A started one waits for its database by itself.
+  const steps = action === 'start' ? [all] : orderByNeeds(all);
+  if (action === 'stop') steps.reverse();
+  for (const [index, step] of steps.entries()) {
+    const obstacle = await change(api, action, step, seconds);
+    const left = steps.slice(index + 1).flatMap((some) => some.map(({ title }) => title));
+    if (obstacle !== null)
+      throw new CommandError(
+        `${obstacle} The ${action} stays in force, and "trivet ps" shows how it goes on.${left.length > 0 ? ` Nothing was done to ${left.join(', ')}.` : ''}`,
+      );
+    for (const { title } of step.flatMap(({ workload }) => servicesOf(workload)))
+      process.stdout.write(`${title} ${results[action]}.\n`);
+  }
+}
+
+/** Each service comes in a later group than those that it needs. Their needs are a part of its own. */
+export function orderByNeeds(services: readonly Service[]): Service[][] {
+  const countNeeds = ({ template, namespace }: Service): number => {
+    const { dependsOn = [] } = dockerRulesOf(template) ?? {};
+    return services.filter(
+      (one) => one.namespace === namespace && dependsOn.includes(one.workload.metadata.name ?? ''),
+    ).length;
+  };
+  return Object.values(Object.groupBy(services, countNeeds)).filter((some) => some !== undefined);
+}
+
+/** Resolves with null, or with what is still missing after this time. */
+async function change(api: ApiAccess, action: Action, services: readonly Service[], seconds: number) {
   const labels = { [stoppedLabel]: action === 'stop' ? 'true' : null };
   const mark = (pod: Pod, restarts: boolean) => {
     const ids = containersOf(pod).flatMap(({ containerID }) => containerID?.split('://')[1] ?? []);
@@ -45,7 +75,7 @@ export async function changeServices(
     if (action !== 'start' || isStopped(pod) || hasFinished(pod)) await mark(pod, true);
   if (action !== 'stop') await markWorkloads();
 
-  const obstacle = await awaitNo(seconds, async () => {
+  return await awaitNo(seconds, async () => {
     const all = await listPods(api, services);
     if (action !== 'stop') return services.map((one) => explainStart(one, all)).find(Boolean) ?? null;
     // A controller may have made a pod just before the label arrived.
@@ -57,10 +87,6 @@ export async function changeServices(
       ? 'A new container has appeared.'
       : (services.map((one) => explainStop(one, all)).find(Boolean) ?? null);
   });
-  if (obstacle !== null)
-    throw new CommandError(`${obstacle} The ${action} stays in force, and "trivet ps" shows how it goes on.`);
-  for (const { title } of services.flatMap(({ workload }) => servicesOf(workload)))
-    process.stdout.write(`${title} ${results[action]}.\n`);
 }
 
 function checkAction(action: Action, { title, workload }: Service): void {

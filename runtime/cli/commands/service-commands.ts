@@ -1,7 +1,9 @@
 /** The commands for the application's services, with the names that Docker Compose has for them. */
+
 import type { ApiAccess } from '../../cluster/operator/api-request.ts';
 import type { Command, Input, Option } from '../words/command.ts';
 import { usageError } from '../words/command-error.ts';
+import { withRule } from '../words/option-rules.ts';
 import { remoteOf, remoteOptions } from './reach-node.ts';
 
 type Remote = typeof import('../remote.ts');
@@ -15,9 +17,12 @@ export async function withSite(input: Input, work: (remote: Remote, api: ApiAcce
 }
 
 const common = { group: 'services', place: 'workstation' } as const;
-const terminalOption: Option = [
-  '-T, --without-terminal',
-  'Give the program no terminal, even if this command has one',
+const terminalOptions: readonly Option[] = [
+  ['-T, --without-terminal', 'Give the program no terminal, even if this command has one'],
+  withRule(['-t, --tty', 'Give the program a terminal if this command has one, which is the default'], {
+    excludes: ['--without-terminal'],
+  }),
+  ['-i, --interactive', 'Pass the input on to the program, which is the default'],
 ];
 const passesOn = 'Options come before the command. Input, output and exit code are those of the program.';
 
@@ -47,7 +52,7 @@ export const serviceCommands: readonly Command[] = [
     summary: 'Run a program in the container of a running service',
     details: passesOn,
     options: [
-      terminalOption,
+      ...terminalOptions,
       ['--index <number>', 'The replica, counted from the oldest', 1],
       ...remoteOptions,
     ],
@@ -69,7 +74,7 @@ export const serviceCommands: readonly Command[] = [
     summary: 'Run a command in a new container of a service, with its volumes and variables',
     details: `The container runs beside the service, gets no visitors, and is removed afterwards. ${passesOn}`,
     options: [
-      terminalOption,
+      ...terminalOptions,
       ['--entrypoint <program>', 'Start this program in place of the service’s entry point'],
       ['-e, --env <name=value>', 'Set a variable; may be repeated'],
       ['-u, --user <uid[:gid]>', 'Run as the user with this number'],

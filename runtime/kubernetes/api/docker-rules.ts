@@ -28,6 +28,8 @@ const containerSchema = z.object({
   mayFinish: z.boolean().optional(),
   /** The readiness probe was not written by the user, and only looks for an open port. */
   hasPortCheck: z.boolean().optional(),
+  /** The program can change the pod's network, so each of its runs gets a new one. */
+  needsNewNetwork: z.boolean().optional(),
   ulimits: z.partialRecord(z.enum(ulimitNames), z.object({ soft: limit, hard: limit })).optional(),
 });
 
@@ -36,6 +38,8 @@ const schema = z.object({
   ownNames: names,
   /** These names lead to the node's address. */
   nodeNames: names,
+  /** The workloads that this one needs, also through others. `trivet stop` ends them later. */
+  dependsOn: z.array(z.string()).optional(),
   sysctls: z.record(z.string().regex(namespacedSysctl), z.string()).optional(),
   /** The containers that are services, by their names. They keep their files when they restart. */
   containers: z.record(z.string(), containerSchema),

@@ -9,6 +9,7 @@ import {
   type Workloads,
 } from '../../../../runtime/components/problems/application-problems.ts';
 import type { Job } from '../../../../runtime/kubernetes/api/schemas/generated/types/api-batch-v1.ts';
+import { oneOffContainerOf } from '../../../../runtime/kubernetes/api/service-commands.ts';
 import type { Address } from './addresses.ts';
 
 export interface ApplicationState {
@@ -24,7 +25,7 @@ export interface ApplicationState {
 export interface WorkloadState {
   /** Such as `Deployment default/web`. */
   readonly name: string;
-  readonly state: 'ready' | 'starting' | 'failing';
+  readonly state: 'ready' | 'starting' | 'failing' | 'stopped';
   /** Full sentences; '' if it is ready. */
   readonly problem: string;
   /** The command that shows more; '' if there is none. */
@@ -54,12 +55,22 @@ export function describeWorkloads(all: Workloads): readonly WorkloadState[] {
     if (isWatched(pod) && ownerOf(pod).kind === 'Pod' && pod.status?.phase === 'Running')
       add(nameOf('Pod', pod));
   for (const job of all.jobs ?? [])
-    if (isWatched(job) && ownerOf(job).kind !== 'CronJob' && !job.spec?.suspend)
+    if (
+      isWatched(job) &&
+      ownerOf(job).kind !== 'CronJob' &&
+      oneOffContainerOf(job) === undefined &&
+      !job.spec?.suspend
+    )
       add(nameOf('Job', job), stateOfJob(job));
   for (const { code, subject, title, advice, command, delaySeconds } of applicationProblems(all)) {
     const isShortage = ['ApplicationDown', 'ApplicationDegraded', 'RolloutStuck'].includes(code);
     // A shortage has a delay of its own only if a pod has clearly failed.
-    const state = isShortage && delaySeconds === undefined ? 'starting' : 'failing';
+    const state =
+      code === 'ApplicationStopped'
+        ? 'stopped'
+        : isShortage && delaySeconds === undefined
+          ? 'starting'
+          : 'failing';
     add(subject, { state, problem: isShortage ? advice : `${title} ${advice}`, command });
   }
   return [...states.values()];

@@ -1,7 +1,9 @@
 /** Ends workloads of a list, so that their programs meet no data of another release. */
+
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { isStopped } from '../../../kubernetes/api/service-commands.ts';
 import { type ResourceName, resources } from '../../../kubernetes/client/object-ref.ts';
-import { perform } from '../../../kubernetes/client/writes.ts';
+import { perform, removalOf } from '../../../kubernetes/client/writes.ts';
 import { hasEnded, idOf, ownerOf } from '../../problems/application-problems.ts';
 import { setIdOf } from '../inventory.ts';
 import type { KeeperOptions } from '../manifests-keeper.ts';
@@ -23,20 +25,23 @@ export const workloadKinds: Readonly<Record<string, ResourceName>> = {
 };
 
 /**
- * Deletes the workloads, because a rolling update would keep pods of the failed release. Returns whether
- * their pods have ended, except on offline nodes.
+ * Deletes the workloads, because a rolling update would keep pods of the failed release. A stopped workload
+ * only loses its pods: it gets no new ones, and must keep its label. Returns whether the pods have ended,
+ * except on offline nodes.
  */
 export async function endWorkloads(
   { client, inventory, site }: Options,
   subjects: readonly string[],
 ): Promise<boolean> {
   const ending = new Set(subjects);
+  const stopped = new Set<string>();
   let wereGone = true;
   for (const subject of subjects) {
     const { kind, namespace, name } = parseKey(subject);
     const ref = { ...workloadKinds[kind]!, namespace, name };
     const live = await client.find(ref);
     if (live !== null && !isPartOf(live, setIdOf(inventory))) ending.delete(subject);
+    else if (live !== null && isStopped(live)) stopped.add(subject);
     else if (live !== null && !isTerminating(live)) {
       const { uid = '' } = live.metadata;
       await spareData(client, new Set([uid]), true);
@@ -48,12 +53,13 @@ export async function endWorkloads(
   const pods = await Promise.all(
     [...namespaces].map((namespace) => client.list({ ...resources.pods, namespace })),
   );
-  const runs = pods
-    .flatMap(({ items }) => items)
-    .some((pod) => {
-      const owner = idOf(ownerOf(pod));
-      const isEnding = ending.has(owner) || ending.has(owner.replace(/^Job (.+)-\d+$/, 'CronJob $1'));
-      return isEnding && !hasEnded(pod) && site.isOnline(stringAt(pod, 'spec', 'nodeName'));
-    });
+  const all = pods.flatMap(({ items }) => items);
+  for (const pod of all.filter((one) => stopped.has(idOf(ownerOf(one))) && !isTerminating(one)))
+    await perform(client, removalOf(resources.pods, pod));
+  const runs = all.some((pod) => {
+    const owner = idOf(ownerOf(pod));
+    const isEnding = ending.has(owner) || ending.has(owner.replace(/^Job (.+)-\d+$/, 'CronJob $1'));
+    return isEnding && !hasEnded(pod) && site.isOnline(stringAt(pod, 'spec', 'nodeName'));
+  });
   return wereGone && !runs;
 }

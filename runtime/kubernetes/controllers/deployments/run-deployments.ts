@@ -4,6 +4,7 @@
 
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import type { Deployment, ReplicaSet } from '../../api/schemas/generated/types/api-apps-v1.ts';
+import { isStopped } from '../../api/service-commands.ts';
 import { ApiError } from '../../api/status.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';
@@ -26,8 +27,9 @@ export function runDeployments(context: ControllerContext): void {
   const sets = informers.of(resources.replicaSets);
   const pods = informers.of(resources.pods);
   const claims = informers.of(resources.persistentVolumeClaims);
+  // A rolling update of a stopped Deployment would start its old version again.
   const writesAlone = (deployment: ApiObject | null) =>
-    isSingleWriter(deployment, (key) => claims.lister.byKey(key));
+    isStopped(deployment ?? {}) || isSingleWriter(deployment, (key) => claims.lister.byKey(key));
   const isRecreated = (deployment: ObjectLike<Deployment> | null): boolean =>
     deployment?.spec?.strategy?.type === 'Recreate' || writesAlone(deployment);
   const writes = openOwnWrites({ client, informers, clock });

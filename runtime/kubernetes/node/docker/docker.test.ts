@@ -139,3 +139,21 @@ t.test('a stopped pod starts nothing, not even after a power cut, and keeps its 
   pod.settle();
   t.equal(pod.history.at(-1), 'start prepare');
 });
+
+t.test('a program that changes its network gets a new one for each run, after its pause', async (t) => {
+  const containers = ['vpn', 'a'].map((name) => ({ name, image: 'a' }));
+  const pod = new SimulatedPod(
+    { containers },
+    annotationsOf({ containers: { vpn: { needsNewNetwork: true } } }),
+  );
+  pod.settle();
+  pod.history.length = 0;
+  pod.exit('vpn', 1);
+  pod.settle();
+  t.strictSame(pod.history, ['end a', 'stop sandbox', 'stop sandbox', 'sandbox 1', 'start vpn', 'start a']);
+  pod.exit('vpn', 1);
+  t.equal(pod.settle(), 200);
+  pod.wait(200);
+  pod.settle();
+  t.equal(pod.history.at(-3), 'sandbox 2');
+});

@@ -4,6 +4,7 @@
  * Pure.
  */
 
+import { containerRulesOf } from '../../api/docker-rules.ts';
 import type { Container, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { isStopped } from '../../api/service-commands.ts';
 import { fixedAmounts } from '../resize/pod-size.ts';
@@ -51,10 +52,8 @@ const deferredMilliseconds = 2_000;
 
 export function planPod(seen: ObservedPod): PodPlan {
   if (isOver(seen)) return { actions: planEnd(seen), againInMilliseconds: null };
-  if (isStopped(seen.pod)) {
-    const running = seen.containers.filter(({ state }) => state === 'running');
-    return { actions: planAskedEnd(running, seen.pod), againInMilliseconds: null };
-  }
+  const running = seen.containers.filter(({ state }) => state === 'running');
+  if (isStopped(seen.pod)) return { actions: planAskedEnd(running, seen.pod), againInMilliseconds: null };
   const sandbox = newestSandbox(seen);
   const { againInMilliseconds: pauseMilliseconds = 0 } = seen.problems.get('') ?? {};
   if (pauseMilliseconds > 0 && sandbox?.isReady !== true)
@@ -69,6 +68,11 @@ export function planPod(seen: ObservedPod): PodPlan {
       ],
       againInMilliseconds: null,
     };
+  }
+  if (needsNewNetwork(seen, sandbox.id)) {
+    const ends = planAskedEnd(running, seen.pod);
+    const stop = { kind: 'stopSandbox', sandboxId: sandbox.id } as const;
+    return { actions: ends.length > 0 ? ends : [stop], againInMilliseconds: null };
   }
   const restartAll = planRestartAll(seen, sandbox.id);
   const plans: readonly PodPlan[] = [
@@ -87,6 +91,15 @@ export function planPod(seen: ObservedPod): PodPlan {
     actions: plans.flatMap(({ actions }) => actions),
     againInMilliseconds: again.length === 0 ? null : Math.min(...again),
   };
+}
+
+/** As under Docker, a program must not find the links and routes that its last run has made. */
+function needsNewNetwork({ pod, containers }: ObservedPod, sandboxId: string): boolean {
+  return allContainersOf(pod).some(({ name }) => {
+    const run = containerRulesOf(pod, name)?.needsNewNetwork ? lastRun(containers, name) : null;
+    if (run?.sandboxId !== sandboxId || run.state !== 'exited' || !mayRestart(pod, run)) return false;
+    return run.isSuperseded === true || backOffLeft(pod, run) === 0;
+  });
 }
 
 /** The new size waits for the containers that must restart, because they may not fit into it. */
@@ -186,7 +199,10 @@ function planStart(seen: ObservedPod, container: Container, sandboxId: string): 
         container,
         sandboxId,
         restarts: before === null ? 0 : before.restarts + 1,
-        shortRuns: before === null || isNewSandbox ? 0 : shortRunsBefore(seen.pod, before),
+        shortRuns:
+          before === null || (isNewSandbox && !containerRulesOf(seen.pod, container.name)?.needsNewNetwork)
+            ? 0
+            : shortRunsBefore(seen.pod, before),
       },
     ],
     againInMilliseconds: null,

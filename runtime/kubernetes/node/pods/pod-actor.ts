@@ -148,7 +148,7 @@ function endContainer(parts: PodActorParts, seen: ObservedPod, action: EndContai
     hookFailed: `Container ${name} failed its postStart hook`,
     resized: `Container ${name} resize requires restart`,
     allRestart: `Container ${name} ends because of the rule RestartAllContainers`,
-    asked: `Container ${name} ends because of "trivet stop" or "trivet restart"`,
+    asked: `Container ${name} ends, because its pod is stopped or begins again`,
     deviceLost: `Container ${name} has lost its device`,
     imageChanged: `Container ${name} definition changed`,
   };

@@ -16,13 +16,18 @@ import {
   isReplicated,
   type Member,
   type PodGroup,
+  servicesNeededBy,
   sidecarsOf,
 } from './pod-groups.ts';
 import { httpsOf } from './ports.ts';
 import { checkedPorts } from './probes.ts';
 import { namesOf } from './service-names.ts';
 
-export function dockerRulesFor(conversion: Conversion, group: PodGroup): DockerRules {
+export function dockerRulesFor(
+  conversion: Conversion,
+  group: PodGroup,
+  groups: ReadonlyMap<string, PodGroup>,
+): DockerRules {
   const { leader, members, isJob, hasHostNetwork } = group;
   const { hostname, domainname } = leader.service;
   const full = domainname ? `${hostname ?? group.name}.${domainname}` : hostname;
@@ -32,16 +37,22 @@ export function dockerRulesFor(conversion: Conversion, group: PodGroup): DockerR
   const rulesOf = (member: Member): ContainerRules => ({
     mayFinish: (!isJob && mayFinish(conversion, member, group)) || undefined,
     hasPortCheck: (!isJob && checkedPorts(member).length > 0) || undefined,
+    needsNewNetwork: (member === leader && !hasHostNetwork && changesNetwork(member)) || undefined,
     ulimits: unlessEmpty(ulimitsOf(conversion, member)),
   });
   return {
     ownNames: unlessEmpty(ownNames.flatMap((one) => (one !== undefined && hostsName.test(one) ? one : []))),
     nodeNames: unlessEmpty(extraHostsOf(conversion, leader).flatMap(({ name, ip }) => (ip ? [] : name))),
+    dependsOn: unlessEmpty(servicesNeededBy(group, groups)),
     sysctls: unlessEmpty(
       Object.fromEntries(sysctlsOf(conversion, group).filter(([name]) => !safeSysctls.has(name))),
     ),
     containers: Object.fromEntries(members.map((member) => [objectName(member.key), rulesOf(member)])),
   };
+}
+
+function changesNetwork({ service: { privileged, cap_add: added = [] } }: Member): boolean {
+  return privileged === true || added.some((one) => /^(CAP_)?(NET_ADMIN|ALL)$/i.test(one));
 }
 
 /** A server is started again whatever its policy says, because nobody at the site could do that. */

@@ -9,7 +9,7 @@ import {
 } from '../../../../../runtime/components/manifests/hooks/annotations.ts';
 import { sharingAnnotation } from '../../../../../runtime/kubernetes/controllers/writers/one-writer.ts';
 import type { Conversion } from './conversion.ts';
-import { dependenciesOf, type PodGroup } from './pod-groups.ts';
+import { dependenciesOf, type PodGroup, servicesNeededBy } from './pod-groups.ts';
 
 interface Position {
   /** The number of one-time services that must have run one after another. */
@@ -58,10 +58,6 @@ export function orderOneTime(
  */
 export function sharingOf(group: PodGroup, groups: ReadonlyMap<string, PodGroup>): object {
   if (group.members.some(({ extension }) => extension.sharesVolumes)) return { [sharingAnnotation]: 'true' };
-  const reached = new Set(group.runsOnce ? [group] : []);
-  for (const { members } of reached)
-    for (const key of members.flatMap(({ service }) => dependenciesOf(service)))
-      reached.add(groups.get(key) ?? group);
-  const names = [...reached].flatMap(({ name, isJob }) => (isJob ? [] : name));
-  return names.length === 0 ? {} : { [sharingAnnotation]: names.sort().join(',') };
+  const names = group.runsOnce ? servicesNeededBy(group, groups) : [];
+  return names.length === 0 ? {} : { [sharingAnnotation]: names.join(',') };
 }

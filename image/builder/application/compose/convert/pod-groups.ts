@@ -85,6 +85,15 @@ export function dependenciesOf(service: ComposeService, wanted?: string): readon
   );
 }
 
+/** Returns the sorted names of the lasting workloads on which this one depends, directly or not. */
+export function servicesNeededBy(group: PodGroup, groups: ReadonlyMap<string, PodGroup>): string[] {
+  const reached = new Set([group]);
+  for (const { members } of reached)
+    for (const key of members.flatMap(({ service }) => dependenciesOf(service)))
+      reached.add(groups.get(key) ?? group);
+  return [...reached].flatMap((one) => (one.isJob || one === group ? [] : one.name)).sort();
+}
+
 function checkMember(conversion: Conversion, member: Member, group: PodGroup, runsOnce: boolean): void {
   const { at, service, extension } = member;
   const { network_mode: mode = 'bridge' } = service;

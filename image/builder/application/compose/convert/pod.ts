@@ -40,7 +40,7 @@ export function podOf(group: PodGroup, groups: ReadonlyMap<string, PodGroup>, in
       labels: { [nameLabel]: name, [projectLabel]: 'true', ...networkLabels(group) },
       annotations: {
         ...annotationsOf(conversion, group),
-        [dockerAnnotation]: JSON.stringify(dockerRulesFor(conversion, group)),
+        [dockerAnnotation]: JSON.stringify(dockerRulesFor(conversion, group, groups)),
       },
     },
     spec: {
