@@ -30,7 +30,7 @@ export function askForUndo(manifests: readonly ParsedManifest[], written: unknow
   const field = rules
     ? `"undo" in the ConfigMap ${rules.object.metadata.name}`
     : '"release.undo" in the recipe';
-  return `${job.placeOf()}: ${job.object.kind} ${job.object.metadata.name} runs for each version, and a version that fails after it is not rolled back. Set ${field}: "always" if the previous version can use the data afterwards, and otherwise "safe". To go back together with the data, set "undoData: true" instead.`;
+  return `${job.placeOf()}: ${job.object.kind} ${job.object.metadata.name} runs for each version, and a version that fails after it has changed data is not rolled back. Set ${field}: "always" if the previous version can use the data afterwards, and otherwise "safe", which only ends this warning. To go back together with the data, set "undoData: true" instead.`;
 }
 
 function runsForEachVersion(object: ApiObject | null): boolean {

@@ -51,7 +51,7 @@ t.test('limits that cannot work are named', async (t) => {
   const one = (keys: string) => openCompose(t).render(`services:\n  a: { image: a:1, ${keys} }`);
   await t.rejects(one('ulimits: { files: 9 }'), /ulimits.files: use one of/);
   await t.rejects(one('ulimits: { nofile: { soft: 9, hard: 8 } }'), /ulimits.nofile: write a whole number/);
-  await t.rejects(one('ports: ["10000-20000:10000-20000/udp"]'), /can publish 4000 ports/);
+  await t.rejects(one('ports: ["10000-20000:20000-30000/udp"]'), /can publish 4000 ports/);
   await t.rejects(one('volumes: [/data], scale: 2'), /would share the volume at .data.* named a-data/);
   const { find, warnings } = await one(
     'sysctls: { vm.max_map_count: 9 }, ulimits: { memlock: -1 }, platform: ""',
