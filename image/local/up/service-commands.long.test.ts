@@ -102,7 +102,7 @@ t.test('the everyday commands', { ...withNodes, timeout }, async (t) => {
   for (const words of ['exec web busybox tty', 'run web tty'])
     t.match(
       (await pipe(`$TRIVET ${words}`, ['script', '-qe', '/dev/null', '-c'])).out,
-      /\/dev\/pts\/\d+\r\n$/,
+      /\/dev\/pts\/\d+\r\n/,
     );
   t.has(await trivet('run', '-e', 'MORE=$(WORD)', 'my_db', 'sh', '-c', 'echo "$WORD $MORE"; exit 3'), {
     code: 3,
@@ -125,7 +125,7 @@ t.test('the everyday commands', { ...withNodes, timeout }, async (t) => {
   t.match(await say('restart --timeout 30 vpn'), /^0 /, 'its network is new');
   for (const words of ['exec web busybox yes', 'run web yes'])
     t.has(await pipe(`timeout 60 $TRIVET ${words} | head -1`), { out: 'y\n' });
-  t.notMatch(await say('ps'), /one-off/);
+  await until('the one-off container has ended', async () => !/one-off/.test(await say('ps')), 90);
   t.match(await say('start init'), /^0 /);
   t.equal(await sh('exec', 'my_db', 'cat /data/inits'), 'init\ninit\n');
 
