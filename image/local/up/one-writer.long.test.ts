@@ -105,7 +105,7 @@ t.test('a claim has one writer', { ...withNodes, timeout }, async (t) => {
   // The command waits for the application, which the hanging migration keeps stopped.
   await trivet('up', recipe, '--timeout=20');
   await eventually('the migration runs', async () => /waiting/.test(await run('logs job/migrate')));
-  t.match(await run('describe deployment till'), /ReplicaFailure +True +WaitsForClaim/);
+  t.equal(await run('get pods -o name -l app.kubernetes.io/name=till'), '', 'the till has no pod meanwhile');
   for (const state of ['off', 'on']) t.has(await trivet('machines', state, 'node-1'), { code: 0 });
   const rows = await eventually('version 2 writes', async () => {
     const found = await turnsOf('till');
