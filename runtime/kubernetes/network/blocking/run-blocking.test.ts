@@ -39,7 +39,7 @@ t.test('pods cannot reach the listed destinations', { skip: whyNoMachines() }, a
   t.match(await node.get('198.51.100.1:7443', 'guest'), /^open/, 'the containers of Podman are no pods');
   for (const digit of '059af') {
     await node.run(`link=$(ip -o address show to 198.51.100.1 | cut -d' ' -f2)
-      ip link set $link down; ip link set $link name pod${digit.repeat(11)} up`);
+      ip link set $link down; ip link set $link name pod${digit.repeat(10)}1 up`);
     t.match(await node.get('198.51.100.1:7443', 'guest'), /refused/, `a link pod${digit}… leads to a pod`);
   }
 
