@@ -70,7 +70,7 @@ t.test('the everyday commands', { ...withNodes, timeout }, async (t) => {
       .run([]);
   const { nodes } = await up(`${folder}/shop.yaml`, '--offline', '--nodes=2', '--timeout=900');
 
-  await until('all have started', async () => !/starting|not ready/.test(await say('ps')), 120);
+  await until('all have started', async () => !/starting|not ready|no container/.test(await say('ps')), 120);
   const table = await command.output('ps');
   t.match(
     table,
