@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import t, { type Test } from 'tap';
 import { claimantOf, writeClaim } from '../../../runtime/components/load-balancer/floating/claim.ts';
 import {
@@ -95,7 +96,10 @@ for (const [prefix, bits, option] of [
     before.close();
     t.has(await after.order('keep', 7), { isHeld: true });
     await rival.order('probe', 9, 'another cluster');
-    t.has(await rival.take(6), { isHeld: false });
+    await rival.order('probe', 6);
+    // Like the agent, leave the holder's helper time to answer.
+    await pause(500);
+    t.has(await rival.order('take', 6), { isHeld: false });
     after.close();
     await until('it is announced', async () => (await rival.order('listen')).holder);
     t.ok(await a.has());
