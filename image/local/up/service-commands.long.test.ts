@@ -21,6 +21,7 @@ services:
     volumes: ["data:/data"]
     depends_on: { migrate: { condition: service_completed_successfully } }
   migrate: { <<: *image, command: [echo, "${version}"] }
+  host: { <<: *image, network_mode: host, command: [sleep, "9999"] }
   vpn:
     <<: *image
     cap_add: [NET_ADMIN]
@@ -70,7 +71,8 @@ t.test('the everyday commands', { ...withNodes, timeout }, async (t) => {
       .run([]);
   const { nodes } = await up(`${folder}/shop.yaml`, '--offline', '--nodes=2', '--timeout=900');
 
-  await until('all have started', async () => !/starting|not ready|no container/.test(await say('ps')), 120);
+  const countSettled = async () => (await say('ps')).match(/ (running|finished) +node/g)?.length;
+  await until('all have started', async () => (await countSettled()) === 6, 120);
   const table = await command.output('ps');
   t.match(
     table,
@@ -112,6 +114,15 @@ t.test('the everyday commands', { ...withNodes, timeout }, async (t) => {
     await sh('run', 'my_db', 'wget -qO- http://my_db/starts'),
     'db-1\n',
     'the name leads to the service',
+  );
+  t.equal(
+    await sh(
+      'exec',
+      'host',
+      'wget -qO- my_db/starts; timeout 3 wget -qO- 127.0.0.1:8080/starts || echo closed',
+    ),
+    'db-1\nclosed\n',
+    'the host’s network reaches a service by its name, and not at 127.0.0.1',
   );
   t.has(await trivet('run', 'nightly'), { code: 0, out: 'report\n' });
   t.has(await trivet('run', '--entrypoint', 'absent', 'web'), { code: 127 });
