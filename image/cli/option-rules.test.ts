@@ -26,6 +26,7 @@ t.test('an option is refused where ignoring it would give a wrong result', async
   for (const [line, message] of [
     ['kubeconfig --role view --out viewer.kc', /^--role needs --user\. See: trivet kubeconfig --help$/],
     ['kubeconfig --revoke grace --role edit', /--role needs --user/],
+    ['restore shop.backup --namespace shop --as rehearsal', /--as needs --claim/],
     ['logs -f -p', /--previous cannot be combined with --follow/],
     ['kv get a --revision 3', /only for "kv watch"/],
     ['kv del a --revision 3', /only for "kv watch"/],

@@ -48,9 +48,12 @@ export async function runCommand(api: ApiAccess, name: string, options: RunOptio
     hasTerminal,
     firstInput: '\x04',
   });
-  const obstacle = await awaitNo(endSeconds, async () => {
+  if (code === brokenPipeCode) {
     process.exitCode = code;
-    if (code === brokenPipeCode) return null;
+    await remove();
+    return;
+  }
+  const obstacle = await awaitNo(endSeconds, async () => {
     const now = await send<Pod>(api, 'GET', podPath(pod));
     if (now === null) throw new CommandError('The container was removed before its result was known.');
     process.exitCode = statusIn(now, service.container)?.state?.terminated?.exitCode;

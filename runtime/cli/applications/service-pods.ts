@@ -9,7 +9,7 @@ import { isStopped, oneOffContainerOf } from '../../kubernetes/api/service-comma
 import { pathOf, resources } from '../../kubernetes/client/object-ref.ts';
 import { listOf, type Service } from './find-services.ts';
 
-export const pollMilliseconds = 500;
+const pollMilliseconds = 500;
 
 export async function listPods(api: ApiAccess, services: readonly Service[]): Promise<readonly Pod[]> {
   const namespaces = new Set(services.map(({ namespace }) => namespace));

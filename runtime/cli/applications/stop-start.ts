@@ -5,7 +5,7 @@ import { containersOf } from '../../components/manifests/trial/workloads.ts';
 import { hasEnded, isReady } from '../../components/problems/application-problems.ts';
 import { explainPods } from '../../components/problems/explain-pod.ts';
 import { dockerRulesOf } from '../../kubernetes/api/docker-rules.ts';
-import type { Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import type { ContainerStatus, Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import {
   isAskedToRestart,
   isStopped,
@@ -60,9 +60,8 @@ export function orderByNeeds(services: readonly Service[]): Service[][] {
 /** Resolves with null, or with what is still missing after this time. */
 async function change(api: ApiAccess, action: Action, services: readonly Service[], seconds: number) {
   const labels = { [stoppedLabel]: action === 'stop' ? 'true' : null };
-  const mark = (pod: Pod, restarts: boolean) => {
-    const ids = containersOf(pod).flatMap(({ containerID }) => containerID?.split('://')[1] ?? []);
-    const annotations = restarts ? { [restartAnnotation]: ids.join(',') } : {};
+  const mark = (pod: Pod) => {
+    const annotations = { [restartAnnotation]: containersOf(pod).map(engineIdOf).filter(Boolean).join(',') };
     return send(api, 'PATCH', podPath(pod), { metadata: { labels, annotations } });
   };
   const before = await listPods(api, services);
@@ -72,7 +71,7 @@ async function change(api: ApiAccess, action: Action, services: readonly Service
   // After an interruption, the workload must have its label, because the status shows only that one.
   if (action === 'stop') await markWorkloads();
   for (const pod of services.flatMap((service) => controlledPods(service, before)))
-    if (action !== 'start' || isStopped(pod) || hasFinished(pod)) await mark(pod, true);
+    if (action !== 'start' || isStopped(pod) || hasFinished(pod)) await mark(pod);
   if (action !== 'stop') await markWorkloads();
 
   return await awaitNo(seconds, async () => {
@@ -82,7 +81,7 @@ async function change(api: ApiAccess, action: Action, services: readonly Service
     const missed = services
       .flatMap((service) => controlledPods(service, all))
       .filter((pod) => !isStopped(pod));
-    for (const pod of missed) await mark(pod, true);
+    for (const pod of missed) await mark(pod);
     return missed.length > 0
       ? 'A new container has appeared.'
       : (services.map((one) => explainStop(one, all)).find(Boolean) ?? null);
@@ -104,6 +103,10 @@ function controlledPods(service: Service, all: readonly Pod[]): readonly Pod[] {
   return service.workload.kind === 'CronJob' ? [] : podsOf(service, all).filter((pod) => !hasEnded(pod));
 }
 
+function engineIdOf({ containerID }: ContainerStatus): string {
+  return containerID?.split('://')[1] ?? '';
+}
+
 function hasFinished({ status }: Pod): boolean {
   return status?.containerStatuses?.every(({ state }) => state?.terminated?.exitCode === 0) === true;
 }
@@ -120,9 +123,7 @@ function explainStart(service: Service, all: readonly Pod[]): string | null {
   if (workload.kind === 'CronJob' || replicasOf(workload) === 0) return null;
   const pods = controlledPods(service, all).filter(({ metadata }) => !metadata?.deletionTimestamp);
   const isOld = (pod: Pod): boolean =>
-    containersOf(pod).some(
-      ({ containerID, ready }) => ready && isAskedToRestart(pod, containerID?.split('://')[1] ?? ''),
-    );
+    containersOf(pod).some((one) => one.ready && isAskedToRestart(pod, engineIdOf(one)));
   const waiting = pods.filter((pod) => !isReady(pod) || isOld(pod));
   if (waiting.length === 0)
     return pods.length < replicasOf(workload) ? `${title} has no container yet.` : null;
