@@ -1,6 +1,6 @@
 /**
  * A Compose project with PostgreSQL and SQLite runs on three machines, with the recipe of `recipe new`.
- * The database's machine loses power, and then a good and a bad version arrive.
+ * A good and a bad version arrive, and then the database's machine loses power.
  */
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import t from 'tap';
@@ -110,11 +110,6 @@ t.test('no confirmed sale is lost', { timeout }, async (t) => {
     );
   await expectSales(1, 'at first');
 
-  const database = (await untilReplicated()).find(({ name }) => name === 'pg')!;
-  const { machine } = nodes.find(({ name }) => name === database.node)!;
-  await machine.cutPower();
-  await expectSales(1, 'without the database’s machine');
-  await machine.powerOn();
   await untilReplicated();
 
   await nodes[0]!.trivet('update', 'install', built[1].update, '--all');
@@ -128,4 +123,9 @@ t.test('no confirmed sale is lost', { timeout }, async (t) => {
   );
   await untilAllRun(2);
   await expectSales(2, 'after the bad update');
+
+  const database = (await untilReplicated()).find(({ name }) => name === 'pg')!;
+  const { machine } = nodes.find(({ name }) => name === database.node)!;
+  await machine.cutPower();
+  await expectSales(2, 'without the database’s machine');
 });
