@@ -2,12 +2,11 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
+import { Decrypter, Encrypter } from 'age-encryption';
 import { type AgentAddress, isAdminError } from '../../admin/client.ts';
 import type { AdminResult } from '../../admin/methods.ts';
 import { hasPreviousBackups } from '../../base/previous-release.ts';
-import type { AgeKeys } from '../../cluster/backup/age/header.ts';
-import { parseAgeKey } from '../../cluster/backup/age/parse-key.ts';
-import type { ReadingKeys } from '../../cluster/backup/age/payload.ts';
+import type { AgeKeys, ReadingKeys } from '../../cluster/backup/age.ts';
 import { type BackupHeader, openOperatorKeys } from '../../cluster/backup/backup-file.ts';
 import type { FileRecipients } from '../../cluster/backup/methods.ts';
 import { sealForOperator } from '../../cluster/backup/operator-copies.ts';
@@ -38,13 +37,11 @@ interface Encryption {
 /** Returns null without the options that replace the operators' keys. */
 export function recipientsOf(input: Input): AgeKeys | null {
   const passphrase = readOption(input, 'passphraseFile');
-  const keys = input.texts('encryptTo').map((text) => {
-    const key = parseAgeKey(text, 'age');
-    if (key !== null) return key;
+  const keys = input.texts('encryptTo').map((text) => text.toLowerCase());
+  if (!keys.every((key) => succeeds(() => new Encrypter().addRecipient(key))))
     throw usageError(
       '--encrypt-to must be a public key of age-keygen (age1…, 62 characters): check it for typing errors.',
     );
-  });
   return passphrase !== '' || keys.length > 0 ? { keys, passphrase } : null;
 }
 
@@ -108,7 +105,10 @@ function ownKeyOf(input: Input, clusterName: string): FileRecipients {
 export function identitiesOf(input: Input, agent: () => AgentAddress): ReadingKeys {
   const passphrase = readOption(input, 'passphraseFile');
   const text = readOption(input, 'identity');
-  const keys = text.split(/\s+/).flatMap((word) => parseAgeKey(word, 'age-secret-key-') ?? []);
+  const keys = text
+    .toUpperCase()
+    .split(/\s+/)
+    .filter((word) => succeeds(() => new Decrypter().addIdentity(word)));
   const isOperatorKey = text.includes('PRIVATE KEY-----');
   if (text !== '' && keys.length === 0 && !isOperatorKey)
     throw usageError(
@@ -134,4 +134,14 @@ function findOperatorKeys(input: Input): readonly string[] {
   return [...new Set(folders.flat())]
     .filter((folder) => existsSync(path.join(folder, operatorKeyFile)))
     .map((folder) => readFileSync(path.join(folder, operatorKeyFile), 'utf8'));
+}
+
+/** The library's errors are dropped, because they quote the key. */
+function succeeds(addKey: () => void): boolean {
+  try {
+    addKey();
+    return true;
+  } catch {
+    return false;
+  }
 }

@@ -1,7 +1,7 @@
 /**
  * The format of a backup file. The first line names the format. The second line is the header in JSON,
  * followed by the header's digest. Then comes the datastore's state. The header has the size and the digest
- * of this state. In format 2, the volumes follow (`volume-archive.ts`). `age/` encrypts all of this.
+ * of this state. In format 2, the volumes follow (`volume-archive.ts`). `age.ts` encrypts all of this.
  */
 
 import { createHash } from 'node:crypto';
@@ -10,8 +10,7 @@ import * as z from 'zod';
 import { syncDirectorySoon } from '../../base/files/durable.ts';
 import { open, rename, rm, stat } from '../../base/host/async-files.ts';
 import { messageOf } from '../../base/message-of.ts';
-import type { AgeKeys } from './age/header.ts';
-import { decrypting, encrypting, type ReadingKeys } from './age/payload.ts';
+import { type AgeKeys, decrypting, encrypting, type ReadingKeys } from './age.ts';
 import type { ByteSource } from './byte-file.ts';
 import { plainBytes } from './byte-file.ts';
 import type { Manifest } from './manifest.ts';

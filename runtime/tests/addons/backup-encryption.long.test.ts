@@ -7,7 +7,7 @@ import t from 'tap';
 import { debianFiles } from '../../../image/builder/packages/testing/debian-programs.ts';
 import { identitiesOf, recipientsOf } from '../../cli/backup/file-keys.ts';
 import { Input } from '../../cli/words/command.ts';
-import { decrypting, encrypting } from '../../cluster/backup/age/payload.ts';
+import { decrypting, encrypting } from '../../cluster/backup/age.ts';
 import { openBackup, writeBackup } from '../../cluster/backup/backup-file.ts';
 import { plainBytes } from '../../cluster/backup/byte-file.ts';
 
