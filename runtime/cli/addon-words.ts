@@ -3,10 +3,10 @@ import { readFileSync, statSync } from 'node:fs';
 import type { AddonSetting, SettingValue } from '../config/addons/description.ts';
 import { type AddonName, addonNames, addons, isAddonName } from '../config/addons/list.ts';
 import { splitList } from '../config/addons/schema.ts';
-import { requireText } from '../config/checked-yaml.ts';
 import { maxPartCharacters } from '../config/cluster-settings.ts';
 import { nearestWord } from '../config/did-you-mean.ts';
 import { checkPartialConfig } from '../config/partial.ts';
+import { requireText } from '../config/read-yaml.ts';
 import { usageError } from './words/command-error.ts';
 
 /** Names that people know from other systems. */

@@ -3,39 +3,18 @@
  * way. All faults that the schema finds are reported together, each with file, line, field, the problem, and
  * what is expected instead. Syntax errors are reported first, without the schema's faults.
  */
-import {
-  type Document,
-  isAlias,
-  isMap,
-  isScalar,
-  LineCounter,
-  parseDocument,
-  visit,
-  type YAMLMap,
-  YAMLParseError,
-} from 'yaml';
+import { isDeepStrictEqual } from 'node:util';
+import { isMap, isPair, type Scalar } from 'yaml';
 import type { z } from 'zod';
-import { decodeYaml } from './decode-yaml.ts';
+import { readYaml } from './read-yaml.ts';
 import {
   describeUnknownFields,
   type FieldPath,
   lineOf,
   refuseIssues,
-  refuseSyntax,
   refuseText,
-  refuseTraps,
   unknownFieldsIn,
-  type YamlFaultsError,
 } from './yaml-faults.ts';
-import {
-  findStructureTrap,
-  isBlock,
-  type TextRange,
-  type Trap,
-  trapIn,
-  trapInAlias,
-  trapInPair,
-} from './yaml-traps.ts';
 
 export interface CheckedYaml<Value> {
   readonly value: Value;
@@ -58,18 +37,6 @@ export interface CheckedYaml<Value> {
  */
 export type UnknownFields = 'refused' | 'ignored';
 
-/** Decodes a file by its byte-order mark. Throws `YamlFaultsError` for unsupported encodings. */
-export function requireText(bytes: Uint8Array, file: string): string {
-  const decoded = decodeYaml(bytes);
-  if (decoded.kind === 'undecodable') throw refuseText(file, decoded.problem, decoded.line);
-  return decoded.text;
-}
-
-/** Whether the text has no fields, only comments and empty lines. Such a text is valid, and sets nothing. */
-export function hasOnlyComments(text: string): boolean {
-  return text.split('\n').every((line) => /^\s*(#|$)/.test(line));
-}
-
 /**
  * Checks `text` against `schema`, which must be an object schema. Throws `YamlFaultsError`.
  * @param file the file's name in messages
@@ -87,22 +54,15 @@ export function parseCheckedYaml<Schema extends z.ZodType>(
   unknownFields: UnknownFields = 'refused',
   verbatim: FieldPath | null = null,
 ): CheckedYaml<z.infer<Schema>> {
-  const lines = new LineCounter();
-  const { document, traps, blocks } = readDocument(text, file, lines);
-  const source = { file, document, lines, schema };
-  /**
-   * If a hidden character breaks the structure, report only that character, because the other faults follow
-   * from it.
-   */
-  const refuse = (otherwise: () => YamlFaultsError): YamlFaultsError => {
-    const trap = findStructureTrap(text, blocks);
-    return trap === null ? otherwise() : refuseTraps(file, [trap], lines);
+  const keepAsTyped = (scalar: Scalar, isKey: boolean, path: readonly unknown[]): void => {
+    const keys = path.filter(isPair).map(({ key }) => String(key));
+    if (!isKey && isMap(path.at(-2)) && isDeepStrictEqual(keys.slice(0, -1), verbatim))
+      scalar.value = scalar.source ?? '';
   };
-  if (document.errors.length > 0) throw refuse(() => refuseSyntax(file, document.errors, lines));
-  if (traps.length > 0) throw refuseTraps(file, traps, lines);
-  if (!isMap(document.contents)) throw refuse(() => refuseText(file, noMap));
-  if (verbatim !== null) keepAsTyped(document.getIn(verbatim, true));
-  const own = plainValue(document, file);
+  const yaml = readYaml(text, file, verbatim === null ? {} : { interpret: keepAsTyped });
+  const source = { ...yaml, schema };
+  const own = yaml.value;
+  if (!isMap(yaml.document.contents)) throw refuseText(file, noMap);
   let known = { own, written: mergeOver(below, own) };
   let result = schema.safeParse(known.written);
   const ignored: FieldPath[] = [];
@@ -121,9 +81,9 @@ export function parseCheckedYaml<Schema extends z.ZodType>(
     result = schema.safeParse(known.written);
   }
   if (!result.success) {
+    yaml.requireStructure();
     // Name the unknown fields too: a missing field is often a misspelt one.
-    const issues = [...unknownIssues, ...result.error.issues];
-    throw refuse(() => refuseIssues(source, issues));
+    throw refuseIssues(source, [...unknownIssues, ...result.error.issues]);
   }
   return {
     value: result.data,
@@ -135,10 +95,6 @@ export function parseCheckedYaml<Schema extends z.ZodType>(
 }
 
 const maxRounds = 4;
-
-function keepAsTyped(map: unknown): void {
-  for (const { value } of isMap(map) ? map.items : []) if (isScalar(value)) value.value = value.source ?? '';
-}
 
 function saysNothing(value: unknown): boolean {
   return isPlainMap(value) && Object.values(value).every(saysNothing);
@@ -153,96 +109,6 @@ function withoutFields(root: unknown, paths: readonly FieldPath[]): unknown {
     if (typeof holder === 'object' && holder !== null) Reflect.deleteProperty(holder, path.at(-1)!);
   }
   return copy;
-}
-
-/** Parses the text. Extremely deep nesting overflows the parser's stack, which is caught here. */
-function readDocument(
-  text: string,
-  file: string,
-  lines: LineCounter,
-): { readonly document: Document } & Seen {
-  try {
-    // `uniqueKeys` is off, because the parser would compare each key of a map with every other. For tens of
-    // thousands of keys, these comparisons take minutes.
-    const options = {
-      lineCounter: lines,
-      prettyErrors: false,
-      logLevel: 'error',
-      uniqueKeys: false,
-    } as const;
-    const document = parseDocument(text, options);
-    // The parser mistakes a value that begins with "!" for a tag, and drops the value. Report such a value as
-    // an error.
-    document.errors.push(
-      ...document.warnings
-        .filter(({ code }) => code === 'TAG_RESOLVE_FAILED')
-        .map(({ pos, code, message }) => new YAMLParseError(pos, code, message)),
-    );
-    return { document, ...lookThrough(document) };
-  } catch (error) {
-    throw unreadable(file, error);
-  }
-}
-
-interface Seen {
-  /** Characters that make the text mean something other than it appears to (see `yaml-traps.ts`). */
-  readonly traps: readonly Trap[];
-  /** The positions of block texts, which begin with `|` or `>`. */
-  readonly blocks: readonly TextRange[];
-}
-
-/** Finds traps, block texts and duplicate keys. Duplicate keys become errors of the document. */
-function lookThrough(document: Document): Seen {
-  const traps: Trap[] = [];
-  const blocks: TextRange[] = [];
-  const anchors = new Set<string>();
-  const note = (trap: Trap | null): void => {
-    if (trap !== null) traps.push(trap);
-  };
-  visit(document, {
-    Node: (_, node) => {
-      if ('anchor' in node && typeof node.anchor === 'string') anchors.add(node.anchor);
-      if (isMap(node)) reportDuplicateKeys(node, document);
-      if (isScalar(node)) note(trapIn(node));
-      if (isScalar(node) && isBlock(node))
-        blocks.push({ from: node.range?.[0] ?? 0, to: node.range?.[1] ?? 0 });
-      if (isAlias(node)) note(trapInAlias(node, anchors));
-    },
-    Pair: (_, pair) => note(trapInPair(pair)),
-  });
-  return { traps, blocks };
-}
-
-function reportDuplicateKeys(map: YAMLMap, document: Document): void {
-  const seen = new Set<unknown>();
-  for (const { key } of map.items) {
-    if (!isScalar(key)) continue;
-    const [start = 0, end = 0] = key.range ?? [];
-    if (seen.has(key.value)) {
-      document.errors.push(new YAMLParseError([start, end], 'DUPLICATE_KEY', 'Map keys must be unique'));
-    }
-    seen.add(key.value);
-  }
-}
-
-function unreadable(file: string, error: unknown): YamlFaultsError {
-  const reason = error instanceof RangeError ? 'it is nested too deeply' : (error as Error).message;
-  return refuseText(file, `this cannot be read: ${reason}`);
-}
-
-/**
- * Converts the document to plain values. This fails if an alias has no target, contains itself, or expands to
- * too much data.
- */
-function plainValue(document: Document, file: string): unknown {
-  try {
-    const value: unknown = document.toJS();
-    // This throws if a value contains itself. Merging and checking such a value would never end.
-    JSON.stringify(value);
-    return value;
-  } catch (error) {
-    throw unreadable(file, error);
-  }
 }
 
 /** Merges maps field by field. Lists and plain values in `over` replace those in `below`. */

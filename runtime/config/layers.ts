@@ -5,10 +5,11 @@
  */
 import type * as z from 'zod';
 import { expandNames } from './addons/schema.ts';
-import { hasOnlyComments, parseCheckedYaml } from './checked-yaml.ts';
+import { parseCheckedYaml } from './checked-yaml.ts';
 import { overlaySettings, type Settings, validateSettings } from './cluster-settings.ts';
 import { type Tags, tagNames } from './collect/tags.ts';
 import { findConflicts } from './conflicts.ts';
+import { hasOnlyComments } from './read-yaml.ts';
 import { type Config, configSchema, memberClusterSchema } from './schema.ts';
 import { withdrawalMark } from './without-secrets.ts';
 import { type FieldPath, YamlFaultsError } from './yaml-faults.ts';

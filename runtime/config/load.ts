@@ -5,7 +5,6 @@
  */
 import path from 'node:path';
 import { existsSync, readFileSync } from '../base/host/files.ts';
-import { requireText } from './checked-yaml.ts';
 import {
   type OpenConfig,
   readImageConfig,
@@ -18,6 +17,7 @@ import {
 import { lookAtMachine, type MachineLook } from './machine/look-at-machine.ts';
 import { machineStateFile } from './machine/state-file.ts';
 import { enrolmentKeyFile, joinFile, memberFile, tagsFile } from './member-file.ts';
+import { requireText } from './read-yaml.ts';
 import {
   lookAtBootPartition,
   lookAtCredential,

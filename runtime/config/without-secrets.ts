@@ -5,7 +5,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { isMap, isScalar, type Pair, parseDocument, type YAMLMap } from 'yaml';
-import { decodeText, encodeText, type TextEncoding } from './decode-text.ts';
+import { decodeText, type TextEncoding } from './decode-text.ts';
 
 export type Withdrawal =
   | { readonly kind: 'nothing' }
@@ -32,30 +32,21 @@ interface Range {
 
 /** @param file a text, or the bytes of a file, which keep their encoding */
 export function withoutSecrets(file: string | Uint8Array): Withdrawal {
-  if (typeof file === 'string') return withoutSecretsIn(file, 'utf8', Buffer.alloc(0));
+  if (typeof file === 'string') return withoutSecretsIn(file, 'utf-8', Buffer.alloc(0));
   const decoded = decodeText(file);
-  // The file may have another encoding, for example in its comments. Read it as Latin-1, which has a
-  // character for every byte.
-  const { text, encoding } =
-    decoded.kind === 'text'
-      ? decoded
-      : {
-          text: Buffer.from(file)
-            .toString('latin1')
-            .replace(/^\xef\xbb\xbf/, ''),
-          encoding: 'latin1' as const,
-        };
+  if (decoded.kind === 'undecodable')
+    return { kind: secretField.test(Buffer.from(file).toString()) ? 'unable' : 'nothing' };
+  const { text, encoding } = decoded;
   const mark = file.subarray(0, file.length - encode(text, encoding).length);
   return withoutSecretsIn(text, encoding, mark);
 }
 
-type Encoding = TextEncoding | 'latin1';
-
-function encode(text: string, encoding: Encoding): Buffer {
-  return encoding === 'latin1' ? Buffer.from(text, 'latin1') : encodeText(text, encoding);
+function encode(text: string, encoding: TextEncoding): Buffer {
+  const bytes = Buffer.from(text, encoding === 'utf-8' ? 'utf8' : 'utf16le');
+  return encoding === 'utf-16be' ? bytes.swap16() : bytes;
 }
 
-function withoutSecretsIn(text: string, encoding: Encoding, mark: Uint8Array): Withdrawal {
+function withoutSecretsIn(text: string, encoding: TextEncoding, mark: Uint8Array): Withdrawal {
   const before = parse(text);
   if (before === null) return { kind: isInvalid(text) && secretField.test(text) ? 'unable' : 'nothing' };
   const secrets = secretsOf(before.value);
@@ -135,7 +126,7 @@ function rangeOf(pair: Pair, map: YAMLMap, text: string): Range {
  * Replaces all characters of the range by spaces, except line breaks. If YAML allows a comment there, writes
  * `withdrawalMark` over the first spaces.
  */
-function blank(text: string, start: number, end: number, encoding: Encoding): string {
+function blank(text: string, start: number, end: number, encoding: TextEncoding): string {
   const taken = text.slice(start, end);
   const widthOfSpace = encode(' ', encoding).length;
   const spaces = [...taken].map((each) =>

@@ -1,12 +1,12 @@
 /**
  * Writes the messages about faults in a YAML text, each with file, line, field, the problem, and what is
- * expected instead. `checked-yaml.ts` finds the faults.
+ * expected instead. `read-yaml.ts` and `checked-yaml.ts` find the faults.
  */
-import { type Document, isMap, isNode, isPair, type LineCounter, type YAMLParseError } from 'yaml';
+import { type Document, isMap, isNode, isPair } from 'yaml';
 import type { z } from 'zod';
 import { nearestWord } from './did-you-mean.ts';
 import { showName, showValue } from './shown-value.ts';
-import { describeSyntaxError, type Trap } from './yaml-traps.ts';
+import type { Trap } from './yaml-traps.ts';
 
 /** The text cannot be used. The message has one line for each fault. */
 export class YamlFaultsError extends Error {
@@ -31,10 +31,14 @@ export type FieldPath = readonly PropertyKey[];
  */
 const maxFaults = 20;
 
-export interface Source {
+export interface YamlSource {
   readonly file: string;
   readonly document: Document;
-  readonly lines: LineCounter;
+  readonly lineAt: (offset: number) => number;
+}
+
+interface Source extends YamlSource {
+  readonly value: unknown;
   readonly schema: z.ZodType;
 }
 
@@ -44,29 +48,11 @@ interface Fault {
   readonly message: string;
 }
 
-type SyntaxError = Pick<YAMLParseError, 'pos' | 'code' | 'message'>;
-
-/**
- * Returns the error for a text that is not YAML. The list ends after the first syntax error, because later
- * errors are often just its consequences. Duplicate keys do not end the list.
- */
-export function refuseSyntax(
-  file: string,
-  errors: readonly SyntaxError[],
-  lines: LineCounter,
-): YamlFaultsError {
-  const sorted = errors.toSorted((a, b) => a.pos[0] - b.pos[0]);
-  const first = sorted.findIndex(({ code }) => code !== 'DUPLICATE_KEY');
-  const told = first < 0 ? sorted : sorted.slice(0, first + 1);
-  const shown = told.slice(0, maxFaults).map((error) => syntaxFault(error, lines));
-  return refusal(file, shown, told.length);
-}
-
 /** Returns the error for a text that is YAML, but does not mean what it seems to mean. */
-export function refuseTraps(file: string, traps: readonly Trap[], lines: LineCounter): YamlFaultsError {
-  const shown = traps.slice(0, maxFaults).map(({ offset, message }) => {
-    return { line: lines.linePos(offset).line, field: '', message };
-  });
+export function refuseTraps({ file, lineAt }: YamlSource, traps: readonly Trap[]): YamlFaultsError {
+  const shown = traps
+    .slice(0, maxFaults)
+    .map(({ offset, message }) => ({ line: lineAt(offset), field: '', message }));
   return refusal(file, shown, traps.length);
 }
 
@@ -135,11 +121,6 @@ function sentenceOf(file: string, { line, field, message }: Fault): string {
 function countFaults(issues: readonly z.core.$ZodIssue[]): number {
   const counts = issues.map((issue) => (issue.code === 'unrecognized_keys' ? issue.keys.length : 1));
   return counts.reduce((sum, count) => sum + count, 0);
-}
-
-function syntaxFault(error: SyntaxError, lines: LineCounter): Fault {
-  const line = lines.linePos(error.pos[0]).line;
-  return { line, field: '', message: `this is not YAML: ${describeSyntaxError(error)}` };
 }
 
 /** If a field allows several kinds of value, returns the issues for the kind that was written. */
@@ -218,7 +199,7 @@ function unwrap(schema: unknown): SchemaParts | undefined {
 }
 
 function describe(issue: z.core.$ZodIssue, path: FieldPath, source: Source): string {
-  const value = valueAt(source.document.toJS(), path);
+  const value = valueAt(source.value, path);
   if (value === undefined && issue.code !== 'custom') return `is missing; it ${expectation(issue)}`;
   switch (issue.code) {
     case 'invalid_type':
@@ -278,12 +259,12 @@ function fieldName(path: FieldPath): string {
 }
 
 /** Returns the line of a field's name. If the field is missing, returns the line of its parent. */
-export function lineOf(path: FieldPath, source: Source): number {
+export function lineOf(path: FieldPath, source: YamlSource): number {
   for (let length = path.length; length > 0; length -= 1) {
     const holder =
       length > 1 ? source.document.getIn(path.slice(0, length - 1) as unknown[]) : source.document.contents;
     const offset = offsetIn(holder, path[length - 1]!);
-    if (offset !== undefined) return source.lines.linePos(offset).line;
+    if (offset !== undefined) return source.lineAt(offset);
   }
   return 1;
 }

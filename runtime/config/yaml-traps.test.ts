@@ -1,6 +1,7 @@
 import t from 'tap';
 import * as z from 'zod';
-import { parseCheckedYaml, requireText } from './checked-yaml.ts';
+import { parseCheckedYaml } from './checked-yaml.ts';
+import { requireText } from './read-yaml.ts';
 import { partialConfigSchema } from './schema.ts';
 
 /** Returns the messages about a text, one for each fault. */

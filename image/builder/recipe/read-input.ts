@@ -5,7 +5,6 @@
 
 import { open } from 'node:fs/promises';
 import { decodeText } from '../../../runtime/config/decode-text.ts';
-import { decodeYaml } from '../../../runtime/config/decode-yaml.ts';
 import { BuildError, type BuildErrorCode } from '../../base/build-error.ts';
 
 export interface InputOptions {
@@ -30,7 +29,7 @@ export async function readInput(file: string, { what, code, from = '' }: InputOp
       code,
       `${what} ${file} is longer than ${maxInputBytes / 2 ** 20} MiB: this is probably the wrong file.`,
     );
-  const decoded = /\.ya?ml(\.txt)?$/i.test(file) ? decodeYaml(bytes) : decodeText(bytes);
+  const decoded = decodeText(bytes);
   if (decoded.kind === 'undecodable')
     throw new BuildError(code, `${file}, line ${decoded.line}: ${decoded.problem}`);
   return decoded.text;

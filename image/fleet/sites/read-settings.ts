@@ -3,8 +3,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { explainEndedRelease } from '../../../runtime/base/kubernetes-release.ts';
-import { hasOnlyComments, parseCheckedYaml } from '../../../runtime/config/checked-yaml.ts';
+import { parseCheckedYaml } from '../../../runtime/config/checked-yaml.ts';
 import { explainUnknown, type Settings, settableFields } from '../../../runtime/config/cluster-settings.ts';
+import { hasOnlyComments } from '../../../runtime/config/read-yaml.ts';
 import { partialConfigSchema } from '../../../runtime/config/schema.ts';
 import { refuseText } from '../../../runtime/config/yaml-faults.ts';
 import { hasPlaceholders, type Scope, substitute } from './render/substitute.ts';

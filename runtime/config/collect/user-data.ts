@@ -7,7 +7,6 @@
 
 import { isMap, isScalar, parseDocument } from 'yaml';
 import { decodeText } from '../decode-text.ts';
-import { decodeLossy, firstDamagedLine } from '../decode-yaml.ts';
 import { describeSyntaxError, isBlock } from '../yaml-traps.ts';
 import { splitMime } from './mime.ts';
 import { unpack } from './packings.ts';
@@ -42,12 +41,6 @@ function read(bytes: Uint8Array, assumed: Assumed): UserData {
   if (unpacked.kind === 'foreign') return { kind: 'other', what: unpacked.what, isUnderstood: false };
   const decoded = decodeText(unpacked.bytes);
   if (decoded.kind === 'text') return readMime(decoded.text) ?? readText(decoded.text, assumed);
-  const lossy = decodeLossy(unpacked.bytes, decoded);
-  const found = lossy === null ? null : (readMime(lossy) ?? readText(lossy, assumed));
-  if (found?.kind === 'configuration') {
-    const line = firstDamagedLine(found.text);
-    return line === null ? found : { kind: 'broken', problem: `line ${line}: ${decoded.problem}` };
-  }
   const fault = `line ${decoded.line}: ${decoded.problem}`;
   const isOurs =
     assumed === 'trivet' ||

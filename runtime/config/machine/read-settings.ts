@@ -1,6 +1,7 @@
 /** Reads the text of a `machine.yaml`, and lists the systemd files that apply these settings. Pure. */
 
-import { hasOnlyComments, parseCheckedYaml, type UnknownFields } from '../checked-yaml.ts';
+import { parseCheckedYaml, type UnknownFields } from '../checked-yaml.ts';
+import { hasOnlyComments } from '../read-yaml.ts';
 import type { FieldPath } from '../yaml-faults.ts';
 import { type MachineSettings, machineSchema } from './machine-schema.ts';
 import { machineSettingsPaths, networkFiles, type SettingsFile, timeFiles } from './network-files.ts';

@@ -1,6 +1,6 @@
 /** Fetches an archive. It is unpacked only after its hash or its signature was checked. */
 import { createHash } from 'node:crypto';
-import { requireText } from '../../../config/checked-yaml.ts';
+import { requireText } from '../../../config/read-yaml.ts';
 import type { Server } from '../../downloads/client.ts';
 import { showUrl } from '../../downloads/download-error.ts';
 import { download, refuseWebPage } from './download.ts';

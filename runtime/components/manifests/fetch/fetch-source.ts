@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { gzipSync } from 'node:zlib';
-import { requireText } from '../../../config/checked-yaml.ts';
+import { requireText } from '../../../config/read-yaml.ts';
 import { YamlFaultsError } from '../../../config/yaml-faults.ts';
 import { requestedPause } from '../../downloads/download-error.ts';
 import { formatList, isManifestFile, listManifests } from '../parse/list-manifests.ts';

@@ -1,5 +1,5 @@
 /** Splits a file of manifests into its documents, as kubectl does. Pure. */
-import { hasOnlyComments } from '../../../config/checked-yaml.ts';
+import { hasOnlyComments } from '../../../config/read-yaml.ts';
 
 export interface ManifestDocument {
   readonly text: string;

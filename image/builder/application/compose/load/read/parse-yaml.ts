@@ -2,21 +2,8 @@
  * Parses the text of a Compose file into one tree for each document. Aliases and `<<` are expanded here,
  * within the limits, because the parser's own expansion loses the lines. Pure.
  */
-import {
-  Composer,
-  type CST,
-  isAlias,
-  isMap,
-  isScalar,
-  Lexer,
-  LineCounter,
-  type ParsedNode,
-  Parser,
-  type Scalar,
-  type YAMLMap,
-  type YAMLParseError,
-} from 'yaml';
-import { indentFlowValues } from '../../../../../../runtime/components/manifests/parse/indent-flow.ts';
+import { isAlias, isMap, isScalar, type LineCounter, type ParsedNode, type Scalar, type YAMLMap } from 'yaml';
+import { parseYaml, type YamlSyntaxError } from '../../../../../../runtime/base/formats/yaml/parse-yaml.ts';
 import { describeSyntaxError, findStructureTrap } from '../../../../../../runtime/config/yaml-traps.ts';
 import { type Count, maxDocuments, maxNesting } from '../limits.ts';
 import { listNode, mapNode, type Node, type Origin, originBelow, refuse, scalarNode } from '../tree.ts';
@@ -36,14 +23,24 @@ const tooDeep = `this is nested more than ${maxNesting} levels deep, or an alias
 const standardTag = 'tag:yaml.org,2002:';
 
 /** Empty documents are left out. @param file the file's name in messages */
-export function parseYaml(written: string, file: string, count: Count): Node[] {
+export function parseComposeFile(written: string, file: string, count: Count): Node[] {
   const text = written.replace(/\r\n?/g, '\n');
-  const first = parse(text, file);
-  const { documents, lines, error } = first.error === undefined ? first : parse(indentFlowValues(text), file);
-  if (error !== undefined && first.error !== undefined) {
+  const { documents, lines, error } = parseYaml(text, {
+    dialect: { schema: 'failsafe', resolveKnownTags: false },
+    acceptsUnindented: true,
+    limits: {
+      nesting: maxNesting,
+      documents: maxDocuments,
+      refuse: (limit, line) =>
+        limit === 'nesting'
+          ? refuse({ file, line }, tooDeep)
+          : refuse({ file }, `this has more than ${maxDocuments} documents (---): join them`),
+    },
+  });
+  if (error !== undefined) {
     const trap = findStructureTrap(text, []);
-    const line = first.lines.linePos(trap?.offset ?? first.error.pos[0]).line;
-    throw refuse({ file, line }, trap?.message ?? describeWithAdvice(first.error));
+    const { line } = lines.linePos(trap?.offset ?? error.offset);
+    throw refuse({ file, line }, trap?.message ?? describeWithAdvice(error));
   }
   const source: Source = { lines, count, anchors: new Map(), targets: new Map(), visited: new Set() };
   return documents
@@ -51,51 +48,8 @@ export function parseYaml(written: string, file: string, count: Count): Node[] {
     .filter((node) => node.kind !== 'scalar' || node.value !== null);
 }
 
-function parse(text: string, file: string) {
-  const lines = new LineCounter();
-  // The parser's own check for repeated keys takes quadratic time.
-  const composer = new Composer({ schema: 'failsafe', uniqueKeys: false, resolveKnownTags: false });
-  keepOnlyFirstError(composer);
-  const documents = [];
-  for (const document of composer.compose(tokensOf(text, file, lines), true, text.length)) {
-    documents.push(document);
-    if (document.errors.length > 0) break;
-    if (documents.length > maxDocuments)
-      throw refuse({ file }, `this has more than ${maxDocuments} documents (---): join them`);
-  }
-  return { documents, lines, error: documents.at(-1)?.errors[0] };
-}
-
-/**
- * The composer makes an `Error` for each fault and each tag, which takes minutes for a file full of them. It
- * has no option against this, so its private handler is wrapped.
- */
-function keepOnlyFirstError(composer: Composer): void {
-  const report: (...details: unknown[]) => void = Reflect.get(composer, 'onError');
-  let hasError = false;
-  Reflect.set(composer, 'onError', (source: unknown, code: string, message: string, isWarning = false) => {
-    if (isWarning || hasError) return;
-    hasError = true;
-    report(source, code, message);
-  });
-}
-
-/** Checks the nesting while it parses, because the composer is recursive. */
-function* tokensOf(text: string, file: string, lines: LineCounter): Generator<CST.Token> {
-  const parser = new Parser(lines.addNewLine);
-  lines.addNewLine(0);
-  for (const lexeme of new Lexer().lex(text)) {
-    for (const token of parser.next(lexeme)) {
-      yield token;
-      if (token.type === 'error') return;
-    }
-    if (parser.stack.length > maxNesting + 2) throw refuse({ file, line: lines.lineStarts.length }, tooDeep);
-  }
-  yield* parser.end();
-}
-
 /** The parser's own messages begin with a capital letter, and give no correction. */
-function describeWithAdvice(error: YAMLParseError): string {
+function describeWithAdvice(error: YamlSyntaxError): string {
   const problem = describeSyntaxError(error);
   if (!/^[A-Z]/.test(problem)) return problem;
   return `${problem}: check the indentation, and put a value that contains ": " in quotes`;

@@ -7,7 +7,7 @@ import type { Context } from '../context.ts';
 import { maxFileCharacters } from '../limits.ts';
 import { type Node, type Origin, refuse } from '../tree.ts';
 import { type EnvValues, parseEnvFile } from './parse-env-file.ts';
-import { parseYaml } from './parse-yaml.ts';
+import { parseComposeFile } from './parse-yaml.ts';
 
 export interface FileReference {
   /** An absolute path. */
@@ -23,7 +23,7 @@ export async function readDocuments(reference: FileReference, context: Context):
   // A file counts each time that it is parsed, so that repeated includes cannot multiply the work.
   context.count('files', 1, reference.origin ?? { file: name });
   context.count('input', text.length, reference.origin ?? { file: name });
-  const documents = parseYaml(text, name, context.count);
+  const documents = parseComposeFile(text, name, context.count);
   const other = documents.find(({ kind }) => kind !== 'map');
   if (other !== undefined) throw refuse(other.origin, 'this is no Compose file: begin it with "services:"');
   return documents;
